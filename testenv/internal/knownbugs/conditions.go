@@ -12,19 +12,21 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Conditions describe the cases in which a bug shows. Only a bug whose faults and clients set it apart from the usual
-// mistakes of a service has them.
+// Conditions describe the cases in which a bug appears. A bug has conditions only if its faults and clients distinguish
+// it from a service's usual mistakes.
 type Conditions struct {
-	// Checks are IDs, any of which may fail.
+	// Checks lists the IDs of the checks that may fail.
 	Checks []string `json:"checks,omitempty"`
-	// Symptom is how the bug fails a check whose ID says nothing about it. If it is empty, such a check never matches.
+	// Symptom is the bug's symptom in a generic check (see isGeneric). If it is empty, no generic check matches by
+	// symptom.
 	Symptom evidence.Symptom `json:"symptom,omitempty"`
-	// Faults are the kinds of fault that all have to occur. Each is a key of faultKinds, or for a fault of frames the name
-	// of the request with other words of the fault's name: "SUBSCRIBE lost". Without any, the case must inject no fault.
+	// Faults lists the kinds of fault that must all occur. Each is a key of faultKinds or, for a protocol fault, the
+	// request name with other words from the fault's name: "SUBSCRIBE lost". If it is empty, the case must inject no
+	// fault.
 	Faults []string `json:"faults,omitempty"`
-	// Clients are keys of clientKinds, which all have to take part.
+	// Clients lists the keys of clientKinds that must all take part.
 	Clients []string `json:"clients,omitempty"`
-	// Versions narrows the versions of a library's bug, where another bug hides it in the others. Empty is all.
+	// Versions restricts the library's versions, if another bug hides this one in the rest. Empty means all.
 	Versions string `json:"versions,omitempty"`
 }
 
@@ -47,9 +49,9 @@ var faultKinds = map[string]*regexp.Regexp{
 	"backlog-scan":    regexp.MustCompile(`\bbacklog .*analy[sz]ed`),
 }
 
-// Traffic is what the links have seen of the clients.
+// Traffic summarizes the client requests that the links have seen.
 type Traffic struct {
-	// Requests has the protocol's name of each kind of request that was sent.
+	// Requests lists the protocol names of the requests sent.
 	Requests []string
 	// Groups has the names of the groups and subscriptions.
 	Groups []string
@@ -107,8 +109,8 @@ func (c Conditions) areMetBy(f Failure) bool {
 	return hasCheck && hasFaults && hasClients && (c.Versions == "" || contains(c.Versions, f.Version))
 }
 
-// isGeneric reports whether only its symptom identifies a check. That holds for a wait that is named after its sentence,
-// and for the checks of Env.Busy, which takes any call.
+// isGeneric reports whether a check's ID is too general to identify a bug. That holds for a wait whose ID is derived
+// from its description, and for the checks of Env.Busy, which accepts any call.
 func isGeneric(check string) bool {
 	return !strings.Contains(check, "/") || strings.HasPrefix(check, "client/")
 }

@@ -1,6 +1,6 @@
-// Package knownbugs has the bugs of the supported client libraries and brokers. The suites and episodes excuse the open
-// ones of a library, so that the test of a wrapper need not list them. Any other failure names the finding of its [Match].
-// go generate ./testenv/cmd/faultgate writes the lists.
+// Package knownbugs lists the bugs of the supported client libraries and brokers. Suites and episodes tolerate a
+// library's open bugs, so that a wrapper's test need not list them. Any other failure names the finding that [Match]
+// returns. go generate ./testenv/cmd/faultgate writes the lists.
 package knownbugs
 
 import (
@@ -57,9 +57,9 @@ func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) 
 	return evidence.Combination{}, false
 }
 
-// Episodes has the failures that a bug causes in episodes.
+// Episodes describes the failures that a bug causes in episodes.
 type Episodes struct {
-	// Versions is the range of the versions in which the bug excuses them. It is empty for a bug that has a fix.
+	// Versions is the range of versions in which these failures are tolerated. It is empty for a fixed bug.
 	Versions   string           `json:"versions,omitempty"`
 	Workaround string           `json:"workaround,omitempty"`
 	Failures   []EpisodeFailure `json:"failures"`
@@ -67,7 +67,7 @@ type Episodes struct {
 
 // EpisodeFailure is one way in which a bug fails an episode.
 type EpisodeFailure struct {
-	// Checks are IDs, any of which may fail.
+	// Checks lists the IDs of the checks that may fail.
 	Checks []string `json:"checks"`
 	// Pattern is a regular expression for "CAUSE: SCHEDULE".
 	Pattern string `json:"pattern"`

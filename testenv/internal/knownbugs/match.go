@@ -13,13 +13,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Finding is a finding of faultgate audit, with what a failure is matched against.
+// Finding is a finding of faultgate audit, with the data needed to match failures.
 type Finding struct {
 	ID string `json:"finding"`
 	// Product is a library's module, or "kafka", "pulsar" or "rocketmq".
 	Product string `json:"product"`
-	// Versions is the range of the product's versions that may have the bug, and Brokers that of the brokers on which
-	// a library's bug occurs. An empty Brokers is all.
+	// Versions is the range of product versions that may have the bug. Brokers is the range of broker versions on which
+	// a library's bug occurs; empty means all.
 	Versions string `json:"versions"`
 	Brokers  string `json:"brokers,omitempty"`
 	Title    string `json:"title"`
@@ -40,7 +40,7 @@ type Finding struct {
 	Conditions Conditions `json:"conditions,omitzero"`
 }
 
-// Side returns the side that has the bug.
+// Side returns whether the client or the broker has the bug.
 func (b Finding) Side() evidence.Blame {
 	if strings.Contains(b.Product, "/") {
 		return evidence.Client
@@ -65,17 +65,18 @@ type Failure struct {
 	Module, Version string
 	// Broker is "kafka", "pulsar" or "rocketmq".
 	Broker, BrokerVersion string
-	// SuiteClaim is a suite's claim, trial or schedule. It is empty for the case of an incident, which may have an Issue.
+	// SuiteClaim is a suite's claim, trial or schedule. It is empty for an incident's case, which may have an Issue
+	// instead.
 	SuiteClaim, Issue string
-	// Faults has the names of the faults so far.
+	// Faults names the faults injected so far.
 	Faults []string
 	// Traffic shows which kinds of clients have taken part.
 	Traffic Traffic
 }
 
-// Match returns the finding that a failure matches: by the URL of its report, by its error, or by its check together
-// with its kinds of fault and of client. The first of these signs that any finding has decides. If several findings
-// have it, the run has not shown which of them it is, so none matches. A match does not excuse the failure.
+// Match returns the finding that a failure matches. It tries the report's URL, then the error, then the check together
+// with the kinds of fault and client. The first criterion that matches anything decides. If it matches several
+// findings, Match returns false. A match does not excuse the failure.
 func Match(f Failure) (Finding, bool) {
 	possible := seq.Filter(findings(), func(b Finding) bool { return b.affects(f) })
 	for _, sign := range []func(Finding, Failure) bool{Finding.hasReport, Finding.hasError, Finding.failsInSameWay} {
@@ -124,7 +125,8 @@ func contains(versions, version string) bool {
 	return parsed.Contains(version)
 }
 
-// hasReport reports whether the case's issue is a report of this bug and of no other. A file, such as a changelog, has many.
+// hasReport reports whether the case's issue is a report of this bug alone. A link to a file, such as a changelog,
+// never counts, because a file covers many bugs.
 func (b Finding) hasReport(f Failure) bool {
 	report, _, _ := strings.Cut(f.Issue, "#")
 	report = strings.TrimSuffix(report, "/")

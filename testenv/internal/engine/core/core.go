@@ -1,5 +1,5 @@
-// Package core chooses the cases that have caught the most real bugs for each CPU second. This repository's .ci/run
-// runs them, and a comparison with a deadline runs them before the other cases.
+// Package core selects the cases that have caught the most real bugs per CPU second. This repository's .ci/run runs
+// them, and a comparison with a deadline runs them first.
 package core
 
 import (
@@ -12,12 +12,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// table has a row for each measured case or claim that has caught a bug. Its header has the method.
+// table has a row for each measured case or claim that has caught a bug. Its header describes the method.
 //
 //go:embed value.tsv
 var table string
 
-// maxSecondsPerBug is the most CPU time that a case of the core costs for each bug that it has caught.
+// maxSecondsPerBug is the most CPU time that a core case may cost per bug caught.
 const maxSecondsPerBug = 5
 
 // row is a scenario case, or a claim of one broker's suite: "kafkatest/buffers-full".
@@ -41,8 +41,8 @@ var rows = sync.OnceValue(func() (all []row) {
 	return all
 })
 
-// Has reports whether a case is in the core. A claim, whose name is PACKAGE/CLAIM/CLIENT, is in it with every
-// client. If the package is not named after a broker, as a user's may not be, the claim of any broker counts.
+// Has reports whether a case is in the core. For a claim, named PACKAGE/CLAIM/CLIENT, the client is ignored. If the
+// package is not named after a broker, as with a user's package, the claim of any broker matches.
 func Has(name string) bool {
 	return slices.ContainsFunc(rows(), func(r row) bool { return r.covers(name) && r.cpuSeconds <= float64(r.bugs*maxSecondsPerBug) })
 }
@@ -57,7 +57,7 @@ func (r row) covers(name string) bool {
 	return claim == parts[1] && (named == "" || named == broker)
 }
 
-// brokerOf returns the broker that the name of a package begins with, or nothing.
+// brokerOf returns the broker name with which pkg begins, or "".
 func brokerOf(pkg string) string {
 	return seq.Find([]string{"kafka", "pulsar", "rocketmq"}, func(broker string) bool { return strings.HasPrefix(pkg, broker) })
 }

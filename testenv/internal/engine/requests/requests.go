@@ -1,5 +1,5 @@
-// Package requests is the form of a broker's request table. Each suite has one table, from which it derives the
-// trials of the sweep and the faults of episodes, so both know a request by the same name.
+// Package requests defines the table of a broker's requests. Each suite derives both its sweep trials and its episode
+// faults from one table, so that both use the same request names.
 package requests
 
 import (
@@ -19,19 +19,19 @@ type Row[W any] struct {
 	Wire W
 	// Sweep is nil if the sweep leaves the request out.
 	Sweep Phases
-	// Weights, AtStart and Causes are those of [explore.Request]. Without weights, episodes leave the request out.
+	// Weights, AtStart and Causes are copied to [explore.Request]. If Weights is nil, episodes omit the request.
 	Weights map[schedule.Kind]int
 	AtStart bool
 	Causes  []string
 }
 
-// Phases has the parts of a client that send a request, each with its [trial.Request.Phases].
+// Phases maps each part of a client that sends a request to its [trial.Request.Phases].
 type Phases = map[conformance.Part][]sweep.Phase
 
-// Table has the requests of one protocol. The schedule of a seed depends on their order.
+// Table lists the requests of one protocol. Their order determines which schedule a seed produces.
 type Table[W any] []Row[W]
 
-// Episodes returns the requests of episodes. complete adds the faults of a row.
+// Episodes returns the requests that episodes use. It calls complete to add each request's faults.
 func (t Table[W]) Episodes(complete func(*explore.Request, W)) (all []explore.Request) {
 	for _, row := range t {
 		if row.Weights != nil {
@@ -43,10 +43,10 @@ func (t Table[W]) Episodes(complete func(*explore.Request, W)) (all []explore.Re
 	return all
 }
 
-// Swept returns the requests of the sweep. complete adds the faults of a row. A request that both parts send
-// becomes two, such as "consumer-metadata" and "producer-metadata".
+// Swept returns the requests of the sweep, and calls complete to add each request's faults. A request that both
+// producers and consumers send appears twice, as in "consumer-metadata" and "producer-metadata".
 //
-// The trials of the requests in first start in that order. The others follow, the consumer's before the producer's.
+// The requests named in first come first, in that order, followed by the consumer's and then the producer's.
 func Swept[W any, D conformance.Driver](t Table[W], complete func(*trial.Request[D], W), first ...string) []trial.Request[D] {
 	prefixes := map[conformance.Part]string{conformance.Consumer: "consumer-", conformance.Producer: "producer-"}
 	var all []trial.Request[D]

@@ -1,5 +1,5 @@
-// Package tablestest pins what follows from a broker's request tables: the names of trials, and the schedules of
-// seeds. Users keep both in their tests and settings, so a change to a table must not alter them by accident.
+// Package tablestest pins the trial names and seeded schedules that a broker's request tables produce. Users keep both
+// in their tests and settings, so a change to a table must not alter them by accident.
 package tablestest
 
 import (
@@ -22,8 +22,8 @@ var update = flag.Bool("update-tables", false, "rewrite the golden files of tria
 
 const seeds = 3000
 
-// Compare fails the test unless a golden file describes the sweep and the requests of episodes. The file has a
-// count and a digest for each request, and for the schedules of each kind.
+// Compare checks the sweep and the episodes' requests against a golden file. The file has a count and a digest for each
+// request and each kind of schedule.
 func Compare[D conformance.Driver](t *testing.T, file string, sweep trial.Sweep[D], requests []explore.Request) {
 	t.Helper()
 	var got strings.Builder

@@ -72,7 +72,8 @@ func (r Range) Contains(version string) bool {
 
 var brokerRelease = regexp.MustCompile(`^\d+\.\d+\.\d+`)
 
-// OfBroker returns the version of a broker as ranges have it, such as v0.8.2 for 0.8.2.1, or "" if it names no release.
+// OfBroker converts a broker version to the form used in ranges, such as v0.8.2 for 0.8.2.1. It returns "" if the
+// version is not a release.
 func OfBroker(version string) string {
 	return semver.Canonical("v" + brokerRelease.FindString(version))
 }

@@ -7,9 +7,8 @@ import (
 	"testing"
 )
 
-// Command returns a command that runs a program with a new file system mounted at a directory.
-// The mount options are like "size=1m,noexec". No other program sees the file system. The test is
-// skipped if its user may not mount one.
+// Command returns a command that runs a program with a private tmpfs mounted at dir, with mount options such as
+// "size=1m,noexec". It skips the test if the user may not mount a file system.
 func Command(t testing.TB, options, dir, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	mount, err := exec.LookPath("mount")

@@ -1,5 +1,5 @@
-// Package leaktest fails a package whose tests leave goroutines running. A library for this would be a requirement that
-// all users inherit.
+// Package leaktest fails a package whose tests leave goroutines running. It avoids a third-party dependency, which all
+// users would inherit.
 package leaktest
 
 import (
