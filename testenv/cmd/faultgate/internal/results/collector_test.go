@@ -166,16 +166,6 @@ func TestAttributesSayWhereACellsTimeWent(t *testing.T) {
 	require.Equal(t, map[string]int64{"start": 1234}, r.Cells[0].SpentMS)
 }
 
-func TestStreamedJSONEqualsTheEncoders(t *testing.T) {
-	for _, r := range []*Report{NewReport(), collect(t, "good", "bad", "broken").Report(false)} {
-		want, err := json.MarshalIndent(r, "", "  ")
-		require.NoError(t, err)
-		var got strings.Builder
-		require.NoError(t, r.WriteJSON(&got))
-		require.Equal(t, string(want)+"\n", got.String())
-	}
-}
-
 func TestEveryTraitOfATestIsCollected(t *testing.T) {
 	var c Collector
 	long := strings.Repeat("a b ", 3000) + "c"

@@ -1,0 +1,147 @@
+package results
+
+import (
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// Cell is the result of one case with one client, broker and runtime.
+type Cell struct {
+	Case string `json:"case"`
+	// Kind is empty for tests and reports of earlier versions. The methods of Cell then derive it from the name.
+	Kind evidence.Kind `json:"kind,omitempty"`
+	// Claim is a sentence that states what must hold. Reports of earlier versions have none.
+	Claim string `json:"claim,omitempty"`
+	// ClaimID and Subject are the short names of the claim and the client, if the case belongs to a conformance suite.
+	ClaimID       string `json:"claim_id,omitempty"`
+	Subject       string `json:"subject,omitempty"`
+	Issue         string `json:"issue"`
+	Package       string `json:"package"`
+	Test          string `json:"test"`
+	Client        string `json:"client"`
+	ClientVersion string `json:"client_version"`
+	// BuiltOn names the libraries under a wrapper: "MODULE VERSION", joined by ", ".
+	BuiltOn       string `json:"built_on,omitempty"`
+	Broker        string `json:"broker"`
+	BrokerVersion string `json:"broker_version"`
+	// BrokerUpgradedTo is the version that the test restarted the broker with, or empty.
+	BrokerUpgradedTo string `json:"broker_upgraded_to,omitempty"`
+	// ProxyVersion is the version of a Pulsar proxy in front of the broker, or empty.
+	ProxyVersion string `json:"proxy_version,omitempty"`
+	Runtime      string `json:"runtime"`
+	// With names the requested versions. Empty means those of go.mod and the settings. A case that specifies its own
+	// broker shows the same result for several values.
+	With    string           `json:"with,omitempty"`
+	Verdict evidence.Verdict `json:"verdict"`
+	AtFault evidence.Blame   `json:"at_fault"`
+	// NoFault reports whether the case declares that it injects no fault. Reports of earlier versions lack it.
+	NoFault bool `json:"no_fault,omitempty"`
+	// RecoveryMS is nil unless the case recovered and measured the recovery time.
+	RecoveryMS *int64 `json:"recovery_ms"`
+	// BudgetMS is nil if the case never reached its wait for recovery.
+	BudgetMS *int64 `json:"budget_ms"`
+	// Recoveries has the recovery time of each wait, by the wait's label. Reports of earlier versions have none.
+	Recoveries map[string]evidence.Recovery `json:"recoveries,omitempty"`
+	// KnownBad is the evidence for which this combination is listed as failing.
+	KnownBad string `json:"known_bad,omitempty"`
+	// FixedIn is the first release of the client that is known to fix that failure.
+	FixedIn string `json:"fixed_in,omitempty"`
+	// Helps is the workaround for a listed failure. Reported is the upstream report of an unfixed failure.
+	Helps    string `json:"helps,omitempty"`
+	Reported string `json:"reported,omitempty"`
+	// Sometimes names the wait that fails, if this combination is listed as failing intermittently.
+	Sometimes string `json:"sometimes,omitempty"`
+	Reason    string `json:"reason,omitempty"`
+	// ReasonKind classifies the reason for programs, and FailedWait is the label of the failed wait. Both are empty if
+	// testenv did not report them.
+	ReasonKind evidence.ReasonKind `json:"reason_kind,omitempty"`
+	FailedWait string              `json:"failed_wait,omitempty"`
+	// FailedChecks are all failures of the run, in order. Reports of earlier versions have none.
+	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
+	// Warnings are the advisory checks that failed.
+	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
+	// Traits are the observed behaviors of the client, for a comparison.
+	Traits []evidence.Trait `json:"traits,omitempty"`
+	// Details explain the verdict.
+	Details evidence.Details `json:"details,omitzero"`
+	// Replay is the command that reruns a case that failed or warned.
+	Replay string `json:"replay,omitempty"`
+	// Output is the end of a failed test's output, if the test failed its own assertion.
+	Output   string           `json:"output,omitempty"`
+	Evidence map[string]int64 `json:"evidence"`
+	// SpentMS says where the test's time went: prepare (downloads, images, class
+	// archives), queue (other brokers' starts), start, scenario (fault and
+	// observation), recovery, cleanup.
+	SpentMS map[string]int64 `json:"spent_ms"`
+	// Artifacts is the directory of the test's artifacts, or empty.
+	Artifacts string `json:"artifacts"`
+	// ElapsedMS is how long the test took, the broker's start included; 0 if that is unknown.
+	ElapsedMS int64 `json:"elapsed_ms"`
+	// Result is the result from go test: pass, fail, skip, or cut off.
+	Result string `json:"result"`
+
+	listing listing
+	// pairedAs replaces Test when the cell is paired with that of the other side. See [Report.PairAcross].
+	pairedAs string
+	// crashed marks a case that crashed its process, and absent a placeholder for one that the base lacks.
+	crashed, absent bool
+}
+
+// listing has what only a listing run reports. The combinations are JSON.
+type listing struct {
+	knownBad, knownGood, knownTrials string
+	about                            evidence.About
+}
+
+// Accepted reports whether go test let the case pass although it did not recover: it
+// is listed as known-bad and open.
+func (c Cell) Accepted() bool { return c.Verdict == evidence.NotRecovered && c.Result == skipped }
+
+// Outcome is what a cell means for the run.
+type Outcome string
+
+// The outcomes, the worst first.
+const (
+	Failed        Outcome = "failed"
+	Untold        Outcome = "environment"
+	FailsAsListed Outcome = "fails as listed"
+	LeftOut       Outcome = "not run"
+	Held          Outcome = "recovered"
+)
+
+// Outcome classifies the cell by its verdict and its go test result.
+func (c Cell) Outcome() Outcome {
+	switch {
+	case c.Accepted():
+		return FailsAsListed
+	// A claim that holds although it is listed as known-bad fails its test.
+	case c.Verdict == evidence.NotRecovered, c.Verdict == evidence.Recovered && c.Result == failed:
+		return Failed
+	case c.Verdict == evidence.Recovered:
+		return Held
+	case c.Verdict == evidence.NotRun && c.Result != failed:
+		return LeftOut
+	}
+	return Untold
+}
+
+// IsFaultless reports whether the case injects no fault.
+func (c Cell) IsFaultless() bool { return c.NoFault || Entry{ClaimID: c.ClaimID}.IsFeature() }
+
+// ClientName returns the client's common name.
+func (c Cell) ClientName() string { return evidence.LibraryName(c.Client) }
+
+// Version returns the client's version, and for a wrapper the libraries under it.
+func (c Cell) Version() string {
+	if c.BuiltOn == "" {
+		return c.ClientVersion
+	}
+	return strings.TrimSpace(strings.TrimPrefix(c.ClientVersion, "unversioned") + " with " + c.BuiltOn)
+}
+
+// Claimed reports whether the cell belongs to a claim grid.
+func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
+
+// TestFailed reports whether go test failed the test.
+func (c Cell) TestFailed() bool { return c.Result == failed }
