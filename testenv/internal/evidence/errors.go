@@ -40,6 +40,16 @@ func (f *FailedCheck) AdoptCause(err error) {
 	}
 }
 
+// HintedError is a probe's error with a hint about the client's settings. The hint is not part of
+// the message: testenv adds it unless the failure is a known bug.
+type HintedError struct {
+	Err  error
+	Hint string
+}
+
+func (e *HintedError) Error() string { return e.Err.Error() }
+func (e *HintedError) Unwrap() error { return e.Err }
+
 // UnprovenError is a reason why a test can prove nothing about client or broker.
 type UnprovenError struct {
 	Kind   ReasonKind
@@ -60,26 +70,3 @@ func Unproven(kind ReasonKind, format string, args ...any) error {
 
 func (u *UnprovenError) Error() string   { return u.Reason }
 func (u *UnprovenError) Unwrap() []error { return u.causes }
-
-// Trace is what happened to one record that violates a check.
-type Trace struct {
-	Record string       `json:"record"`
-	Events []TraceEvent `json:"events"`
-}
-
-// TraceEvent is a send, an acknowledgement, a delivery, a commit or a fault.
-type TraceEvent struct {
-	// MS counts from the beginning of the workload.
-	MS   int64  `json:"ms"`
-	Kind string `json:"kind"`
-	Text string `json:"text,omitempty"`
-}
-
-// TracedError is the error of a check about records. Trace is called only if the check fails with it.
-type TracedError struct {
-	Err   error
-	Trace func() *Trace
-}
-
-func (e *TracedError) Error() string { return e.Err.Error() }
-func (e *TracedError) Unwrap() error { return e.Err }

@@ -107,22 +107,3 @@ func (f FailedCheck) Label() string {
 	}
 	return f.String()
 }
-
-// KeepGoing is the environment variable that, set to 1, makes a case run its remaining checks after
-// any failed one. It is not a BROKERFAULT_ setting, because older versions of testenv reject
-// settings that they do not know.
-const KeepGoing = "FAULTGATE_KEEP_GOING"
-
-// Overtime is the environment variable with a duration for which a stalled wait is watched after it
-// has failed, to distinguish a late recovery from none. The check fails either way.
-const Overtime = "FAULTGATE_OVERTIME"
-
-// HintedError is a probe's error with a hint about the client's settings. The hint is not part of
-// the message: testenv adds it unless the failure is a known bug.
-type HintedError struct {
-	Err  error
-	Hint string
-}
-
-func (e *HintedError) Error() string { return e.Err.Error() }
-func (e *HintedError) Unwrap() error { return e.Err }

@@ -1,0 +1,36 @@
+package evidence
+
+// KindAttr is the test attribute that holds a [Kind]. Its first value counts: a sweep or an exploration sets it
+// before it creates the Env, which sets [PlainCase].
+const KindAttr = "kind"
+
+// Kind says how a comparison runs and repeats a case.
+type Kind string
+
+// The kinds of cases.
+const (
+	// PlainCase is an incident case or a claim.
+	PlainCase Kind = "case"
+	// SweepCase is the fault-free run of a sweep, whose trials follow from it.
+	SweepCase Kind = "sweep"
+	// ExplorationCase runs random episodes. Its trials are the schedules that have failed, so it may have none.
+	ExplorationCase Kind = "exploration"
+	// TrialCase is a trial of a sweep or an exploration. It is named PARENT/TRIAL.
+	TrialCase Kind = "trial"
+)
+
+// About says which versions the verdict of a case depends on. Package testenv documents the values.
+type About string
+
+// The zero value is both client and broker.
+const (
+	AboutClient  About = "client"
+	AboutBroker  About = "broker"
+	AboutRelease About = "release"
+)
+
+// Client reports whether another version of the client can change the verdict.
+func (a About) Client() bool { return a != AboutBroker && a != AboutRelease }
+
+// Broker reports whether another version of the broker, in the settings, can change the verdict.
+func (a About) Broker() bool { return a != AboutClient && a != AboutRelease }

@@ -1,0 +1,32 @@
+package evidence
+
+import "encoding/json"
+
+// KeepGoing is the environment variable that, set to 1, makes a case run its remaining checks after
+// any failed one. It is not a BROKERFAULT_ setting, because older versions of testenv reject
+// settings that they do not know.
+const KeepGoing = "FAULTGATE_KEEP_GOING"
+
+// Overtime is the environment variable with a duration for which a stalled wait is watched after it
+// has failed, to distinguish a late recovery from none. The check fails either way.
+const Overtime = "FAULTGATE_OVERTIME"
+
+// LockOut is the environment variable with which faultgate controls passes [LockOuts] to the tests.
+const LockOut = "FAULTGATE_LOCK_OUT"
+
+// LockOuts has, by case and by test, the [Details.FaultsEnded] at which the client permanently loses its broker.
+type LockOuts map[string]map[string]int
+
+// LockOutsOf returns none for an empty or invalid value.
+func LockOutsOf(value string) (all LockOuts) {
+	if json.Unmarshal([]byte(value), &all) != nil {
+		return nil
+	}
+	return all
+}
+
+// Variable returns KEY=VALUE.
+func (all LockOuts) Variable() string {
+	value, _ := json.Marshal(all) // Such a map can always be encoded.
+	return LockOut + "=" + string(value)
+}
