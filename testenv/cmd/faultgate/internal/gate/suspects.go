@@ -1,0 +1,46 @@
+package gate
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Suspect is a case that has failed in every run of the head so far, and in no run of the base.
+type Suspect struct {
+	Case string
+	// BaseRuns and HeadRuns are the numbers of additional runs after which the case can block. Both are zero if one
+	// base run should come first, because most failures turn out to occur in both versions.
+	BaseRuns, HeadRuns int
+	// BaseTakes and HeadTakes are the durations of a run. Zero means unknown.
+	BaseTakes, HeadTakes time.Duration
+}
+
+// Takes returns how long a run on both sides takes.
+func (s Suspect) Takes() time.Duration { return max(s.BaseTakes, s.HeadTakes) }
+
+// suspects returns the suspects, the fastest first.
+func (c *Comparison) suspects() (all []Suspect) {
+	isDecided := c.has(Regressed)
+	for _, ch := range c.Changes {
+		if ch.Trial() != "" || !ch.Head.NeedsBase() {
+			continue
+		}
+		s, n := Suspect{Case: ch.Case, HeadTakes: ch.Head.ScenarioTime()}, ch.heaviest()
+		if ch.Base != nil {
+			s.BaseTakes = ch.Base.ScenarioTime()
+		}
+		onlyOnHead := ch.Kind == Unconfirmed && n.Head == n.HeadRuns && n.baseAsBad == 0
+		expected := ch.Base == nil && n.predicted
+		switch {
+		case !isDecided && (onlyOnHead || expected):
+			s.BaseRuns = max(0, n.runsToConfirm()-n.BaseRuns)
+			s.HeadRuns = max(0, n.runsToConfirm()-n.HeadRuns)
+		case ch.Base != nil:
+			continue
+		}
+		all = append(all, s)
+	}
+	slices.SortStableFunc(all, func(a, b Suspect) int { return cmp.Compare(a.Takes(), b.Takes()) })
+	return all
+}

@@ -1,0 +1,103 @@
+package gate
+
+import "github.com/brokerfault/brokerfault/testenv/internal/evidence"
+
+const (
+	// confirmations is how many failures of head prove a regression if base has none in as many runs.
+	confirmations = 3
+	// significance is the p-value at or below which a failure is confirmed. It accepts 4 failures in 5 head runs
+	// against none in 5 base runs, and 5 against 1.
+	significance = 0.025
+)
+
+// weight is the strength of the evidence that a failure is a regression.
+type weight int
+
+const (
+	tolerated weight = iota // allows
+	suspected               // needs further runs
+	confirmed               // blocks
+)
+
+// weight classifies the counts. It treats all symptoms alike, because both versions may have a rare bug that loses
+// data.
+func (n CheckCount) weight() weight {
+	onlyHead := n.baseAsBad == 0
+	switch {
+	case !n.moreOnHead(), n.followsShared:
+		return tolerated
+	case n.chance() <= significance:
+		return confirmed
+	case n.varies():
+		return tolerated
+	case onlyHead && min(n.Head, n.BaseRuns) >= n.runsToConfirm():
+		return confirmed
+	case n.Head == 1 && n.HeadRuns > confirmations:
+		return tolerated
+	case onlyHead, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
+		return suspected
+	}
+	return tolerated
+}
+
+// runsToConfirm returns how many failures of head prove a regression if base has none in as many runs. The run that
+// got a failure listed counts as one. Failures of other cases do not count, since one overloaded broker can cause them all.
+func (n CheckCount) runsToConfirm() int {
+	if n.predicted {
+		return confirmations - 1
+	}
+	return confirmations
+}
+
+// varies reports whether both sides are expected to have the failure in some runs. That includes a consequence,
+// since how far a stalled client gets differs from run to run.
+func (n CheckCount) varies() bool {
+	return n.example.Follows != "" || n.shared || n.sometimes && (n.example.Listed || !n.Symptom.Conclusive())
+}
+
+// seenOnce reports whether a single run of head has a failure that a busy machine does not explain.
+func (n CheckCount) seenOnce() bool {
+	return n.Head == 1 && n.baseAsBad == 0 && n.Symptom != evidence.Stall && !n.example.Warning && !n.varies()
+}
+
+func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
+
+// chance returns the probability that head gets at least its share of the failures if both sides are
+// equally flaky (Fisher's exact test, one-sided).
+func (n CheckCount) chance() float64 {
+	failures, ways := n.Head+n.baseAsBad, 0.0
+	for onHead := n.Head; onHead <= min(failures, n.HeadRuns); onHead++ {
+		ways += binomial(n.HeadRuns, onHead) * binomial(n.BaseRuns, failures-onHead)
+	}
+	return ways / binomial(n.HeadRuns+n.BaseRuns, failures)
+}
+
+func binomial(n, k int) float64 {
+	ways := 1.0
+	for i := range k {
+		ways *= float64(n-i) / float64(i+1)
+	}
+	return ways
+}
+
+// mayCount reports whether the head fails more often than the base, and the failure would count against the head if it
+// occurred in all remaining runs.
+func (n CheckCount) mayCount(left int) bool {
+	worst := n
+	worst.Head, worst.HeadRuns, worst.BaseRuns = n.Head+left, n.HeadRuns+left, n.BaseRuns+left
+	return n.moreOnHead() && worst.weight() > tolerated
+}
+
+// heaviest returns the failure with the strongest evidence of a regression, or a zero count if there is none.
+func (ch Change) heaviest() CheckCount {
+	if ch.Trial() != "" {
+		return ch.strongest()
+	}
+	var found CheckCount
+	for i, n := range ch.Checks {
+		if i == 0 || n.weight() > found.weight() || n.weight() == found.weight() && ch.Kind == SeenOnce && n.seenOnce() {
+			found = n
+		}
+	}
+	return found
+}
