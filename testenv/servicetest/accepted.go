@@ -1,0 +1,52 @@
+package servicetest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+)
+
+// Accepted is a known failure of the service. It is reported, but does not fail the test. Any other failure still does.
+type Accepted struct {
+	// Claim is the claim that fails, such as "sigkill". Empty matches any claim.
+	Claim string
+	// Check is the ID of the check that fails, such as "output/no-loss".
+	Check string
+	// Reason says why the failure is accepted. It is required.
+	Reason string
+}
+
+// acceptable are the checks that can fail after a fault.
+var acceptable = []string{
+	check.OutputNoLoss.ID, check.OutputTimely.ID, check.OutputNoDuplicates.ID, check.OutputOrder.ID, check.ServiceResumes.ID,
+	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID, check.ServiceState.ID,
+}
+
+func (s *spec) checkAccepted() error {
+	for i, a := range s.Accepted {
+		switch {
+		case !slices.Contains(acceptable, a.Check):
+			return fmt.Errorf("accepted failure %d has the unknown check %q: the checks are %s",
+				i+1, a.Check, strings.Join(acceptable, ", "))
+		case a.Claim != "" && !slices.Contains(namesOf(claims), a.Claim):
+			return fmt.Errorf("accepted failure %d has the unknown claim %q: the claims are %s",
+				i+1, a.Claim, strings.Join(namesOf(claims), ", "))
+		case strings.TrimSpace(a.Reason) == "":
+			return fmt.Errorf("accepted failure %d has no reason", i+1)
+		}
+	}
+	return nil
+}
+
+// knownBad lists the accepted failures of a claim. None has to occur, since most losses need a race.
+func (s *spec) knownBad(c claim) (listed []testenv.Combination) {
+	for _, a := range s.Accepted {
+		if a.Claim == "" || a.Claim == c.name {
+			listed = append(listed, testenv.Combination{Check: a.Check, Evidence: a.Reason, Open: "accepted", Sometimes: true})
+		}
+	}
+	return listed
+}
