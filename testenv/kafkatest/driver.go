@@ -43,6 +43,17 @@ type driver struct {
 	watchedSince time.Time
 }
 
+func (f *fixture) newDriver(uses conformance.Feature) *driver {
+	f.t.Helper()
+	if uses == conformance.LeaderMoves {
+		f.requireVersion(2, 4)
+	}
+	d := &driver{fixture: f, consumerSeed: 1, reference: store.KafkaClient(f.env, f.kafka)}
+	d.takeNames()
+	d.topicStore = store.Kafka{Client: d.reference, Topic: d.topic, Group: d.group, Form: f.client.form()}
+	return d
+}
+
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
 
 // Size returns a burst that exceeds the default queues of most clients. The claim "buffers-full" covers the other
