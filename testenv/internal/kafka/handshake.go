@@ -6,27 +6,11 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"net"
 	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/oauth"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
-
-// Protocol is the security protocol of a listener, as Kafka names it.
-type Protocol string
-
-// Plaintext is the protocol of a listener without any security.
-const Plaintext Protocol = "PLAINTEXT"
-
-// TLS reports whether the protocol is encrypted.
-func (p Protocol) TLS() bool { return strings.HasSuffix(string(p), "SSL") }
 
 // HandshakeOver returns a handshake for a security protocol that needs no credentials.
 func HandshakeOver(p Protocol) func(conn net.Conn) error {
@@ -77,75 +61,4 @@ func certificateOf(conn net.Conn) ([]byte, error) {
 		return shown, nil
 	}
 	return nil, err
-}
-
-// Login returns a function that connects as a client with the current credentials: TLS, SASL, and then a request that
-// needs both.
-func (s *Security) Login() func(conn net.Conn) error {
-	user, password := s.Credentials()
-	config, mechanism := s.TLSConfig(), Mechanism(s.mechanism, user, password, Token(time.Minute))
-	return func(conn net.Conn) error {
-		if config != nil {
-			host, _, err := net.SplitHostPort(conn.RemoteAddr().String())
-			if err != nil {
-				return err
-			}
-			config.ServerName = host
-			conn = tls.Client(conn, config)
-		}
-		if err := Authenticate(conn, mechanism); err != nil {
-			return err
-		}
-		_, err := Exchange(conn, kmsg.NewPtrMetadataRequest())
-		return err
-	}
-}
-
-// Mechanism returns the client's side of a SASL mechanism, or nil for an unknown one. Only OAUTHBEARER uses the token.
-func Mechanism(name, user, password, token string) sasl.Mechanism {
-	switch name {
-	case Plain:
-		return plain.Auth{User: user, Pass: password}.AsMechanism()
-	case Scram256:
-		return scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
-	case Scram512, AllMechanisms: // the last that [Security.AddUser] adds
-		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
-	case OAuthBearer:
-		return oauth.Auth{Token: token}.AsMechanism()
-	}
-	return nil
-}
-
-// Authenticate authenticates on a new connection, unless the mechanism is nil.
-func Authenticate(conn net.Conn, mechanism sasl.Mechanism) error {
-	if mechanism == nil {
-		return nil
-	}
-	if err := login(conn, mechanism); err != nil {
-		return fmt.Errorf("authenticate with %s: %w", mechanism.Name(), err)
-	}
-	return nil
-}
-
-// login authenticates with the requests of KIP-152.
-func login(conn net.Conn, mechanism sasl.Mechanism) error {
-	response, err := Exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism.Name()})
-	if err != nil {
-		return err
-	}
-	if err := kerr.ErrorForCode(response.(*kmsg.SASLHandshakeResponse).ErrorCode); err != nil {
-		return err
-	}
-	session, message, err := mechanism.Authenticate(context.Background(), conn.RemoteAddr().String())
-	for done := false; err == nil && !done; {
-		if response, err = Exchange(conn, &kmsg.SASLAuthenticateRequest{SASLAuthBytes: message}); err != nil {
-			break
-		}
-		challenge := response.(*kmsg.SASLAuthenticateResponse)
-		if err = kerr.ErrorForCode(challenge.ErrorCode); err != nil {
-			break
-		}
-		done, message, err = session.Challenge(challenge.SASLAuthBytes)
-	}
-	return err
 }

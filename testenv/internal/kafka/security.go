@@ -17,6 +17,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 )
 
+// Protocol is the security protocol of a listener, as Kafka names it.
+type Protocol string
+
+// Plaintext is the protocol of a listener without any security.
+const Plaintext Protocol = "PLAINTEXT"
+
+// TLS reports whether the protocol is encrypted.
+func (p Protocol) TLS() bool { return strings.HasSuffix(string(p), "SSL") }
+
 // The SASL mechanisms, as Kafka names them.
 const (
 	Plain       = "PLAIN"
