@@ -1,34 +1,26 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -262,233 +254,4 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 		s.note("%s", note)
 	}
 	return report
-}
-
-// printReading shows how a valid service was read. It omits the values of variables.
-func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) error {
-	claims, fixed, _ := v.Plan() // newRun has checked it
-	var variables []string
-	for _, variable := range v.Env {
-		name, _, _ := strings.Cut(variable, "=")
-		variables = append(variables, name)
-	}
-	accepted := seq.Map(v.Accepted, func(a servicetest.Accepted) string { return strings.TrimSpace(a.Claim + " " + a.Check) })
-	// One call hides the values in all words, none of which can have a NUL.
-	hide := func(words ...string) []string {
-		if hidden := v.Redact(strings.Join(words, "\x00")); hidden != "" {
-			return strings.Split(hidden, "\x00")
-		}
-		return nil
-	}
-	text, fields := "the service is valid; nothing was started\n", map[string][]string{}
-	for _, field := range []struct {
-		name  string
-		words []string
-	}{
-		{"broker", []string{s.broker}},
-		{"image", hide(v.Image)},
-		{"command", hide(v.Command...)},
-		{"env", variables},
-		{"in", hide(s.in...)},
-		{"out", hide(s.out...)},
-		{"dead-letter", hide(v.DeadLetter)},
-		{"group", hide(v.Group)},
-		{"message", hide(v.Message)},
-		{"header", hide(v.Headers...)},
-		{"verify", hide(v.Verify)},
-		{"promises", promisesOf(v)},
-		{"accept", accepted},
-		{"claims", claims},
-	} {
-		if len(field.words) > 0 {
-			fields[field.name] = field.words
-			text += fmt.Sprintf("%-12s %s\n", field.name, escape.Terminal(shellescape.QuoteCommand(field.words)))
-		}
-	}
-	if fixed != "" {
-		text += "the claims run one at a time, because " + fixed + " is fixed\n"
-	}
-	if s.json {
-		return json.NewEncoder(c.OutOrStdout()).Encode(fields)
-	}
-	_, err := fmt.Fprint(c.OutOrStdout(), text)
-	return err
-}
-
-func promisesOf(v servicetest.Service) (promises []string) {
-	if v.ExactlyOnce {
-		promises = append(promises, "exactly-once")
-	}
-	if v.Ordered {
-		promises = append(promises, "ordered")
-	}
-	return promises
-}
-
-// baseOf derives the base's deployment from the head's and --base.
-func (s *serviceCommand) baseOf(head deployment) deployment {
-	_, err := os.Stat(s.base)
-	switch {
-	case s.base == "":
-		return head
-	case head.image != "":
-		return deployment{s.base, head.command}
-	case err == nil, len(strings.Fields(s.base)) == 1:
-		return deployment{command: append([]string{s.base}, head.command[1:]...)}
-	}
-	return deployment{command: strings.Fields(s.base)}
-}
-
-// words returns the image, if there is one, and the command.
-func (d deployment) words() []string { return append(strings.Fields(d.image), d.command...) }
-
-// compare runs both sides, and repeats the claims that differ until the gate can decide.
-func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
-	is := deployment{head.Service.Image, head.Service.Command}
-	was := s.baseOf(is)
-	baseBroker := cmp.Or(s.baseBroker, s.broker)
-	if name, _, _ := strings.Cut(baseBroker, "="); name != head.Service.Broker {
-		return fmt.Errorf("--base-broker %q: it takes another version of %s", baseBroker, head.Service.Broker)
-	}
-	if baseBroker == s.broker && slices.Equal(was.words(), is.words()) {
-		return errors.New("base and head have the same command and the same broker: nothing changes")
-	}
-	base, err := s.newRun(c, "--base-broker", baseBroker, was)
-	if err != nil {
-		return fmt.Errorf("the base: %w", err)
-	}
-	name := func(d deployment, broker string) string {
-		words := d.words()
-		if s.baseBroker == "" {
-			return shellescape.QuoteCommand(words[:differsUpTo(was.words(), is.words(), len(words))])
-		}
-		return words[0] + " on " + broker
-	}
-	baseName, headName := s.service.Redact(name(was, baseBroker)), s.service.Redact(name(is, s.broker))
-	// The gate pairs the cases by name.
-	head.Service.Name = head.Service.CaseName()
-	base.Service.Name = head.Service.Name
-
-	plan := &comparison.Plan{
-		Suite: &suite.Suite{Stderr: s.display}, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
-		Parallel: 1, Policy: gate.Policy{Strict: s.strict},
-	}
-	claims, _, _ := head.Service.Plan() // newRun has checked it
-	for _, claim := range claims {
-		plan.Cases = append(plan.Cases, results.Entry{Case: path.Join("service", claim, head.Service.Name), ClaimID: claim})
-	}
-	plan.Execute = func(ctx context.Context, side *comparison.Side, cases results.Catalogue) *results.Report {
-		if side == &plan.Base {
-			return s.runSide(ctx, base, baseName, cases)
-		}
-		return s.runSide(ctx, head, headName, cases)
-	}
-	result, both, err := plan.Run(c.Context())
-	if err != nil {
-		return err
-	}
-	return s.print(c, s.withNotes(ofComparison(result, both, about{})), result.ExitCode())
-}
-
-// runSide runs some claims once on the side with this name.
-func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
-	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
-	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
-		run.Service.Claims = seq.Map(cases, func(e results.Entry) string { return e.ClaimID })
-	}
-	report := s.report(ctx, run)
-	for i := range report.Cells {
-		report.Cells[i].With = name
-	}
-	return report
-}
-
-// differsUpTo returns the length of the shortest prefix that distinguishes two commands, at most limit.
-func differsUpTo(a, b []string, limit int) int {
-	n := 0
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return min(n+1, limit)
-}
-
-// replayLine returns the shell command that runs some claims of one build on one broker. It refers to the values of
-// -env through shell variables.
-func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []string, d deployment) string {
-	words := append(decisiveSettings(), "faultgate service")
-	if len(claims) > 0 {
-		words = append(words, "-claim", strings.Join(claims, ","))
-	}
-	if c.Flags().Changed("broker") || broker != s.broker {
-		words = append(words, "-broker", shellescape.Quote(broker))
-	}
-	if c.Flags().Changed("image") || d.image != s.service.Image {
-		words = append(words, "-image", shellescape.Quote(d.image))
-	}
-	c.Flags().Visit(func(f *pflag.Flag) {
-		for _, v := range valuesOf(f) {
-			switch {
-			case slices.Contains(onlyOutput, f.Name):
-			case slices.Contains([]string{"broker", "image", "claim", "base", "base-broker", "strict"}, f.Name):
-			case f.Name == "env":
-				words = append(words, "-env", quoteVariable(v))
-			case f.Name == "file": // The shell lacks the file's variables, and the name of a file is no secret.
-				words = append(words, "-file", shellescape.Quote(v))
-			case f.Value.Type() != "bool":
-				words = append(words, "-"+f.Name, quoteWithoutSecrets(v, s.service.Env))
-			case v == "true":
-				words = append(words, "-"+f.Name)
-			case s.file != "":
-				words = append(words, "-"+f.Name+"=false")
-			}
-		}
-	})
-	if slices.Equal(d.command, s.fileCommand) {
-		return strings.Join(words, " ")
-	}
-	words = append(words, "--")
-	for _, word := range d.command {
-		words = append(words, quoteWithoutSecrets(word, s.service.Env))
-	}
-	return strings.Join(words, " ")
-}
-
-var (
-	onlyPlaceholders = regexp.MustCompile(`^(\{[a-z][a-z0-9_]*\})*$`)
-	notInShellNames  = regexp.MustCompile(`^[0-9]|\W`)
-)
-
-// fromShell returns a shell expansion of the variable that fails if it is unset.
-func fromShell(name string) string {
-	return `"${` + notInShellNames.ReplaceAllString(name, "_") + `?}"`
-}
-
-func quoteVariable(variable string) string {
-	name, value, _ := strings.Cut(variable, "=")
-	if onlyPlaceholders.MatchString(value) {
-		return shellescape.Quote(variable)
-	}
-	return shellescape.Quote(name+"=") + fromShell(name)
-}
-
-// quoteWithoutSecrets quotes a word that may repeat the value of a variable.
-func quoteWithoutSecrets(word string, env []string) string {
-	redacted := servicetest.Service{Env: env}.Redact(word)
-	if redacted == word {
-		return shellescape.Quote(word)
-	}
-	for _, variable := range env {
-		name, value, _ := strings.Cut(variable, "=")
-		if !strings.Contains(word, value) || !strings.Contains(redacted, "${"+name+"}") {
-			continue
-		}
-		parts := strings.Split(word, value)
-		for i, part := range parts {
-			if part != "" {
-				parts[i] = quoteWithoutSecrets(part, env)
-			}
-		}
-		return strings.Join(parts, fromShell(name))
-	}
-	return shellescape.Quote(redacted)
 }

@@ -62,30 +62,6 @@ func TestServiceReportsTheClaimsOfItsOwnProcess(t *testing.T) {
 	assert.NotContains(t, cases, "service/sigkill/sh")
 }
 
-func TestServiceReplayTakesValuesFromTheShell(t *testing.T) {
-	const password = `it's "$ecret"`
-	t.Setenv("BROKERFAULT_LIST", "1")
-	t.Setenv("db_password", password)
-	t.Setenv("PIN", "42")
-	args := []string{"-env", "db.password=" + password, "-env", "PIN=42", "-env", "B={brokers}", "-in", "a", "-out", "b", "--", "/bin/sh", "-p=" + password}
-	stdout, _ := says(t, results.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
-	var report results.Report
-	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
-	assert.NotContains(t, stdout, "ecret")
-	_, line, _ := strings.Cut(report.Origins[0].Command, "-broker kafka ")
-	assert.NotContains(t, line, "42")
-	assert.Equal(t, args, inShell(t, line))
-}
-
-func TestServiceReplayNamesItsFileAlthoughAVariableHasThatValue(t *testing.T) {
-	t.Setenv("BROKERFAULT_LIST", "1")
-	t.Chdir(t.TempDir())
-	const file = "broker: kafka\ncommand: /bin/sh {brokers}\nin: a\nout: b\nenv: {PROFILE: staging}\n"
-	require.NoError(t, os.WriteFile("staging.yaml", []byte(file), 0o600))
-	stdout, _ := says(t, results.ExitNothingRan, "service", "-json", "-f", "staging.yaml")
-	assert.Contains(t, stdout, "-file staging.yaml")
-}
-
 func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	tier.Harness(t)
 	t.Chdir(t.TempDir())
@@ -196,17 +172,6 @@ func TestServiceFileHasVariablesAndHeadersAsTyped(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"EMPTY=", "group={group}"}, s.service.Env)
 	assert.Equal(t, []string{"reply-to={out}"}, s.service.Headers)
-}
-
-func TestCheckShowsHowTheFileIsReadAndStartsNothing(t *testing.T) {
-	t.Chdir(t.TempDir())
-	const file = "broker: kafka\ncommand: /bin/sh 'a b' {brokers} hunter\nin: a\nverify: ./verify {accepted}\nenv: {PASSWORD: hunter}\n"
-	require.NoError(t, os.WriteFile(servicefile.Name, []byte(file), 0o600))
-	stdout, _ := says(t, results.ExitOK, "service", "-check", "-f", servicefile.Name)
-	assert.Contains(t, stdout, "/bin/sh 'a b' '{brokers}' '${PASSWORD}'\n")
-	assert.NotContains(t, stdout, "writes-rejected")
-	_, stderr := says(t, exitUsage, "service", "-check", "-f", servicefile.Name, "-broker", "kafka:3.9.2")
-	assert.Contains(t, stderr, "write kafka=3.9.2")
 }
 
 func TestBrokerIsNamedInAnyLetterCase(t *testing.T) {

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"github.com/spf13/cobra"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// compare runs both sides, and repeats the claims that differ until the gate can decide.
+func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
+	is := deployment{head.Service.Image, head.Service.Command}
+	was := s.baseOf(is)
+	baseBroker := cmp.Or(s.baseBroker, s.broker)
+	if name, _, _ := strings.Cut(baseBroker, "="); name != head.Service.Broker {
+		return fmt.Errorf("--base-broker %q: it takes another version of %s", baseBroker, head.Service.Broker)
+	}
+	if baseBroker == s.broker && slices.Equal(was.words(), is.words()) {
+		return errors.New("base and head have the same command and the same broker: nothing changes")
+	}
+	base, err := s.newRun(c, "--base-broker", baseBroker, was)
+	if err != nil {
+		return fmt.Errorf("the base: %w", err)
+	}
+	name := func(d deployment, broker string) string {
+		words := d.words()
+		if s.baseBroker == "" {
+			return shellescape.QuoteCommand(words[:differsUpTo(was.words(), is.words(), len(words))])
+		}
+		return words[0] + " on " + broker
+	}
+	baseName, headName := s.service.Redact(name(was, baseBroker)), s.service.Redact(name(is, s.broker))
+	// The gate pairs the cases by name.
+	head.Service.Name = head.Service.CaseName()
+	base.Service.Name = head.Service.Name
+
+	plan := &comparison.Plan{
+		Suite: &suite.Suite{Stderr: s.display}, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
+		Parallel: 1, Policy: gate.Policy{Strict: s.strict},
+	}
+	claims, _, _ := head.Service.Plan() // newRun has checked it
+	for _, claim := range claims {
+		plan.Cases = append(plan.Cases, results.Entry{Case: path.Join("service", claim, head.Service.Name), ClaimID: claim})
+	}
+	plan.Execute = func(ctx context.Context, side *comparison.Side, cases results.Catalogue) *results.Report {
+		if side == &plan.Base {
+			return s.runSide(ctx, base, baseName, cases)
+		}
+		return s.runSide(ctx, head, headName, cases)
+	}
+	result, both, err := plan.Run(c.Context())
+	if err != nil {
+		return err
+	}
+	return s.print(c, s.withNotes(ofComparison(result, both, about{})), result.ExitCode())
+}
+
+// baseOf derives the base's deployment from the head's and --base.
+func (s *serviceCommand) baseOf(head deployment) deployment {
+	_, err := os.Stat(s.base)
+	switch {
+	case s.base == "":
+		return head
+	case head.image != "":
+		return deployment{s.base, head.command}
+	case err == nil, len(strings.Fields(s.base)) == 1:
+		return deployment{command: append([]string{s.base}, head.command[1:]...)}
+	}
+	return deployment{command: strings.Fields(s.base)}
+}
+
+// words returns the image, if there is one, and the command.
+func (d deployment) words() []string { return append(strings.Fields(d.image), d.command...) }
+
+// runSide runs some claims once on the side with this name.
+func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
+	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
+	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
+		run.Service.Claims = seq.Map(cases, func(e results.Entry) string { return e.ClaimID })
+	}
+	report := s.report(ctx, run)
+	for i := range report.Cells {
+		report.Cells[i].With = name
+	}
+	return report
+}
+
+// differsUpTo returns the length of the shortest prefix that distinguishes two commands, at most limit.
+func differsUpTo(a, b []string, limit int) int {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return min(n+1, limit)
+}
