@@ -126,7 +126,7 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 			if c.hasFailed() {
 				return
 			}
-			c.undergo(f, idle)
+			c.injectAndHeal(f, idle)
 			c.Recovers(budget)
 		}
 	}
@@ -135,8 +135,8 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 // hasFailed reports whether the witness has replaced the client. The case may continue after a listed failure.
 func (c *BusyClient) hasFailed() bool { return c.client.Witness().WasAsked() }
 
-// undergo injects a fault, and heals it if it needs that.
-func (c *BusyClient) undergo(f Fault, idle bool) {
+// injectAndHeal injects a fault, and heals it if it needs that.
+func (c *BusyClient) injectAndHeal(f Fault, idle bool) {
 	e := c.env
 	e.t.Helper()
 	if idle {
@@ -185,8 +185,8 @@ func (c *BusyClient) NeverFailed() {
 
 const (
 	recoversCheck, recoversClaim = "client/recovers", "the same client works steadily again"
-	// unaskedLimit is the minimum recovery budget of a busy client whose recovery the case never checks.
-	unaskedLimit = 45 * time.Second
+	// minUncheckedBudget is the minimum recovery budget of a busy client whose recovery the case never checks.
+	minUncheckedBudget = 45 * time.Second
 )
 
 // Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls of the
@@ -240,7 +240,7 @@ func (c *BusyClient) requireWorkAtEnd() {
 		}
 		e.healActive(func(*lifecycle.Injection) bool { return true })
 	}
-	limit := max(e.settings.Scaled(unaskedLimit), e.faults.Clock.LongestBudget())
+	limit := max(e.settings.Scaled(minUncheckedBudget), e.faults.Clock.LongestBudget())
 	defer e.record.Announce(recoversClaim)()
 	c.takeWitness()
 	c.client.ObserveFromNow(true)

@@ -155,7 +155,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 			r.users = whole.Secrets().(rocketmq.Users)
 		},
 		Ready:  r.roundTrip,
-		Before: r.neededBy,
+		Before: r.startPrecondition,
 		With: func(c lease.Change) (lease.Plan, error) {
 			next := spec
 			next.Config = c.On(spec.Config)
@@ -215,9 +215,9 @@ func (r *RocketMQ) tapCalls(proxyConfig map[string]string) link.Inspector {
 	return rewrite.TLSOfClients(layers, rocketmq.LinkTLS)
 }
 
-// neededBy returns the precondition for starting a node, or nil. The proxy exits immediately if no broker is
+// startPrecondition returns the precondition for starting a node, or nil. The proxy exits immediately if no broker is
 // registered. Brokers and the name server start concurrently.
-func (r *RocketMQ) neededBy(node string) Probe {
+func (r *RocketMQ) startPrecondition(node string) Probe {
 	if !rocketmq.IsProxy(node) {
 		return nil
 	}

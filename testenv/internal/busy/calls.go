@@ -191,8 +191,8 @@ func (c *Calls) StreakBegan() time.Time {
 	return c.since
 }
 
-// troubles returns how many calls have failed, and how many were slow, including one that is in progress.
-func (c *Calls) troubles() (failed, slow int) {
+// failedAndSlow returns how many calls have failed, and how many were slow, including one that is in progress.
+func (c *Calls) failedAndSlow() (failed, slow int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.slowFrom > 0 && !c.pending.IsZero() && time.Since(c.pending) > c.slowFrom {

@@ -135,7 +135,7 @@ func (c *Client) SetWitness(claim string, open Open) {
 func (s *Set) AddTo(r *lifecycle.Reading) {
 	r.BusyClients = int64(len(s.clients))
 	for _, c := range s.clients {
-		failed, slow := c.troubles()
+		failed, slow := c.failedAndSlow()
 		r.FailedCalls += int64(failed)
 		r.SlowCalls += int64(slow)
 	}

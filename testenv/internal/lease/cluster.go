@@ -125,7 +125,7 @@ func (c *cluster) NoteExit(node string, err error) {
 			d.log = evidence.LogTail(n.LogFile(), lastLines)
 		}
 	}
-	d.gaveUp = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
+	d.abortedStart = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
 		return n.Name == node && n.GivesUp != "" && strings.Contains(d.log, n.GivesUp)
 	})
 	c.state.exited(d)
@@ -141,8 +141,8 @@ func (c *cluster) pids() (pids []int) {
 	return pids
 }
 
-// keep saves the data that speeds up later starts. Only the first call has an effect. The cluster must have been ready.
-func (c *cluster) keep(ctx context.Context) (errs error) {
+// saveStartupData saves the data that speeds up later starts. Only the first call has an effect. The cluster must have been ready.
+func (c *cluster) saveStartupData(ctx context.Context) (errs error) {
 	c.kept.Do(func() {
 		for i, n := range c.members {
 			if !c.specs[i].Spare {

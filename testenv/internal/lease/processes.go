@@ -127,7 +127,7 @@ func (s *Selection) eachNodeLink(apply func(*link.Link) error) error {
 func (s *Selection) start(ctx context.Context) error {
 	var starting errgroup.Group
 	for _, n := range s.nodes {
-		if needed := s.neededBy(n.Name()); needed != nil {
+		if needed := s.startPrecondition(n.Name()); needed != nil {
 			if err := starting.Wait(); err != nil {
 				return err
 			}
@@ -161,7 +161,7 @@ func (s *Selection) awaitReady(ctx context.Context) error {
 	var gaveUp runtime.Node
 	_, err := poll.Until(ctx, poll.Options{Budget: s.Scaled(ReadyLimit)}, func(probe context.Context) error {
 		for _, n := range s.nodes {
-			if s.state.takeRestart(n.Name()) {
+			if s.state.takeAbortedStart(n.Name()) {
 				gaveUp = n
 				return nil
 			}
@@ -184,8 +184,8 @@ func (s *Selection) launch(ctx context.Context, n runtime.Node) error {
 	return n.Start(ctx)
 }
 
-// neededBy returns the probe that must succeed before a node starts, or nil.
-func (s *Selection) neededBy(node string) poll.Probe {
+// startPrecondition returns the probe that must succeed before a node starts, or nil.
+func (s *Selection) startPrecondition(node string) poll.Probe {
 	if s.plan.Before == nil {
 		return nil
 	}

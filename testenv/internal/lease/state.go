@@ -46,8 +46,8 @@ const lastLines = 12
 const maxRestarts = 3
 
 type nodeStart struct {
-	gaveUp bool // The node aborted its startup, and needs a restart.
-	times  int  // the number of aborted startups
+	aborted bool // The node aborted its startup, and needs a restart.
+	times   int  // the number of aborted startups
 }
 
 // markDown records that a fault has stopped or paused a node.
@@ -120,15 +120,15 @@ func (s *state) markReady() {
 	maps.Copy(s.mayExit, s.full)
 }
 
-// takeRestart reports whether a node has aborted its startup since the last call.
-func (s *state) takeRestart(node string) bool {
+// takeAbortedStart reports whether a node has aborted its startup since the last call.
+func (s *state) takeAbortedStart(node string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	start := s.starting[node]
-	if start == nil || !start.gaveUp {
+	if start == nil || !start.aborted {
 		return false
 	}
-	start.gaveUp = false
+	start.aborted = false
 	return true
 }
 
@@ -155,8 +155,8 @@ func (s *state) clearDisk(node string) {
 func (s *state) exited(d *ExitError) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if start := s.starting[d.node]; start != nil && d.gaveUp && start.times < maxRestarts {
-		start.gaveUp = true
+	if start := s.starting[d.node]; start != nil && d.abortedStart && start.times < maxRestarts {
+		start.aborted = true
 		start.times++
 		return
 	}
@@ -208,8 +208,8 @@ type ExitError struct {
 	node string
 	err  error
 	log  string
-	// gaveUp means that the log contains the message of an aborted startup (broker.Node.GivesUp).
-	gaveUp bool
+	// aborted means that the log contains the message of an aborted startup (broker.Node.GivesUp).
+	abortedStart bool
 }
 
 func (d *ExitError) Error() string {

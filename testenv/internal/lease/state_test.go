@@ -7,17 +7,17 @@ import (
 )
 
 func TestNodeThatGivesUpItsStartIsStartedAgainThreeTimes(t *testing.T) {
-	h, gaveUp := newState(), &ExitError{node: "proxy", gaveUp: true}
+	h, gaveUp := newState(), &ExitError{node: "proxy", abortedStart: true}
 	h.markStarting("proxy")
-	require.False(t, h.takeRestart("proxy"), "it has not given up")
+	require.False(t, h.takeAbortedStart("proxy"), "it has not given up")
 	for range maxRestarts {
 		h.exited(gaveUp)
-		require.True(t, h.takeRestart("proxy"))
-		require.False(t, h.takeRestart("proxy"), "once for each time")
+		require.True(t, h.takeAbortedStart("proxy"))
+		require.False(t, h.takeAbortedStart("proxy"), "once for each time")
 	}
 	require.True(t, h.alive(), "it is alive so far")
 	h.exited(gaveUp)
-	require.False(t, h.takeRestart("proxy"))
+	require.False(t, h.takeAbortedStart("proxy"))
 	require.False(t, h.alive(), "one that is configured wrong gives up each time")
 }
 
@@ -25,8 +25,8 @@ func TestWhatWasReadyDoesNotGiveUpItsStart(t *testing.T) {
 	h := newState()
 	h.markStarting("proxy")
 	h.markReady()
-	h.exited(&ExitError{node: "proxy", gaveUp: true})
-	require.False(t, h.takeRestart("proxy"))
+	h.exited(&ExitError{node: "proxy", abortedStart: true})
+	require.False(t, h.takeAbortedStart("proxy"))
 	require.False(t, h.alive())
 }
 

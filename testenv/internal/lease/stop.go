@@ -75,7 +75,7 @@ func (l *Lease) release(r verdict.Result) {
 	harmed := s.harmed || s.o.Scope.HasLeftovers()
 	brokerIsCleared := r.Verdict == evidence.Recovered || r.Verdict == evidence.NotRun || r.AtFault == evidence.Client
 	l.closeLinks(harmed || r.Verdict == evidence.NotRecovered)
-	s.o.Scope.Step("keep the head start of "+name, scope.StepLimit, l.keep)
+	s.o.Scope.Step("keep the head start of "+name, scope.StepLimit, l.saveStartupData)
 	// A failure of a Concurrent case affects only its own topics and links.
 	reusable := l.shared && !l.inCohort || !harmed && brokerIsCleared && !l.keepsClients()
 	for _, c := range l.grant.Release(reusable) {
