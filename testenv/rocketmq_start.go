@@ -102,11 +102,11 @@ func (s *RocketMQSpec) pick(h *holder) error {
 // plan returns the plan of a spec in which both versions are set.
 func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	distribution, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
-	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MostBrokers) {
-		err = fmt.Errorf("invalid number of brokers %d: want 1 to %d", spec.Brokers, rocketmq.MostBrokers)
+	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MaxBrokers) {
+		err = fmt.Errorf("invalid number of brokers %d: want 1 to %d", spec.Brokers, rocketmq.MaxBrokers)
 	}
-	if err == nil && (spec.Proxies < 0 || spec.Proxies > rocketmq.MostBrokers) {
-		err = fmt.Errorf("invalid number of proxies %d: want 1 to %d", spec.Proxies, rocketmq.MostBrokers)
+	if err == nil && (spec.Proxies < 0 || spec.Proxies > rocketmq.MaxBrokers) {
+		err = fmt.Errorf("invalid number of proxies %d: want 1 to %d", spec.Proxies, rocketmq.MaxBrokers)
 	}
 	for _, version := range []string{spec.Version, spec.BrokerVersion} {
 		if err == nil && spec.ACL && !rocketmq.HasLogins(version) {

@@ -39,11 +39,11 @@ func (c *Cluster) Settled(ctx context.Context) error {
 // Ready is the readiness probe.
 func (c *Cluster) Ready(ctx context.Context) error {
 	// Kafka 0.8 lists no brokers, not even itself, until a topic exists.
-	if err := c.coordinates(ctx); err != nil {
+	if err := c.findCoordinators(ctx); err != nil {
 		return err
 	}
 	for _, id := range c.Running() {
-		if err := c.complete(ctx, id); err != nil {
+		if err := c.checkMetadata(ctx, id); err != nil {
 			return fmt.Errorf("ask kafka-%d: %w", id, err)
 		}
 		if err := c.Handshake(ctx, NodeName(id), ClientPort, HandshakeOver(c.Protocol)); err != nil {
@@ -53,9 +53,9 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	return c.admitsClients(ctx)
 }
 
-// complete checks one broker's advertised address and its metadata. The metadata must list all running brokers, and a
+// checkMetadata checks one broker's advertised address and its metadata. The metadata must list all running brokers, and a
 // leader for every partition that one of them could lead.
-func (c *Cluster) complete(ctx context.Context, id int) error {
+func (c *Cluster) checkMetadata(ctx context.Context, id int) error {
 	known, err := Metadata(ctx, c.Admin(id))
 	if err != nil {
 		return err
@@ -121,8 +121,8 @@ func (c *Cluster) advertises(ctx context.Context, id int, known string) error {
 	return nil
 }
 
-// coordinates looks up the coordinators, which creates the internal topics.
-func (c *Cluster) coordinates(ctx context.Context) error {
+// findCoordinators looks up the coordinators, which creates the internal topics.
+func (c *Cluster) findCoordinators(ctx context.Context) error {
 	if c.Before(0, 8, 2) {
 		return nil // these brokers have no coordinators
 	}

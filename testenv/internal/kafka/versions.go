@@ -121,7 +121,7 @@ func (h *headerReader) Pass(data []byte) {
 			break
 		}
 		size, key, version := binary.BigEndian.Uint32(h.header[:]), binary.BigEndian.Uint16(h.header[4:]), binary.BigEndian.Uint16(h.header[6:])
-		if h.foreign = size < 8 || size >= framing.MostBytes || key >= framing.Types || version >= 100; !h.foreign {
+		if h.foreign = size < 8 || size >= framing.MaxFrameBytes || key >= framing.Types || version >= 100; !h.foreign {
 			h.requests.add(int16(key), int16(version))
 			h.filled, h.left = 0, int(size)-4
 		}

@@ -79,13 +79,13 @@ func tryDial(ctx context.Context, address string, timeout time.Duration) error {
 func (s *Selection) CutOneWay(d link.Direction, name string) fault.Steps {
 	dropped := func(l *link.Link) int64 {
 		if d == link.Up {
-			return l.Counts().SwallowedUp
+			return l.Counts().DroppedUp
 		}
-		return l.Counts().SwallowedDown
+		return l.Counts().DroppedDown
 	}
 	return s.onLinks(linkFault{
 		kind:  name,
-		apply: infallible(func(l *link.Link) { l.Swallow(d) }),
+		apply: infallible(func(l *link.Link) { l.Drop(d) }),
 		undo:  infallible(func(l *link.Link) { l.Deliver(d) }),
 		proof: func(ctx context.Context, at LinkPort) error {
 			before := dropped(at.Link)
@@ -312,7 +312,7 @@ func WasClosed(conn net.Conn) error {
 
 // DropsAll returns nil if the link drops the data sent on conn, and conn stays open until limit has passed.
 func (at LinkPort) DropsAll(conn net.Conn, limit time.Duration) error {
-	before := at.Link.Counts().SwallowedUp
+	before := at.Link.Counts().DroppedUp
 	if err := conn.SetDeadline(time.Now().Add(limit)); err != nil {
 		return err
 	}
@@ -321,7 +321,7 @@ func (at LinkPort) DropsAll(conn net.Conn, limit time.Duration) error {
 	if _, err := io.Copy(io.Discard, conn); !errors.Is(err, os.ErrDeadlineExceeded) {
 		return fault.Found("the connection is not silent, but has ended: %w", errors.Join(handshake, err))
 	}
-	if at.Link.Counts().SwallowedUp == before {
+	if at.Link.Counts().DroppedUp == before {
 		return errors.New("the connection is not silent: the link has passed on what was sent")
 	}
 	return nil

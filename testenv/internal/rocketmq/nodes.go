@@ -31,8 +31,8 @@ const (
 	// storeDir is the broker's data directory, below the node's own.
 	storeDir = "store"
 
-	// MostBrokers is the maximum number of brokers.
-	MostBrokers = 9
+	// MaxBrokers is the maximum number of brokers.
+	MaxBrokers = 9
 
 	// ClusterName is the name of the cluster, and of a topic that every broker of the cluster has.
 	ClusterName = "DefaultCluster"

@@ -114,7 +114,7 @@ func without(data []byte, key uint16) []byte {
 		size := binary.BigEndian.Uint32(data)
 		theirs := binary.BigEndian.Uint16(data[4:])
 		version := binary.BigEndian.Uint16(data[6:])
-		if size < 8 || size >= framing.MostBytes || theirs >= framing.Types || version >= mostVersion {
+		if size < 8 || size >= framing.MaxFrameBytes || theirs >= framing.Types || version >= maxVersion {
 			break
 		}
 		n := min(framing.SizeBytes+int(size), len(data))

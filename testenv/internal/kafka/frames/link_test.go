@@ -159,7 +159,7 @@ func TestNothingIsLostOrReorderedWhileRulesChange(t *testing.T) {
 	conn := dial(t, l.Address())
 	// This is many more than any client has in flight, but not so many that the link forgets
 	// some.
-	inFlight := make(chan struct{}, framing.MostOpen/2)
+	inFlight := make(chan struct{}, framing.MaxInFlight/2)
 	stop, changed := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(changed)

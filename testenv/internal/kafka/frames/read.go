@@ -12,8 +12,8 @@ import (
 const (
 	requestBytes  = framing.SizeBytes + 2 + 2 + 4 // key, version, correlation ID
 	responseBytes = framing.SizeBytes + 4         // correlation ID
-	// mostVersion is well above the version of any API.
-	mostVersion = 100
+	// maxVersion is well above the version of any API.
+	maxVersion = 100
 )
 
 // New returns rules for Kafka's frames.
@@ -26,7 +26,7 @@ func protocol() (up, down framing.Reader) {
 
 // connection tracks requests, to match them with their responses.
 type connection struct {
-	// requests has the key and the version of each request, as key*mostVersion + version.
+	// requests has the key and the version of each request, as key*maxVersion + version.
 	requests framing.Requests
 	// handshakes counts the SaslHandshake requests. A second one begins a reauthentication (KIP-368).
 	handshakes int
@@ -39,7 +39,7 @@ type connection struct {
 
 // isHeader reports whether b can begin a request. The two-byte key is below 256, and the two-byte version below 100.
 func isHeader(b []byte) bool {
-	return (len(b) <= 4 || b[4] == 0) && (len(b) <= 6 || b[6] == 0) && (len(b) <= 7 || b[7] < mostVersion)
+	return (len(b) <= 4 || b[4] == 0) && (len(b) <= 6 || b[6] == 0) && (len(b) <= 7 || b[7] < maxVersion)
 }
 
 // readToken returns a frame without a header.
@@ -73,7 +73,7 @@ func (c *connection) readRequest(b []byte) (framing.Frame, error) {
 		return framing.Frame{}, framing.ErrIncomplete
 	}
 	key, version := int(binary.BigEndian.Uint16(b[4:])), int(binary.BigEndian.Uint16(b[6:]))
-	c.requests.Sent(int32(binary.BigEndian.Uint32(b[8:])), key*mostVersion+version)
+	c.requests.Sent(int32(binary.BigEndian.Uint32(b[8:])), key*maxVersion+version)
 	if key == int(kmsg.SASLHandshake) {
 		c.handshakes++
 	}
@@ -95,14 +95,14 @@ func (c *connection) readResponse(b []byte) (framing.Frame, error) {
 	}
 	frame := framing.Frame{Type: framing.Unknown, Bytes: frameBytes(b)}
 	if request := c.requests.Answered(int32(binary.BigEndian.Uint32(b[4:]))); request != framing.Unknown {
-		frame.Type, frame.Version = request/mostVersion, request%mostVersion
+		frame.Type, frame.Version = request/maxVersion, request%maxVersion
 	}
 	return frame, nil
 }
 
 // check returns an error if these first bytes cannot begin a frame with a header of this length.
 func check(b []byte, header int) error {
-	if b[0] >= framing.MostBytes>>24 {
+	if b[0] >= framing.MaxFrameBytes>>24 {
 		return framing.ErrForeign
 	}
 	if len(b) >= framing.SizeBytes && frameBytes(b) < header {

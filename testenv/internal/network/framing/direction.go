@@ -41,8 +41,8 @@ type direction struct {
 	// head is the start of a frame that is too short to parse yet.
 	head []byte
 	// left is how many bytes of the current frame are still to come, and swallow means that they are dropped.
-	left    int
-	swallow bool
+	left     int
+	dropping bool
 	// whole collects the current frame. It is nil while a frame is streamed.
 	whole []byte
 	frame Frame
@@ -68,7 +68,7 @@ func (d *direction) Pass(data []byte) {
 		from = at
 	}
 	skip := func(n int) {
-		if d.swallow {
+		if d.dropping {
 			flush()
 			from += n
 		}
@@ -88,7 +88,7 @@ func (d *direction) Pass(data []byte) {
 			}
 			continue
 		}
-		d.swallow = false
+		d.dropping = false
 		d.sendReplies(flush) // a later response must not overtake them
 		if d.conn.foreign.Load() {
 			skip(len(rest))
@@ -119,8 +119,8 @@ func (d *direction) beginFrame(frame Frame, flush func()) {
 			d.act(rule)
 		}
 	}
-	if !d.swallow && (d.undecided || d.wantsWhole(frame.Type)) {
-		d.swallow, d.whole = true, []byte{}
+	if !d.dropping && (d.undecided || d.wantsWhole(frame.Type)) {
+		d.dropping, d.whole = true, []byte{}
 	}
 }
 
@@ -135,11 +135,11 @@ func (d *direction) endFrame(flush func()) {
 
 // decideOnWhole applies the rules to a collected frame, and reports whether it passes.
 func (d *direction) decideOnWhole() bool {
-	d.swallow = false
+	d.dropping = false
 	if rule := d.conn.rules.decide(d.whole, d.frame, d.is); rule != nil {
 		d.act(rule)
 	}
-	return !d.swallow
+	return !d.dropping
 }
 
 func (d *direction) sendReplies(flush func()) {
@@ -170,10 +170,10 @@ func (d *direction) act(rule *Rule) {
 		d.put(item{rule: rule, due: time.Now().Add(rule.action.delay)})
 		d.done(rule)
 	case drop:
-		d.swallow = true
+		d.dropping = true
 		d.done(rule)
 	case lose:
-		d.swallow = true
+		d.dropping = true
 		reset := func() {
 			d.conn.Reset()
 			d.done(rule)
@@ -212,8 +212,8 @@ func (d *direction) put(i item) {
 	d.queue.items <- i
 }
 
-// mostItems limits the queue of each direction to 32 MiB of the link's chunks. Beyond that, the sender is blocked.
-const mostItems = 1024
+// maxQueued limits the queue of each direction to 32 MiB of the link's chunks. Beyond that, the sender is blocked.
+const maxQueued = 1024
 
 // queue forwards its items in order, and pauses where a rule holds or delays a frame.
 type queue struct {
@@ -234,7 +234,7 @@ type item struct {
 
 // newQueue starts a queue, which no longer pauses once the connection is closed.
 func newQueue(over <-chan struct{}, next func([]byte)) *queue {
-	q := &queue{items: make(chan item, mostItems), over: over, next: next, ended: make(chan struct{})}
+	q := &queue{items: make(chan item, maxQueued), over: over, next: next, ended: make(chan struct{})}
 	go q.run()
 	return q
 }

@@ -10,9 +10,9 @@ import (
 // SizeBytes is the length of a frame's size prefix. The size excludes the prefix.
 const SizeBytes = 4
 
-// MostBytes exceeds any real frame size, because brokers accept at most about 100 MB. The first bytes of TLS or of a text
+// MaxFrameBytes exceeds any real frame size, because brokers accept at most about 100 MB. The first bytes of TLS or of a text
 // protocol would decode to a larger size.
-const MostBytes = 1 << 28
+const MaxFrameBytes = 1 << 28
 
 // Types is the number of frame types that rules distinguish, starting at 0. Kafka and Pulsar have fewer than 100.
 const Types = 256
@@ -54,9 +54,9 @@ type Reader func(beginning []byte) (Frame, error)
 // Protocol returns a new connection's readers for the bytes that the client sends and receives.
 type Protocol func() (up, down Reader)
 
-// MostOpen limits the in-flight requests that are tracked for a connection. Some never get a response, such as Kafka's
+// MaxInFlight limits the in-flight requests that are tracked for a connection. Some never get a response, such as Kafka's
 // Produce with acks=0, and their header does not show it.
-const MostOpen = 1 << 14
+const MaxInFlight = 1 << 14
 
 // Requests tracks a connection's in-flight requests, for protocols whose responses carry the request's ID but not its
 // type. The zero value is ready for use.
@@ -73,7 +73,7 @@ func (r *Requests) Sent(id int32, frameType int) {
 	defer r.lock.Unlock()
 	for len(r.order) > 0 {
 		first := r.order[0]
-		if _, awaited := r.open[first]; awaited && len(r.order) < MostOpen {
+		if _, awaited := r.open[first]; awaited && len(r.order) < MaxInFlight {
 			break
 		}
 		delete(r.open, first)

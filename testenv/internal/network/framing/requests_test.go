@@ -10,7 +10,7 @@ func TestRequestsWithoutAnswerDoNotShiftTheOthers(t *testing.T) {
 	const (
 		produce    = 0
 		metadata   = 3
-		unanswered = 3 * MostOpen
+		unanswered = 3 * MaxInFlight
 	)
 	var r Requests
 	for id := range int32(unanswered) {
@@ -18,8 +18,8 @@ func TestRequestsWithoutAnswerDoNotShiftTheOthers(t *testing.T) {
 	}
 	r.Sent(unanswered, metadata)
 	r.Sent(unanswered+1, produce)
-	require.LessOrEqual(t, len(r.open), MostOpen)
-	require.LessOrEqual(t, len(r.order), MostOpen)
+	require.LessOrEqual(t, len(r.open), MaxInFlight)
+	require.LessOrEqual(t, len(r.order), MaxInFlight)
 	for id, want := range map[int32]int{unanswered + 1: produce, unanswered: metadata} {
 		require.Equal(t, want, r.Answered(id))
 	}

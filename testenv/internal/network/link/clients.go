@@ -75,25 +75,25 @@ type Counts struct {
 	Refused int64
 	// BytesUp and BytesDown are the bytes written to the target and to clients.
 	BytesUp, BytesDown int64
-	// SwallowedUp and SwallowedDown are the bytes dropped in each direction.
-	SwallowedUp, SwallowedDown int64
+	// DroppedUp and DroppedDown are the bytes dropped in each direction.
+	DroppedUp, DroppedDown int64
 }
 
 type counters struct {
 	accepted, refused, up, down atomic.Int64
-	swallowed                   [2]atomic.Int64 // by Direction
+	dropped                     [2]atomic.Int64 // by Direction
 }
 
 // Counts returns the numbers so far. The counters are read one after the other, so those of a
 // connection in use may not be consistent.
 func (l *Link) Counts() Counts {
 	return Counts{
-		Accepted:      l.counts.accepted.Load(),
-		Refused:       l.counts.refused.Load(),
-		BytesUp:       l.counts.up.Load(),
-		BytesDown:     l.counts.down.Load(),
-		SwallowedUp:   l.counts.swallowed[Up].Load(),
-		SwallowedDown: l.counts.swallowed[Down].Load(),
+		Accepted:    l.counts.accepted.Load(),
+		Refused:     l.counts.refused.Load(),
+		BytesUp:     l.counts.up.Load(),
+		BytesDown:   l.counts.down.Load(),
+		DroppedUp:   l.counts.dropped[Up].Load(),
+		DroppedDown: l.counts.dropped[Down].Load(),
 	}
 }
 

@@ -46,14 +46,14 @@ func (l *Link) SetWitnessing(witnessing bool) { l.witnessing.Store(witnessing) }
 // it.
 func (l *Link) SetLockedOut(lockedOut bool) {
 	l.lockedOut.Store(lockedOut)
-	l.eachOpen(func(s *session) bool { return s.dialogue.asked.Load() && s.isLockedOut() && s.abort() })
+	l.eachOpen(func(s *session) bool { return s.dialogue.hasSent.Load() && s.isLockedOut() && s.abort() })
 }
 
 // dialogue tracks the first exchanges of a connection.
 type dialogue struct {
 	ofWitness bool
-	// asked means that the client has sent its first bytes, which determine ofNode and encrypted.
-	asked, ofNode, encrypted atomic.Bool
+	// hasSent means that the client has sent its first bytes, which determine ofNode and encrypted.
+	hasSent, ofNode, encrypted atomic.Bool
 	// responded means that the target has since sent bytes, and askedAgain that the client then sent more.
 	responded, askedAgain atomic.Bool
 	// oneWay means that the client has sent a request that gets no response.
@@ -65,20 +65,20 @@ type dialogue struct {
 // noteRequest is called with the client's bytes, before any filter.
 func (s *session) noteRequest(data []byte) {
 	d := &s.dialogue
-	if d.asked.Load() {
+	if d.hasSent.Load() {
 		d.askedAgain.Store(d.responded.Load())
 		return
 	}
 	isNode := s.link.isNode.Load()
 	d.ofNode.Store(isNode != nil && (*isNode)(data))
 	d.encrypted.Store(data[0] == TLSHandshake)
-	d.asked.Store(true)
+	d.hasSent.Store(true)
 }
 
 // noteDelivery is called before n bytes are written to either side.
 func (s *session) noteDelivery(direction Direction, n int) {
 	d := &s.dialogue
-	if direction == Down && d.asked.Load() {
+	if direction == Down && d.hasSent.Load() {
 		if d.askedAgain.Load() {
 			d.afterHello.Add(int64(n))
 		}

@@ -58,7 +58,7 @@ func TestUnreachableLinkSilencesConnectionsAndResetsThoseThatLostBytes(t *testin
 	require.NoError(t, l.SetUnreachable(true))
 	_, err := busy.Write([]byte("ping"))
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return l.Counts().SwallowedUp == 4 }, patience, time.Millisecond)
+	require.Eventually(t, func() bool { return l.Counts().DroppedUp == 4 }, patience, time.Millisecond)
 	require.NoError(t, busy.SetReadDeadline(time.Now().Add(30*time.Millisecond)))
 	_, err = busy.Read(make([]byte, 1))
 	require.ErrorIs(t, err, os.ErrDeadlineExceeded)

@@ -29,12 +29,12 @@ var errNoTarget = errors.New("link has no target yet")
 
 // Link forwards connections from its address to a target.
 type Link struct {
-	name       string
-	host       host
-	counts     counters
-	clients    clientCounters
-	shape      atomic.Pointer[shape]
-	swallowing [2]atomic.Bool
+	name     string
+	host     host
+	counts   counters
+	clients  clientCounters
+	shape    atomic.Pointer[shape]
+	dropping [2]atomic.Bool
 	// reading is closed or nil while the link reads from clients.
 	reading atomic.Pointer[chan struct{}]
 	// These fields distinguish the client under test from nodes and witnesses, and lock it out.
@@ -145,7 +145,7 @@ func (l *Link) Restore() {
 func (l *Link) Blocked() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() || l.swallowing[Up].Load() || l.swallowing[Down].Load()
+	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() || l.dropping[Up].Load() || l.dropping[Down].Load()
 }
 
 // Close resets all connections, closes the address and waits for the link's

@@ -9,15 +9,15 @@ const (
 	Down
 )
 
-// Swallow drops everything that is sent in one direction, including EOF, on open and on new connections, until Deliver.
+// Drop drops everything that is sent in one direction, including EOF, on open and on new connections, until Deliver.
 // Connections stay open, and the other direction is not affected. Bytes that a delay already holds back are still
 // delivered.
-func (l *Link) Swallow(d Direction) { l.swallowing[d].Store(true) }
+func (l *Link) Drop(d Direction) { l.dropping[d].Store(true) }
 
-// Deliver ends a Swallow. Connections that lost bytes are reset, because a network cannot cause a
+// Deliver ends a Drop. Connections that lost bytes are reset, because a network cannot cause a
 // gap in a stream.
 func (l *Link) Deliver(d Direction) {
-	l.swallowing[d].Store(false)
+	l.dropping[d].Store(false)
 	l.resetLossy()
 }
 
@@ -27,31 +27,31 @@ func (l *Link) resetLossy() {
 	defer l.mu.Unlock()
 	for s := range l.sessions {
 		for _, p := range []*pipe{s.up, s.down} {
-			if p.lost.Load() && !p.swallowing() {
+			if p.lost.Load() && !p.isDropping() {
 				s.abort()
 			}
 		}
 	}
 }
 
-// swallows reports whether to drop n bytes, or the EOF, in this direction, and counts what a fault drops. After a loss,
+// drops reports whether to drop n bytes, or the EOF, in this direction, and counts what a fault drops. After a loss,
 // everything else is dropped too, or the receiver would mistake a stream with a gap for a complete one.
-func (p *pipe) swallows(n int) bool {
-	if p.swallowing() {
+func (p *pipe) drops(n int) bool {
+	if p.isDropping() {
 		p.lost.Store(true)
-		p.session.link.counts.swallowed[p.direction].Add(int64(n))
+		p.session.link.counts.dropped[p.direction].Add(int64(n))
 		p.session.clients.harm(&p.session.clients.withheld, n)
 	}
 	if !p.lost.Load() {
 		return false
 	}
-	if !p.swallowing() {
+	if !p.isDropping() {
 		// Deliver has not reached this connection yet, or passed it just before this loss.
 		p.session.abort()
 	}
 	return true
 }
 
-func (p *pipe) swallowing() bool {
-	return p.session.link.swallowing[p.direction].Load() || p.session.silent.Load() || p.session.link.Unreachable()
+func (p *pipe) isDropping() bool {
+	return p.session.link.dropping[p.direction].Load() || p.session.silent.Load() || p.session.link.Unreachable()
 }

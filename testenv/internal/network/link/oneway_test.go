@@ -58,8 +58,8 @@ func TestSwallowTakesOneDirectionOfOpenAndNewConnectionsAndLeavesTheOther(t *tes
 			require.NoError(t, err)
 			require.Equal(t, "open", <-heard)
 
-			l.Swallow(test.direction)
-			l.Swallow(test.direction)
+			l.Drop(test.direction)
+			l.Drop(test.direction)
 			_, err = conn.Write([]byte("ping"))
 			require.NoError(t, err)
 			select {
@@ -72,8 +72,8 @@ func TestSwallowTakesOneDirectionOfOpenAndNewConnectionsAndLeavesTheOther(t *tes
 			require.Equal(t, test.down, hears(conn, "pong", test.down))
 			require.Eventually(t, func() bool { return l.Clients().Withheld > 0 }, patience, time.Millisecond)
 			counts := l.Counts()
-			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.up], counts.SwallowedUp)
-			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.down], counts.SwallowedDown)
+			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.up], counts.DroppedUp)
+			require.Equal(t, map[bool]int64{true: 0, false: 4}[test.down], counts.DroppedDown)
 			require.EqualValues(t, 4, l.Clients().Withheld)
 
 			l.Deliver(test.direction)
@@ -90,7 +90,7 @@ func TestDeliverLeavesConnectionsAloneThatLostNothing(t *testing.T) {
 	l := open(t, linktest.Serve(t, linktest.Echo))
 	quiet := dial(t, l.Address())
 	roundTrip(t, quiet)
-	l.Swallow(Up)
+	l.Drop(Up)
 	l.Deliver(Up)
 	roundTrip(t, quiet)
 	require.Zero(t, l.Traffic().Harmed)
@@ -111,7 +111,7 @@ func TestEndIsSwallowedToo(t *testing.T) {
 			conn := dial(t, l.Address())
 			_, err := io.ReadFull(conn, make([]byte, 5))
 			require.NoError(t, err)
-			l.Swallow(Up)
+			l.Drop(Up)
 			end(conn)
 			select {
 			case err := <-ended:
@@ -130,7 +130,7 @@ func TestSwallowGoesWithADelay(t *testing.T) {
 	conn := dial(t, l.Address())
 	l.Delay(time.Millisecond)
 	roundTrip(t, conn)
-	l.Swallow(Down)
+	l.Drop(Down)
 	_, err := conn.Write([]byte("ping"))
 	require.NoError(t, err)
 	requireSwallowed(t, l, 4)
@@ -150,11 +150,11 @@ func TestNothingPassesAfterAGap(t *testing.T) {
 			l := open(t, linktest.Serve(t, linktest.Echo))
 			conn := dial(t, l.Address())
 			roundTrip(t, conn)
-			l.Swallow(Down)
+			l.Drop(Down)
 			_, err := conn.Write([]byte("ping"))
 			require.NoError(t, err)
 			requireSwallowed(t, l, 4)
-			l.swallowing[Down].Store(false) // the first step of Deliver
+			l.dropping[Down].Store(false) // the first step of Deliver
 			require.NoError(t, next(conn))
 			requireReset(t, conn)
 			require.False(t, l.Carries(conn.LocalAddr().String()))
@@ -165,7 +165,7 @@ func TestNothingPassesAfterAGap(t *testing.T) {
 // requireSwallowed waits until n bytes on the way down are lost.
 func requireSwallowed(t *testing.T, l *Link, n int64) {
 	t.Helper()
-	require.Eventually(t, func() bool { return l.Counts().SwallowedDown == n }, patience, time.Millisecond)
+	require.Eventually(t, func() bool { return l.Counts().DroppedDown == n }, patience, time.Millisecond)
 }
 
 func TestRefuseResetsNewConnectionsOnly(t *testing.T) {
@@ -234,8 +234,8 @@ func TestEchoEndsWhateverTheLinkDoes(t *testing.T) {
 	for name, fault := range map[string]func(*Link){
 		"throttle": func(l *Link) { l.Throttle(1) },
 		"delay":    func(l *Link) { l.Delay(time.Hour) },
-		"up":       func(l *Link) { l.Swallow(Up) },
-		"down":     func(l *Link) { l.Swallow(Down) },
+		"up":       func(l *Link) { l.Drop(Up) },
+		"down":     func(l *Link) { l.Drop(Down) },
 		"cut":      func(l *Link) { l.Cut() },
 		"refuse":   func(l *Link) { l.Refuse() },
 		"closed":   func(l *Link) { _ = l.Close() },

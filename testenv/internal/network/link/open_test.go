@@ -57,7 +57,7 @@ func TestSilenceTakesOpenConnectionsOnly(t *testing.T) {
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(50*time.Millisecond)))
 	_, err = conn.Read(make([]byte, 1))
 	require.ErrorIs(t, err, os.ErrDeadlineExceeded)
-	require.EqualValues(t, 4, l.Counts().SwallowedUp)
+	require.EqualValues(t, 4, l.Counts().DroppedUp)
 
 	l.ForgetSilent()
 	require.NoError(t, conn.SetReadDeadline(time.Now().Add(10*time.Second)))

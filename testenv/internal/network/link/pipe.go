@@ -88,7 +88,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 			p.session.refuse()
 		}
 		p.ended.Store(true)
-		unheard := p.swallows(0)
+		unheard := p.drops(0)
 		if !unheard {
 			p.session.countLoss()
 		}
@@ -137,7 +137,7 @@ func (p *pipe) outlet(destination *net.TCPConn) *outlet {
 }
 
 func (o *outlet) Pass(data []byte) {
-	if o.pipe.swallows(len(data)) {
+	if o.pipe.drops(len(data)) {
 		return
 	}
 	if o.pipe.session.link.shape.Load().active() {

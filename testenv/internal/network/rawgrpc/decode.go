@@ -92,7 +92,7 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 	switch frame := frame.(type) {
 	case *http2.MetaHeadersFrame:
 		switch method := path.Base(frame.PseudoValue("path")); {
-		case call != nil || len(d.calls)+len(d.streams) >= framing.MostOpen:
+		case call != nil || len(d.calls)+len(d.streams) >= framing.MaxInFlight:
 		case method == d.stream:
 			d.streams[id] = true
 		default:

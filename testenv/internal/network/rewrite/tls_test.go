@@ -58,7 +58,7 @@ func TestAddressesAreRewrittenInsideTLS(t *testing.T) {
 
 func TestTLSHandshakeNeedsTheBroker(t *testing.T) {
 	l, dialer := tlsEcho(t)
-	l.Swallow(link.Up)
+	l.Drop(link.Up)
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	_, err := dialer.DialContext(ctx, "tcp", l.Address())

@@ -139,7 +139,7 @@ func (c *Conn) Tell(kind Kind) {
 
 // Await notes a request. [Conn.Respond] with the same ID calls respond, which notes the outcome.
 func (c *Conn) Await(id uint64, kind Kind, respond func(response []byte)) {
-	if len(c.open) >= framing.MostOpen {
+	if len(c.open) >= framing.MaxInFlight {
 		c.forgetRequests()
 	}
 	c.take(id)

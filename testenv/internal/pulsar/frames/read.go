@@ -25,7 +25,7 @@ func New() *framing.Rules { return framing.New(protocol) }
 func protocol() (up, down framing.Reader) { return read, read }
 
 func read(b []byte) (framing.Frame, error) {
-	if b[0] >= framing.MostBytes>>24 {
+	if b[0] >= framing.MaxFrameBytes>>24 {
 		return framing.Frame{}, framing.ErrForeign
 	}
 	if len(b) < headerBytes {

@@ -99,7 +99,7 @@ func sendOf(command wire.Command) [2]uint64 {
 }
 
 func (c counter) noteSend(command wire.Command) {
-	if len(c.sends) >= framing.MostOpen {
+	if len(c.sends) >= framing.MaxInFlight {
 		clear(c.sends)
 	}
 	messages := max(1, int64(command.Uint(wire.SendCount)))

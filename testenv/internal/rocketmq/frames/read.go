@@ -13,8 +13,8 @@ const (
 	headerAt = framing.SizeBytes + 4
 	// binaryBytes are the first of a binary header: code, language, version, ID and flags.
 	binaryBytes = 2 + 1 + 2 + 4 + 4
-	// mostHeaderBytes is far above the length of a header, most of which is a message's properties.
-	mostHeaderBytes = 1 << 20
+	// maxHeaderBytes is far above the length of a header, most of which is a message's properties.
+	maxHeaderBytes = 1 << 20
 )
 
 // Serializations of a header.
@@ -68,7 +68,7 @@ func read(own, others *framing.Requests) framing.Reader {
 
 // readHeader returns the header of the frame that begins, and the length of the frame.
 func readHeader(b []byte) (h header, bytes int, err error) {
-	if b[0] >= framing.MostBytes>>24 || len(b) > framing.SizeBytes && b[framing.SizeBytes] > inBinary {
+	if b[0] >= framing.MaxFrameBytes>>24 || len(b) > framing.SizeBytes && b[framing.SizeBytes] > inBinary {
 		return h, 0, framing.ErrForeign
 	}
 	if len(b) < headerAt {
@@ -76,7 +76,7 @@ func readHeader(b []byte) (h header, bytes int, err error) {
 	}
 	bytes = framing.SizeBytes + int(binary.BigEndian.Uint32(b))
 	end := headerEnd(b)
-	if end > min(bytes, headerAt+mostHeaderBytes) || b[framing.SizeBytes] == inJSON && len(b) > headerAt && b[headerAt] != '{' {
+	if end > min(bytes, headerAt+maxHeaderBytes) || b[framing.SizeBytes] == inJSON && len(b) > headerAt && b[headerAt] != '{' {
 		return h, 0, framing.ErrForeign
 	}
 	if b[framing.SizeBytes] == inBinary {
