@@ -11,6 +11,6 @@ func TestLocaleOfAProgramReadsEveryName(t *testing.T) {
 		require.Equal(t, env, withUTF8Locale(env))
 	}
 	for _, env := range [][]string{nil, {"LANG=C"}, {"LANG=de_DE.UTF-8", "LC_ALL=POSIX"}, {"LC_ALL=C.UTF-8", "LC_ALL=C"}} {
-		require.Equal(t, "C.UTF-8", last(withUTF8Locale(env), "LC_ALL"), env)
+		require.Equal(t, "C.UTF-8", lastValue(withUTF8Locale(env), "LC_ALL"), env)
 	}
 }

@@ -104,7 +104,7 @@ func (p *Process) end(err error) {
 // /home/andré.
 func withUTF8Locale(env []string) []string {
 	for _, name := range []string{"LC_ALL", "LC_CTYPE", "LANG"} { // the first that is set counts
-		if locale := last(env, name); locale != "" {
+		if locale := lastValue(env, name); locale != "" {
 			locale = strings.ToLower(locale)
 			if strings.Contains(locale, "utf-8") || strings.Contains(locale, "utf8") {
 				return env
@@ -115,8 +115,8 @@ func withUTF8Locale(env []string) []string {
 	return append(slices.Clone(env), "LC_ALL=C.UTF-8")
 }
 
-// last returns the value that a program sees if a variable is set more than once.
-func last(env []string, name string) string {
+// lastValue returns the value that a program sees if a variable is set more than once.
+func lastValue(env []string, name string) string {
 	for _, entry := range slices.Backward(env) {
 		if value, is := strings.CutPrefix(entry, name+"="); is {
 			return value

@@ -18,7 +18,7 @@ import (
 )
 
 func (n *node) Fetch(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) error {
-	plain, err := n.whole(ctx, distribution, progress)
+	plain, err := n.imageFor(ctx, distribution, progress)
 	if err == nil {
 		n.withClasses(ctx, plain, n.Launch().Main.Class, progress)
 	}
@@ -33,7 +33,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err := runtime.Fits(n.node, next); err != nil {
 		return fmt.Errorf("change %s: %w", n.Name(), err)
 	}
-	image, err := n.whole(ctx, next.Distribution, progress)
+	image, err := n.imageFor(ctx, next.Distribution, progress)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func (n *node) Stop(ctx context.Context) error {
 	if !n.running() {
 		return nil
 	}
-	n.run.asked.Store(true)
+	n.run.stopRequested.Store(true)
 	err := n.signal(ctx, "TERM")
 	if err == nil && n.awaitEnd(ctx) == nil {
 		return nil
@@ -35,7 +35,7 @@ func (n *node) Kill(ctx context.Context) error {
 	if !n.running() {
 		return nil
 	}
-	n.run.asked.Store(true)
+	n.run.stopRequested.Store(true)
 	err := n.signal(ctx, "KILL")
 	if err == nil {
 		err = n.awaitEnd(ctx)
@@ -116,7 +116,7 @@ func (n *node) Close(ctx context.Context) error {
 		return nil
 	}
 	if n.run != nil {
-		n.run.asked.Store(true)
+		n.run.stopRequested.Store(true)
 	}
 	if err := errors.Join(n.remove(ctx), n.removeDisk(ctx)); err != nil {
 		return fmt.Errorf("close %s: %w", n.Name(), err)

@@ -34,8 +34,8 @@ type Runtime struct {
 	session *supervisor.Session
 	engine  client.APIClient
 	route   Route
-	// looked caches the *given of each inspected image, by image ID.
-	looked *sync.Map
+	// inspected caches the *given of each inspected image, by image ID.
+	inspected *sync.Map
 }
 
 // New connects to the engine. It returns ErrNoEngine if there is none.
@@ -45,12 +45,12 @@ func New(ctx context.Context, o Options) (*Runtime, error) {
 		return nil, err
 	}
 	r := &Runtime{
-		cache:  o.Cache,
-		base:   fromHub(cmp.Or(o.Base, baseWithJava(dist.OldestJava))),
-		maven:  fromHub(MavenImage),
-		engine: engine,
-		route:  route,
-		looked: &sync.Map{},
+		cache:     o.Cache,
+		base:      fromHub(cmp.Or(o.Base, baseWithJava(dist.OldestJava))),
+		maven:     fromHub(MavenImage),
+		engine:    engine,
+		route:     route,
+		inspected: &sync.Map{},
 	}
 	if r.session, err = supervisor.Current(); err != nil {
 		return nil, err

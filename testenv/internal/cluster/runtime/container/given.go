@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
-// given describes a third-party image, as found by inspecting it.
-type given struct {
+// thirdPartyImage describes a third-party image, as found by inspecting it.
+type thirdPartyImage struct {
 	id string
 	// java is the version that its Java prints, and major its major version.
 	java  string
@@ -21,24 +21,24 @@ type given struct {
 	version string
 }
 
-func (g *given) String() string { return fmt.Sprintf("%.19s, Java %s", g.id, g.java) }
+func (g *thirdPartyImage) String() string { return fmt.Sprintf("%.19s, Java %s", g.id, g.java) }
 
 // flags returns the JVM flags that this Java supports. Modules require Java 9.
-func (g *given) flags(all []string) []string {
+func (g *thirdPartyImage) flags(all []string) []string {
 	if g.major >= 9 {
 		return all
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(flag string) bool { return strings.HasPrefix(flag, "--add-") })
 }
 
-// given returns the image that a distribution names, and pulls it if the engine does not have it.
-func (r *Runtime) given(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
+// pullThirdParty returns the image that a distribution names, and pulls it if the engine does not have it.
+func (r *Runtime) pullThirdParty(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
 	ref := distribution.Image.Ref
 	id, err := r.pull(ctx, ref, report)
 	if err != nil {
 		return image{}, fmt.Errorf("get the image %q: %w; check its name, log in to its registry (docker login), or load it into the engine", ref, err)
 	}
-	found, err := r.lookOnce(ctx, id, distribution)
+	found, err := r.inspectImageOnce(ctx, id, distribution)
 	if err != nil {
 		return image{}, fmt.Errorf("use the image %q: %w", ref, err)
 	}
@@ -47,43 +47,43 @@ func (r *Runtime) given(ctx context.Context, distribution dist.Distribution, rep
 			found.version, distribution.Version)
 	}
 	key := fmt.Sprintf("%s-image-%.12s", distribution.Broker, strings.TrimPrefix(id, "sha256:"))
-	return image{ref: ref, key: key, libs: found.libs, given: found}, nil
+	return image{ref: ref, key: key, libs: found.libs, thirdParty: found}, nil
 }
 
-// lookOnce inspects an image once per process.
-func (r *Runtime) lookOnce(ctx context.Context, id string, distribution dist.Distribution) (*given, error) {
-	if known, is := r.looked.Load(id); is {
-		return known.(*given), nil
+// inspectImageOnce inspects an image once per process.
+func (r *Runtime) inspectImageOnce(ctx context.Context, id string, distribution dist.Distribution) (*thirdPartyImage, error) {
+	if known, is := r.inspected.Load(id); is {
+		return known.(*thirdPartyImage), nil
 	}
-	said, err := r.look(ctx, distribution.Image)
+	said, err := r.inspectImage(ctx, distribution.Image)
 	if err != nil {
 		return nil, err
 	}
-	found, err := said.understood(distribution)
+	found, err := said.validate(distribution)
 	if err != nil {
 		return nil, err
 	}
 	found.id = id
-	r.looked.Store(id, found)
+	r.inspected.Store(id, found)
 	return found, nil
 }
 
-// look lists the Java and the jars of an image, in a temporary container.
-func (r *Runtime) look(ctx context.Context, i dist.Image) (looked, error) {
+// inspectImage lists the Java and the jars of an image, in a temporary container.
+func (r *Runtime) inspectImage(ctx context.Context, i dist.Image) (inspection, error) {
 	name, remove, err := r.startShell(ctx, i.Ref, "none")
 	if err != nil {
-		return looked{}, err
+		return inspection{}, err
 	}
 	defer remove()
-	output, status, err := r.exec(ctx, name, fmt.Sprintf(lookScript, dist.FindJava, i.Libs, i.VendorLibs))
+	output, status, err := r.exec(ctx, name, fmt.Sprintf(inspectScript, dist.FindJava, i.Libs, i.VendorLibs))
 	if err == nil && status != 0 {
 		err = fmt.Errorf("list its jars: exit status %d: %s", status, tail(output, 3))
 	}
-	return parseLook(output), err
+	return parseInspection(output), err
 }
 
-// lookScript needs no program but the shell and java.
-const lookScript = `%s
+// inspectScript needs no program but the shell and java.
+const inspectScript = `%s
 if command -v java >/dev/null; then
 	echo "java $(java -version 2>&1)"
 	echo
@@ -100,16 +100,16 @@ done
 exit 0
 `
 
-// looked is the parsed output of lookScript.
-type looked struct {
+// inspection is the parsed output of inspectScript.
+type inspection struct {
 	// java is what java -version prints; empty means that there is no java.
 	java string
 	// libs are the directories that match the layout, and jars the names of the jars in them.
 	libs, jars []string
 }
 
-func parseLook(output string) looked {
-	var l looked
+func parseInspection(output string) inspection {
+	var l inspection
 	if text, is := strings.CutPrefix(output, "java "); is {
 		l.java, output, _ = strings.Cut(text, "\n\n")
 	}
@@ -124,8 +124,8 @@ func parseLook(output string) looked {
 	return l
 }
 
-// understood validates the inspection of an image. Its error says what the image lacks to run the distribution's broker.
-func (l looked) understood(distribution dist.Distribution) (*given, error) {
+// validate validates the inspection of an image. Its error says what the image lacks to run the distribution's broker.
+func (l inspection) validate(distribution dist.Distribution) (*thirdPartyImage, error) {
 	layout := distribution.Image.Layout
 	java, major, isJava := runtime.JavaVersion(l.java)
 	switch {
@@ -140,5 +140,5 @@ func (l looked) understood(distribution dist.Distribution) (*given, error) {
 		return nil, fmt.Errorf("it has several directories of jars, %s; it has to be laid out as %s, with one", strings.Join(l.libs, " and "), layout.Official)
 	}
 	version, err := layout.VersionAmong(l.jars)
-	return &given{java: java, major: major, libs: l.libs[0], version: version}, err
+	return &thirdPartyImage{java: java, major: major, libs: l.libs[0], version: version}, err
 }

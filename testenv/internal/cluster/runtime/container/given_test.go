@@ -81,18 +81,18 @@ func TestLookAtAnImageSaysWhatItLacks(t *testing.T) {
 		java + libs + "jar x.jar\n":   "none of the 1 jars in /opt/kafka/libs is named like kafka_2.13-3.9.2.jar, which would give the version",
 		java + libs + jar + "libs /opt/kafka/old\n": "it has several directories of jars, /opt/kafka/libs and /opt/kafka/old",
 	} {
-		_, err := parseLook(output).understood(distribution)
+		_, err := parseInspection(output).validate(distribution)
 		require.ErrorContains(t, err, want, output)
 	}
-	found, err := parseLook(java + libs + "jar a.jar\n" + jar).understood(distribution)
+	found, err := parseInspection(java + libs + "jar a.jar\n" + jar).validate(distribution)
 	require.NoError(t, err)
-	require.Equal(t, &given{java: "21.0.4", major: 21, libs: "/opt/kafka/libs", version: "3.9.2"}, found)
+	require.Equal(t, &thirdPartyImage{java: "21.0.4", major: 21, libs: "/opt/kafka/libs", version: "3.9.2"}, found)
 }
 
 func TestOldJavaGetsNoFlagsOfModules(t *testing.T) {
 	all := []string{"-Xmx1g", "--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED", "-Da=--add-b"}
-	require.Equal(t, all, (&given{major: 11}).flags(all))
-	require.Equal(t, []string{"-Xmx1g", "-Da=--add-b"}, (&given{major: 8}).flags(all))
+	require.Equal(t, all, (&thirdPartyImage{major: 11}).flags(all))
+	require.Equal(t, []string{"-Xmx1g", "-Da=--add-b"}, (&thirdPartyImage{major: 8}).flags(all))
 	require.Len(t, all, 4)
 }
 
@@ -100,11 +100,11 @@ func TestVendorDirectoryIsUsedOnlyWithoutTheOfficialOne(t *testing.T) {
 	dir := t.TempDir()
 	for _, libs := range []string{"vendor", "official"} {
 		require.NoError(t, os.Mkdir(filepath.Join(dir, libs), 0o700))
-		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", fmt.Sprintf(lookScript, "PATH=.", "offici*", "other vendor"))
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", fmt.Sprintf(inspectScript, "PATH=.", "offici*", "other vendor"))
 		cmd.Dir = dir
 		output, err := cmd.Output()
 		require.NoError(t, err)
-		require.Equal(t, []string{libs}, parseLook(string(output)).libs)
+		require.Equal(t, []string{libs}, parseInspection(string(output)).libs)
 	}
 }
 

@@ -26,7 +26,7 @@ const classList = home + "/classes.txt"
 // only makes starts slower, so it is reported as progress.
 func (r *Runtime) withClasses(ctx context.Context, plain image, main string, report progress) image {
 	list, isDue := headstart.New(r.cache.Dir, plain.key, nil).CountStart(main)
-	if !isDue || plain.given != nil {
+	if !isDue || plain.thirdParty != nil {
 		return plain
 	}
 	ref, err := r.classImage(ctx, plain.ref, main, list, report)
@@ -55,7 +55,7 @@ func (r *Runtime) classImage(ctx context.Context, ref, main, list string, report
 // classes.
 func (n *node) classFlags(main string) []string {
 	switch {
-	case n.image.given != nil:
+	case n.image.thirdParty != nil:
 		return nil
 	case n.image.archived == main:
 		return headstart.Use(path.Join(dist.ClassDir, main+".jsa"))
@@ -87,7 +87,7 @@ func (n *node) withHeadStart(l broker.Launch) broker.Launch {
 func (n *node) Keep(ctx context.Context) error {
 	l := n.Launch()
 	var errs error
-	if n.image.given == nil && n.image.archived != l.Main.Class {
+	if n.image.thirdParty == nil && n.image.archived != l.Main.Class {
 		list, err := n.readOut(ctx, classList)
 		if err == nil {
 			err = n.heads.KeepClasses(l.Main.Class, list[path.Base(classList)])

@@ -50,14 +50,14 @@ type image struct {
 	base string
 	// archived is the main class for which it has a class-data archive, or empty.
 	archived string
-	// given describes a third-party image. It is nil for a locally built one.
-	given *given
+	// thirdParty describes a third-party image. It is nil for a locally built one.
+	thirdParty *thirdPartyImage
 }
 
-// whole returns a distribution's image: the third-party image that it names, or a locally built one.
-func (r *Runtime) whole(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
+// imageFor returns a distribution's image: the third-party image that it names, or a locally built one.
+func (r *Runtime) imageFor(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
 	if distribution.Image.Ref != "" {
-		return r.given(ctx, distribution, report)
+		return r.pullThirdParty(ctx, distribution, report)
 	}
 	ref, err := r.image(ctx, distribution, report)
 	if err != nil {
@@ -104,7 +104,7 @@ func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, p
 // Prepare implements runtime.Runtime.
 func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, report func(format string, args ...any)) (runtime.Prepared,
 	error) {
-	made, err := r.whole(ctx, distribution, report)
+	made, err := r.imageFor(ctx, distribution, report)
 	if err != nil {
 		return runtime.Prepared{}, err
 	}
@@ -113,8 +113,8 @@ func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, r
 		return runtime.Prepared{}, fmt.Errorf("inspect the image %s: %w", made.ref, err)
 	}
 	prepared := runtime.Prepared{Name: made.ref, Bytes: info.Size, Version: distribution.Version}
-	if made.given != nil {
-		prepared.Version = made.given.version
+	if made.thirdParty != nil {
+		prepared.Version = made.thirdParty.version
 	}
 	return prepared, nil
 }

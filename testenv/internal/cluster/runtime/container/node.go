@@ -54,8 +54,8 @@ func (n *node) LogFile() string       { return n.log }
 func (n *node) Launch() broker.Launch { return n.node.Launch(n.site) }
 
 func (n *node) Where() string {
-	if n.image.given != nil {
-		return "image " + n.image.ref + ", " + n.image.given.String()
+	if n.image.thirdParty != nil {
+		return "image " + n.image.ref + ", " + n.image.thirdParty.String()
 	}
 	return "image " + n.image.ref + " on " + n.image.base
 }
@@ -132,8 +132,8 @@ func (n *node) Rewrite(ctx context.Context) error {
 
 // copy copies the files of a launch and its start script into the container.
 func (n *node) copy(ctx context.Context, l broker.Launch) error {
-	if n.image.given != nil {
-		l.JVM = n.image.given.flags(l.JVM)
+	if n.image.thirdParty != nil {
+		l.JVM = n.image.thirdParty.flags(l.JVM)
 	}
 	files, err := archive(l, n.classFlags(l.Main.Class), n.image.libs)
 	if err != nil {

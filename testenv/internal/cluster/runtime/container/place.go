@@ -71,7 +71,7 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 		}
 		key := b.Distribution.Key()
 		if _, there := images[key]; !there {
-			made, err := r.whole(ctx, b.Distribution, report)
+			made, err := r.imageFor(ctx, b.Distribution, report)
 			if err != nil {
 				return nil, err
 			}

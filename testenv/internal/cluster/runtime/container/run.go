@@ -29,8 +29,8 @@ func tidy(ctx context.Context, step func(context.Context) error) error {
 
 // run is one run of a container, from its start to its exit.
 type run struct {
-	// asked is set once the node is stopped or killed on purpose.
-	asked atomic.Bool
+	// stopRequested is set once the node is stopped or killed on purpose.
+	stopRequested atomic.Bool
 	// over is closed once the container has exited and its output is written.
 	over chan struct{}
 	// cancel stops waiting for the exit.
@@ -108,7 +108,7 @@ func (n *node) watch(r *run, end client.ContainerWaitResult, followed <-chan str
 	late.Stop()
 	stop()
 	close(r.over)
-	if !r.asked.Load() && n.died != nil {
+	if !r.stopRequested.Load() && n.died != nil {
 		n.died(n.Name(), how)
 	}
 }
@@ -130,7 +130,7 @@ func (n *node) explain(e container.WaitResponse) error {
 
 // abandon ends a run whose start failed. The container may still be running, so it is killed.
 func (n *node) abandon() {
-	n.run.asked.Store(true)
+	n.run.stopRequested.Store(true)
 	ctx, cancel := context.WithTimeout(context.Background(), tidyLimit)
 	defer cancel()
 	_, err := n.engine.ContainerKill(ctx, n.container, client.ContainerKillOptions{Signal: "KILL"})

@@ -42,7 +42,7 @@ type node struct {
 // run is one process of a node. Its exit may be noticed after the next run has started.
 type run struct {
 	*supervisor.Process
-	asked atomic.Bool // set by Stop and Kill
+	stopRequested atomic.Bool // set by Stop and Kill
 }
 
 func (n *node) Name() string          { return n.name }
@@ -88,7 +88,7 @@ func (n *node) Start(ctx context.Context) error {
 
 func (n *node) await(r *run) {
 	<-r.Done()
-	if r.asked.Load() || n.died == nil {
+	if r.stopRequested.Load() || n.died == nil {
 		return
 	}
 	err := r.Err()
@@ -163,7 +163,7 @@ func (n *node) Stop(ctx context.Context) error {
 	if !n.runs() {
 		return nil
 	}
-	n.process.asked.Store(true)
+	n.process.stopRequested.Store(true)
 	// A paused process handles TERM only after CONT.
 	if err := errors.Join(n.process.Signal(syscall.SIGTERM), n.process.Signal(supervisor.Resume)); err != nil {
 		return fmt.Errorf("stop %s: %w", n.Name(), err)
@@ -180,7 +180,7 @@ func (n *node) Kill(context.Context) error {
 	if !n.runs() {
 		return nil
 	}
-	n.process.asked.Store(true)
+	n.process.stopRequested.Store(true)
 	if err := n.process.Signal(syscall.SIGKILL); err != nil {
 		return fmt.Errorf("kill %s: %w", n.Name(), err)
 	}
