@@ -34,8 +34,8 @@ var (
 
 func dedicated(name, text string) claims.Claim { return claims.Claim{Name: name, Text: text} }
 
-// together returns a claim that shares its brokers, kills and restarts with the other claims of its cohort.
-func together(cohort, name, text string) claims.Claim {
+// inCohort returns a claim that shares its brokers, kills and restarts with the other claims of its cohort.
+func inCohort(cohort, name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Cohort: cohort}
 }
 
@@ -50,7 +50,7 @@ func long(name, text string) claims.Claim {
 
 // kafkaClaims are the claims that only Kafka has.
 var kafkaClaims = []claim{{
-	Claim: together(oneKilled, "leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
+	Claim: inCohort(oneKilled, "leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{leaderToKill(oneLeader), start, onLeader((*testenv.Broker).Kill), bothResumeSoon},
 }, {
@@ -76,7 +76,7 @@ var kafkaClaims = []claim{{
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{replicas(2, 3, 1), engine.With((*driver).cutBootstrap)},
 }, {
-	Claim: together("all killed", "all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
+	Claim: inCohort("all killed", "all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{start, onAll((*testenv.Kafka).Kill), engine.NoAcks(10 * time.Second), engine.Heal, bothResume},
 }, {
@@ -138,11 +138,11 @@ var kafkaClaims = []claim{{
 	Setup: setup{spec: oneBroker},
 	Steps: steps{since(2, 6), start, engine.Rush, engine.Inject((*driver).enforceQuota), engine.Last(8 * time.Second), engine.Resume},
 }, {
-	Claim: together(oneKilled, "transactions-killed", "when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; each committed one is visible once, in order and entirely, and no aborted one is"),
+	Claim: inCohort(oneKilled, "transactions-killed", "when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; each committed one is visible once, in order and entirely, and no aborted one is"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(0, 11), leaderToKill(leadAtTransactionCoordinator), start, onLeader((*testenv.Broker).Kill), engine.ResumeWithin(engine.Sending(45 * time.Second))},
 }, {
-	Claim: together("rolled", "rolling-restart", "during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
+	Claim: inCohort("rolled", "rolling-restart", "during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{start, roll((*testenv.Broker).Restart)},
 }, {

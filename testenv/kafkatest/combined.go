@@ -29,7 +29,7 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.HandlerErrors,
 	Steps: steps{
 		since(2, 4), replicated, start, engine.Idle,
-		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault { return meanwhile(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll()) }), engine.Last(2*time.Second)),
+		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault { return withObstacle(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll()) }), engine.Last(2*time.Second)),
 		engine.Last(time.Second),
 	},
 }, {
@@ -37,7 +37,7 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{
 		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
-			return meanwhile(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
+			return withObstacle(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
 		}),
 		engine.Last(5 * time.Second), engine.Heal, engine.Resume, engine.ResumeWithin(engine.Committing(45 * time.Second)),
 	},
@@ -168,9 +168,9 @@ func holdRequests(key kmsg.Key) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaRequests(key.Int16())) }
 }
 
-// meanwhile combines the fault f with a second fault that obstructs the recovery from f. Only f is proven, because the
+// withObstacle combines the fault f with a second fault that obstructs the recovery from f. Only f is proven, because the
 // obstacle does not affect every client.
-func meanwhile(obstacle, f testenv.Fault) testenv.Fault {
+func withObstacle(obstacle, f testenv.Fault) testenv.Fault {
 	both := obstacle.Then(f.Apply)
 	both.Name, both.Bites = f.Name+", and "+obstacle.Name, f.Bites
 	if f.Heal != nil {
@@ -222,12 +222,12 @@ func (d *driver) withholdOffsets() testenv.Fault {
 		return d.kafka.Answers(kmsg.OffsetFetch.Int16()) != before
 	})
 	starts := engine.Applied(testenv.Fault{Name: "a consumer starts", Bites: fetched})
-	return meanwhile(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d), meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
+	return withObstacle(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d), withObstacle(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
 }
 
 // moveToLaggingLeaders moves the partitions, and makes the new leaders reject offset validations (KIP-320).
 func (d *driver) moveToLaggingLeaders() testenv.Fault {
-	return meanwhile(reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d), d.moveAll())
+	return withObstacle(reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d), d.moveAll())
 }
 
 // growDuringSync holds the assignment back until the client has refreshed its metadata, and no longer: a

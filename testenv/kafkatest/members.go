@@ -32,7 +32,7 @@ func (d *driver) requireClassicGroup() {
 
 // keepEmpty evicts all members, as after their session timeout, and holds their requests to join again.
 func (d *driver) keepEmpty() testenv.Fault {
-	return meanwhile(holdRequests(kmsg.JoinGroup)(d), testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
+	return withObstacle(holdRequests(kmsg.JoinGroup)(d), testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
 		n, err := d.Members(ctx)
 		if err == nil && n > 0 {
 			err = errors.Join(errors.New("the group has a member"), d.Evict(ctx))

@@ -100,8 +100,8 @@ func (i *instance) scheduleRestart(e exit) {
 	i.backoff = min(2*i.backoff, maxBackoff)
 }
 
-// forgive resets the back-off, since the exits so far may have been due to a fault.
-func (i *instance) forgive() {
+// resetBackoff resets the back-off, since the exits so far may have been due to a fault.
+func (i *instance) resetBackoff() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.backoff = firstBackoff

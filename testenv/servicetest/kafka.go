@@ -262,11 +262,11 @@ func killLeader(r *run) {
 	if len(r.names.outputs) > 0 {
 		// The successor's pending fetch has to end empty.
 		r.feed.hold()
-		_ = r.allow(3*time.Second, r.hasAll(r.history.Now()))
+		_ = r.awaitOptional(3*time.Second, r.hasAll(r.history.Now()))
 		lag := r.inject(k.Node(nextLeader).Pause())
 		hasWritten := k.hasWritten(r.names, r.history.Len())
 		r.feed.burst()
-		_ = r.allow(commitInterval+time.Second, hasWritten) // With acks=all it cannot commit.
+		_ = r.awaitOptional(commitInterval+time.Second, hasWritten) // With acks=all it cannot commit.
 		lag.Last(time.Second)
 		killed := r.inject(k.Node(firstLeader).Kill())
 		r.heal(lag)

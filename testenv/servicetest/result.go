@@ -141,7 +141,7 @@ func (r *run) checkOutput() {
 func (r *run) staysUp() {
 	r.t.Helper()
 	first := r.instances[0]
-	_ = r.allow(maxExits*(settledAfter+maxBackoff), func(context.Context) error {
+	_ = r.awaitOptional(maxExits*(settledAfter+maxBackoff), func(context.Context) error {
 		p := first.process()
 		if r.crashLoop() == nil && len(first.exitsSince(r.healed)) > 0 && (p.hasEnded() || time.Since(p.began) < settledAfter) {
 			return errors.New("it has just been restarted")
@@ -202,8 +202,8 @@ func (r *run) redeliver(asOf int) {
 	r.must(first.terminate())
 	r.awaitExit(first)
 	r.restart()
-	_ = r.allow(r.scaled(r.limit), r.newCatchUp().done)
-	_ = r.allow(redeliveryTime, r.hasAll(asOf))
+	_ = r.awaitOptional(r.scaled(r.limit), r.newCatchUp().done)
+	_ = r.awaitOptional(redeliveryTime, r.hasAll(asOf))
 }
 
 // excuseFiltered resends the missing messages without a fault. A message that is dropped again counts as filtered, and

@@ -54,7 +54,7 @@ func (r *run) startFeed() {
 // holdFeed returns when no message is being sent any more.
 func (r *run) holdFeed() {
 	r.feed.hold()
-	_ = r.allow(r.scaled(r.limit), r.feed.drained)
+	_ = r.awaitOptional(r.scaled(r.limit), r.feed.drained)
 }
 
 // awaitIDs is the warm-up of a service whose output has the ID of each message.
@@ -74,7 +74,7 @@ func (s *startup) awaitIDs() {
 func (s *startup) passesAll() error {
 	s.t.Helper()
 	s.feed.burst()
-	_ = s.allow(s.scaled(10*time.Second), s.feed.drained)
+	_ = s.awaitOptional(s.scaled(10*time.Second), s.feed.drained)
 	asOf := s.history.Now()
 	if !s.Filters {
 		s.awaitOutput(asOf)
@@ -360,7 +360,7 @@ func (s *startup) merges(asOf int) bool {
 		return false
 	}
 	began := time.Now()
-	_ = s.allow(s.scaled(s.limit), s.newCatchUp().done)
+	_ = s.awaitOptional(s.scaled(s.limit), s.newCatchUp().done)
 	lag := time.Since(began)
 	s.holdFeed()
 	defer s.feed.sendNow(1)
@@ -375,7 +375,7 @@ func (s *startup) merges(asOf int) bool {
 	repeated := slices.Collect(maps.Values(latest))
 	s.feed.repeat(repeated)
 	// An aggregation may write only once in an interval, of which the lag was a random part.
-	_ = s.allow(min(s.scaled(redeliveryTime)+4*lag, s.scaled(s.limit)), func(ctx context.Context) error {
+	_ = s.awaitOptional(min(s.scaled(redeliveryTime)+4*lag, s.scaled(s.limit)), func(ctx context.Context) error {
 		output, err := s.read(ctx)
 		if err == nil && len(s.missing(output, asOf)) == len(missing) {
 			return errors.New("none has arrived")

@@ -253,7 +253,7 @@ func (s *startup) awaitState() {
 		s.report.Conclude(check.ServiceStarts, errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
 
-	s.onlyState = s.out.shape == nowhere || s.Filters || s.allow(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
+	s.onlyState = s.out.shape == nowhere || s.Filters || s.awaitOptional(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
 	ignoresLoss := s.noticesLoss()
 	s.verifiesLoss = ignoresLoss == nil
 	switch {
@@ -303,7 +303,7 @@ func (s *startup) consumes(ctx context.Context) error {
 // settlesAfter sends the given number of messages per key, and waits for the verify command.
 func (s *startup) settlesAfter(messages int) error {
 	s.feed.sendNow(messages)
-	_ = s.allow(s.scaled(s.limit), s.feed.drained)
+	_ = s.awaitOptional(s.scaled(s.limit), s.feed.drained)
 	err := s.settles(1, s.exited)
 	if wrong := s.wrongTopic(); err != nil && wrong != nil {
 		return fmt.Errorf("%w; %w", err, wrong)

@@ -42,7 +42,7 @@ func (r *run) heal(f fault) {
 	f.Heal()
 	r.healed, r.resumed = time.Now(), false
 	for _, i := range r.instances {
-		i.forgive()
+		i.resetBackoff()
 	}
 }
 
@@ -57,8 +57,8 @@ func (r *run) loadAndWait() {
 	r.pause(3*latency + rand.N(10*latency))
 }
 
-// last waits for d under a fault, and slows the feed after fullLoadFor.
-func (r *run) last(f fault, d time.Duration) {
+// holdFault waits for d under a fault, and slows the feed after fullLoadFor.
+func (r *run) holdFault(f fault, d time.Duration) {
 	r.t.Helper()
 	f.Last(min(d, fullLoadFor))
 	if d > fullLoadFor {
@@ -73,7 +73,7 @@ func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() in
 	r.t.Helper()
 	const perSecond, perMessage = 200, 10
 	before, messages, began := attempts(), r.history.Len(), time.Now()
-	r.last(f, d)
+	r.holdFault(f, d)
 	n, took := attempts()-before, time.Since(began)
 	var storm error
 	if limit := int((took.Seconds()+1)*perSecond) + (r.history.Len()-messages+r.callers()*maxBurst)*perMessage; n > limit {
@@ -117,7 +117,7 @@ func outage(r *run) {
 			healedAt := r.history.Now()
 			r.resumes()
 			// A message that is missing has to be committed before the next outage could bring it back.
-			_ = r.allow(commitInterval, r.hasAll(healedAt))
+			_ = r.awaitOptional(commitInterval, r.hasAll(healedAt))
 		}
 		r.cutFor(length)
 	}
@@ -168,7 +168,7 @@ func killBroker(r *run) {
 	r.loadAndWait()
 	killed := r.inject(lasting(r.Outage, r.broker.kill()))
 	r.heal(slow)
-	r.last(killed, r.Outage)
+	r.holdFault(killed, r.Outage)
 	r.heal(killed)
 	if r.out.shape == viaTopic && r.Broker == "kafka" { // What Kafka has acknowledged is in the page cache.
 		r.noteFailedWrites()
@@ -276,7 +276,7 @@ func (r *run) watchCommits() time.Duration {
 	for seen := range 2 {
 		before, since := k.commits(), time.Now()
 		commits := poll.That("no commit", func() bool { return k.commits() != before })
-		err := r.allow(max(pollInterval, longestCommitWatch-time.Since(began)), commits)
+		err := r.awaitOptional(max(pollInterval, longestCommitWatch-time.Since(began)), commits)
 		switch {
 		case err == nil:
 			longest = max(longest, time.Since(since))
@@ -373,7 +373,7 @@ func freeze(r *run) {
 	members, _ := r.broker.members(r.env.Context(), r.names)
 	if r.Broker == "kafka" && members > 0 {
 		r.env.Note("the session timeout is %v", r.env.Observed(string(observed.SessionTimeout)))
-		if r.allow(longestSession, r.hasMembers(func(n int) bool { return n == 0 })) != nil {
+		if r.awaitOptional(longestSession, r.hasMembers(func(n int) bool { return n == 0 })) != nil {
 			r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
 		}
 	} else {
@@ -405,7 +405,7 @@ func addInstance(r *run) {
 	}
 	second := r.newInstance()
 	r.launch(second)
-	if err := r.allow(r.scaled(max(r.Startup, r.Recovery)), func(ctx context.Context) error {
+	if err := r.awaitOptional(r.scaled(max(r.Startup, r.Recovery)), func(ctx context.Context) error {
 		if exits := second.exitsSince(time.Time{}); len(exits) > 0 {
 			return testenv.Permanent(errors.New(exits[0].status))
 		}

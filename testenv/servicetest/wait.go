@@ -25,8 +25,8 @@ func (r *run) scaled(d time.Duration) time.Duration { return time.Duration(float
 
 func (r *run) pause(d time.Duration) { poll.Sleep(r.env.Context(), d) }
 
-// allow waits for something that is not required of the service, and returns the last error on a timeout.
-func (r *run) allow(limit time.Duration, probe testenv.Probe) error {
+// awaitOptional waits for something that is not required of the service, and returns the last error on a timeout.
+func (r *run) awaitOptional(limit time.Duration, probe testenv.Probe) error {
 	_, err := poll.Until(r.env.Context(), poll.Options{Budget: limit, Every: pollInterval}, probe)
 	return err
 }
@@ -34,7 +34,7 @@ func (r *run) allow(limit time.Duration, probe testenv.Probe) error {
 // require retries a step of the harness. If that keeps failing, nothing is proven.
 func (r *run) require(claim string, step testenv.Probe) {
 	r.t.Helper()
-	if err := r.allow(r.scaled(check.ReferenceWorks.Limit), step); err != nil {
+	if err := r.awaitOptional(r.scaled(check.ReferenceWorks.Limit), step); err != nil {
 		r.must(fmt.Errorf("%s: %w", claim, err))
 	}
 }

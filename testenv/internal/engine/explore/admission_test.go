@@ -44,7 +44,7 @@ func TestEpisodeThatLingersGivesUpItsPlace(t *testing.T) {
 		passed time.Duration
 		want   int
 	}{{lingering, 0}, {tick, 1}} {
-		r.healthy.Add(int64(c.passed))
+		r.responsiveTime.Add(int64(c.passed))
 		looks := 0
 		require.True(t, r.awaitFor(time.Minute, func() bool { looks++; return looks > 1 }))
 		require.Equal(t, c.want, left)

@@ -159,8 +159,8 @@ var varying = regexp.MustCompile(`[^\s"(),=]*\d[^\s"(),]*|\bepisodes-\w+`)
 // joined separates the parts of an error, such as those of several partitions.
 var joined = regexp.MustCompile(`; |\n`)
 
-// gist returns an error's text without varying or repeated parts.
-func gist(err error) string {
+// normalizeError returns an error's text without varying or repeated parts.
+func normalizeError(err error) string {
 	var kept string
 	for i, part := range joined.Split(varying.ReplaceAllString(text(err), "#"), -1) {
 		if i == 0 {
@@ -175,7 +175,7 @@ func gist(err error) string {
 // surfaced records an error that the client should have hidden.
 func (r *run) surfaced(name string, err error) {
 	if err != nil && !r.setup.Fatal && !errors.As(err, new(*panicking.Client)) {
-		r.fail(failure{check: check.CallsErrorsHidden, cause: fmt.Sprintf("%s fails with %q", name, gist(err))})
+		r.fail(failure{check: check.CallsErrorsHidden, cause: fmt.Sprintf("%s fails with %q", name, normalizeError(err))})
 	}
 }
 

@@ -86,7 +86,7 @@ func (r *run) consume() {
 		return
 	}
 	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
-		r.idle()
+		r.releaseSlot()
 		c.judge()
 		r.checkReleased(c.promises.Load().Promises)
 	}
@@ -107,7 +107,7 @@ func (c *consumerRun) isReader() bool {
 
 func (c *consumerRun) withLastError(cause string) string {
 	if err := c.lastError.Load(); err != nil {
-		return fmt.Sprintf("%s, after %q", cause, gist(*err))
+		return fmt.Sprintf("%s, after %q", cause, normalizeError(*err))
 	}
 	return cause
 }

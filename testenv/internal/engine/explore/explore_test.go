@@ -251,8 +251,8 @@ func TestTwoRoundsOfShrinkingRemoveMostOfAFrequentFailure(t *testing.T) {
 
 func TestErrorsThatDifferInTheirNumberOfPartitionsHaveOneCause(t *testing.T) {
 	const one = "commit: topic episodes-abc partition 0: timed out"
-	require.Equal(t, gist(errors.New(one)), gist(errors.New(one+"; topic episodes-abc partition 1: timed out")))
-	require.NotEqual(t, gist(errors.New(one)), gist(errors.New(one+"; topic episodes-abc partition 1: denied")))
+	require.Equal(t, normalizeError(errors.New(one)), normalizeError(errors.New(one+"; topic episodes-abc partition 1: timed out")))
+	require.NotEqual(t, normalizeError(errors.New(one)), normalizeError(errors.New(one+"; topic episodes-abc partition 1: denied")))
 }
 
 func TestReducedScheduleHasNoSettingThatTheClientDidNotAskFor(t *testing.T) {
@@ -437,10 +437,10 @@ func TestCallMayOutlastItsContextOnlyWithoutThePromise(t *testing.T) {
 			r := (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
 			ctx, cancel := context.WithCancel(t.Context())
 			_ = r.callWith(ctx, episode.Promises{Cancels: c.cancels}, "Send", 1, func(ctx context.Context) error {
-				r.healthy.Add(int64(c.before))
+				r.responsiveTime.Add(int64(c.before))
 				cancel()
 				synctest.Wait()
-				r.healthy.Add(int64(c.late))
+				r.responsiveTime.Add(int64(c.late))
 				return ctx.Err()
 			})
 			require.Equal(t, c.want, keys(&r.outcome), c)

@@ -141,7 +141,7 @@ func crashOnBusyLoop(ctx context.Context) {
 
 // checkReleased waits for the goroutines of a closed client to end.
 func (r *run) checkReleased(p episode.Promises) {
-	r.idle()
+	r.releaseSlot()
 	if !p.Releases || r.firstUse || r.broken() {
 		return
 	}

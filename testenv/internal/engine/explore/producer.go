@@ -95,7 +95,7 @@ func (r *run) produce() {
 		return
 	}
 	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
-		r.idle()
+		r.releaseSlot()
 		p.judge()
 		r.checkReleased(p.Promises)
 	}
@@ -143,7 +143,7 @@ func (p *producerRun) note(err error) error {
 func (p *producerRun) keepsFailing(what string) func() string {
 	return func() string {
 		if err := p.lastError.Load(); err != nil {
-			return what + " keeps failing with " + `"` + gist(*err) + `"`
+			return what + " keeps failing with " + `"` + normalizeError(*err) + `"`
 		}
 		return what + " does not succeed"
 	}

@@ -109,11 +109,11 @@ func TestSendMustCompleteWithinThePromisedTimeout(t *testing.T) {
 		p := &producerRun{run: (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})}
 		var complete func(error)
 		p.history, p.Producer = history.New(history.Promises{}), episode.Producer{Timeout: c.timeout, SendAsync: func(_ context.Context, _ string, done func(error)) {
-			p.healthy.Add(int64(time.Hour)) // the wait for room in the buffer does not count
+			p.responsiveTime.Add(int64(time.Hour)) // the wait for room in the buffer does not count
 			complete = done
 		}}
 		require.NoError(t, p.sendOne(1, 0, false))
-		p.healthy.Add(int64(c.takes))
+		p.responsiveTime.Add(int64(c.takes))
 		complete(nil)
 		require.Equal(t, c.want, keys(&p.outcome), c)
 	}

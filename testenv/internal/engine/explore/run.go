@@ -82,8 +82,8 @@ type run struct {
 	name string
 	ctx  context.Context
 	end  context.CancelFunc
-	// idle releases the episode's admission slot, once its client is closed or it lingers.
-	idle func()
+	// releaseSlot releases the episode's admission slot, once its client is closed or it lingers.
+	releaseSlot func()
 	// began is on the clock of stalls.
 	began time.Duration
 	topic *sharedTopic
@@ -121,7 +121,7 @@ type run struct {
 
 func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 	r := &run{
-		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), idle: idle, began: s.now(),
+		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: idle, began: s.now(),
 		changed: make(chan struct{}, 1), chosen: map[string]string{}, costs: costs.Costs{},
 		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions, Ledgers: s.Ledgers}),
 	}
@@ -131,7 +131,7 @@ func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
 
 // play returns nil if the episode was abandoned.
 func (r *run) play() *outcome {
-	defer r.idle()
+	defer r.releaseSlot()
 	defer r.end()
 	dedicated := false
 	for _, step := range r.plan.Steps {
@@ -157,7 +157,7 @@ func (r *run) play() *outcome {
 	} else {
 		r.produce()
 	}
-	r.idle()
+	r.releaseSlot()
 	return r.conclude()
 }
 

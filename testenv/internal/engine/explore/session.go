@@ -57,9 +57,9 @@ type session struct {
 	abort   context.CancelCauseFunc
 	topics  topicPool
 	learned map[schedule.Kind]*abilities
-	// healthy is the "clock of stalls": the time for which this process and the broker have been responsive. It slows
+	// responsiveTime is the "clock of stalls": the time for which this process and the broker have been responsive. It slows
 	// down or stops on an overloaded machine.
-	healthy atomic.Int64
+	responsiveTime atomic.Int64
 	// hits counts the episodes in which a fault took effect.
 	hits atomic.Int64
 	// abandoned counts those that ran out of time before the clock of stalls could decide, except while shrinking.
@@ -95,14 +95,14 @@ func (s *session) keepTime() {
 		lag := time.Since(due)
 		running.observe(lag, min(tolerated, maxLag))
 		if lag <= 2*tolerated {
-			s.healthy.Add(int64(tick + lag))
+			s.responsiveTime.Add(int64(tick + lag))
 		} else {
-			s.healthy.Add(int64(tick) * 2 * int64(tolerated) / int64(lag))
+			s.responsiveTime.Add(int64(tick) * 2 * int64(tolerated) / int64(lag))
 		}
 	}
 }
 
-func (s *session) now() time.Duration { return time.Duration(s.healthy.Load()) }
+func (s *session) now() time.Duration { return time.Duration(s.responsiveTime.Load()) }
 
 // err returns why the session has ended early, or nil.
 func (s *session) err() error { return context.Cause(s.ctx) }

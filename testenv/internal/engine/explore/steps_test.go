@@ -66,11 +66,11 @@ func TestPauseAfterALongSeriesOfHitsIsNoStall(t *testing.T) {
 			r := (&session{scale: 1}).newRun(parse(t, "producer"), limits{until: t.Context()}, func() {})
 			r.history = history.New(history.Promises{})
 			for _, gap := range []time.Duration{time.Minute, series} {
-				r.healthy.Add(int64(gap))
+				r.responsiveTime.Add(int64(gap))
 				r.markHit(schedule.Step{Action: "send.response-lost"})
 			}
 			retries := r.now() + 14*time.Second
-			require.Equal(t, passes, r.await(func() bool { return r.healthy.Add(int64(time.Second)) >= int64(retries) }), series)
+			require.Equal(t, passes, r.await(func() bool { return r.responsiveTime.Add(int64(time.Second)) >= int64(retries) }), series)
 		}
 	})
 }

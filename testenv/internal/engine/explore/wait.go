@@ -68,7 +68,7 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 			return false
 		}
 		if r.now()-r.began > lingering {
-			r.idle()
+			r.releaseSlot()
 		}
 		poll.Sleep(r.ctx, lookPause)
 		select {

@@ -108,7 +108,7 @@ func (p point[D]) hit(r *conformance.Run, d D, in phase) bool {
 		endPipeline(r)
 	}
 	if p.Extent.Lasts() {
-		p.last(r, d)
+		p.holdFault(r, d)
 	}
 	awaitLookup()
 	if p.fault.Unanswered && !in.closes {
@@ -121,8 +121,8 @@ func (p point[D]) hit(r *conformance.Run, d D, in phase) bool {
 	return true
 }
 
-// last lets the fault last, and checks that the client does not repeat the request without a pause.
-func (p point[D]) last(r *conformance.Run, d D) {
+// holdFault lets the fault last, and checks that the client does not repeat the request without a pause.
+func (p point[D]) holdFault(r *conformance.Run, d D) {
 	switch {
 	case p.request.Unmetered:
 		r.LatestFault().Last(conformance.LastingFor)
