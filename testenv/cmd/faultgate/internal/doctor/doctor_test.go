@@ -350,5 +350,5 @@ func TestInvalidTrialIsAnInvalidSetting(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // It asks no engine and no program then.
-	require.ErrorContains(t, look(ctx).wrong, `BROKERFAULT_TRIALS="nonsense"`)
+	require.ErrorContains(t, look(ctx).badSettings, `BROKERFAULT_TRIALS="nonsense"`)
 }

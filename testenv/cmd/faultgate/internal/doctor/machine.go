@@ -29,8 +29,8 @@ type program struct {
 
 // machine has the raw findings, before they are judged.
 type machine struct {
-	settings settings.Settings
-	wrong    error
+	settings    settings.Settings
+	badSettings error
 
 	engine   container.Survey
 	noEngine error
@@ -48,8 +48,8 @@ func look(parent context.Context) *machine {
 	ctx, cancel := context.WithTimeout(parent, limit)
 	defer cancel()
 	m := &machine{}
-	m.settings, m.wrong = settings.FromEnvironment()
-	m.wrong = errors.Join(m.wrong, sweep.CheckSettings(m.settings))
+	m.settings, m.badSettings = settings.FromEnvironment()
+	m.badSettings = errors.Join(m.badSettings, sweep.CheckSettings(m.settings))
 	var all sync.WaitGroup
 	all.Go(func() { m.engine, m.noEngine = container.Look(parent, m.settings.BaseImage) })
 	all.Go(func() { m.java, m.noJava = process.FindJava(ctx) })

@@ -217,9 +217,9 @@ func (ch *Change) kind() Kind {
 		return NotRun
 	}
 	switch {
-	case base.Holds() && ch.HeadRuns.neverBegan():
+	case base.Holds() && ch.HeadRuns.alwaysFailsEarly():
 		return Regressed
-	case head.Holds() && ch.BaseRuns.neverBegan():
+	case head.Holds() && ch.BaseRuns.alwaysFailsEarly():
 		return Fixed
 	case base.IsLeftOut() && head.Holds():
 		return Holds
@@ -294,7 +294,7 @@ func (c *Comparison) NothingPassed() bool {
 }
 
 // isUneventful reports whether a run shows no sign that its case is flaky.
-func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsLeftOut() || distorted(c) }
+func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsLeftOut() || mayBeOverloaded(c) }
 
 // stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
 func (c *Comparison) stop() {

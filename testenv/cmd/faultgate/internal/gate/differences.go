@@ -71,7 +71,7 @@ func (ch Change) isCost(n CheckCount) bool {
 
 // confirmsCost reports whether the runs confirm a higher cost. It requires no more runs than an ordinary case does,
 // because each run has many replays and the cost has already passed two screenings.
-func (ch Change) confirmsCost(n CheckCount) bool { return ch.isCost(n) && n.chance() <= significance }
+func (ch Change) confirmsCost(n CheckCount) bool { return ch.isCost(n) && n.pValue() <= significance }
 
 // isOnlyCost reports whether the change is about a cost, and head fails no check in it.
 func (ch Change) isOnlyCost() bool {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// falseStarts is how often each side must fail before the fault for a case to count as not tested. A busy machine
+	// minEarlyFailures is how often each side must fail before the fault for a case to count as not tested. A busy machine
 	// can cause a single failure.
-	falseStarts = 2
+	minEarlyFailures = 2
 	// reasonWords is how many words of two reasons are compared.
 	reasonWords = 100
 )
@@ -35,8 +35,8 @@ func (ch Change) neverReachesFault() bool {
 	})
 }
 
-func (ch Change) hasAllFalseStarts() bool {
-	return min(ch.BaseRuns.All, ch.HeadRuns.All) >= falseStarts
+func (ch Change) hasEnoughEarlyFailures() bool {
+	return min(ch.BaseRuns.All, ch.HeadRuns.All) >= minEarlyFailures
 }
 
 // markNotTested marks the cases that never reach their fault although their broker is healthy: the same client passes
@@ -47,7 +47,7 @@ func (c *Comparison) markNotTested() {
 			h := other.Head
 			return h.Holds() && h.Client == ch.Head.Client && h.Broker == ch.Head.Broker
 		}
-		if ch.hasAllFalseStarts() && ch.neverReachesFault() && slices.ContainsFunc(c.Changes, showsHealth) {
+		if ch.hasEnoughEarlyFailures() && ch.neverReachesFault() && slices.ContainsFunc(c.Changes, showsHealth) {
 			c.Changes[i].Kind = NotTested
 		}
 	}

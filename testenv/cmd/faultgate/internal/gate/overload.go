@@ -19,15 +19,15 @@ const (
 	overlongSlack  = 10 * time.Second
 )
 
-// distorted reports whether a run has no verdict for a reason that a busy machine can cause.
-func distorted(c *results.Cell) bool {
+// mayBeOverloaded reports whether a run has no verdict for a reason that a busy machine can cause.
+func mayBeOverloaded(c *results.Cell) bool {
 	kinds := []evidence.ReasonKind{overloaded, evidence.HarnessFailed, evidence.FaultFailed, evidence.ProofFailed, evidence.Asserted}
 	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
 }
 
 // needsRetry reports whether a side has only distorted runs, and too few to give up.
 func (r Runs) needsRetry() bool {
-	return r.All > 0 && r.All < confirmations && seq.All(r.cells, distorted)
+	return r.All > 0 && r.All < confirmations && seq.All(r.cells, mayBeOverloaded)
 }
 
 // discardOverloaded discards the verdicts of failed runs with an overlong fault, because these runs did not follow the

@@ -36,7 +36,7 @@ func (ch Change) unsettled() bool {
 	switch {
 	case left <= 0, ch.Trial() != "", ch.Kind == NotTested, ch.heaviest().weight() == confirmed:
 		return false
-	case !ch.hasAllFalseStarts() && ch.neverReachesFault():
+	case !ch.hasEnoughEarlyFailures() && ch.neverReachesFault():
 		return true
 	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
 		return true
@@ -50,7 +50,7 @@ func (ch Change) unsettled() bool {
 // mayNotWork reports whether further runs can show if one side's failure before the fault was an accident.
 func (ch Change) mayNotWork() bool {
 	open := func(r, other Runs) bool {
-		return r.oneFalseStart() && !r.conclusive() && (other.All == 0 || len(other.verdicts()) > 0)
+		return r.hasOneEarlyFailure() && !r.conclusive() && (other.All == 0 || len(other.verdicts()) > 0)
 	}
 	return ch.Kind == Environment && (open(ch.HeadRuns, ch.BaseRuns) || open(ch.BaseRuns, ch.HeadRuns))
 }

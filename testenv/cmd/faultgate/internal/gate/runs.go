@@ -23,14 +23,14 @@ func (r Runs) verdicts() []*results.Cell {
 	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() })
 }
 
-// neverBegan reports whether the test ran several times and always failed before its fault. If the other version
+// alwaysFailsEarly reports whether the test ran several times and always failed before its fault. If the other version
 // recovers, this version does not work with the broker. A single failure may be due to a busy machine.
-func (r Runs) neverBegan() bool { return r.All > 1 && seq.All(r.cells, beforeFault) }
+func (r Runs) alwaysFailsEarly() bool { return r.All > 1 && seq.All(r.cells, beforeFault) }
 
 func beforeFault(c *results.Cell) bool { return c.ReasonKind == evidence.BeforeFault }
 
-// oneFalseStart reports whether one run failed before the fault and all others have a verdict.
-func (r Runs) oneFalseStart() bool {
+// hasOneEarlyFailure reports whether one run failed before the fault and all others have a verdict.
+func (r Runs) hasOneEarlyFailure() bool {
 	return seq.Count(r.cells, beforeFault) == 1 && len(r.verdicts()) == r.All-1
 }
 
@@ -42,10 +42,10 @@ func (r Runs) conclusive() bool { return len(r.verdicts()) >= 2 }
 func (r *Runs) summarize() *results.Cell {
 	r.All = len(r.cells)
 	cells := r.cells
-	if !seq.All(cells, distorted) {
-		cells = slices.DeleteFunc(slices.Clone(cells), distorted)
+	if !seq.All(cells, mayBeOverloaded) {
+		cells = slices.DeleteFunc(slices.Clone(cells), mayBeOverloaded)
 	}
-	if r.oneFalseStart() && r.conclusive() {
+	if r.hasOneEarlyFailure() && r.conclusive() {
 		cells = r.verdicts()
 	}
 	if len(cells) == 0 {

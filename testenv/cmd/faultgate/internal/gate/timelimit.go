@@ -79,7 +79,7 @@ func (c *Comparison) endAtLimit(l Limit) {
 	c.Changes = slices.DeleteFunc(c.Changes, func(ch Change) bool {
 		onlyWarns := ch.Base == nil && ch.Head.Holds() && ch.Head.NeedsBase()
 		// An assertion before the fault may also mean that the head does not work at all.
-		excused := seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return distorted(c) && c.ReasonKind != evidence.Asserted })
+		excused := seq.All(ch.HeadRuns.cells, func(c *results.Cell) bool { return mayBeOverloaded(c) && c.ReasonKind != evidence.Asserted })
 		isDropped := ch.Kind != NotTested && (onlyWarns || excused)
 		return ch.Head == nil || (l.isOptional(ch) && isDropped)
 	})

@@ -109,7 +109,7 @@ func (ch *Change) judgeTrial() {
 }
 
 func (n CheckCount) confirmsTrial() bool {
-	return n.Head > 0 && n.example.Follows == "" && n.chance() <= trialSignificance
+	return n.Head > 0 && n.example.Follows == "" && n.pValue() <= trialSignificance
 }
 
 // worstVerdict returns the worst run that reached its fault, else any run, else nil.
@@ -128,7 +128,7 @@ func (ch Change) strongest() CheckCount {
 		if ch.Kind == Regressed && ch.isCost(n) {
 			continue
 		}
-		if n.Head > 0 && n.example.Follows == "" && (found.Head == 0 || n.chance() < found.chance()) {
+		if n.Head > 0 && n.example.Follows == "" && (found.Head == 0 || n.pValue() < found.pValue()) {
 			found = n
 		}
 	}
@@ -161,7 +161,7 @@ func (c *Comparison) trialRepeats(sweepCase string) (base, head []string) {
 			suspects = append(suspects, ch)
 		}
 	}
-	slices.SortStableFunc(suspects, func(a, b Change) int { return cmp.Compare(a.strongest().chance(), b.strongest().chance()) })
+	slices.SortStableFunc(suspects, func(a, b Change) int { return cmp.Compare(a.strongest().pValue(), b.strongest().pValue()) })
 	var both []string
 	for _, ch := range suspects {
 		both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)

@@ -26,7 +26,7 @@ func (n CheckCount) weight() weight {
 	switch {
 	case !n.moreOnHead(), n.followsShared:
 		return tolerated
-	case n.chance() <= significance:
+	case n.pValue() <= significance:
 		return confirmed
 	case n.varies():
 		return tolerated
@@ -62,9 +62,9 @@ func (n CheckCount) seenOnce() bool {
 
 func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
 
-// chance returns the probability that head gets at least its share of the failures if both sides are
+// pValue returns the probability that head gets at least its share of the failures if both sides are
 // equally flaky (Fisher's exact test, one-sided).
-func (n CheckCount) chance() float64 {
+func (n CheckCount) pValue() float64 {
 	failures, ways := n.Head+n.baseAsBad, 0.0
 	for onHead := n.Head; onHead <= min(failures, n.HeadRuns); onHead++ {
 		ways += binomial(n.HeadRuns, onHead) * binomial(n.BaseRuns, failures-onHead)

@@ -15,20 +15,20 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// mood is the CSS class of an outcome.
-type mood string
+// cssClass is the CSS class of an outcome.
+type cssClass string
 
 const (
-	good   mood = "good"
-	bad    mood = "bad"
-	untold mood = "untold"
-	listed mood = "listed"
-	none   mood = "none"
+	good   cssClass = "good"
+	bad    cssClass = "bad"
+	untold cssClass = "untold"
+	listed cssClass = "listed"
+	none   cssClass = "none"
 )
 
 // Mood is the appearance of an outcome. It never relies on color alone.
 type Mood struct {
-	Class      mood
+	Class      cssClass
 	Mark, Word string
 	outcome    results.Outcome
 }
@@ -65,7 +65,7 @@ type meter struct {
 	Text string
 	// Width is the bar's width, as a percentage of the budget.
 	Width string
-	Mood  mood
+	Mood  cssClass
 }
 
 func rankOf(c results.Cell) int {
@@ -159,7 +159,7 @@ const maxFailures = 100
 // failure is a card at the top of the page.
 type failure struct {
 	render.Failure
-	Class    mood
+	Class    cssClass
 	Versions string
 	Chart    []panel
 	// Section is the ID of the case's section, or empty.

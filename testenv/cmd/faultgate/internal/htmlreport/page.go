@@ -74,7 +74,7 @@ type view struct {
 	Notes     []string
 	Sections  []render.Section
 	Times     []render.Spent
-	Mood      mood
+	Mood      cssClass
 	Tiles     []tile
 	Cards     []failure
 	MoreCards int
@@ -100,7 +100,7 @@ type section struct {
 // conclusions maps the exit code of a run to its headline.
 var conclusions = map[int]struct {
 	text string
-	mood mood
+	mood cssClass
 }{
 	results.ExitOK:          {"No unexpected failures", good},
 	results.ExitFailed:      {"A test that is not a case failed", bad},

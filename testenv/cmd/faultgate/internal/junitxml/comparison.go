@@ -68,7 +68,7 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	if c.NothingPassed() || c.Limit.Missed() {
 		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: c.Closing()}}))
 	}
-	return write(w, together(total, s, others))
+	return write(w, combine(total, s, others))
 }
 
 func change(ch gate.Change, strict bool) junit.Testcase {

@@ -29,8 +29,8 @@ func write(w io.Writer, all *junit.Testsuites) error {
 	return nil
 }
 
-// together returns the suites that are not empty. total is their time in milliseconds.
-func together(total int64, suites ...junit.Testsuite) *junit.Testsuites {
+// combine returns the suites that are not empty. total is their time in milliseconds.
+func combine(total int64, suites ...junit.Testsuite) *junit.Testsuites {
 	all := &junit.Testsuites{Name: "faultgate", Time: seconds(total)}
 	for _, s := range suites {
 		if len(s.Testcases) > 0 {
@@ -52,7 +52,7 @@ func suites(r *results.Report) *junit.Testsuites {
 		const interrupted = "the run was interrupted, so the results are incomplete"
 		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: interrupted}}))
 	}
-	return together(elapsed(r.Cells), append(all, others)...)
+	return combine(elapsed(r.Cells), append(all, others)...)
 }
 
 // suiteName returns package, client, broker and runtime, and the requested versions.
@@ -252,5 +252,5 @@ func WriteControls(w io.Writer, all results.Controls) error {
 		}
 		s.AddTestcase(t)
 	}
-	return write(w, together(0, s))
+	return write(w, combine(0, s))
 }

@@ -54,7 +54,7 @@ func Stream(path string, write func(io.Writer) error) error {
 		return err
 	}
 	err = replace(path, write, info)
-	if needsItsPlace(err) {
+	if mustWriteInPlace(err) {
 		var b bytes.Buffer
 		if err := write(&b); err != nil {
 			return err
@@ -102,9 +102,9 @@ func replace(path string, write func(io.Writer) error, before fs.FileInfo) error
 	return f.CloseAtomicallyReplace()
 }
 
-// needsItsPlace reports whether the file cannot be replaced but may be writable: it is a mount
+// mustWriteInPlace reports whether the file cannot be replaced but may be writable: it is a mount
 // point itself, or its directory allows no new files.
-func needsItsPlace(err error) bool {
+func mustWriteInPlace(err error) bool {
 	reasons := []error{fs.ErrPermission, syscall.EROFS, syscall.EBUSY, syscall.ENAMETOOLONG}
 	return slices.ContainsFunc(reasons, func(reason error) bool { return errors.Is(err, reason) })
 }

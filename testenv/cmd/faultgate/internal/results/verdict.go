@@ -54,7 +54,7 @@ func (c *Collector) Report(interrupted bool) *Report {
 // packageEnd judges a package's own failure: one that no test accounts for.
 func (c *Collector) packageEnd(r *Report, p *test) {
 	if p.result == failed && p.failedBuild == "" && !p.ended {
-		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: c.lastWords(p)})
+		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
 	}
 	switch {
 	case p.failedBuild != "":
@@ -64,7 +64,7 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 	// If a test exits the process with code 0, go test assigns the package's result to that test.
 	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
 		r.cutShort = append(r.cutShort,
-			Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.lastWords(p)})
+			Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)})
 		r.Environment = append(r.Environment, r.cutShort[len(r.cutShort)-1])
 	case p.result != failed:
 	case slices.ContainsFunc(c.order, func(t *test) bool {
@@ -77,8 +77,8 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 	}
 }
 
-// lastWords returns the final output of a package's process, which go test may have assigned to the test that ended it.
-func (c *Collector) lastWords(p *test) string {
+// finalOutput returns the final output of a package's process, which go test may have assigned to the test that ended it.
+func (c *Collector) finalOutput(p *test) string {
 	for _, t := range c.order {
 		if t.pkg == p.pkg && t != p && (t.died != "" || t.result == "") && t.tail() != "" {
 			return t.tail()

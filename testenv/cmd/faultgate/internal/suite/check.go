@@ -104,7 +104,7 @@ func (s *Suite) CheckFlags(ctx context.Context) error {
 	for i, arg := range s.Flags {
 		isFlag := strings.HasPrefix(arg, "-")
 		ends := arg == "--" || arg == "-args" || arg == "--args"
-		if isFlag && !ends || s.refused(ctx, append(slices.Clone(s.Flags[:i+1]), wrong)...) != "" || ctx.Err() != nil {
+		if isFlag && !ends || s.refused(ctx, append(slices.Clone(s.Flags[:i+1]), invalidFlag)...) != "" || ctx.Err() != nil {
 			continue
 		}
 		if ends {
@@ -116,8 +116,8 @@ func (s *Suite) CheckFlags(ctx context.Context) error {
 	return checkPattern(s.Flags)
 }
 
-// wrong is a flag that the go command rejects, unless a package or the end of its flags precedes it.
-const wrong = "-count=none"
+// invalidFlag is a flag that the go command rejects, unless a package or the end of its flags precedes it.
+const invalidFlag = "-count=none"
 
 // refused returns the go command's error message for invalid go test flags, or "". It uses no real package or module.
 func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {

@@ -64,7 +64,7 @@ func (s *Suite) modfile(ctx context.Context, dir, flags string, clients []Client
 	if err := cmp.Or(write(copied, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
 	}
-	outvoted := isOutvoted(f, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
+	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
 	outvoted = outvoted || s.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {

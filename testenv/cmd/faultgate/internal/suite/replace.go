@@ -14,9 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
-// isOutvoted reports whether a go.mod cannot select its clients with require directives, because it replaces them or
+// overridesRequires reports whether a go.mod cannot select its clients with require directives, because it replaces them or
 // requires brokerfault, which raises their versions.
-func isOutvoted(f *modfile.File, clients []Client) bool {
+func overridesRequires(f *modfile.File, clients []Client) bool {
 	replaced := func(r *modfile.Replace) bool { return oneOf(clients, r.Old.Path) }
 	ours := func(r *modfile.Require) bool { return r.Mod.Path == rootModule }
 	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours)

@@ -119,7 +119,7 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 			return nil, err
 		}
 	}
-	if isOutvoted(f, clients) {
+	if overridesRequires(f, clients) {
 		return releases, nil
 	}
 	required, _ := splitByDirective(clients, false)
