@@ -11,7 +11,8 @@ import (
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, tuning := d.client, &conformance.Tuning{Uses: uses}
 	bound := conformance.Client{Tuning: tuning, DurableCommits: true, Promises: conformance.Promises{
-		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11), AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
+		Strict: c.Strict, IgnoresContext: c.IgnoresContext, Repeats: c.Repeats || d.kafka.Before(0, 11),
+		AnyOrder: c.AnyOrder, Key: c.Key, ReadCommitted: c.ReadCommitted,
 		DeadLetters: c.DeadLetters, RetriesInOrder: !c.DeadLetters,
 	}}
 	if c.Transact != nil {

@@ -50,7 +50,9 @@ func long(name, text string) claims.Claim {
 
 // kafkaClaims are the claims that only Kafka has.
 var kafkaClaims = []claim{{
-	Claim: inCohort(oneKilled, "leader-killed", "when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+stored+", and is consumed"),
+	Claim: inCohort(oneKilled, "leader-killed",
+		"when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+
+			stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{leaderToKill(oneLeader), start, onLeader((*testenv.Broker).Kill), bothResumeSoon},
 }, {
@@ -76,7 +78,8 @@ var kafkaClaims = []claim{{
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{replicas(2, 3, 1), engine.With((*driver).cutBootstrap)},
 }, {
-	Claim: inCohort("all killed", "all-brokers-down", "after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
+	Claim: inCohort("all killed", "all-brokers-down",
+		"after all brokers were down for 10 s, the same producer and consumer resume within 45 s; "+stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{start, onAll((*testenv.Kafka).Kill), engine.NoAcks(10 * time.Second), engine.Heal, bothResume},
 }, {
@@ -138,11 +141,14 @@ var kafkaClaims = []claim{{
 	Setup: setup{spec: oneBroker},
 	Steps: steps{since(2, 6), start, engine.Rush, engine.Inject((*driver).enforceQuota), engine.Last(8 * time.Second), engine.Resume},
 }, {
-	Claim: inCohort(oneKilled, "transactions-killed", "when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; each committed one is visible once, in order and entirely, and no aborted one is"),
+	Claim: inCohort(oneKilled, "transactions-killed",
+		"when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; "+
+			"each committed one is visible once, in order and entirely, and no aborted one is"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(0, 11), leaderToKill(leadAtTransactionCoordinator), start, onLeader((*testenv.Broker).Kill), engine.ResumeWithin(engine.Sending(45 * time.Second))},
 }, {
-	Claim: inCohort("rolled", "rolling-restart", "during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
+	Claim: inCohort("rolled", "rolling-restart",
+		"during a rolling restart, records never wait for more than 30 s; "+stored+", and is consumed"),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{start, roll((*testenv.Broker).Restart)},
 }, {

@@ -29,7 +29,9 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.HandlerErrors,
 	Steps: steps{
 		since(2, 4), replicated, start, engine.Idle,
-		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault { return withObstacle(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll()) }), engine.Last(2*time.Second)),
+		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault {
+			return withObstacle(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll())
+		}), engine.Last(2*time.Second)),
 		engine.Last(time.Second),
 	},
 }, {
@@ -37,7 +39,8 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{
 		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
-			return withObstacle(hold(kmsg.FindCoordinator)(d), d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
+			return withObstacle(hold(kmsg.FindCoordinator)(d),
+				d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
 		}),
 		engine.Last(5 * time.Second), engine.Heal, engine.Resume, engine.ResumeWithin(engine.Committing(45 * time.Second)),
 	},
@@ -222,7 +225,8 @@ func (d *driver) withholdOffsets() testenv.Fault {
 		return d.kafka.Answers(kmsg.OffsetFetch.Int16()) != before
 	})
 	starts := engine.Applied(testenv.Fault{Name: "a consumer starts", Bites: fetched})
-	return withObstacle(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d), withObstacle(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
+	return withObstacle(reject(kmsg.ListOffsets, kerr.NotLeaderForPartition)(d),
+		withObstacle(reject(kmsg.OffsetForLeaderEpoch, kerr.NotLeaderForPartition)(d), starts))
 }
 
 // moveToLaggingLeaders moves the partitions, and makes the new leaders reject offset validations (KIP-320).

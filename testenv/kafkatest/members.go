@@ -32,13 +32,14 @@ func (d *driver) requireClassicGroup() {
 
 // keepEmpty evicts all members, as after their session timeout, and holds their requests to join again.
 func (d *driver) keepEmpty() testenv.Fault {
-	return withObstacle(holdRequests(kmsg.JoinGroup)(d), testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
+	eviction := testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
 		n, err := d.Members(ctx)
 		if err == nil && n > 0 {
 			err = errors.Join(errors.New("the group has a member"), d.Evict(ctx))
 		}
 		return err
-	}})
+	}}
+	return withObstacle(holdRequests(kmsg.JoinGroup)(d), eviction)
 }
 
 func (d *driver) commitForEmptyGroup(ctx context.Context, offsets []int64) (err error) {

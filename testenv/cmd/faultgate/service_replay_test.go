@@ -17,7 +17,10 @@ func TestServiceReplayTakesValuesFromTheShell(t *testing.T) {
 	t.Setenv("BROKERFAULT_LIST", "1")
 	t.Setenv("db_password", password)
 	t.Setenv("PIN", "42")
-	args := []string{"-env", "db.password=" + password, "-env", "PIN=42", "-env", "B={brokers}", "-in", "a", "-out", "b", "--", "/bin/sh", "-p=" + password}
+	args := []string{
+		"-env", "db.password=" + password, "-env", "PIN=42", "-env", "B={brokers}",
+		"-in", "a", "-out", "b", "--", "/bin/sh", "-p=" + password,
+	}
 	stdout, _ := says(t, results.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
 	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))

@@ -141,7 +141,8 @@ func (c *cluster) pids() (pids []int) {
 	return pids
 }
 
-// saveStartupData saves the data that speeds up later starts. Only the first call has an effect. The cluster must have been ready.
+// saveStartupData saves the data that speeds up later starts. Only the first call has an effect. The cluster must
+// have been ready.
 func (c *cluster) saveStartupData(ctx context.Context) (errs error) {
 	c.kept.Do(func() {
 		for i, n := range c.members {

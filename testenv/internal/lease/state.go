@@ -208,7 +208,7 @@ type ExitError struct {
 	node string
 	err  error
 	log  string
-	// aborted means that the log contains the message of an aborted startup (broker.Node.GivesUp).
+	// abortedStart means that the log contains the message of an aborted startup (broker.Node.GivesUp).
 	abortedStart bool
 }
 

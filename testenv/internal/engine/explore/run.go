@@ -119,9 +119,9 @@ type run struct {
 	outcome outcome
 }
 
-func (s *session) newRun(plan schedule.Schedule, l limits, idle func()) *run {
+func (s *session) newRun(plan schedule.Schedule, l limits, releaseSlot func()) *run {
 	r := &run{
-		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: idle, began: s.now(),
+		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: releaseSlot, began: s.now(),
 		changed: make(chan struct{}, 1), chosen: map[string]string{}, costs: costs.Costs{},
 		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions, Ledgers: s.Ledgers}),
 	}

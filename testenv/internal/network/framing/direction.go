@@ -40,7 +40,7 @@ type direction struct {
 	queue *queue
 	// head is the start of a frame that is too short to parse yet.
 	head []byte
-	// left is how many bytes of the current frame are still to come, and swallow means that they are dropped.
+	// left is how many bytes of the current frame are still to come, and dropping means that they are dropped.
 	left     int
 	dropping bool
 	// whole collects the current frame. It is nil while a frame is streamed.

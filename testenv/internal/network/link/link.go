@@ -145,7 +145,8 @@ func (l *Link) Restore() {
 func (l *Link) Blocked() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() || l.dropping[Up].Load() || l.dropping[Down].Load()
+	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() ||
+		l.dropping[Up].Load() || l.dropping[Down].Load()
 }
 
 // Close resets all connections, closes the address and waits for the link's

@@ -9,7 +9,7 @@ const (
 	Down
 )
 
-// Drop drops everything that is sent in one direction, including EOF, on open and on new connections, until Deliver.
+// Drop discards everything that is sent in one direction, including EOF, on open and on new connections, until Deliver.
 // Connections stay open, and the other direction is not affected. Bytes that a delay already holds back are still
 // delivered.
 func (l *Link) Drop(d Direction) { l.dropping[d].Store(true) }

@@ -47,7 +47,8 @@ func Examine(ctx context.Context) *Report {
 
 func (m *machine) judgeSettings(r *Report) {
 	if m.badSettings != nil {
-		r.add("settings", Missing, m.badSettings.Error(), "unset or correct these variables; docs/reference/settings.md has the table of settings")
+		r.add("settings", Missing, m.badSettings.Error(),
+			"unset or correct these variables; docs/reference/settings.md has the table of settings")
 		return
 	}
 	finding := "none set"

@@ -25,7 +25,7 @@ func mayBeOverloaded(c *results.Cell) bool {
 	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
 }
 
-// needsRetry reports whether a side has only distorted runs, and too few to give up.
+// needsRetry reports whether a busy machine may explain all runs of a side, and they are too few to give up.
 func (r Runs) needsRetry() bool {
 	return r.All > 0 && r.All < confirmations && seq.All(r.cells, mayBeOverloaded)
 }

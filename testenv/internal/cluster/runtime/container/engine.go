@@ -34,7 +34,7 @@ type Runtime struct {
 	session *supervisor.Session
 	engine  client.APIClient
 	route   Route
-	// inspected caches the *given of each inspected image, by image ID.
+	// inspected caches the *thirdPartyImage of each inspected image, by image ID.
 	inspected *sync.Map
 }
 

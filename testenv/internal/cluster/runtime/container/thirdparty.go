@@ -124,7 +124,7 @@ func parseInspection(output string) inspection {
 	return l
 }
 
-// validate validates the inspection of an image. Its error says what the image lacks to run the distribution's broker.
+// validate returns the inspected image, or an error that says what it lacks to run the distribution's broker.
 func (l inspection) validate(distribution dist.Distribution) (*thirdPartyImage, error) {
 	layout := distribution.Image.Layout
 	java, major, isJava := runtime.JavaVersion(l.java)
