@@ -12,7 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// WithSigns marks the error of a check with what its workload has seen the two sides do. It returns nil if err is nil.
+// WithSigns attaches to a check's error what the workload has observed of the client and the broker, as evidence for
+// assigning blame. It returns nil if err is nil.
 func WithSigns(s verdict.Signs, err error) error {
 	if err == nil {
 		return nil
@@ -34,11 +35,11 @@ func signsIn(err error) verdict.Signs {
 	return verdict.Signs{}
 }
 
-// Unexplained is [WithSigns] for something that the client has met, and a witness would not.
+// Unexplained calls [WithSigns] for a condition that affected the client under test but would not affect a witness.
 func Unexplained(why string, err error) error { return WithSigns(verdict.Signs{Unexplained: why}, err) }
 
-// OfBroker returns the signs of something that the broker has done. It is the broker's own act unless a fault may have
-// caused it.
+// OfBroker returns the signs for act, a clause about the broker that begins with "it". They count against the broker,
+// unless mayBeProvoked says that an injected fault may have caused the act.
 func OfBroker(act string, mayBeProvoked bool) verdict.Signs {
 	if mayBeProvoked && act != "" {
 		return verdict.Signs{Unexplained: "the broker" + strings.TrimPrefix(act, "it") + ", which the fault may have caused"}
@@ -46,11 +47,11 @@ func OfBroker(act string, mayBeProvoked bool) verdict.Signs {
 	return verdict.Signs{BrokerAct: act}
 }
 
-// signs returns what the workload and the links have seen of a failure. The reading must precede the witness's requests.
+// signs returns the evidence about a failure from the workload and the links. r must be read before the witness runs.
 func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs {
 	s := signsIn(f.err).Or(verdict.Signs{ClientAct: j.setting(f)})
 	switch {
-	case j.c.IsEpisode(): // The links have the requests of all episodes.
+	case j.c.IsEpisode(): // The links mix the requests of all episodes.
 		return s.Or(verdict.Signs{Unexplained: r.Rejection(w)})
 	case f.Symptom.Conclusive():
 		return s.Or(j.signsOfData(f, r, w))
@@ -58,9 +59,10 @@ func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs 
 	return s.Or(j.signsOfStall(f, r, w))
 }
 
-// setting returns the client's setting that the links have seen and that explains a failure, as a clause, or "".
+// setting returns a clause that names the client's setting, as seen on the links, that explains a failure, or "".
 func (j *Judge) setting(f failure) string {
-	// A case can have further clients, but a loss is blamed on acks only if all of them agree.
+	// Outside a suite, a setting may belong to another client of the case. A loss still counts, because it is
+	// attributed to acks only if all clients use the same value.
 	if cause := j.observedCause(f); cause.Setting != "" && (j.c.OfSuite || f.Symptom == evidence.Loss) {
 		return "its requests have the setting " + cause.Setting
 	}
@@ -92,7 +94,7 @@ func (j *Judge) signsOfStall(f failure, r tally.Reading, w tally.Window) (s verd
 	default:
 		s.Unexplained = cmp.Or(r.Rejection(w), r.Silence(w))
 	}
-	// The reference client reads the log, and has no part in the client's group.
+	// The reference client reads the log without joining the client's group, so it cannot show that the group works.
 	isReference := j.witness != nil && (j.witness.bypasses || j.c.OfSuite)
 	switch {
 	case !isReference || !slices.Contains([]string{"consumer", "service"}, f.component):
@@ -104,15 +106,16 @@ func (j *Judge) signsOfStall(f failure, r tally.Reading, w tally.Window) (s verd
 	return s
 }
 
-// Starved is the sign of [tally.Reading.IsStarved].
+// Starved describes a consumer for which [tally.Reading.IsStarved] is true.
 const Starved = "the consumer keeps asking for messages, and gets none"
 
-// expectsRejections reports whether the rejections are the active fault itself, which the client has to cope with.
+// expectsRejections reports whether rejected requests count as part of the active fault, which the client must handle.
 func (j *Judge) expectsRejections() bool {
 	return j.faults.AwaitsHealing() || j.faults.AnyActive() && (j.c.OfSuite || j.witness != nil && j.witness.UnderFault)
 }
 
-// finalRejection is [tally.Reading.FinalRejection] for a stall that no active fault of responses explains.
+// finalRejection returns the result of [tally.Reading.FinalRejection]. It returns empty strings for a conclusive symptom
+// such as a loss, and if an active fault is expected to cause error responses.
 func (j *Judge) finalRejection(f failure, r tally.Reading, w tally.Window) (request, clause string) {
 	mayReject := func(i *lifecycle.Injection) bool { return i.IsActive() && (i.CausesErrors || !i.HitsNodes) }
 	if f.Symptom.Conclusive() || j.expectsRejections() && j.faults.Any(mayReject) {
@@ -126,7 +129,7 @@ func (f failure) isOfProducer() bool {
 	return slices.Contains([]string{"topic", "transaction", "producer"}, f.component)
 }
 
-// describeErrors returns the broker's error response that bears on a failure, or "".
+// describeErrors returns the broker's error response that is relevant to a failure, or "".
 func (j *Judge) describeErrors(f failure) string {
 	role := tally.Other
 	switch {

@@ -10,15 +10,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 )
 
-// compareWithSends marks a loss or a duplicate in the topic if the producer's requests do not explain it. After a fault of
-// the broker, the reference client's own writes say nothing about what has become of the earlier ones.
+// compareWithSends marks a loss or a duplicate in the topic as [judge.Unexplained] if the producer's requests look
+// correct. It does so only after a broker fault, because a successful write by the reference client then does not show
+// that the broker has kept the earlier writes.
 func (r Reporter) compareWithSends(c check.Check, result *check.Result, err error) error {
 	owners := hooks.Of(r.Env)
 	touchesBroker := func(i *lifecycle.Injection) bool { return !i.OfLinks && !i.Freezes && (i.OfBroker || i.CausesErrors) }
 	if err == nil || result == nil || r.History == nil || !owners.Faults.Any(touchesBroker) {
 		return err
 	}
-	// The links count a confirmation before the client gets it, so the history is read first.
+	// The history is read first, because the links count an acknowledgement before the client receives it.
 	acknowledged := history.Query(r.History, countAcknowledged)
 	switch sends := owners.Leases.Tally().Read(); {
 	case c.ID == check.TopicNoLoss.ID && sends.Confirmed >= acknowledged:

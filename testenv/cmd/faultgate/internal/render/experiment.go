@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// experimentText returns each distinct failure once, the runs by their versions, and as the last line the conclusion.
+// experimentText returns the report of -try-upgrades: the distinct failures, a table of the runs, and the conclusion.
 func experimentText(r *results.Report) string {
 	text := failuresText(distinctFailures(r)) + list("failed", r.Failures) + list("environment", r.Environment)
 	text += experimentTable(r.Experiment, escape.Terminal).Text() + "\n"
@@ -32,7 +32,8 @@ func experimentMarkdown(r *results.Report) string {
 
 const bisectHeading = "to find the first release with the fix, run:"
 
-// distinctFailures leaves out the repetitions of a failure, and the command that has just been run.
+// distinctFailures returns one failure for each headline. It removes their "next" lines, which would suggest the
+// experiment that has just run.
 func distinctFailures(r *results.Report) (kept []Failure) {
 	for _, f := range Failures(r) {
 		repeats := func(earlier Failure) bool { return earlier.Headline == f.Headline }
@@ -65,7 +66,7 @@ func attemptResult(a results.Attempt) string {
 	return cmp.Or(seq.Join("; ", append(parts, a.NoUpgrade, a.NotTested)...), "not run")
 }
 
-// Conclusion returns the last line of an experiment.
+// Conclusion returns the last line of an experiment's report, which says which upgrade fixes the failure.
 func Conclusion(e *results.Experiment) string {
 	var text string
 	switch e.Conclusion {

@@ -15,7 +15,7 @@ import (
 
 // Failure is an entry in the list of failures, which all formats share.
 type Failure struct {
-	// Name is the case, with whatever distinguishes it from other entries.
+	// Name is the case's name, followed by its versions or its kind of change where needed.
 	Name string
 	evidence.Explanation
 	// Cell is the run that is explained. Change is nil outside a comparison.
@@ -38,7 +38,7 @@ func resultOf(c results.Cell) evidence.Result {
 	return r
 }
 
-// rankedCandidate matches the lines in which reports of earlier versions name findings that share only a symptom.
+// rankedCandidate matches the lines of older reports that suggest a finding only because it has the same symptom.
 var rankedCandidate = regexp.MustCompile(`^(finding \S+ of \S+ has the same symptom: |\d+ more with this symptom)`)
 
 // Explain returns the explanation of a run.
@@ -69,7 +69,7 @@ func ExplainChange(ch gate.Change) Failure {
 		}
 	}
 	if deciding, _ := r.Decisive(); deciding.Reason != own.Reason {
-		r.Known = evidence.Combination{} // it describes another failure of the run
+		r.Known = evidence.Combination{} // The known bug describes another failure of the run.
 	}
 	f.Explanation = r.Explain()
 	if _, found := r.Decisive(); !found && r.Kind != evidence.Panicked {
@@ -83,7 +83,7 @@ func ExplainChange(ch gate.Change) Failure {
 	return f
 }
 
-// outcomes are in the order in which a reader needs them.
+// outcomes is the order in which failures are listed.
 var outcomes = []results.Outcome{results.Failed, results.Untold, results.FailsAsListed, results.Held, results.LeftOut}
 
 // Failures returns the runs that need an explanation, the worst first. Trials with one cause share an entry.
@@ -112,7 +112,7 @@ func Failures(r *results.Report) []Failure {
 	return groupByCause(groupTrials(all))
 }
 
-// ChangeFailures is [Failures] for a comparison.
+// ChangeFailures returns the notable changes of a comparison, grouped as in [Failures].
 func ChangeFailures(c *gate.Comparison) []Failure {
 	var all []Failure
 	for _, ch := range c.Changes {
@@ -161,7 +161,7 @@ func linesMarkdown(lines []evidence.Line, output string) string {
 
 var labelled = regexp.MustCompile(`^  ([a-z ]+): +`)
 
-// Fit wraps the labelled lines of a report to a terminal's width; 0 is no limit.
+// Fit wraps the labelled lines of a report to a terminal's width. A width of 0 means no limit.
 func Fit(report string, width int) string {
 	lines := strings.Split(report, "\n")
 	for i, text := range lines {
