@@ -11,13 +11,18 @@ import (
 // Clients reach each node through a link, the proxy that injects network faults.
 type Broker struct {
 	handle
+	holderType
 
 	holder *holder
 	nodes  *lease.Selection
 }
 
-// handle is an alias, so that the embedded field of Broker is unexported.
-type handle = hooks.Handle
+// These aliases keep the embedded fields of Broker and Kafka unexported.
+type (
+	handle      = hooks.Handle
+	kafkaHandle = hooks.KafkaHandle
+	holderType  = hooks.HolderType[holder]
+)
 
 func (b *Broker) bind(nodes *lease.Selection) { b.nodes, b.handle = nodes, hooks.NewHandle(nodes) }
 

@@ -5,7 +5,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -26,19 +25,35 @@ type holder struct {
 	isVerbose func() bool
 }
 
-func init() {
-	hooks.NewHolder = func(o lease.Options, end func(error)) any { return newHolder(o, end) }
-	hooks.OnExpiry = func(k hooks.PublicBroker, topic string, notify func()) {
-		k.(*Kafka).control.OnExpiry.Store(topic, notify)
-	}
-}
-
 func newHolder(o lease.Options, end func(error)) *holder {
 	return &holder{
 		Options: o, leases: lease.NewSet(o), scheduler: processScheduler, end: end,
 		skip:      func(format string, args ...any) { end(fmt.Errorf(format, args...)) },
 		isVerbose: func() bool { return false },
 	}
+}
+
+// Init prepares a holder from [hooks.NewHolder], which has no test to end. Call methods that may end a test through Try.
+func (h *holder) Init(o lease.Options) {
+	*h = *newHolder(o, func(reason error) { panic(rejectedCall{reason}) })
+}
+
+// rejectedCall unwinds the stack to Try, as t.Fatal does to the end of a test.
+type rejectedCall struct{ reason error }
+
+// Try runs call, and returns the error with which a method of a broker would have ended a test, or nil.
+func (h *holder) Try(call func()) (err error) {
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case rejectedCall:
+			err = p.reason
+		default:
+			panic(p)
+		}
+	}()
+	call()
+	return nil
 }
 
 // Leases returns the holder's clusters.

@@ -54,6 +54,8 @@ type KafkaSpec struct {
 // Kafka is a running Kafka cluster.
 type Kafka struct {
 	*Broker
+	kafkaHandle
+
 	control *kafka.Cluster
 	other   *otherAddresses
 	sent    *sentRequests

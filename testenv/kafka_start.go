@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
@@ -76,7 +77,10 @@ func newKafka(h *holder) *Kafka {
 	if !h.Case.OfSuite {
 		c.Sessions = frames.WatchSessions(c.Wire)
 	}
-	return &Kafka{Broker: &Broker{holder: h}, control: c, sent: new(sentRequests), other: new(otherAddresses)}
+	return &Kafka{
+		Broker: &Broker{holder: h}, kafkaHandle: hooks.NewKafkaHandle(c),
+		control: c, sent: new(sentRequests), other: new(otherAddresses),
+	}
 }
 
 func (k *Kafka) openReference() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
@@ -72,10 +73,25 @@ func (h Handle) private() *lease.Selection { return h.nodes }
 // OfBroker returns the nodes that a broker selects.
 func OfBroker(b PublicBroker) *lease.Selection { return b.private() }
 
-// NewHolder returns a testenv holder, which starts brokers without a test. Package testenv sets it. end is called for a
-// mistake in a call that has no error result, and must not return.
-var NewHolder func(o lease.Options, end func(error)) any
+// KafkaHandle lets [OnExpiry] reach the cluster of the *testenv.Kafka that embeds it.
+type KafkaHandle struct{ cluster *kafka.Cluster }
+
+// NewKafkaHandle returns the handle of a cluster.
+func NewKafkaHandle(c *kafka.Cluster) KafkaHandle { return KafkaHandle{c} }
+
+func (h KafkaHandle) kafkaCluster() *kafka.Cluster { return h.cluster }
 
 // OnExpiry makes the fault ExpireRecords of a *testenv.Kafka call notify once it has deleted records of a topic.
-// Package testenv sets it.
-var OnExpiry func(kafka PublicBroker, topic string, notify func())
+func OnExpiry(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func()) {
+	k.kafkaCluster().OnExpiry.Store(topic, notify)
+}
+
+// HolderType is embedded in testenv.Broker, where H is the unexported type of its holder. It lets [NewHolder] create
+// that type, which no other package can name.
+type HolderType[H any] struct{}
+
+func (HolderType[H]) newHolder() *H { return new(H) }
+
+// NewHolder returns a holder of package testenv, which starts brokers without a test. Pass testenv.Broker{}, and call
+// the holder's Init before its other methods.
+func NewHolder[H any](of interface{ newHolder() *H }) *H { return of.newHolder() }

@@ -92,8 +92,8 @@ func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, er
 	}
 	b := &Broker{spec: s, progress: progress, timeline: evidence.NewTimeline(), turn: make(chan struct{}, 1), closeAPI: func() {}}
 	b.hold(given)
-	mistaken := try(func() { err = b.start(ctx) })
-	if err = cmp.Or(mistaken, err); err == nil {
+	rejected := b.holder.Try(func() { err = b.start(ctx) })
+	if err = cmp.Or(rejected, err); err == nil {
 		return b, nil
 	}
 	if errors.As(err, new(*evidence.UnprovenError)) {

@@ -28,6 +28,8 @@ type holder interface {
 	AttachRocketMQ(testenv.Attached) (*testenv.RocketMQ, error)
 	Leases() *lease.Set
 	Begin(testenv.Fault) *lifecycle.Injection
+	// Try returns the error of methods that have no error result, such as those that return a fault.
+	Try(call func()) error
 }
 
 func (b *Broker) hold(s settings.Settings) {
@@ -37,11 +39,12 @@ func (b *Broker) hold(s settings.Settings) {
 			b.report(lease.Event{Kind: "cleanup", Text: fmt.Sprintf("%s: %v", step, err)})
 		}
 	})
-	b.holder = hooks.NewHolder(lease.Options{
+	h := hooks.NewHolder(testenv.Broker{})
+	h.Init(lease.Options{
 		Case:     &subject.Case{Name: "up/" + b.spec.Broker, Client: subject.Client{IsProgram: true}},
 		Settings: &s, Scope: b.scope, Ports: b.spec.portsOfLinks(), Progress: b.report, Helper: func() {},
-	}, func(err error) { panic(mistake{err}) }).(holder)
-	b.leases = b.holder.Leases()
+	})
+	b.holder, b.leases = h, h.Leases()
 	b.leases.Relaunch(func(_ string, l *broker.Launch) { l.JVM = slices.Concat(l.JVM, stockMemory[b.spec.Broker]) })
 }
 
@@ -54,24 +57,6 @@ func (b *Broker) report(e lease.Event) {
 	if !e.Routine && e.Kind != "note" {
 		b.progress(strings.Join(strings.Fields(e.Text), " "))
 	}
-}
-
-// mistake is an error from a testenv method without an error result, such as one that returns a fault.
-type mistake struct{ error }
-
-// try calls such methods, and returns their mistake as an error, so that it does not stop the broker.
-func try(call func()) (err error) {
-	defer func() {
-		switch p := recover().(type) {
-		case nil:
-		case mistake:
-			err = p.error
-		default:
-			panic(p)
-		}
-	}()
-	call()
-	return nil
 }
 
 // connections returns how many connections clients have made, without those of the harness.

@@ -184,7 +184,7 @@ func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err
 	if err := b.CheckNode(f.Request); err != nil {
 		return result, err
 	}
-	if err := try(func() {
+	if err := b.holder.Try(func() {
 		b.prepare(ctx, f.Request)
 		f.life = b.holder.Begin(f.row().fault(target{b.cluster, f.Request, parts[string(f.Node)]}))
 	}); err != nil {

@@ -27,7 +27,7 @@ type Schedule struct {
 func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code int, tallies []Tally, err error) {
 	for _, r := range s.Faults {
 		tallies = append(tallies, Tally{Fault: r})
-		if err := try(func() { b.prepare(ctx, r) }); err != nil {
+		if err := b.holder.Try(func() { b.prepare(ctx, r) }); err != nil {
 			return 0, nil, err
 		}
 	}

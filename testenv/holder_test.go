@@ -1,0 +1,32 @@
+package testenv
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
+)
+
+func holderWithoutTest() *holder {
+	h := hooks.NewHolder(Broker{})
+	h.Init(lease.Options{Case: &subject.Case{Client: subject.Client{IsNone: true}}, Helper: func() {}})
+	return h
+}
+
+func TestHolderWithoutATestReturnsWhatWouldEndOne(t *testing.T) {
+	h := holderWithoutTest()
+	withoutProxy := &Pulsar{Broker: &Broker{holder: h}}
+	require.ErrorContains(t, h.Try(func() { withoutProxy.Proxy() }), "there is no proxy")
+	require.NoError(t, h.Try(func() {}))
+	require.PanicsWithValue(t, "a bug", func() { _ = h.Try(func() { panic("a bug") }) })
+}
+
+func TestOnExpiryRegistersWithTheClusterOfItsKafka(t *testing.T) {
+	k := newKafka(holderWithoutTest())
+	hooks.OnExpiry(k, "orders", func() {})
+	_, isRegistered := k.control.OnExpiry.Load("orders")
+	require.True(t, isRegistered)
+}
