@@ -66,7 +66,7 @@ func (c *Calls) run(ctx context.Context, call poll.Probe) {
 // callOnce returns the call's own error, or a permanent one if it panics or ends its goroutine.
 func callOnce(ctx context.Context, call poll.Probe) (err error) {
 	_, broken := poll.Until(context.WithoutCancel(ctx), poll.Options{Budget: math.MaxInt64 / 4}, func(context.Context) error {
-		err = call(ctx)
+		err = judge.RunCall(ctx, call)
 		return nil
 	})
 	if broken != nil {

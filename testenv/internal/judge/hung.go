@@ -1,19 +1,23 @@
 package judge
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// probeFrame is in the stack of each probe of a wait, and callFrame in that of each call of a busy client, also if
-// their functions are inlined.
-const probeFrame, callFrame = ".(*Judge).observed.", ".callOnce."
+// RunCall makes one call of a busy client. Its stack frame identifies that call in a goroutine profile. A pprof label
+// could not, because the goroutines that the client starts would inherit it.
+func RunCall(ctx context.Context, call poll.Probe) error { return call(ctx) }
+
+// runProbe is like [RunCall] for the probe of a wait.
+func runProbe(ctx context.Context, probe poll.Probe) error { return probe(ctx) }
 
 // ErrCallHangs is the error of a busy client whose call is still in progress.
 var ErrCallHangs = errors.New("a call has not returned")
@@ -31,40 +35,44 @@ func (j *Judge) hungCall(err error) string {
 	if !errors.Is(err, poll.ErrHung) || began == nil || time.Since(*began) < budget/2 || j.c.Client.Module == "" {
 		return ""
 	}
-	return j.clientFunctionBelow(probeFrame)
+	return j.functionInProbe()
 }
+
+// functionInProbe returns the client's function that the probe of a wait is calling, or "".
+func (j *Judge) functionInProbe() string { return j.functionBelow(runProbe, j.c.Client.Module) }
 
 // describeHungCall returns the clause that names the function in which the call of a busy client hangs, or "".
 func (j *Judge) describeHungCall(err error) string {
 	if !errors.Is(err, ErrCallHangs) || j.c.Client.Module == "" {
 		return ""
 	}
-	if function := j.clientFunctionBelow(callFrame); function != "" {
+	library, _ := j.c.Library() // The library's function says more than the wrapper's.
+	if function := j.functionBelow(RunCall, library, j.c.Client.Module); function != "" {
 		return "; it hangs in " + function
 	}
 	return ""
 }
 
-// clientFunctionBelow returns the client function called by a goroutine whose stack contains frame, or "".
-func (j *Judge) clientFunctionBelow(frame string) string {
-	library := j.c.Client.Module
-	if frame == callFrame { // The library's function says more than the wrapper's.
-		library, _ = j.c.Library()
-	}
+// functionBelow finds a goroutine of the test that is in caller, and returns the function that it is calling in the
+// first of the modules that has one, or "".
+func (j *Judge) functionBelow(caller func(context.Context, poll.Probe) error, modules ...string) string {
+	frame := panicking.FunctionName(caller) + "+0x"
 	for stack := range strings.SplitSeq(string(j.record.OwnGoroutines()), "\n\n") {
-		if function := cmp.Or(calledBy(frame, stack, library), calledBy(frame, stack, j.c.Client.Module)); function != "" {
-			return function
+		if !strings.Contains(stack, frame) {
+			continue
+		}
+		for _, module := range modules {
+			if function := outermostFunction(stack, module); function != "" {
+				return function
+			}
 		}
 	}
 	return ""
 }
 
-// calledBy returns the outermost function of module in a goroutine profile's stack, or "" if the stack lacks frame. It
-// skips test code, which is part of the module if the client is a wrapper.
-func calledBy(frame, stack, module string) string {
-	if !strings.Contains(stack, frame) {
-		return ""
-	}
+// outermostFunction returns the outermost function of module in a goroutine profile's stack, or "". It skips test code,
+// which is part of the module if the client is a wrapper.
+func outermostFunction(stack, module string) string {
 	for _, line := range slices.Backward(strings.Split(stack, "\n")) {
 		fields := strings.Fields(line) // "#", the address, function+offset and file:line
 		if len(fields) < 4 || strings.Contains(line, "_test.go:") {

@@ -147,7 +147,7 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 		q.Module, q.Version = j.c.Library()
 		q.Version = cmp.Or(j.c.BaseRelease(), q.Version)
 		if errors.Is(f.err, poll.ErrHung) {
-			q.Observed += "; it hangs in " + j.clientFunctionBelow(probeFrame)
+			q.Observed += "; it hangs in " + j.functionInProbe()
 		}
 	}
 	// If a case specifies how its bug fails, no other failure matches its issue.

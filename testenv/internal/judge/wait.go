@@ -211,7 +211,7 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 	return func(ctx context.Context) error {
 		j.probeBegan.Store(new(time.Now()))
 		j.activity.Add(1)
-		err := probe(ctx)
+		err := runProbe(ctx, probe)
 		kind := "succeeds"
 		if err != nil {
 			kind = withoutNumbers(err.Error())

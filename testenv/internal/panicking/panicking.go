@@ -1,10 +1,11 @@
-// Package panicking finds the line that panics.
+// Package panicking finds the line that panics, and identifies tests and functions in stack traces.
 package panicking
 
 import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"runtime"
 	"runtime/pprof"
 	"strings"
@@ -28,6 +29,12 @@ func Where() (where string, is bool) {
 			return "an unknown place", is
 		}
 	}
+}
+
+// FunctionName returns the name that a function has in stack traces and profiles. Code that searches a stack for a
+// function calls it, so that renaming the function cannot break the search.
+func FunctionName(function any) string {
+	return runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
 }
 
 // Client is a panic in the client under test, which would have crashed its service.

@@ -43,7 +43,7 @@ type stack struct {
 }
 
 // inCall reports whether the goroutine is one on which the episode has called the client.
-func (s stack) inCall() bool { return strings.Contains(s.text, "/explore.(*run).invoke") }
+func (s stack) inCall() bool { return strings.Contains(s.text, panicking.FunctionName((*run).invoke)) }
 
 // origin returns the goroutine's entry function. It skips panic-recovery wrappers, which all goroutines would share.
 func (s stack) origin() string {
