@@ -23,6 +23,8 @@ var onlyInCases = []string{
 	"FailPartition", "FailTopic",
 	// They need a consumer that a case has brought into a certain state.
 	"ExpireRecords", "OmitLeaderEpochs",
+	// The tools of Kafka do the same.
+	"AddPartitions",
 }
 
 func TestEachFaultOfTestenvIsInTheTableOrLeftOutOnPurpose(t *testing.T) {
