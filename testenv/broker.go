@@ -11,7 +11,7 @@ import (
 // Clients reach each node through a link, the proxy that injects network faults.
 type Broker struct {
 	handle
-	holderType
+	holderType //nolint:unused // hooks.NewHolder calls its method.
 
 	holder *holder
 	nodes  *lease.Selection
@@ -21,7 +21,7 @@ type Broker struct {
 type (
 	handle      = hooks.Handle
 	kafkaHandle = hooks.KafkaHandle
-	holderType  = hooks.HolderType[holder]
+	holderType  = hooks.HolderType[holder] //nolint:unused // Broker embeds it.
 )
 
 func (b *Broker) bind(nodes *lease.Selection) { b.nodes, b.handle = nodes, hooks.NewHandle(nodes) }
