@@ -50,6 +50,16 @@ func TestFiguresAreThoseOfTheData(t *testing.T) {
 	sectionsUpToDate(t, sections...)
 }
 
+func TestBugsOfTheReadmeAreThoseOfTheData(t *testing.T) {
+	cases, err := findings.Recorded()
+	require.NoError(t, err)
+	db, err := findings.With(cases)
+	require.NoError(t, err)
+	section, err := docgen.ExampleBugsSection(root, db, cases)
+	require.NoError(t, err)
+	sectionsUpToDate(t, section)
+}
+
 func TestClientGridHasTheClaimsOfTheCode(t *testing.T) {
 	record, err := clientgrid.Read(root)
 	require.NoError(t, err)

@@ -4,12 +4,14 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"regexp"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -21,15 +23,15 @@ func FigureSections(root string, db findings.Database) ([]Section, error) {
 		return nil, err
 	}
 	const benchmark = "docs/reference/benchmark.md"
-	unseen := unseenRegressions(pairs.where("set", "unseen"))
+	unseen := pairs.where("set", "unseen")
 	newestFixes := fixes.where("set", fixes[0]["set"])
 	return []Section{
 		Marked("README.md", "findings", findingCounts(db)),
-		Marked("README.md", "regressions", unseen),
-		Marked("README.md", "reverted", revertedFixes(newestFixes)),
+		Marked("README.md", "regressions", unseenRegressions(unseen)),
 		Marked("docs/running.md", "audit", auditSample(db)),
-		Marked(benchmark, "unseen", unseen),
+		Marked(benchmark, "unseen", pairsTable(unseen)),
 		Marked(benchmark, "seen", seenRegressions(pairs.where("set", "seen", "tuned"), pairs.where("set", "clean"))),
+		Marked(benchmark, "reverted", revertedFixes(newestFixes)),
 	}, nil
 }
 
@@ -56,11 +58,20 @@ func auditSample(db findings.Database) string {
 var auditRow = regexp.MustCompile(`(?m)^(BLOCKS|note) `)
 
 func unseenRegressions(pairs rows) string {
-	return fmt.Sprintf("With `-within 5m`, the gate caught %d of %d real regressions that were unknown when its tests were written, "+
-		"and listed %d more as a change.\nIn all, it blocked %d of those upgrades, allowed %d, and could not decide %d. "+
-		"An undecided comparison fails the CI job too.\n",
-		pairs.count("first_try", "blocks"), len(pairs), pairs.count("first_try", "lists a change"),
-		pairs.count("decision", "block"), pairs.count("decision", "allow"), pairs.count("decision", "undecided"))
+	return fmt.Sprintf("With `-within 5m`, the gate blocked %d of %d [real regressions](docs/reference/benchmark.md) "+
+		"that were unknown when its tests were written, and listed %d more as a change. It missed the other %d.\n",
+		pairs.count("first_try", "blocks"), len(pairs), pairs.count("first_try", "lists a change"), pairs.count("first_try", "missed"))
+}
+
+// pairsTable returns the first result of each pair.
+func pairsTable(pairs rows) string {
+	outcomes := map[string]string{"blocks": "caught", "lists a change": "listed as a change", "missed": "missed"}
+	table := [][]string{{"upgrade", "decision", "the regression was", "details"}}
+	for _, pair := range pairs {
+		upgrade := fmt.Sprintf("%s %s → %s", evidence.LibraryName(pair["module"]), pair["base"], pair["head"])
+		table = append(table, []string{upgrade, pair["decision"], outcomes[pair["first_try"]], pair["evidence, or the missed regression"]})
+	}
+	return "\n" + Table(table) + "\n"
 }
 
 func seenRegressions(seen, clean rows) string {
@@ -71,9 +82,20 @@ func seenRegressions(seen, clean rows) string {
 }
 
 func revertedFixes(fixes rows) string {
-	return fmt.Sprintf("Of %d [old, rare bugs](docs/reference/benchmark.md#old-rare-bugs), "+
-		"a search with random calls and faults noticed only %d. Failing each request in turn noticed %d more.\n",
-		len(fixes), fixes.count("outcome", "noticed by episodes"), fixes.count("outcome", "noticed by the sweep"))
+	byEpisodes, bySweep := fixes.count("outcome", "noticed by episodes"), fixes.count("outcome", "noticed by the sweep")
+	low, high := wilsonInterval(byEpisodes+bySweep, len(fixes))
+	return fmt.Sprintf("Of %d bugs that were brought back by reverting their fixes, [episodes](explore.md) noticed %d, "+
+		"and the [sweep](sweep.md) noticed %d more. The 95 %% confidence interval of their combined share is %.0f to %.0f %%.\n",
+		len(fixes), byEpisodes, bySweep, 100*low, 100*high)
+}
+
+// wilsonInterval returns the 95 % Wilson score interval of a share.
+func wilsonInterval(hits, total int) (low, high float64) {
+	const z = 1.96
+	k, n := float64(hits), float64(total)
+	center := (k + z*z/2) / (n + z*z)
+	margin := z * math.Sqrt(k*(n-k)/n+z*z/4) / (n + z*z)
+	return center - margin, center + margin
 }
 
 // rows are the rows of a table, each by the headings of its columns.

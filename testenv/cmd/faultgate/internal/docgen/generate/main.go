@@ -110,7 +110,7 @@ func writeCases(cases, clientCases results.Catalogue) error {
 	errs := []error{
 		writeRecord(root+casesFile, record),
 		writeRecord(root+openBugsFile, openBugs(slices.Concat(cases, clientCases))),
-		writeFindings(db),
+		writeFindings(db, record),
 	}
 	for _, s := range slices.Concat(examples, docgen.SettingsSections(), docgen.ErrorCodeSections(), []docgen.Section{
 		docgen.CasesSection("cases", cases, sightings),
@@ -127,21 +127,27 @@ func writeCases(cases, clientCases results.Catalogue) error {
 
 // generateFindings needs no build, because it takes the versions of the cases from the embedded record.
 func generateFindings(context.Context) error {
-	db, err := findings.Load()
+	record, err := findings.Recorded()
 	if err != nil {
 		return err
 	}
-	return writeFindings(db)
+	db, err := findings.With(record)
+	if err != nil {
+		return err
+	}
+	return writeFindings(db, record)
 }
 
-func writeFindings(db findings.Database) error {
-	figures, err := docgen.FigureSections(root, db)
-	if err != nil {
+func writeFindings(db findings.Database, record []findings.Case) error {
+	figures, errFigures := docgen.FigureSections(root, db)
+	bugs, errBugs := docgen.ExampleBugsSection(root, db, record)
+	if err := errors.Join(errFigures, errBugs); err != nil {
 		return err
 	}
 	errs := []error{
 		writeRecord(root+findingsFile, docgen.KnownBugs(db)),
 		docgen.Marked("docs/reference/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
+		bugs.Write(root),
 	}
 	for _, s := range figures {
 		errs = append(errs, s.Write(root))
