@@ -235,11 +235,11 @@ func TestIndexHasEachPageOfTheReference(t *testing.T) {
 }
 
 func TestIndexHasEachPageOfTheManual(t *testing.T) {
-	index := readPage(t, "docs/README.md")
-	for _, page := range manual {
-		if name, inDocs := strings.CutPrefix(page, "docs/"); inDocs {
-			assert.Contains(t, index, "]("+name+")")
-		}
+	pages, err := filepath.Glob(root + "docs/*.md")
+	require.NoError(t, err)
+	index := readPage(t, "README.md")
+	for _, file := range pages {
+		assert.Contains(t, index, "](docs/"+filepath.Base(file)+")")
 	}
 }
 
