@@ -19,8 +19,8 @@ type Runtime interface {
 	// Relays reports whether a relay in front of the node accepts connections to Address, even
 	// while the node itself does not.
 	Relays() bool
-	// Place allocates a broker's ports, directories and, in containers, their network. It also downloads jars and builds
-	// images, but starts no node.
+	// Place allocates ports, directories and, in containers, a network for the nodes of one broker. It also downloads
+	// jars and builds images, but starts no node.
 	Place(ctx context.Context, p Placement) ([]Node, error)
 	// Prepare downloads and builds what nodes of this distribution are started from, as Place does. It
 	// reports slow steps to progress.

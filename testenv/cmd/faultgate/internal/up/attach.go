@@ -19,7 +19,8 @@ import (
 )
 
 // Attach returns a checked spec that uses the running broker at these addresses instead of starting one. Files and
-// credentials come from environment variables such as FAULTGATE_PASSWORD, so that they appear on no command line.
+// credentials come from the same environment variables that pass them to a command, such as FAULTGATE_PASSWORD, so
+// that they appear on no command line.
 func (s Spec) Attach(addresses []string) (_ Spec, err error) {
 	a := attached.Spec{Addresses: addresses}
 	if s.Auth == "keys" {
