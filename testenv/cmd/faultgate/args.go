@@ -75,7 +75,6 @@ func rejectEmptyFlags(c *cobra.Command) error {
 	return err
 }
 
-// valuesOf returns the value of a flag, or the values of one that takes several.
 func valuesOf(f *pflag.Flag) []string {
 	if several, is := f.Value.(pflag.SliceValue); is {
 		return several.GetSlice()

@@ -226,7 +226,7 @@ func (b *bisect) newSearch() (search, error) {
 	return found, err
 }
 
-// at returns what to run one of the releases with.
+// at returns the versions of the run that tests one release.
 func (f search) at(version string) suite.Set {
 	set := f.fixed
 	if f.broker != "" {
@@ -237,7 +237,8 @@ func (f search) at(version string) suite.Set {
 	return set
 }
 
-// selectCase returns the one case that --case names. In a service, a search of brokers uses its client's version.
+// selectCase returns the one case that --case names. A search of broker releases that runs in a service's module uses
+// that service's client version.
 func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (results.Catalogue, error) {
 	r := run{options: b.options}
 	var deployed comparison.Deployed

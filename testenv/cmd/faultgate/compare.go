@@ -186,7 +186,8 @@ func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (e
 	return nil
 }
 
-// judge compares the two sides and writes the result. It fills in sc and at, which refused needs if there is no result.
+// judge compares the two sides and writes the result. It fills in sc and at, which [compare.refused] needs after an
+// error.
 func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error {
 	s := sc.Suite
 	if err := p.open(c, sc, at); err != nil {
@@ -297,7 +298,7 @@ func (p *compare) isRequired(e results.Entry) bool {
 	return core.Has(e.Case) || p.own && e.ClaimID == ""
 }
 
-// nameOf names a side by what it ran with, or else by its argument.
+// nameOf returns a side's versions, or its command-line argument if the set is empty.
 func nameOf(set suite.Set, argument string) string {
 	if set.IsZero() {
 		return argument
@@ -362,7 +363,6 @@ func (a *about) note(c *cobra.Command, text string) {
 	a.Notes = append(a.Notes, text)
 }
 
-// text returns one line for each commit.
 func (a about) text() string {
 	text := ""
 	if a.BaseCommit != "" {
@@ -381,7 +381,6 @@ func (a about) text() string {
 	return text
 }
 
-// markdown returns one paragraph for each commit and each note.
 func (a about) markdown() string {
 	text := ""
 	for line := range strings.Lines(a.text() + strings.Join(a.Notes, "\n")) {

@@ -99,7 +99,7 @@ func newControls() *cobra.Command {
 	return c
 }
 
-// group has the controls that one run can check.
+// group holds the controls (see [results.Control]) that have the same versions, and so can share one run.
 type group struct {
 	set      suite.Set
 	cases    results.Catalogue
@@ -180,8 +180,8 @@ func grouped(cases results.Catalogue) (groups grouping) {
 	return groups
 }
 
-// replayGroups returns the controls of the findings that have a schedule, for the libraries whose explorations are
-// among the cases. One process replays all schedules that have the same versions.
+// replayGroups returns the controls that replay the schedules of findings. It covers only the libraries whose
+// exploration is among the cases. One process replays all schedules that have the same versions.
 func replayGroups(db findings.Database, cases results.Catalogue) (groups []*group) {
 	for _, e := range cases.Explorations() {
 		p := db.Client(e.Client)

@@ -55,8 +55,8 @@ func endAtSignal(c *cobra.Command) (done func() bool) {
 	})
 }
 
-// unresolved returns exit code 3 if the command line is valid but versions cannot be determined:
-// then nothing may be allowed.
+// unresolved turns an interrupt or a [buildlist.Unresolved] error into exit code 3, so that the change is not allowed.
+// It returns other errors unchanged.
 func unresolved(c *cobra.Command, err error) error {
 	if c.Context().Err() != nil {
 		return exitEnvironment(c, errors.New("interrupted, so nothing was run"))
@@ -67,7 +67,6 @@ func unresolved(c *cobra.Command, err error) error {
 	return err
 }
 
-// exitUnlisted ends a command whose cases could not be listed.
 func exitUnlisted(c *cobra.Command, err error) error {
 	if isNothing(err) {
 		return exitNothing(c, err)
@@ -75,7 +74,8 @@ func exitUnlisted(c *cobra.Command, err error) error {
 	return exitEnvironment(c, err)
 }
 
-// orUnlisted returns err, unless it is about missing cases, which may be in a package that does not compile.
+// orUnlisted returns err if all test packages compiled. Otherwise it reports the packages that did not, because they
+// may contain the missing cases.
 func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
 	var printed explained
 	if len(s.Unlisted()) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {

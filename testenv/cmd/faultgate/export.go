@@ -28,7 +28,6 @@ Without an argument, export lists the findings with the form of their tests: "st
 a broker, "schedule" has the client's own calls and brokerfault's faults, and "case" runs the case.
 Every form tests the client that its go.mod selects, so a replace directive tries a fix.`
 
-// maxListedFailures limits the failures that an error lists.
 const maxListedFailures = 20
 
 type exporter struct{ pattern string }

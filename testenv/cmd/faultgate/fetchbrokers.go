@@ -56,7 +56,7 @@ func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (ve
 	return versions, nil
 }
 
-// fetchUpgrades downloads both versions of each broker, and has the suite roll its clusters between them.
+// fetchUpgrades downloads both versions of each broker, and configures the suite for rolling upgrades between them.
 func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error {
 	for i, u := range all {
 		// The head is the more likely to be mistyped.

@@ -61,7 +61,7 @@ func newHeal() *cobra.Command {
 	return c
 }
 
-// find reads the words of the command line, and returns the broker that they are for.
+// find parses the arguments into f.request, and returns a client of the running broker.
 func (f *faultCommand) find(c *cobra.Command, words []string) (*up.Client, error) {
 	if len(words) == 1 { // It may be written as for up --fault.
 		if r, err := up.ParseRequest(words[0]); err == nil && r.Node == "" && r.Only == 0 && r.Within == "" {

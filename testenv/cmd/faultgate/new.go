@@ -119,7 +119,6 @@ Next:
        go generate ./testenv/cmd/faultgate
 `
 
-// newServiceFile writes a commented template into the current directory.
 func newServiceFile(c *cobra.Command) error {
 	if err := servicefile.Create(); err != nil {
 		return err
@@ -281,7 +280,8 @@ func writeClientTest(c *cobra.Command, t scaffold.ClientTest, dir string) (scaff
 	return w, pinService(c, tests, owner, client)
 }
 
-// completeTestsModule makes the module in dir require this brokerfault if it has none, and then does what pin does.
+// completeTestsModule adds a missing requirement of brokerfault to the module in dir, and then pins the service's
+// versions as faultgate pin does.
 func completeTestsModule(c *cobra.Command, dir string) error {
 	var clone string
 	tests, services, err := loadTestsModule(dir)

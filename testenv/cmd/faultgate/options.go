@@ -18,7 +18,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// options are the flags that several commands have.
 type options struct {
 	output
 	own       bool
@@ -40,7 +39,6 @@ func (o *options) add(c *cobra.Command) {
 	f.StringVar(&o.artifacts, "artifacts", "", "keep logs and other evidence in this directory")
 }
 
-// addCases adds the flags that select cases.
 func (o *options) addCases(c *cobra.Command) {
 	o.addOwn(c)
 	o.addVerbose(c)
@@ -157,8 +155,8 @@ func (o *options) settingsWith(flag, broker string) (env []string, in settings.S
 	return env, in, errors.Join(err, sweep.CheckSettings(in))
 }
 
-// catalogue lists the cases that --case selects, preferably those of some clients. If none of those is selected, it
-// takes any client's.
+// catalogue lists the cases that --case selects for the given clients. If there are none, it lists the selected cases
+// of all clients.
 func (o *options) catalogue(c *cobra.Command, s *suite.Suite, clients ...string) (results.Catalogue, error) {
 	if s.Builtin() && len(clients) > 0 {
 		named := s.Named

@@ -27,7 +27,6 @@ import (
 // toStdout is the file name that means stdout.
 const toStdout = "-"
 
-// output holds the requested output formats.
 type output struct {
 	json, verbose         bool
 	markdown, html, junit string
@@ -53,7 +52,6 @@ func (o *output) newDisplay(c *cobra.Command) *progress.Display {
 	return d
 }
 
-// addFiles adds the flags that write a result to files.
 func (o *output) addFiles(c *cobra.Command) {
 	f := c.Flags()
 	f.StringVar(&o.markdown, "markdown", "", "write the verdict table to this file, as Markdown; - is stdout")
@@ -145,14 +143,13 @@ type shown struct {
 	junit    func(io.Writer) error
 }
 
-// ofReport returns a run's report in every format.
 func ofReport(r *results.Report) shown {
 	s := withoutText(r)
 	s.text = render.ReportText(r)
 	return s
 }
 
-// withoutText omits the terminal's table, which is costly for a large report.
+// withoutText is like ofReport, but omits the terminal's table, which is costly for a large report.
 func withoutText(r *results.Report) shown {
 	return shown{
 		result: r, page: &htmlreport.Page{Report: r, Lead: strings.Join(render.Overview(r), "\n")},

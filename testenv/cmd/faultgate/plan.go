@@ -122,7 +122,6 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	return nil
 }
 
-// durations reads the durations from the report of --from, if any.
 func (p *plan) durations(c *cobra.Command) (results.Durations, error) {
 	if p.from == "" {
 		return nil, nil

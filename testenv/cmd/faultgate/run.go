@@ -215,7 +215,8 @@ func withService(set suite.Set, deployed comparison.Deployed, cases results.Cata
 	return set
 }
 
-// noteOtherVersions names the clients for which a run says nothing about the service.
+// noteOtherVersions prints the tested clients that the service does not use, and the service's clients that are not
+// tested.
 func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed, cases results.Catalogue) {
 	for _, client := range cases.Clients() {
 		if !slices.Contains(set.Modules(), client) {

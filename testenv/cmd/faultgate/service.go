@@ -227,7 +227,6 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 	return run, err
 }
 
-// report runs the claims once.
 func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *results.Report {
 	claims, fixed, _ := run.Service.Plan() // newRun has checked it
 	note := "test " + run.Service.CaseName()

@@ -16,7 +16,6 @@ import (
 // nested is the directory of the module testenv/clients in the archive.
 const nested = "clients"
 
-// lastRelease has the last release under each former module path.
 var lastRelease = map[string]string{
 	"github.com/Shopify/sarama":                  "v1.38.1",
 	"github.com/confluentinc/confluent-kafka-go": "v1.9.2",

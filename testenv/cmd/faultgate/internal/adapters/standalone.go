@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// location says where the adapter of a library is.
 type location struct {
 	// dir is the directory in the archive.
 	dir string
@@ -115,7 +114,8 @@ func (s Standalone) Source() ([]byte, error) {
 	return text, nil
 }
 
-// Paths returns the files of a library's adapter for claims or for episodes, by their paths in the repository.
+// Paths returns the repository paths of the files of a library's adapter. episodes selects the adapter that runs
+// episodes instead of the one that runs claims.
 func Paths(module string, episodes bool) ([]string, error) {
 	found, err := Standalone{Module: module}.find(episodes)
 	if err != nil {

@@ -112,7 +112,7 @@ func throughLinks(path string) string {
 	}
 }
 
-// find returns the file of a path, or the link or submodule that the path leads through.
+// find returns the entry of a path, or of the symbolic link or submodule that the path leads through.
 func find(all map[string]entry, rel string) (at string, e entry) {
 	for i, r := range rel + "/" {
 		if r != '/' {

@@ -26,7 +26,7 @@ func (m *Module) InPlace() bool {
 	return found
 }
 
-// Label names the source of the module's side.
+// Label returns the module's directory, or "commit HASH" for a git revision.
 func (m *Module) Label() string {
 	if m.Commit == "" {
 		return m.Dir()

@@ -115,14 +115,12 @@ func (c *Checkout) branchPoint(ctx context.Context, tip string) (string, error) 
 // maxDeepening is the largest number of commits that is fetched in place of the whole history.
 const maxDeepening = 256
 
-// deepen fetches more of the history of HEAD in a shallow clone.
 func (c *Checkout) deepen(ctx context.Context, commits int) {
 	if head, err := c.Head(ctx); err == nil && isShallow(ctx, c.top) {
 		_ = fetch(ctx, c.top, head, fmt.Sprint("--deepen=", commits)) // The remote may not have HEAD; unshallow does not need it.
 	}
 }
 
-// unshallow fetches the whole history of a shallow clone.
 func (c *Checkout) unshallow(ctx context.Context) error {
 	if !isShallow(ctx, c.top) {
 		return nil

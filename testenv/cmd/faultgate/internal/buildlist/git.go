@@ -18,7 +18,6 @@ func gitWith(ctx context.Context, env []string, dir string, args ...string) (str
 	return tool.Output(tool.Git(ctx, dir, env, args...))
 }
 
-// commitOf returns the commit that a revision names in the repository of dir.
 func commitOf(ctx context.Context, dir, revision string) (string, error) {
 	return git(ctx, dir, "rev-parse", "--verify", "--quiet", "--end-of-options", revision+"^{commit}")
 }
@@ -68,7 +67,7 @@ func mergeBase(ctx context.Context, dir, branch, head string) (string, error) {
 	return base, nil
 }
 
-// ofRemotes returns the branches of remotes that have a name: "origin/main".
+// ofRemotes returns the remote-tracking branches with this name, such as "origin/main", joined by " or ".
 func ofRemotes(ctx context.Context, dir, branch string) string {
 	there, err := git(ctx, dir, "for-each-ref", "--format=%(refname:short)", "refs/remotes/*/"+branch)
 	if err != nil {

@@ -128,7 +128,6 @@ func placeOf(ctx context.Context, other string) string {
 	return "."
 }
 
-// fileOf returns the go.mod that a name refers to, if there is one.
 func fileOf(name string) (string, bool) {
 	at, err := os.Stat(name)
 	if err == nil && at.IsDir() {
@@ -189,7 +188,6 @@ func resolved(file string) (string, error) {
 	return filepath.Join(dir, filepath.Base(abs)), nil
 }
 
-// conflict matches git's conflict markers.
 var conflict = regexp.MustCompile(`(?m)^<<<<<<< `)
 
 // read reads the go.mod and finds its workspace.
@@ -272,7 +270,7 @@ func (m *Module) UntrackedWorkspace() string {
 	return m.work
 }
 
-// follow reads the module of the head from the directory that it had in the commit, or marks it as new.
+// follow searches the commit for a go.mod with head's module path, and reads it. If there is none, it sets IsNew.
 func (m *Module) follow(ctx context.Context, head *Module) error {
 	var found []string
 	for file, e := range m.commit.files {

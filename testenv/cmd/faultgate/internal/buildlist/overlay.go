@@ -33,9 +33,9 @@ func OpenRevision(ctx context.Context, revision, dir string) (*Module, error) {
 	return m, nil
 }
 
-// WithTests puts the current tests of the module in dir into the copy of a revision, and returns their directory there.
-// If the module has nothing but tests, all its files are the current ones. Otherwise those are its go.mod, its test files
-// and test data, and the packages that the revision lacks.
+// WithTests copies the working tree's tests of the module in dir into the copy of a revision, and returns the module's
+// directory there. With onlyTests, it copies all files of the module. Otherwise it copies go.mod, go.sum, test files,
+// test data, and the packages that the revision lacks.
 func (m *Module) WithTests(ctx context.Context, dir string, onlyTests bool) (string, error) {
 	if _, err := m.Export(ctx, filepath.Dir(m.file)); err != nil { // It makes the copy.
 		return "", err

@@ -115,7 +115,7 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 	return versions, nil
 }
 
-// versionOf returns the zero value for a module that is not in the build list.
+// versionOf converts an entry of go list -m. It returns the zero value for a module that is not in the build list.
 func (m *Module) versionOf(ctx context.Context, a pins.Listed) Version {
 	switch {
 	case a.Main:
@@ -141,8 +141,8 @@ func (m *Module) versionOf(ctx context.Context, a pins.Listed) Version {
 // too old.
 func (m *Module) pins(module string) bool { return m.listsAll() && m.lists(module) }
 
-// leavesOut reports whether no package of a module is built, though another one may require it. Only a tidy go.mod
-// shows this, so the file must list indirect requirements.
+// leavesOut reports whether go.mod shows that no package of a module is built, although a dependency may require the
+// module. Only a tidy go.mod shows this, so the file must list indirect requirements.
 func (m *Module) leavesOut(module string) bool {
 	tidied := slices.ContainsFunc(m.gomod.Require, func(r *modfile.Require) bool { return r.Indirect })
 	return m.listsAll() && tidied && !m.lists(module) && module != m.Path()

@@ -124,7 +124,6 @@ var (
 	configFile = regexp.MustCompile(`^(server\.properties|standalone\.conf|broker\.conf)\n`)
 )
 
-// brokerSettings returns the settings in the artifacts of a run.
 func brokerSettings(artifacts string) ([]string, error) {
 	nodes, err := filepath.Glob(filepath.Join(artifacts, "config-*.txt"))
 	if err != nil {

@@ -35,8 +35,8 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 	return libraries
 }
 
-// selectCases returns the cases whose verdict a change of clients or brokers can alter. It notes those that it
-// leaves out although they involve a changed client or broker.
+// selectCases returns the cases whose verdict a change of clients or brokers can alter. It adds a note on the omitted
+// cases that involve a changed client or broker.
 func (sc *Scope) selectCases() results.Catalogue {
 	var selected results.Catalogue
 	var ofBroker, pinned []string

@@ -65,7 +65,7 @@ func (ch clientChange) untested(reason string) gate.Untested {
 	return gate.Untested{Module: ch.module(), Base: shown(ch.base), Head: shown(ch.head), Reason: reason}
 }
 
-// note returns the sentence for a change that needs no verdict.
+// note returns a sentence that says why the change is not compared.
 func (ch clientChange) note(reason string) string {
 	u := ch.untested(reason)
 	return fmt.Sprintf("%s is not compared (%s, %s): %s", u.Module, u.Base, u.Head, reason)

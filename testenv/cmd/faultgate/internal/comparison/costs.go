@@ -22,8 +22,8 @@ func (p *Plan) comparesCosts() bool {
 	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
 }
 
-// queueCosts queues the comparison of the costs of an exploration's episodes. A regression makes it pointless, so it is
-// optional. Without a time limit, it comes last.
+// queueCosts queues a job that compares the costs of an exploration's episodes on both sides. The job is optional,
+// because a regression makes it pointless. Without a time limit, it runs last.
 func (r *runner) queueCosts(explored *job) {
 	if r.suspectDir == "" || len(r.announced) > 0 {
 		return
@@ -36,7 +36,8 @@ func (r *runner) queueOptional(jobs ...*job) {
 	r.waiting = slices.Insert(r.waiting, seq.Count(r.waiting, func(j *job) bool { return !j.isOptional() }), jobs...)
 }
 
-// screenCosts runs a job that compares costs. The episodes that remain suspect become trials.
+// screenCosts runs a job that compares costs, and queues a trial for each episode that still seems costlier on the
+// head.
 func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
 	trials, err := r.compareCosts(ctx, s, r.suspectDir)
 	completed := err == nil && ctx.Err() == nil

@@ -106,7 +106,6 @@ func (sc *Scope) addImports(ctx context.Context, s service, client clientChange,
 	return nil
 }
 
-// importsChanged reports whether a client imports a module that changed.
 func (sc *Scope) importsChanged(client string) bool {
 	return slices.ContainsFunc(sc.imports, func(ch importChange) bool { return slices.Contains(ch.clients, client) })
 }
@@ -201,7 +200,6 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 	return nil
 }
 
-// setImports gives each side its versions of the changed modules.
 func (sc *Scope) setImports(ctx context.Context, imports []importChange, base, head *suite.Set) error {
 	var before, after build
 	for _, ch := range imports {

@@ -26,8 +26,8 @@ type round struct {
 	suspect *gate.Suspect
 }
 
-// owes reports whether a job of the round has yet to report a run of a case or trial. Judging it earlier would block
-// for a flaky failure that the base has not had the same number of chances to show.
+// owes reports whether a job of the round has yet to report a run of a case or trial. Until then, a flaky failure could
+// block the change only because the base has run less often than the head.
 func (o *round) owes(name string) bool {
 	return slices.ContainsFunc(o.jobs, func(j *job) bool { return j.owes(name) })
 }
@@ -74,13 +74,13 @@ func (r *runner) needsSweep(n gate.Needs, e results.Entry) bool {
 	return slices.Contains(n.Sweeps, e.Case) && r.repeats[e.Case] > 0 && r.sweepsAgain[e.Case] < 2
 }
 
-// newRound returns the follow-up jobs for some needed cases. g is nil unless their group runs alone.
+// newRound returns the follow-up jobs for cases that need more runs. g is the cases' group if it runs alone, and
+// otherwise nil.
 func (r *runner) newRound(result *gate.Comparison, cases results.Catalogue, g *group) []*job {
 	jobs := slices.Concat([]job{r.firstOnBase(result, cases)}, r.caseRepeats(result, cases), r.trialRuns(result.Needs, cases))
 	return r.begin(new(round), g, jobs...)
 }
 
-// firstOnBase returns the job for the cases that need their first run on the base.
 func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) job {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsBase(result, e) })
 	for _, e := range cases {
@@ -89,7 +89,6 @@ func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) j
 	return job{side: &r.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true}
 }
 
-// begin assigns jobs to a round, and returns them.
 func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 	o.jobs = r.separateRaces(jobs...)
 	for _, j := range o.jobs {

@@ -12,7 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
-// findHiddenChanges finds what a comparison with a git revision would miss by looking at the selected versions alone.
+// findHiddenChanges looks for changes since the base's commit that the selected versions do not show, such as edits of
+// vendored files or of another module's go.mod.
 func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 	if sc.Base == nil || sc.Base.Commit == "" {
 		return nil

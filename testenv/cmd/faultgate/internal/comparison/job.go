@@ -16,11 +16,11 @@ type job struct {
 	side  *Side
 	cases results.Catalogue
 	sweep suite.Sweep
-	// group is set for a first run, and for a follow-up whose group runs alone.
+	// group is the priority group of the job's cases. In a follow-up, it is nil unless the group runs alone.
 	group *group
-	// round is nil for a first run.
+	// round is the round of follow-ups that the job belongs to, or nil for a first run.
 	round *round
-	// share is the tier's share for an optional job, and otherwise zero.
+	// share is the part of the remaining time that an optional job may take. It is zero for other jobs.
 	share float64
 	// times replaces -count, unless it is zero.
 	times int
@@ -28,10 +28,10 @@ type job struct {
 	added bool
 	// paired means that the other side runs the same cases at the same time.
 	paired bool
-	// urgent means that a follow-up is about a failure, so even in a group that runs alone its sides run concurrently.
+	// urgent marks a follow-up run of a failed case. Base and head then run concurrently, even in a group that runs
+	// alone.
 	urgent bool
-	// race builds with the race detector.
-	race bool
+	race   bool
 	// screens means that the job compares the costs of episodes, and reports no results.
 	screens bool
 
@@ -164,9 +164,9 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 	}
 }
 
-// cutShort returns the report of a job that ran out of time, from the results that it had until then. It omits passing
-// sweeps without trials, and passing explorations, whose findings may be missing. A job that asks only for fault-free
-// runs keeps all its results, since they may have confirmed the regression that has ended it.
+// cutShort returns the results so far of a job that ran out of time. It omits passing sweeps without trials, and
+// passing explorations, whose findings may be missing. A job of fault-free runs keeps all its results, because they may
+// have confirmed the regression that ended the job.
 func (j *job) cutShort() *results.Report {
 	report := results.NewReport()
 	for _, c := range j.ended {

@@ -46,7 +46,6 @@ func (sc *Scope) findKnown(ctx context.Context) error {
 	return nil
 }
 
-// findRetractions checks whether the new versions of a client's modules are retracted.
 func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
 	ctx, cancel := context.WithTimeout(ctx, retractionLimit)
 	defer cancel()

@@ -26,7 +26,7 @@ func listedAsBad(e results.Entry, set suite.Set) bool {
 	})
 }
 
-// alwaysFails is listedAsBad without the intermittent failures.
+// alwaysFails is like listedAsBad, but ignores intermittent failures.
 func alwaysFails(e results.Entry, set suite.Set) bool {
 	e.KnownBad = slices.DeleteFunc(slices.Clone(e.KnownBad), func(c results.Combination) bool { return c.Sometimes })
 	return listedAsBad(e, set)
@@ -93,9 +93,9 @@ func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 	return bugs
 }
 
-// listedForBoth returns the cases that list no failure for the head alone. A time-limited comparison attributes their
-// listed failures to both sides without running the base. Explorations are excluded, because they do not report their
-// lists.
+// listedForBoth returns the cases whose known failures on the head are all known for the base too. A time-limited
+// comparison attributes these failures to both sides without running the base. Explorations are excluded, because they
+// do not report their known failures.
 func (p *Plan) listedForBoth() map[string]bool {
 	names := map[string]bool{}
 	if p.Within == 0 || p.Base.Code != p.Head.Code || p.hasFork() {

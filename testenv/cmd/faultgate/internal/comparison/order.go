@@ -66,8 +66,8 @@ func (*runner) measures(e results.Entry) bool       { return e.ClaimID == costsC
 func (*runner) sweeps(e results.Entry) bool         { return e.IsSweep() && !e.IsExploration() }
 func (*runner) explores(e results.Entry) bool       { return e.IsExploration() }
 
-// needsBaseSoon reports whether the base will probably have to run a case. The base would run the expected failures
-// anyway, but later, and with new clusters for each small batch.
+// needsBaseSoon reports whether the base will probably have to run a case. Waiting for the head's expected failure
+// would only delay that run, and need new clusters for each small batch.
 func (r *runner) needsBaseSoon(e results.Entry) bool {
 	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.asReleases()))
 }
@@ -108,7 +108,6 @@ func (r *runner) groups() (groups []*group) {
 	return groups
 }
 
-// firstRuns returns the jobs for some cases of a group.
 func (r *runner) firstRuns(g *group, cases results.Catalogue) []*job {
 	added := seq.Filter(cases, func(e results.Entry) bool { return r.Added.Named(e.Case) })
 	onHead := seq.Filter(cases, func(e results.Entry) bool { return !added.Named(e.Case) })

@@ -34,7 +34,7 @@ func (s *Side) withoutCoverage() suite.Set {
 	return set
 }
 
-// Findings has the names of the cases that show known bugs.
+// Findings names the cases that reproduce known bugs.
 type Findings struct {
 	// Added lists the cases of bugs that only the head has. Shared lists the cases that probably stall on both sides.
 	Added, Shared []string
@@ -62,7 +62,7 @@ type Plan struct {
 	Findings Findings
 	// Covers measures which of the clients' changed functions the head runs.
 	Covers bool
-	// Policy holds the user's choices and the known facts. Run derives the rest from the other fields.
+	// Policy holds the user's choices and the known facts. Run fills in its remaining fields from the Plan.
 	Policy gate.Policy
 	// Execute runs some cases once on a side, in place of go test. It may be nil.
 	Execute func(context.Context, *Side, results.Catalogue) *results.Report

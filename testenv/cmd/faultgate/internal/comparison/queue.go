@@ -30,7 +30,6 @@ const (
 // LimitStarts is the prefix of the progress line that marks the start of the time limit.
 const LimitStarts = "the tests are built, and the time limit"
 
-// errOutOfTime is the cancellation cause of runs that exceed their time.
 var errOutOfTime = errors.New("the time limit has passed")
 
 func outOfTime(ctx context.Context) bool { return errors.Is(context.Cause(ctx), errOutOfTime) }
@@ -137,8 +136,8 @@ func (r *runner) startNext(ctx context.Context, result *gate.Comparison) bool {
 	return true
 }
 
-// due returns the needed cases whose follow-ups start now, and their group if it runs alone. The others wait, because a
-// later round can reuse idle clusters and repeat all failures in one run.
+// due returns the needed cases whose follow-ups start now, and their group if it runs alone. The other cases wait,
+// because a later round can reuse idle clusters and repeat all failures in one run.
 func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
 	isRequired := func(j *job) bool { return !j.isOptional() && !j.isFollowUp() }
 	var anyRequired bool

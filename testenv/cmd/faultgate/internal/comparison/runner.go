@@ -15,7 +15,6 @@ import (
 // runner is the state of a comparison. Only the goroutine of its loop changes it.
 type runner struct {
 	*Plan
-	// execute runs the tests of a job.
 	execute func(context.Context, *suite.Suite, *job) *results.Report
 	// width is how many jobs may run concurrently regardless of CPU load.
 	width int
@@ -41,8 +40,7 @@ type runner struct {
 	costsCompared                   int
 	// reserveBegins is the start of the time reserved for follow-ups.
 	reserveBegins time.Time
-	// expired reports whether the time limit has passed.
-	expired bool
+	expired       bool
 	// stoppedAt has the results at which FailFast ended the comparison. The cases that it interrupted are omitted.
 	stoppedAt *gate.Results
 }

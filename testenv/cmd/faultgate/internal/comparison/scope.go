@@ -143,8 +143,8 @@ func (sc *Scope) Unchanged() (same suite.Set, err error) {
 	return same, err
 }
 
-// builtAnyway returns the releases with which the comparison builds all tests in the ordinary way, or nil.
-// The head is built for coverage, and the base of --quick without --within only as needed.
+// builtAnyway returns the base's client releases if the comparison will build all tests with them, and otherwise nil.
+// The head's build differs because it measures coverage, and --quick without --within builds the base only as needed.
 func (sc *Scope) builtAnyway() (clients []suite.Client) {
 	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
 		if sc.Quick && sc.Within == 0 || slices.ContainsFunc(ch.base, func(d dependency) bool { return d.Release == "" }) {

@@ -121,7 +121,7 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 	return ServiceOf(ctx, s, own, dir)
 }
 
-// ServiceOf is [ServiceHere] for the module in a directory. With own, the suite follows that service from then on.
+// ServiceOf is like [ServiceHere], for the module in dir. With own, it also calls [suite.Suite.FollowService].
 func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deployed, error) {
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
 	if err != nil || pins.IsBrokerfault(here.Path()) {
@@ -172,7 +172,8 @@ func shippedBy(dirs []string, side *buildlist.Module) suite.ServiceVersions {
 	}
 }
 
-// followHead makes the user's cases follow the services as the head's commit has them, not as the working tree does.
+// followHead makes the user's cases build with the services' dependency versions from the head's commit, not from the
+// working tree.
 func (sc *Scope) followHead() error {
 	dirs, err := servicesOf(sc.Head, true)
 	if dirs != nil {

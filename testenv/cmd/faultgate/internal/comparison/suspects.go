@@ -56,7 +56,7 @@ func (r *runner) isCheapest(s gate.Suspect) bool {
 	})
 }
 
-// confirmingRound returns all runs that a suspect needs to block, without any other case.
+// confirmingRound returns the jobs that can confirm a suspect as a regression. They run no other case.
 func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
 	r.repeats[s.Case]++
 	r.ranOnBase[s.Case] = true

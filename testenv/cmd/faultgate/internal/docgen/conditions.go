@@ -27,7 +27,8 @@ var readConditions = sync.OnceValues(func() (byID map[string]knownbugs.Condition
 	return byID, nil
 })
 
-// conditionsOf returns a finding's entry with the check that it was seen to fail in a claim, or zero without an entry.
+// conditionsOf returns a finding's entry in conditions.yaml with the check of [findings.Finding.Seen] added, or the
+// zero value if there is no entry.
 func conditionsOf(f *findings.Finding) knownbugs.Conditions {
 	byID, _ := readConditions() // A test checks the file.
 	c, exists := byID[f.ID()]

@@ -60,7 +60,6 @@ func FindingsPage(p *findings.Product) string {
 	return b.String()
 }
 
-// missingFixes says in a sentence which known fixes the recommended version lacks.
 func missingFixes(p *findings.Product) string {
 	missing := p.MissingFixes()
 	if len(missing) == 0 {
@@ -119,7 +118,8 @@ func reportedTable(p *findings.Product, reported []*findings.Finding) string {
 
 func affected(f *findings.Finding) string { return seq.Join(", with ", f.Range(), f.NeedsBroker()) }
 
-// fix names the recommended version, because the first fixed version may have other known bugs.
+// fix returns the text about a finding's fix. It names the recommended version, because the first fixed version may
+// have other known bugs.
 func fix(p *findings.Product, f *findings.Finding) string {
 	switch {
 	case f.Fixed != "":

@@ -83,7 +83,6 @@ func (m *machine) judgeGo(r *Report) {
 	}
 }
 
-// judgeRuntime reports where brokers would run, and why.
 func (m *machine) judgeRuntime(r *Report) {
 	const remedy = "fix the container engine as its row describes, or install Java 17 or newer and Maven (Debian: " +
 		"openjdk-17-jre-headless, maven)"

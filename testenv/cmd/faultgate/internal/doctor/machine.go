@@ -43,7 +43,6 @@ type machine struct {
 	toolchain string
 }
 
-// look runs all slow checks concurrently.
 func look(parent context.Context) *machine {
 	ctx, cancel := context.WithTimeout(parent, limit)
 	defer cancel()

@@ -28,7 +28,7 @@ type Check struct {
 
 // Report has the results of all checks.
 type Report struct {
-	// Fit is set if a run can work.
+	// Fit reports whether no check has the status Missing.
 	Fit bool `json:"fit"`
 	// Runtime is where brokers would run: container, process, or empty.
 	Runtime string  `json:"runtime"`

@@ -43,7 +43,6 @@ var variables = []struct{ name, value string }{
 	{"PULSAR_ADMIN_URL", "http://localhost:8080"},
 }
 
-// command returns the shell command that runs the test.
 func (f *Folder) command() string {
 	if f.Form == Case {
 		return "go test -mod=mod -count=1 -timeout 30m -v"
@@ -77,7 +76,6 @@ func (f *Folder) describeVersions() string {
 	return escape.Markdown(fmt.Sprintf("%s %s on %s %s", f.client.Path, f.client.Version, f.broker, broker))
 }
 
-// issue returns the text for an upstream issue.
 func (f *Folder) issue(origin Origin) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", f.title)

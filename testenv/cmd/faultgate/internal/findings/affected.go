@@ -168,7 +168,8 @@ func (f *Finding) knownBad() (all []results.Combination) {
 
 func (f *Finding) failing() []string { return f.product.versionsIn(f.knownBad()) }
 
-// passing considers only the first case, because the others may test narrower variants of the bug.
+// passing returns the versions that pass the finding's first case. The other cases may test narrower variants of the
+// bug.
 func (f *Finding) passing() []string {
 	if !f.Reproduced() {
 		return nil

@@ -67,7 +67,7 @@ type Finding struct {
 	// UnreleasedFix is the URL of the commit or pull request that fixes the bug on the main branch, until the newest
 	// release line has the fix.
 	UnreleasedFix string `yaml:"unreleased_fix"`
-	// Workaround works without an upgrade.
+	// Workaround says how to avoid the bug without an upgrade.
 	Workaround string
 	// WorkaroundRun says in a sentence how the workaround was tested. Loading appends it to Workaround. A workaround
 	// for loss or a panic needs it, because users rely on such advice without seeing it fail.
@@ -115,8 +115,8 @@ func (f *Finding) ShownBy() []string {
 	return append(slices.Clip(f.Cases), f.Seen.Case)
 }
 
-// Stalls returns the cases in [Finding.ShownBy] that are dedicated to the bug, or in which it usually stalls the test
-// until a deadline. It returns nil if the bug depends on the broker's version.
+// Stalls filters [Finding.ShownBy]. It keeps the cases written for the bug, and the conformance claims that the bug
+// usually stalls until a deadline. It returns nil if the bug depends on the broker's version.
 func (f *Finding) Stalls() []string {
 	if f.Brokers != (Span{}) {
 		return nil
@@ -240,7 +240,6 @@ func (f *Finding) Status() string {
 	return "open"
 }
 
-// maxCandidates limits the IDs that an [AmbiguousError] prints.
 const maxCandidates = 10
 
 // Matches reports whether a text is part of the finding's present or former IDs, its cases, title, impact, product or

@@ -279,15 +279,16 @@ func (ch *Change) expectedToVary(n CheckCount) bool {
 	return n.sometimes || n.example.Follows != "" || listsSometimes(ch.Head, n.example)
 }
 
-// headFailsAsListed reports whether every failure of head is listed, or a consequence.
+// headFailsAsListed reports whether every failure of the head is a known failure, a warning, or a consequence of
+// another failure.
 func (ch *Change) headFailsAsListed() bool {
 	return seq.All(ch.Checks, func(n CheckCount) bool {
 		return n.Head == 0 || n.example.Listed || n.example.Warning || n.example.Follows != ""
 	})
 }
 
-// NothingPassed reports whether head never passed and has an unlisted failure in common with base. A broken adapter or
-// machine looks like that, so the comparison must not allow the change.
+// NothingPassed reports whether no run of the head passed, and a case fails on both sides with a failure that no
+// KnownBad entry describes. That suggests a broken adapter or machine, so the comparison must not allow the change.
 func (c *Comparison) NothingPassed() bool {
 	return !c.Blocks() && seq.All(c.Changes, func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }) &&
 		slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() })

@@ -52,7 +52,7 @@ func (c *Comparison) hasDifference(ch Change, name string) bool {
 	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Client == ch.Head.Client && d.Name == name })
 }
 
-// bound returns the bound of the change's schedule. Any other trial has none.
+// bound returns the limit that the trial's schedule sets, or the zero value if the trial is not a schedule.
 func (ch Change) bound() schedule.Bound {
 	plan, _ := schedule.Parse(ch.Trial())
 	return plan.Bound
@@ -73,7 +73,8 @@ func (ch Change) isCost(n CheckCount) bool {
 // because each run has many replays and the cost has already passed two screenings.
 func (ch Change) confirmsCost(n CheckCount) bool { return ch.isCost(n) && n.pValue() <= significance }
 
-// isOnlyCost reports whether the change is about a cost, and head fails no check in it.
+// isOnlyCost reports whether the trial's schedule limits a cost, and the head has no failure except exceeding that
+// limit.
 func (ch Change) isOnlyCost() bool {
 	return ch.boundsCost() && seq.All(ch.Checks, func(n CheckCount) bool { return n.Head == 0 || ch.isCost(n) })
 }

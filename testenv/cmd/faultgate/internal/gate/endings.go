@@ -50,7 +50,8 @@ func (r Runs) endBetterThan(bad evidence.Trait) bool {
 	})
 }
 
-// isSlower reports whether each slow ending takes twice as long as each fast one, and at least a second more.
+// isSlower reports whether every duration in slow is at least twice every duration in fast, and at least a second
+// longer.
 func isSlower(slow, fast []evidence.Trait) bool {
 	high, low := samplesOf(slow), samplesOf(fast)
 	return len(high) > 0 && len(low) > 0 && growth{2, slowerBy}.from(slices.Max(low), slices.Min(high))

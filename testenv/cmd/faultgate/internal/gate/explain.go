@@ -169,7 +169,7 @@ func (ch Change) DecisiveCheck() string {
 	return ""
 }
 
-// Decisive returns the failure that a regression rests on, with its counts.
+// Decisive describes the failure that is the strongest evidence of a regression, with its counts.
 func (ch Change) Decisive() string {
 	if n := ch.heaviest(); n.Head > 0 {
 		return n.String()

@@ -86,7 +86,8 @@ func (ch Change) runs() int { return min(len(ch.BaseRuns.verdicts()), len(ch.Hea
 
 func (ch Change) hasFault() bool { return !ch.Head.IsFaultless() }
 
-// family returns the traits of some families in the first run. A trait that is worse in every run is among them.
+// family returns the first run's traits that belong to the given families. Any trait that is worse in every run is
+// among them.
 func (r Runs) family(families ...evidence.Family) []evidence.Trait {
 	return seq.Filter(r.verdicts()[0].Traits, func(t evidence.Trait) bool { return slices.Contains(families, t.Family) })
 }

@@ -30,7 +30,7 @@ func (l Limit) isOptional(ch Change) bool {
 	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(ch.cell().SweepCase()) })
 }
 
-// Lacking returns the cases of a group that lack a result of one of their tests.
+// Lacking returns the cases of a group in which some test has no result.
 func (r Results) Lacking(g Group) results.Catalogue {
 	has := func(report *results.Report, completed map[string]bool, e results.Entry) bool {
 		tests := map[string]bool{}

@@ -6,7 +6,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// maxRuns is how often the gate runs a case at most.
 const maxRuns = 5
 
 // Confirmed returns the regressions that need no further runs.
@@ -47,7 +46,7 @@ func (ch Change) unsettled() bool {
 	})
 }
 
-// mayNotWork reports whether further runs can show if one side's failure before the fault was an accident.
+// mayNotWork reports whether one side failed once before the fault, and needs more runs to show if that was by chance.
 func (ch Change) mayNotWork() bool {
 	open := func(r, other Runs) bool {
 		return r.hasOneEarlyFailure() && !r.conclusive() && (other.All == 0 || len(other.verdicts()) > 0)

@@ -18,7 +18,7 @@ type Runs struct {
 	cells []*results.Cell
 }
 
-// verdicts returns the runs with a verdict on the product.
+// verdicts returns the runs that have a verdict.
 func (r Runs) verdicts() []*results.Cell {
 	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() })
 }

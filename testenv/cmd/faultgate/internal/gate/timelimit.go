@@ -26,7 +26,7 @@ type Stage struct {
 	// Required reports whether a decision needs all of its cases.
 	Required bool `json:"required,omitempty"`
 	// Cases counts the cases, except those that turned out not to apply. Ran counts the cases that have a result, and
-	// Trials counts their trials or episodes.
+	// Trials counts the trials or episodes that ran.
 	Cases  int `json:"cases"`
 	Ran    int `json:"ran"`
 	Trials int `json:"trials,omitempty"`

@@ -19,7 +19,7 @@ const (
 	traitRuns = 3
 )
 
-// traits returns the trait of this name of each run that has a verdict and reports it.
+// traits returns the named trait from each run that has a verdict and reports that trait.
 func (r Runs) traits(name string) (found []evidence.Trait) {
 	for _, c := range r.verdicts() {
 		if i := slices.IndexFunc(c.Traits, func(t evidence.Trait) bool { return t.Name == name }); i >= 0 {

@@ -40,8 +40,9 @@ func (n CheckCount) weight() weight {
 	return tolerated
 }
 
-// runsToConfirm returns how many failures of head prove a regression if base has none in as many runs. The run that
-// got a failure listed counts as one. Failures of other cases do not count, since one overloaded broker can cause them all.
+// runsToConfirm returns how many failures of the head prove a regression if the base has none in as many runs. A
+// predicted failure needs one fewer, because the earlier run that made it known counts too. Failures of other cases do
+// not count, since one overloaded broker can cause them all.
 func (n CheckCount) runsToConfirm() int {
 	if n.predicted {
 		return confirmations - 1

@@ -15,7 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// cssClass is the CSS class of an outcome.
 type cssClass string
 
 const (

@@ -67,7 +67,6 @@ func (w visibleWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// view is the template's data.
 type view struct {
 	Page
 	Style     template.CSS

@@ -143,7 +143,7 @@ func draw(entries []evidence.Entry) *timeline {
 	return t
 }
 
-// close ends the latest wait of the name.
+// close ends the latest unfinished wait that has the entry's name.
 func (t *timeline) close(e evidence.Entry) {
 	for i := len(t.Phases) - 1; i >= 0; i-- {
 		p := &t.Phases[i]
@@ -157,7 +157,8 @@ func (t *timeline) close(e evidence.Entry) {
 	}
 }
 
-// cut ends the unfinished waits, because a verdict or the start of the witness check shows that they were abandoned.
+// cut ends the unfinished waits. They were abandoned if the test has a verdict, or has begun to check the broker with
+// the harness's own client.
 func (t *timeline) cut(at int64) {
 	for i := range t.Phases {
 		if p := &t.Phases[i]; !p.ended {

@@ -107,7 +107,6 @@ func change(ch gate.Change, strict bool) junit.Testcase {
 	return t
 }
 
-// elapsedOnBoth returns how long both runs took together.
 func elapsedOnBoth(ch gate.Change) int64 {
 	return cmp.Or(ch.Base, &results.Cell{}).ElapsedMS + cmp.Or(ch.Head, &results.Cell{}).ElapsedMS
 }

@@ -55,7 +55,6 @@ func suites(r *results.Report) *junit.Testsuites {
 	return combine(elapsed(r.Cells), append(all, others)...)
 }
 
-// suiteName returns package, client, broker and runtime, and the requested versions.
 func suiteName(c results.Cell) string {
 	var b strings.Builder
 	b.WriteString(path.Base(c.Package))
@@ -136,7 +135,6 @@ func details(c results.Cell) string {
 	return b.String()
 }
 
-// verdictOf returns the verdict, and the recovery time if there is one.
 func verdictOf(c results.Cell) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "verdict: %s\n", render.Verdict(c))

@@ -24,7 +24,6 @@ type cause struct {
 	change gate.Kind
 }
 
-// claimedClient names the client of a claim with its versions.
 func claimedClient(c results.Cell) string {
 	if c.With != "" && path.Base(c.With) != c.Subject {
 		return c.Subject + " with " + c.With
@@ -32,7 +31,7 @@ func claimedClient(c results.Cell) string {
 	return c.Subject
 }
 
-// causeOf returns the cause of a claim's failure, if it explains all of its failed checks.
+// causeOf returns the cause that all new failed checks of a claim share, or the zero value if there is none.
 func causeOf(c results.Cell) (found cause) {
 	if c.Outcome() != results.Failed || !c.Claimed() || IsTrial(c.Case) {
 		return cause{}
@@ -130,7 +129,7 @@ func settingLines(r *results.Report) (lines []string) {
 	return lines
 }
 
-// restarts returns how often each service has exited unexpectedly, by claim.
+// restarts returns a line for each service that exited unexpectedly, with its number of restarts in each claim.
 func restarts(r *results.Report) (lines []string) {
 	counts := map[string][]string{}
 	for _, c := range r.Cells {

@@ -126,7 +126,6 @@ func account(c results.Cell) string {
 	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Excerpt())
 }
 
-// notRun lists the claims that did not run, with the reasons.
 func notRun(r *results.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {

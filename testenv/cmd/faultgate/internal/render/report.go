@@ -134,7 +134,6 @@ func heading(f results.Failure, title string) string {
 	return strings.TrimSuffix(title+": "+strings.TrimSpace(f.Package+" "+f.Test), ": ")
 }
 
-// summary counts the verdicts, in a line.
 func summary(r *results.Report) string {
 	counts := map[evidence.Verdict]int{}
 	var symptoms []string

@@ -48,7 +48,8 @@ func changeSections(c *gate.Comparison) []Section {
 	return []Section{{ChangesHeading, lines, 12}}
 }
 
-// coverageSections are for files. A terminal gets only their counts, which are among the remarks.
+// coverageSections lists the changed functions that no test ran, for report files. A terminal shows only their counts,
+// among the remarks.
 func coverageSections(c *gate.Comparison) (sections []Section) {
 	for _, m := range c.Coverage {
 		if len(m.NotRun) > 0 {

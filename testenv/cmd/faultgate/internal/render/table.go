@@ -17,7 +17,6 @@ import (
 // MaxWidth is the maximum width of a table or a help text, so that it fits a CI log.
 const MaxWidth = 120
 
-// minWidth is the lower bound of a table's width limit.
 const minWidth = 60
 
 // readableWidth is the width down to which a text column is narrowed before a long name is broken.
@@ -185,7 +184,6 @@ func indented(s string) string {
 	return b.String()
 }
 
-// item formats a Markdown list item.
 func item(format string, args ...any) string {
 	return "- " + escape.Markdown(strings.TrimSpace(fmt.Sprintf(format, args...))) + "\n"
 }

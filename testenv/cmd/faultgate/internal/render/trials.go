@@ -90,7 +90,6 @@ func trialNames(trials []sweep.Failure) string {
 	return text
 }
 
-// sweepCounts returns a line for each sweep of a report.
 func sweepCounts(r *results.Report) []string {
 	words := map[string][]string{}
 	var episodes []string
@@ -127,7 +126,8 @@ func tally(words []string, separator string) string {
 	return strings.Join(parts, separator)
 }
 
-// IsPassedBaseline reports whether a run is the first of a sweep, and passed. That implies nothing about the trials.
+// IsPassedBaseline reports whether the cell is a sweep's fault-free run or an exploration, and passed. That implies
+// nothing about the trials.
 func IsPassedBaseline(c results.Cell) bool {
 	return c.Outcome() == results.Held && c.IsSweep()
 }
@@ -135,7 +135,6 @@ func IsPassedBaseline(c results.Cell) bool {
 // trialTotals counts the outcomes of trials, by sweep.
 type trialTotals map[string]map[results.Outcome]int
 
-// add counts a run if it is a trial.
 func (t trialTotals) add(name string, c *results.Cell) {
 	if c == nil || !IsTrial(c.Case) {
 		return

@@ -43,7 +43,6 @@ func MissedBudget(c results.Cell) bool {
 	return c.BudgetMS != nil && c.Verdict == evidence.NotRecovered && (!found || f.Symptom == evidence.Stall)
 }
 
-// recovery returns how long the client took to recover, and its budget.
 func recovery(c results.Cell) string {
 	switch {
 	case c.IsFaultless():

@@ -63,8 +63,8 @@ func testsOnOneBroker(listed []string, counts map[string]int) []string {
 	return tests
 }
 
-// missingCells returns a cell for each test of a case that has too few runs. The name of a subtest may change from run
-// to run, so it reports only as many listed names as missing as the run is short of tests.
+// missingCells returns a cell for each test of a case that has too few runs. A subtest's name may change between runs,
+// so it reports no more tests as missing than the listing has in excess of the run.
 func (r *Report) missingCells(e Entry, counts map[string]int, runs int) (cells []Cell) {
 	missing := len(e.Tests) - len(counts)
 	for _, test := range e.Tests {
@@ -152,7 +152,8 @@ func FirstLine(output string) string {
 	return "its package failed"
 }
 
-// Absent returns a report for a base that lacks this report's cases or their client.
+// Absent returns a report with a "not run" cell for each cell of r. It represents a base that lacks these cases or
+// their client.
 func (r *Report) Absent() *Report {
 	base := NewReport()
 	for _, c := range r.Cells {

@@ -28,7 +28,7 @@ type Entry struct {
 	BuiltOn []string `json:"built_on,omitempty"`
 	// Broker is the broker that the case names. If it is empty, the name of the package determines the broker.
 	Broker string `json:"broker,omitempty"`
-	// About is empty if the verdict depends on both client and broker.
+	// About says whether the verdict depends only on the client, only on the broker, or on neither. Empty means both.
 	About evidence.About `json:"about,omitempty"`
 	// ClaimID and Subject are the same as in [Cell].
 	ClaimID   string        `json:"claim_id,omitempty"`

@@ -9,7 +9,8 @@ import (
 // Cell is the result of one case with one client, broker and runtime.
 type Cell struct {
 	Case string `json:"case"`
-	// Kind is empty for tests and reports of earlier versions. The methods of Cell then derive it from the name.
+	// Kind says whether the case is, for example, a sweep or a trial. If an older test or report leaves it empty, the
+	// methods of Cell derive it from the case's name.
 	Kind evidence.Kind `json:"kind,omitempty"`
 	// Claim is a sentence that states what must hold. Reports of earlier versions have none.
 	Claim string `json:"claim,omitempty"`
@@ -30,16 +31,18 @@ type Cell struct {
 	// ProxyVersion is the version of a Pulsar proxy in front of the broker, or empty.
 	ProxyVersion string `json:"proxy_version,omitempty"`
 	Runtime      string `json:"runtime"`
-	// With names the requested versions. Empty means those of go.mod and the settings. A case that specifies its own
-	// broker shows the same result for several values.
+	// With names the client and broker versions that the run requested. Empty means the defaults from go.mod and the
+	// BROKERFAULT_ settings. A case that always starts the same broker version shows the same result whichever broker
+	// version was requested.
 	With    string           `json:"with,omitempty"`
 	Verdict evidence.Verdict `json:"verdict"`
 	AtFault evidence.Blame   `json:"at_fault"`
 	// NoFault reports whether the case declares that it injects no fault. Reports of earlier versions lack it.
 	NoFault bool `json:"no_fault,omitempty"`
-	// RecoveryMS is nil unless the case recovered and measured the recovery time.
+	// RecoveryMS is how long the client took to recover. It is nil if the client did not recover, or no time was
+	// measured.
 	RecoveryMS *int64 `json:"recovery_ms"`
-	// BudgetMS is nil if the case never reached its wait for recovery.
+	// BudgetMS is the time allowed for recovery. It is nil if the case never began to wait for recovery.
 	BudgetMS *int64 `json:"budget_ms"`
 	// Recoveries has the recovery time of each wait, by the wait's label. Reports of earlier versions have none.
 	Recoveries map[string]evidence.Recovery `json:"recoveries,omitempty"`
@@ -140,7 +143,7 @@ func (c Cell) Version() string {
 	return strings.TrimSpace(strings.TrimPrefix(c.ClientVersion, "unversioned") + " with " + c.BuiltOn)
 }
 
-// Claimed reports whether the cell belongs to a claim grid.
+// Claimed reports whether the cell is the result of a conformance suite's claim.
 func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
 
 // TestFailed reports whether go test failed the test.

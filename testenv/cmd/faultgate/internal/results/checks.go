@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// HasVerdict reports whether a verdict on the product was reached.
+// HasVerdict reports whether the verdict is "recovered" or "not recovered". c may be nil.
 func (c *Cell) HasVerdict() bool {
 	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)
 }

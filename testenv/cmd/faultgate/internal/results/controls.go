@@ -13,7 +13,8 @@ import (
 // Combination is an entry of a case's KnownBad or KnownGood.
 type Combination = evidence.Combination
 
-// Control is a combination of versions that a case lists, with the result of running it.
+// Control is a combination of versions from a case's KnownBad or KnownGood, with the result of running the case with
+// it.
 type Control struct {
 	Case string      `json:"case"`
 	At   Combination `json:"at"`
@@ -106,7 +107,7 @@ func (all Controls) ExitCode() int {
 	return ExitOK
 }
 
-// Listed returns "failing" or "holding", as the case lists the combination.
+// Listed returns "failing" for a known-bad combination, and otherwise "holding".
 func (c Control) Listed() string {
 	if c.Bad {
 		return "failing"
@@ -152,7 +153,8 @@ const WithoutBroker = "no broker after the last fault"
 const missesStall = "the case passes although its client never gets the broker back; after the last fault, add a wait that " +
 	"needs the broker's response, such as Recovers with a synchronous send, or RequireHandled of a numbered topic"
 
-// LockOutsAfter returns the tests of a run to which the stall control applies.
+// LockOutsAfter takes the report of a normal run, and returns for each eligible test the fault after which
+// [StallControl]'s run keeps the broker unreachable.
 func LockOutsAfter(usual *Report) evidence.LockOuts {
 	all := evidence.LockOuts{}
 	for _, cell := range usual.Cells {
@@ -167,7 +169,8 @@ func LockOutsAfter(usual *Report) evidence.LockOuts {
 	return all
 }
 
-// withoutControl returns an outcome if the usual run of a test rules out its control.
+// withoutControl returns the outcome and the reason if this normal run makes a test ineligible for the stall control.
+// Otherwise both are empty.
 func (c *Cell) withoutControl() (outcome, reason string) {
 	switch {
 	case c.Verdict == evidence.NotRun:

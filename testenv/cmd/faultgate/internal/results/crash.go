@@ -92,7 +92,6 @@ func (c *Collector) inUnfinishedCase(t *test) bool {
 	return false
 }
 
-// judge sets the verdict of the test that caused the crash.
 func (cr *crash) judge(cell *Cell, output string) {
 	cell.Output, cell.RecoveryMS, cell.crashed = output, nil, true
 	cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.NotRecovered, evidence.Unknown, evidence.Panicked
@@ -149,9 +148,8 @@ func (c *Collector) Crashed() map[string][]string {
 	return suspects
 }
 
-// Rewind prepares for the stream of another run of a package: it forgets the tests that have to run again, and
-// returns those to skip. withheld are the tests that the latest run skipped although they have no result, and runs
-// is the value of -count.
+// Rewind prepares for a rerun of a package: it forgets the tests that have to run again, and returns the tests to skip.
+// withheld are the tests without a result that the latest run skipped, and runs is the value of -count.
 func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []string) {
 	open := slices.Concat(withheld, c.Crashed()[pkg])
 	incomplete := func(t *test) bool {

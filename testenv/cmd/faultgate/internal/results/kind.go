@@ -37,7 +37,7 @@ func (t *test) kind() evidence.Kind {
 	return kindOf(evidence.Kind(t.attrs[evidence.KindAttr]), t.attrs["case"])
 }
 
-// IsSweep reports whether the case stands for a sweep or an exploration, whose trials are not listed.
+// IsSweep reports whether the case is a sweep or an exploration. The catalogue does not list their trials.
 func (e Entry) IsSweep() bool { return hasTrials(kindOf(e.Kind, e.Case)) }
 
 // IsExploration reports whether the case runs random episodes.

@@ -54,7 +54,6 @@ func Read(path string) (*Report, error) {
 	return join(all)
 }
 
-// errNoReport means that a file contains no report.
 var errNoReport = errors.New("pass the output of faultgate run -json")
 
 // readFile reads the reports in a file. There are several if runs appended their output.
@@ -177,7 +176,6 @@ const (
 	maxBytes   = 512 << 20
 )
 
-// quota counts the input that has been read.
 type quota struct{ results, bytes int }
 
 // take counts the results of a report without allocating them, rejects too many, and returns the number of cells.

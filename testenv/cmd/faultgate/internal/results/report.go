@@ -27,7 +27,7 @@ type Report struct {
 	Shard string `json:"shard,omitempty"`
 	// Origins are the commands that the cells come from: one, or after a merge one for each shard.
 	Origins []Origin `json:"origins,omitempty"`
-	// Experiment is nil unless the run has tried upgrades.
+	// Experiment is the result of -try-upgrades, or nil without that flag.
 	Experiment *Experiment `json:"experiment,omitempty"`
 
 	flagsRefused FlagsRefused

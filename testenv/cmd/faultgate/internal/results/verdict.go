@@ -230,7 +230,6 @@ func assertion(output []string) string {
 	return strings.TrimSpace(strings.Join(own, "\n"))
 }
 
-// inferVerdict gives a verdict to a case that recorded none.
 func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	cell.ReasonKind = evidence.NoVerdict
 	switch {

@@ -83,7 +83,8 @@ func isScript(word string, before []string) bool {
 	return false
 }
 
-// simpleCall returns the words of a line. After the first, a line has to look like further arguments.
+// simpleCall returns a line as a plain command, or an error if it needs a shell. If continues is set, the line must
+// look like further arguments.
 func simpleCall(s *syntax.Stmt, source string, continues bool) (*syntax.CallExpr, error) {
 	call, isCall := s.Cmd.(*syntax.CallExpr)
 	hidesArguments := func(c syntax.Comment) bool { return c.Pos().After(s.Pos()) && beginsWord(c.Text) }

@@ -49,7 +49,8 @@ func documentsOf(text []byte) (documents []*yaml.Node, err error) {
 	}
 }
 
-// roomAfter returns how many bytes are left after a node with its aliases expanded. It stops below zero.
+// roomAfter subtracts the size of a node, with its aliases expanded, from room. It stops as soon as the result is
+// negative.
 func roomAfter(n *yaml.Node, room int) int {
 	for todo := []*yaml.Node{n}; len(todo) > 0 && room >= 0; {
 		last := resolved(todo[len(todo)-1])

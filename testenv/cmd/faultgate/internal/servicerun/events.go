@@ -67,7 +67,6 @@ func (c *converter) line(line string) {
 	}
 }
 
-// end reports how the test binary has exited.
 func (c *converter) end(err error) {
 	if c.test = ""; err == nil {
 		c.emit(results.Event{Action: "pass"})

@@ -20,7 +20,6 @@ func Nearest(word string, names []string) (found string) {
 	return found
 }
 
-// editDistance returns the Levenshtein distance of two words.
 func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

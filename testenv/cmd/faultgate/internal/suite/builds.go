@@ -79,7 +79,6 @@ func (b *Builds) module(library string, write func() (string, func(), error)) (d
 	return b.modules[library], func() {}, nil
 }
 
-// buildKey identifies what the tests are built from.
 func (s *Suite) buildKey(clients []Client) string {
 	names := append(seq.Map(clients, Client.flag), s.Dir)
 	slices.Sort(names)
@@ -107,8 +106,8 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 	return env, func() {}, nil
 }
 
-// binaryFlags has go test keep its binaries, which it then links only once. It names them after their packages, so
-// those must differ in the last element of their paths.
+// binaryFlags returns the flags that make go test keep its binaries, so that each is linked only once. It returns nil
+// if two package paths end in the same element, because go test names a binary after that element.
 func (s *Suite) binaryFlags(clients []Client) []string {
 	if s.Builds == nil || !s.Builds.Binaries {
 		return nil

@@ -50,7 +50,7 @@ func (c Client) query() string {
 	return c.Version
 }
 
-// Dependency returns the client as a tests module pins it.
+// Dependency converts the client to the form in which a tests module pins it.
 func (c Client) Dependency() pins.Dependency {
 	if c.isDirectory() {
 		return pins.Dependency{Module: c.Module, Source: pins.Source{Dir: c.Version}}

@@ -41,7 +41,8 @@ func (s Set) modules() []Client {
 	return all
 }
 
-// inModuleOf calls use with the suite of the module that has a client's cases, and the set as that module takes it.
+// inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
+// module's clients.
 func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
 	quiet := *s
 	quiet.Stderr = io.Discard

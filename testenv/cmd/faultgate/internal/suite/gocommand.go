@@ -78,7 +78,6 @@ func (s *Suite) goCommand(ctx context.Context, args ...string) (string, error) {
 	return s.goCommandIn(ctx, nil, args...)
 }
 
-// goCommandIn runs the go command with additional environment variables.
 func (s *Suite) goCommandIn(ctx context.Context, env []string, args ...string) (string, error) {
 	work, err := s.workspace()
 	if err != nil {
@@ -110,7 +109,6 @@ func reasonIn(said string) string {
 	return ": " + last
 }
 
-// interruptGrace is how long go test has to end after an interrupt.
 const interruptGrace = 20 * time.Second
 
 // goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the

@@ -19,7 +19,6 @@ import (
 // perRun is the memory that one run's brokers, tests and compilers may take, in bytes.
 const perRun = 4 << 30
 
-// capacity returns the CPUs and the memory that the suite's brokers can use.
 func (s *Suite) capacity(ctx context.Context) (cpus int, memory uint64) {
 	in, _ := settings.Parse(append(os.Environ(), s.Env...)) // The command has validated them.
 	return auto.Capacity(ctx, in.Runtime)

@@ -50,7 +50,7 @@ func importPattern(pattern string) string {
 	return pattern
 }
 
-// NeedsListing reports whether Packages names embedded cases, which only a run of listed cases reaches.
+// NeedsListing reports whether Packages names embedded cases, which can run only after [Suite.List].
 func (s *Suite) NeedsListing() bool { return len(s.rootPackages()) < len(s.Packages) }
 
 // selection returns the modules to look for cases in: the suite's own, and those of embedded libraries.
@@ -129,7 +129,6 @@ func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) 
 	return use(&one)
 }
 
-// writeEmbedded writes the cases of one library to a temporary module.
 func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err error) {
 	files, err := adapters.Files(module, os.DirFS(s.Dir))
 	if err != nil {

@@ -95,7 +95,6 @@ func (b loadedBuild) failed() (all []listedPackage) {
 // position matches the compiler's heading and the place of its first error.
 var position = regexp.MustCompile(`^# .*\n(.*?:\d+:\d+: )?`)
 
-// failure returns the first error of a package that has failed.
 func (p listedPackage) failure() string {
 	path, _, _ := strings.Cut(p.ImportPath, " ")
 	first, _, _ := strings.Cut(position.ReplaceAllString(p.Error.Err, ""), "\n")

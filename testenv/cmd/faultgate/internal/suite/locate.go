@@ -99,7 +99,7 @@ func (s *Suite) Module(ctx context.Context, missing string) (string, error) {
 	return at, err
 }
 
-// Provides reports whether the module has all that the tests of the suite's directory import.
+// Provides reports whether the module's requirements cover all imports of the tests in the suite's directory.
 func (s *Suite) Provides(ctx context.Context) bool {
 	_, err := s.goCommand(ctx, "list", "-deps", "-test", ".")
 	return err == nil

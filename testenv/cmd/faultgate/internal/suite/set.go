@@ -109,7 +109,8 @@ func BrokerOf(e results.Entry) string {
 // NameBroker says how a case names its broker.
 const NameBroker = "set Broker of its testenv.Case to kafka, pulsar or rocketmq"
 
-// CheckListed rejects a case that lists versions of an unknown broker.
+// CheckListed returns an error if a case lists broker versions, but neither the case nor its package name says which
+// broker it uses.
 func CheckListed(c results.Catalogue) error {
 	for _, e := range c {
 		names := func(at results.Combination) bool { return at.Broker != "" }
@@ -120,7 +121,7 @@ func CheckListed(c results.Catalogue) error {
 	return nil
 }
 
-// SetOf returns the set that runs a case at a combination.
+// SetOf returns the set with the client and broker versions of one of a case's combinations.
 func SetOf(e results.Entry, at results.Combination) Set {
 	var s Set
 	if at.Client != "" {
@@ -168,8 +169,8 @@ func (s Set) verify(cell *results.Cell) {
 	}
 }
 
-// About returns the cases that are about one of these brokers, or all if none is given, and the
-// names of those whose broker is unknown.
+// About returns the cases that use one of these brokers, or all cases if no broker is given. unknown names the cases
+// for which [BrokerOf] returns "".
 func About(c results.Catalogue, brokers []Broker) (about results.Catalogue, unknown []string) {
 	if len(brokers) == 0 {
 		return c, nil

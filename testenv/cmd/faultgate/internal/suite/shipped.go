@@ -18,8 +18,8 @@ import (
 // error for each module whose version is unknown. It omits the modules that the service does not use.
 type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
 
-// shipped gives the modules that the clients import the versions of a service. The harness shares many of those
-// modules, and would raise their versions.
+// shipped builds the clients' dependencies in the versions that a service uses. The harness shares many of those
+// modules, and would otherwise raise their versions.
 type shipped struct {
 	versions ServiceVersions
 	// packages are all of the suite's packages, so that a selection of cases does not change the versions.
@@ -173,7 +173,8 @@ func (d *dependencySearch) differing(ctx context.Context, build loadedBuild) (mo
 	return more, nil
 }
 
-// rejectCauses rejects the versions with which packages of a build fail, and reports whether it has changed any.
+// rejectCauses rejects the service's versions that keep packages from compiling, and reports whether the set of
+// rejected versions has changed.
 func (d *dependencySearch) rejectCauses(build loadedBuild) (hasChanged bool) {
 	tried := slices.Clone(d.kept)
 	var unexplained []string

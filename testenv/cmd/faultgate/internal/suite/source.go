@@ -46,7 +46,6 @@ type declarations map[string]map[string]bool
 // usesTestenv represents a reference to testenv or to a package that depends on it.
 const usesTestenv = "testenv."
 
-// listedPackage is a package as go list prints it.
 type listedPackage struct {
 	ImportPath, ForTest, Name, Dir string
 	GoFiles, Imports, Deps         []string

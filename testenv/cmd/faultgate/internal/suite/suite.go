@@ -61,7 +61,7 @@ type Suite struct {
 	// Grace is how long tests have to end after an interrupt. Zero means 20 s.
 	Grace time.Duration
 
-	// shipped is nil unless the suite follows a service.
+	// shipped has the service's dependency versions after [Suite.FollowService], and is otherwise nil.
 	shipped *shipped
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
@@ -72,7 +72,6 @@ type Suite struct {
 	// Episodes configures explorations. If it is nil, the settings apply.
 	Episodes *Episodes
 
-	// listed are the cases that List found.
 	listed results.Catalogue
 	// unlisted are the packages that List could not compile.
 	unlisted []results.Failure
@@ -98,7 +97,7 @@ type Set struct {
 	Brokers      []Broker
 	// Dir is another copy of the suite's source to run. It defaults to the suite's directory.
 	Dir string `json:",omitempty"`
-	// Code names the source, where it differs between sets.
+	// Code names the source code under test, such as "commit HASH", if it differs between sets.
 	Code string `json:",omitempty"`
 	// Coverage, if it is not nil, collects what the runs execute.
 	Coverage *Coverage `json:"-"`
@@ -109,7 +108,6 @@ func (s Set) IsZero() bool {
 	return len(s.Clients)+len(s.Dependencies)+len(s.Brokers) == 0 && s.Code == ""
 }
 
-// where returns the set with only some of its clients.
 func (s Set) where(keep func(Client) bool) Set {
 	s.Clients = slices.DeleteFunc(slices.Clone(s.Clients), func(c Client) bool { return !keep(c) })
 	return s

@@ -63,7 +63,7 @@ func variableOf(placeholder string) string { return "FAULTGATE_" + strings.ToUpp
 
 func given(placeholder string) string { return os.Getenv(variableOf(placeholder)) }
 
-// givenTLS trusts the CAs of this machine, unless a variable names a file.
+// givenTLS returns the TLS configuration from the environment variables. By default, it trusts this machine's CAs.
 func givenTLS() (*tls.Config, error) {
 	config := new(tls.Config)
 	if file := given("ca"); file != "" {
@@ -83,8 +83,8 @@ func givenTLS() (*tls.Config, error) {
 	return config, nil
 }
 
-// attachedPlaceholders omits the user's credentials, because the status shows all values. The certificate files belong
-// to the links (the fault-injecting proxies).
+// attachedPlaceholders returns the placeholders of an attached broker. It omits the user's credentials, because the
+// status shows all values. The certificate files belong to the fault-injecting proxies.
 func (s Spec) attachedPlaceholders() []string {
 	names := []string{"brokers"}
 	if s.attached.Admin != "" {

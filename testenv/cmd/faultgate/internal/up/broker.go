@@ -48,8 +48,8 @@ type Broker struct {
 	// registry is the URL of the schema registry.
 	registry string
 
-	// turn is a semaphore that serializes injections, because their proofs would disturb each other. Healing does not
-	// acquire it.
+	// turn is a semaphore that serializes injections, because one fault could disturb the verification of another.
+	// Healing does not acquire it.
 	turn chan struct{}
 	// processes keeps an injection and a healing from stopping and starting nodes concurrently.
 	processes sync.RWMutex

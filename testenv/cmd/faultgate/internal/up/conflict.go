@@ -26,11 +26,11 @@ func endEachOther(a, b Request) bool {
 	return a.row().takesNode() || a.text(0) == b.text(0) && a.Only == b.Only
 }
 
-// outage describes which faults can still be proven during another fault.
+// outage describes which faults can still be verified while another fault is active.
 type outage struct {
-	// network lists the provable network faults.
+	// network lists the network faults that can be verified.
 	network []string
-	// requests and responses say whether such frames still pass the links.
+	// requests and responses say whether frames in that direction still pass the proxies.
 	requests, responses bool
 }
 
@@ -47,7 +47,7 @@ var outages = map[string]outage{
 	"stop":           {network: []string{"unreachable", "cut", "throttle"}},
 }
 
-// hides reports whether an active fault would keep another one of the same node from being proven.
+// hides reports whether an active fault would prevent verifying that the next fault on the same node took effect.
 func (s Spec) hides(active, next Request) bool {
 	if s.breaksHandshakes(active) {
 		return slices.Contains([]string{"latency", "refuse", "reset", "close", "silence"}, next.Fault)
@@ -70,7 +70,7 @@ func (s Spec) hides(active, next Request) bool {
 	return active.row().scope == ofProcess // The other faults call the broker directly, bypassing the links.
 }
 
-// breaksHandshakes reports whether a fault stops the handshake that proves network faults.
+// breaksHandshakes reports whether a fault blocks the handshake with which network faults are verified.
 func (s Spec) breaksHandshakes(r Request) bool {
 	action, _, _ := strings.Cut(r.Fault, "-")
 	handshake := []string{"Metadata", "CONNECT", "CONNECTED"}

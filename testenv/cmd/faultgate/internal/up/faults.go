@@ -16,7 +16,7 @@ const (
 	// ofProcess and ofNetwork can be limited to one node.
 	ofProcess faultScope = iota + 1
 	ofNetwork
-	// ofFrames is proven only when a client sends or receives a matching frame.
+	// ofFrames is a fault of protocol frames. It takes effect only when a client sends or receives a matching frame.
 	ofFrames
 )
 
@@ -31,7 +31,7 @@ type row struct {
 	oneShot bool
 	// restarts means that the fault may stop or start processes, whatever its scope.
 	restarts bool
-	// awaitsClient means that only a client's frame can prove the fault.
+	// awaitsClient means that verifying the fault needs a client's frame.
 	awaitsClient bool
 	// newSecrets means that the fault changes placeholder values.
 	newSecrets bool
@@ -42,7 +42,7 @@ type row struct {
 	fault func(t target) testenv.Fault
 }
 
-// target is a checked request at a running cluster.
+// target is a validated request with the running cluster that it applies to.
 type target struct {
 	cluster
 	Request
@@ -238,8 +238,8 @@ func Describe(broker string) (all []Description) {
 
 func (r row) takesNode() bool { return r.scope == ofProcess || r.scope == ofNetwork }
 
-// changesProcesses excludes fill-disk, so that a broker that exited with a full disk can be restarted while that fault
-// is active.
+// changesProcesses reports whether a fault acts on the broker's processes. It excludes fill-disk, so that a broker that
+// exited with a full disk can be restarted while that fault is active.
 func (r row) changesProcesses() bool {
 	return r.restarts || r.scope == ofProcess && r.name != "fill-disk"
 }

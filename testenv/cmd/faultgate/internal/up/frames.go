@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// frameRows returns the faults of single frames, which all brokers have under the same names.
+// frameRows returns the faults that act on individual requests or responses. Their names are the same for all brokers.
 func frameRows() (rows []row) {
 	for _, action := range []struct {
 		name, does string

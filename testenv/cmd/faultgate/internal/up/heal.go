@@ -12,7 +12,7 @@ import (
 var errHealedEarly = errors.New("it was healed before it was proven")
 
 // Heal undoes and returns the faults that match the request's name, arguments and node. Empty fields match any fault.
-// It cancels pending proofs, and waits for another injection only if that restarts a node.
+// It cancels a pending verification, and waits for another injection only if that injection restarts a node.
 func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err error) {
 	if r.Fault != "" && !r.IsKnown() {
 		return nil, failure(Invalid, "%v", UnknownFault(r.Fault))
@@ -54,7 +54,6 @@ func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err erro
 	return healed, nil
 }
 
-// selects reports whether a heal request matches a fault.
 func (r Request) selects(f Request) bool {
 	hasArgs := len(r.Args) <= len(f.Args) && slices.Equal(r.Args, f.Args[:len(r.Args)])
 	hasFlags := f.Node == cmp.Or(r.Node, f.Node) && f.Only == cmp.Or(r.Only, f.Only)

@@ -22,8 +22,8 @@ const (
 	Invalid Code = "invalid"
 	// Conflict is a request that conflicts with an active fault.
 	Conflict Code = "conflict"
-	// NoEffect is a fault that could not be applied or proven, or an armed one that matched no frame. It has been
-	// undone.
+	// NoEffect is a fault that could not be applied or verified, or an armed fault (see [Request.Arm]) that matched no
+	// frame. It has been undone.
 	NoEffect Code = "no_effect"
 	// NotHealed is a fault that is still active.
 	NotHealed Code = "not_healed"
@@ -56,19 +56,19 @@ type Injection struct {
 	Description string `json:"description"`
 	// Active is false for a one-shot fault.
 	Active bool `json:"active"`
-	// ProofMS is how long it took to apply and prove the fault.
+	// ProofMS is how long it took to apply the fault and verify that it took effect.
 	ProofMS int64 `json:"proof_ms"`
 	// Values holds the placeholders' values, if the fault changed any.
 	Values map[string]string `json:"values,omitempty"`
 
-	// life is nil if the request was rejected before anything was applied.
+	// life is the fault's lifecycle, or nil if the request was rejected before anything was applied.
 	life *lifecycle.Injection
 }
 
 // injected is a fault from its admission until it is healed, undone or over.
 type injected struct {
 	Request
-	// abandon ends the wait for its turn and for its proof.
+	// abandon stops waiting for other injections and for the fault to take effect.
 	abandon context.CancelCauseFunc
 	// isActive reports whether the status lists the fault. Broker.mu guards it.
 	isActive bool
@@ -80,7 +80,8 @@ type injected struct {
 	isOver bool
 }
 
-// Inject returns once a fault is proven or armed. If ctx ends before that, the fault is undone.
+// Inject applies a fault, and returns once it has verifiably taken effect or is armed (see [Request.Arm]). If ctx ends
+// before that, the fault is undone.
 func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	if err := b.spec.Check(r); err != nil {
 		return Injection{}, failure(Invalid, "%v", err)
@@ -162,7 +163,7 @@ func (b *Broker) forget(f *injected) {
 	b.faults = slices.DeleteFunc(b.faults, func(other *injected) bool { return other == f })
 }
 
-// inject waits for its turn, then applies and proves a reserved fault. It undoes the fault on failure.
+// inject waits for other injections, then applies and verifies a reserved fault. It undoes the fault on failure.
 func (b *Broker) inject(ctx context.Context, f *injected) (result Injection, err error) {
 	defer func() {
 		if !result.Active {

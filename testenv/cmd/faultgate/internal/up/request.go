@@ -22,9 +22,10 @@ type Request struct {
 	Node Word `json:"node,omitempty"`
 	// Only limits a frame fault to the nth matching frame. Zero means all.
 	Only int `json:"only,omitempty"`
-	// Within limits the time until the fault is proven, such as "5s". Empty means the fault's own limit.
+	// Within limits how long the fault may take to show its effect, such as "5s". Empty means the fault's own limit.
 	Within string `json:"within,omitempty"`
-	// Arm defers the proof of a frame fault until it is healed, so that the caller can send the frame in between.
+	// Arm makes Inject return without waiting for a matching frame, so that the caller can send one. The fault is
+	// verified when it is healed.
 	Arm bool `json:"arm,omitempty"`
 }
 
@@ -147,7 +148,7 @@ func (r Request) row() row {
 	return seq.Find(table, func(other row) bool { return other.name == r.Fault })
 }
 
-// limit returns zero without Within.
+// limit returns Within as a duration, or zero if it is empty.
 func (r Request) limit() time.Duration {
 	d, _ := time.ParseDuration(r.Within)
 	return d

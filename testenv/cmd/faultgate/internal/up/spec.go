@@ -118,7 +118,7 @@ func (s Spec) links() (names []string) {
 	return names
 }
 
-// pulsarTopology is standalone for one node.
+// pulsarTopology returns Pulsar's topology, which is standalone for one node.
 func (s Spec) pulsarTopology() pulsar.Topology {
 	if s.Nodes == 1 {
 		return pulsar.Topology{}

@@ -61,7 +61,7 @@ type Difference struct {
 	Risk string
 }
 
-// String returns a line for a setting that has a risk.
+// String describes the difference and its risk in one line.
 func (d Difference) String() string {
 	return fmt.Sprintf("%s is %s, not the stock %s: %s", d.Name, d.Value, d.Stock, d.Risk)
 }

@@ -11,7 +11,8 @@ type Tally struct {
 	Fault Request
 	// Injected counts how often the fault took effect, and Hit how often it affected a client.
 	Injected, Hit int
-	// Effects describes the latest hit. Each entry completes the phrase "a client ...".
+	// Effects says what the fault did to a client the last time it affected one. Each entry completes the phrase "a
+	// client ...".
 	Effects []string
 	// Missed is the error of the latest attempt without effect, or nil.
 	Missed error

@@ -40,7 +40,6 @@ func readConfig(file string) (config, error) {
 	return config{}, fmt.Errorf("%s has no entry for gomod", file)
 }
 
-// groupsOf returns the version-update groups that contain a module.
 func (c config) groupsOf(module string) (names []string) {
 	matches := func(pattern string) bool {
 		return regexp.MustCompile("(?i)^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*") + "$").MatchString(module)

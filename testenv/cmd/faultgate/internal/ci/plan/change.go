@@ -12,14 +12,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// change describes a pull request.
 type change struct {
 	files []string
 	// gomods maps the directory of each module with clients to its go.mod.
 	gomods map[string]gomods
 }
 
-// gomods has the text of a go.mod before and after a change.
 type gomods struct{ base, head string }
 
 // These are the arguments of .ci/run. With all, the workflow also runs its jobs for other runtimes and platforms.
@@ -29,7 +27,6 @@ const (
 	all    = "all"
 )
 
-// plan lists the jobs that a change needs.
 type plan struct {
 	// Checks is the argument of .ci/run.
 	Checks string

@@ -107,7 +107,8 @@ func (b *binaries) list(ctx context.Context, lister string) (results.Catalogue, 
 	return sorted(append(all, listed...))
 }
 
-// hasKey reports whether the tests of a package still have a key. A file may have been edited during their build.
+// hasKey reports whether key is still the hash of a package's test inputs. A file may have been edited during the
+// build.
 func (b *binaries) hasKey(pkg, key string) bool {
 	now, err := b.inputs.TestKey(pkg)
 	return err == nil && now == key
