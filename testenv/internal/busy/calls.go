@@ -138,7 +138,6 @@ func (c *Calls) SetBaseline() {
 	c.failed, c.first, c.slowFrom = 0, nil, 2*c.longest+slowMargin
 }
 
-// forgetTroubles resets the counts of failed and slow calls.
 func (c *Calls) forgetTroubles() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

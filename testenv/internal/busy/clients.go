@@ -1,5 +1,5 @@
-// Package busy keeps clients in use for testenv.Env.Busy: it makes their calls, replaces a client with a fresh one as the
-// witness, and finds out what the links have to see of each client's recovery.
+// Package busy keeps clients in use for testenv.Env.Busy: it makes their calls, tries a fresh client after a failure to
+// assign blame, and determines which traffic must confirm each client's recovery.
 package busy
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
 )
 
-// lingerFor is how long a producer may keep a message before it sends it, if the links are to recognize it.
+// lingerFor is how long a producer may buffer a message and still be recognized as a producer.
 const lingerFor = 500 * time.Millisecond
 
 // Open creates a client, and returns a function that calls it once, and its closer.
@@ -44,9 +44,9 @@ type Client struct {
 	set    *Set
 	start  func() error
 	opened time.Time
-	// precedesMessages says that the links had seen no message when it was opened.
+	// precedesMessages says that no message had been sent when the client was opened.
 	precedesMessages bool
-	// claim is what the links have to see of its recovery.
+	// claim describes the traffic that must confirm the client's recovery.
 	claim lifecycle.Claim
 	// recoveredFrom is the latest fault after which it has worked, or nil.
 	recoveredFrom *lifecycle.Injection
@@ -141,7 +141,7 @@ func (s *Set) AddTo(r *lifecycle.Reading) {
 	}
 }
 
-// FindProducers determines before the first fault which clients send messages: the links must see messages while only
+// FindProducers determines before the first fault which clients send messages: the proxies must see messages while only
 // that client runs, and none while all clients pause. Neither heartbeats nor other clients' traffic prove the recovery
 // of such a client.
 func (s *Set) FindProducers() {
@@ -172,8 +172,8 @@ func (s *Set) FindProducers() {
 	}
 }
 
-// Confirm waits until the links have seen the recovery from a fault that the calls have reported, and otherwise sets
-// r.Missing. A producer gets at least minLimit to send a message while the other clients pause.
+// Confirm waits until traffic confirms the recovery that the calls have reported, and otherwise sets r.Missing. A
+// producer gets at least minLimit to send a message while the other clients pause.
 func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Injection, deadline time.Time, minLimit time.Duration) {
 	c.recoveredFrom, c.claim.Publishes = from, c.publishes()
 	j.Confirm(r, deadline, c.claim)
@@ -186,7 +186,7 @@ func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Inje
 	}
 }
 
-// publishes reports whether its calls send messages that the links can see.
+// publishes reports whether the client's calls send messages that the proxies can see.
 func (c *Client) publishes() bool {
 	return c.claim.Publishes && !c.set.leases.Tally().Read().Unreadable
 }
@@ -219,7 +219,7 @@ func (c *Client) WorkedAfter(t time.Time) poll.Probe {
 	}
 }
 
-// publishesAlone reports whether the links see a message within a limit, while the other busy clients pause.
+// publishesAlone reports whether a message is sent within a limit, while the other busy clients pause.
 func (c *Client) publishesAlone(limit time.Duration) bool {
 	if others := c.others(); len(others) > 0 {
 		defer pauseCalls(others)()

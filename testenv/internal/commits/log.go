@@ -20,7 +20,7 @@ const Interval = 150 * time.Millisecond
 
 // Reading is a position that the broker has confirmed.
 type Reading struct {
-	// The group has reached it between After and At.
+	// The group reached the position between After and At.
 	After, At time.Time
 	// Offsets has one offset per partition, which is zero or less if nothing is committed.
 	Offsets []int64

@@ -12,9 +12,9 @@ import (
 const (
 	// ID identifies the check.
 	ID = "consumer/commits"
-	// Claim is its text.
+	// Claim is the check's text.
 	Claim = "a group that committed before the fault commits after it"
-	// Hint is its advice.
+	// Hint is the advice after a failure.
 	Hint = "look at what the consumer does after a commit or an acknowledgement has failed, or after it has lost its group"
 	// Omission is the check's evidence against the client.
 	Omission = "it keeps consuming, and has stopped sending new commits"
@@ -89,12 +89,12 @@ type Debt struct {
 	// Of names the partition or the group.
 	Of     string
 	Rhythm Rhythm
-	// Messages is the number of those messages. The consumer was seen at work from First to Last, which may be zero.
+	// Messages counts the uncommitted messages. The consumer was seen at work from First to Last, which may be zero.
 	Messages    int64
 	First, Last time.Time
 }
 
-// Debts returns the partitions in which no message is committed that was first handled after a time.
+// Debts returns the partitions in which none of the messages first handled after since is committed.
 func (o Observation) Debts(since time.Time) (debts []Debt) {
 	for p, messages := range o.Partitions {
 		count := func(r Reading) int64 { return int64(below(messages, r.Offsets[p])) }
@@ -128,7 +128,7 @@ func (o Observation) Debts(since time.Time) (debts []Debt) {
 	return debts
 }
 
-// RhythmOf returns the pattern of the commits that the links have seen. began is when the clients started.
+// RhythmOf returns the pattern of the commits that the proxies have seen. began is when the clients started.
 func RhythmOf(s tally.Stream, began time.Time, faults []Fault) Rhythm {
 	o := Observation{Began: began, Faults: faults}
 	var largest, former int64

@@ -56,7 +56,7 @@ func (c Combination) Validate() error {
 	return nil
 }
 
-// Tested reports whether the entry states this client version, or holds for any.
+// Tested reports whether the entry names this client version, or applies to all versions.
 func (c Combination) Tested(client string) bool { return c.Client == "" || c.Client == client }
 
 // Covers reports whether the client version is tested, or inferred from the range.

@@ -54,7 +54,7 @@ type Result struct {
 	Reason  string
 	// Checks are the failed checks and the warnings. The one with Reason is explained in full.
 	Checks []FailedCheck
-	// Fault is for a failure outside any check.
+	// Fault names the injected faults, for a failure outside any check.
 	Fault string
 	// Known is the KnownBad entry that lists the failure, or zero.
 	Known Combination

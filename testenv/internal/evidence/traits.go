@@ -38,7 +38,7 @@ const (
 	Requests    Family = "requests"
 	LogWarnings Family = "log-warnings"
 	LogLines    Family = "log-lines"
-	// CodecCosts has samples, and AdminResults values.
+	// CodecCosts has measurements for each codec, and AdminResults the results of admin calls.
 	CodecCosts   Family = "codec-costs"
 	AdminResults Family = "admin-results"
 	// CallEndings records how a call ended in an ordinary situation, with one sample for when it ended.

@@ -14,10 +14,11 @@ const Overtime = "FAULTGATE_OVERTIME"
 // LockOut is the environment variable with which faultgate controls passes [LockOuts] to the tests.
 const LockOut = "FAULTGATE_LOCK_OUT"
 
-// LockOuts has, by case and by test, the [Details.FaultsEnded] at which the client permanently loses its broker.
+// LockOuts says, by case and by test, after how many faults ([Details.FaultsEnded]) the client permanently loses its
+// broker.
 type LockOuts map[string]map[string]int
 
-// LockOutsOf returns none for an empty or invalid value.
+// LockOutsOf parses the value of [LockOut]. It returns nil if the value is empty or invalid.
 func LockOutsOf(value string) (all LockOuts) {
 	if json.Unmarshal([]byte(value), &all) != nil {
 		return nil

@@ -51,7 +51,8 @@ const (
 	FaultNotMet ReasonKind = "fault-not-met"
 	// RecoveryNotSeen is a case whose waits have passed, although its client was not seen to work after the fault.
 	RecoveryNotSeen ReasonKind = "recovery-not-seen"
-	// ProofFailed means that a fault's proof could not run, so it is unknown whether the fault took effect.
+	// ProofFailed means that the probe that verifies a fault could not run, so it is unknown whether the fault took
+	// effect.
 	ProofFailed ReasonKind = "proof-failed"
 	// HarnessFailed is a failure of the reference client on a broker that works.
 	HarnessFailed ReasonKind = "harness-failed"
@@ -67,8 +68,8 @@ const (
 	NoVerdict ReasonKind = "no-verdict"
 )
 
-// FailsAt reports whether a failure matches fails, the Fails field of a known-bad entry. fails must equal wait, the
-// failed wait's claim, or begin reason, followed by a colon.
+// FailsAt reports whether a failure matches the Fails field of a known-bad entry. It matches if fails equals wait, the
+// text of the failed wait, or if reason begins with fails and a colon.
 func FailsAt(fails, wait, reason string) bool {
 	return wait != "" && wait == fails || strings.HasPrefix(reason, fails+": ")
 }

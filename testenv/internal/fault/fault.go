@@ -28,7 +28,7 @@ type Steps struct {
 // Nodes are some or all nodes of a running cluster.
 type Nodes interface {
 	Processes() []runtime.Node
-	// Links returns the test's links in front of the nodes, by node/port.
+	// Links returns the test's fault proxies in front of the nodes, by node/port.
 	Links() map[string]*link.Link
 	Kill(ctx context.Context) error
 	ShutDown(ctx context.Context) error
@@ -53,8 +53,8 @@ type Target interface {
 	Scaled(d time.Duration) time.Duration
 }
 
-// Finding is an error that reports what a proof observed instead of the fault. If it wraps a connection error, that error
-// is part of the observation, and does not mean that the proof could not run.
+// Finding is an error that reports what [Steps.Proof] observed instead of the fault. If it wraps a connection error,
+// that error is part of the observation, and does not mean that the probe could not run.
 type Finding struct{ error }
 
 func (f Finding) Unwrap() error { return f.error }

@@ -62,9 +62,9 @@ func (c Change) CheckSettings(got map[string]string) error {
 	return nil
 }
 
-// MoveAddresses returns a fault that restarts nodes with new client addresses. It passes the links at the former
-// addresses to keep, which has to close them when the test ends. The proof is that those addresses refuse connections,
-// and that ready succeeds.
+// MoveAddresses returns a fault that restarts nodes with new client addresses. It passes the proxies at the former
+// addresses to keep, which has to close them when the test ends. The fault has taken effect once those addresses refuse
+// connections and ready succeeds.
 func MoveAddresses(choose func() (Nodes, error), keep func(former *link.Link), ready Step) Steps {
 	var vacated []string
 	return Steps{
@@ -141,7 +141,7 @@ func ReplaceAuthority(t Target, replace func(*certificates.Authority) *certifica
 	}
 }
 
-// OnFrames returns a fault that applies an action to single frames on a broker's links. match selects the frames, or
+// OnFrames returns a fault that applies an action to single frames at a broker's proxies. match selects the frames, or
 // returns an error if no frame can match. become describes the action in messages, for example "dropped".
 func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, error), become string, action framing.Action) Steps {
 	var rule *framing.Rule
@@ -177,7 +177,7 @@ func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, 
 	}
 }
 
-// FramesInTLS returns the error for a frame fault on links that see only encrypted bytes. spec names the field that
+// FramesInTLS returns the error for a frame fault on proxies that see only encrypted bytes. spec names the field that
 // enables TLS.
 func FramesInTLS(spec string) error {
 	return errors.New("the links cannot see frames inside TLS: turn TLS off in " + spec + "; authentication can stay on")

@@ -14,14 +14,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// Suite is a test that runs a claim, a trial, an episode or a claim about a service. testenv.New takes it in place of the test.
+// Suite marks a test that runs a claim, a trial, an episode or a claim about a service. testenv.New takes it in place of
+// the test.
 //
 // Such a case changes no credentials or certificates, so if it is Concurrent, it shares even a cluster with TLS or
 // authentication. Its waits end within [judge.SuiteWaitLimit], and a wrapper's failure names the command that tests the
-// library alone. That library's open bugs count as known, and settings seen on the links are attributed to the client.
+// library alone. That library's open bugs count as known, and settings seen in requests are attributed to the client.
 type Suite struct{ testing.TB }
 
-// Owners are the parts of a *testenv.Env. They are for the test's goroutine, except where they say otherwise.
+// Owners are the components of a *testenv.Env. Use them only on the test's goroutine, except where they say otherwise.
 type Owners struct {
 	Env
 
@@ -34,7 +35,7 @@ type Owners struct {
 	Record   *record.Record
 }
 
-// Env has the steps that may end the test, which no owner can do.
+// Env has the methods that may end the test, which the other components cannot do.
 type Env interface {
 	// Conclude records a check that needs no wait, and reports whether it passed. A failure acts like a failed wait.
 	Conclude(c judge.Check, claim string, err error) bool

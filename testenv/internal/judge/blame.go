@@ -79,8 +79,8 @@ func (j *Judge) obstacle(s evidence.Symptom, ofRecovery bool) string {
 	return ""
 }
 
-// listedSide returns the side that the finding of a listed failure names, or "". The entry alone names none, because it
-// says only with which versions the failure was seen.
+// listedSide returns whether a known bug is the client's or the broker's according to its finding, or "". A KnownBad
+// entry alone says only with which versions the failure was seen.
 func (j *Judge) listedSide(f failure) evidence.Blame {
 	if !f.Listed || evidence.IsOfHarness(f.err) {
 		return ""
@@ -125,7 +125,7 @@ type Witness struct {
 	// Only limits the witness to the checks of one component, such as "client". Empty means any check.
 	Only string
 
-	// bypasses says that it does not use the links.
+	// bypasses says that the witness does not use the fault proxies.
 	bypasses bool
 	// isDefault says that the harness supplied the witness, not the case.
 	isDefault bool
@@ -207,7 +207,7 @@ func (j *Judge) witnessFor(f failure) *Witness {
 	return &Witness{Claim: "the readiness probe passes", Probe: Independent(j.leases.Ready), Only: "readiness"}
 }
 
-// Ask tries a witness, which may be nil.
+// Ask runs a witness, which may be nil, and returns its result.
 func (j *Judge) Ask(w *Witness) verdict.Testimony {
 	j.t.Helper()
 	if w == nil {

@@ -60,7 +60,7 @@ func (j *Judge) recordEnding(r verdict.Result) {
 // judging reports whether a failed wait counts: after the first fault, and throughout a case with NoFault.
 func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
 
-// unproven returns an error if a failed wait says nothing about client or broker.
+// unproven returns an error if a failed wait says nothing about client or broker, as before the first fault.
 func (j *Judge) unproven(claim string, err error) (end error) {
 	const tooEarly = "; no fault had been injected yet"
 	kind, suffix := j.Interrupted(err), ""
@@ -114,7 +114,7 @@ func (j *Judge) FaultFailed(step, fault string, err error) (end error) {
 	return evidence.Unproven(kind, "%s %q: %v", step, fault, err)
 }
 
-// NotProven returns the reason to end a test after a fault whose proof has not succeeded.
+// NotProven returns the reason to end a test whose fault was not seen to take effect.
 func (j *Judge) NotProven(fault string, err error) (end error) {
 	if kind := j.Interrupted(err); kind != "" {
 		return evidence.Unproven(kind, "the fault %q: %v", fault, err)
@@ -126,7 +126,8 @@ func (j *Judge) NotProven(fault string, err error) (end error) {
 	return evidence.Unproven(evidence.FaultFailed, "the fault %q did not take effect, so it proves nothing: %v", fault, err)
 }
 
-// proofCouldNotRun reports whether a proof has not returned, had no connection, or was rejected by the broker.
+// proofCouldNotRun reports whether the probe that verifies a fault hung, had no connection, or was rejected by the
+// broker.
 func proofCouldNotRun(err error) bool {
 	if errors.Is(err, poll.ErrHung) || errors.Is(err, poll.ErrGoexit) || poll.IsPanic(err) {
 		return true

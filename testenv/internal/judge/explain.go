@@ -18,7 +18,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
-// explanation returns the failure message of the test.
 func (j *Judge) explanation() string {
 	r := j.explainable()
 	r.Fault, r.Replay = j.record.Timeline().Details().FaultNames(), j.record.Replay()
@@ -39,7 +38,6 @@ func (j *Judge) explainable() evidence.Result {
 	return r
 }
 
-// describe fills in the fault, the expectation and the observation of a failed wait.
 func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	f.Fault = j.record.Timeline().Details().FaultNames()
 	if j.faults.AnyActive() {
@@ -132,8 +130,8 @@ func loadAdvice(err error) string {
 	return ""
 }
 
-// attribute records the observed setting that explains a failure, and replaces the general hints with its fix. It does
-// so only in a suite, because other cases have further clients on the links, such as a witness.
+// attribute names the client setting that explains a failure, as seen in the client's requests, and replaces the general
+// hints with its fix. It does so only in a suite, because in other cases the requests may come from other clients.
 func (j *Judge) attribute(f *failure) {
 	f.AdoptCause(f.err)
 	if cause := j.observedCause(*f); cause.Setting != "" && j.c.OfSuite && !f.Listed {

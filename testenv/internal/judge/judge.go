@@ -1,5 +1,5 @@
-// Package judge decides a test: it runs the waits, keeps the failed checks, asks the witness, assigns blame, looks up
-// known bugs, and reports the verdict. Package verdict has the pure rules.
+// Package judge decides a test: it runs the waits, keeps the failed checks, assigns blame, looks up known bugs, and
+// reports the verdict. Package verdict has the pure rules.
 //
 // A judge never ends a test. If the test cannot continue, a method returns an error named end. The caller passes it to
 // [Judge.End], and ends the test with the result.
@@ -41,17 +41,16 @@ type Judge struct {
 	faults   *lifecycle.Faults
 	record   *record.Record
 
-	failures failures
-	warnings []evidence.FailedCheck
-	// unchecked has the notes about skipped checks.
+	failures  failures
+	warnings  []evidence.FailedCheck
 	unchecked []string
 	witness   *Witness
 	// ending is why the test has ended early, if no check is the reason.
 	ending verdict.Result
-	// result is zero until the clean-up.
+	// result is the verdict, which is set during the clean-up.
 	result verdict.Result
 
-	// claimed has the recoveries that the links have not confirmed yet.
+	// claimed has the recoveries that the traffic at the proxies has not confirmed yet.
 	claimed []*Recovery
 	control control
 	// beforeEachFault and atEnd have the checks that workloads have registered.

@@ -163,7 +163,7 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	return q
 }
 
-// isLibraryAlone reports whether the name of a suite's client says that it has no wrapper, as that of an export does.
+// isLibraryAlone reports whether a suite's client is named as a library without a wrapper, as in an exported test.
 func (j *Judge) isLibraryAlone() bool {
 	_, client := subject.SplitName(j.c.Name)
 	return j.c.OfSuite && client == evidence.NameWithoutWrapper(j.c.Client.Module)

@@ -11,7 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// JudgesClient reports whether the links must show that each fault affects the client. A suite has its own rules.
+// JudgesClient reports whether each fault must be seen to affect the client. That applies to a case with a client and a
+// broker, but not to a suite, which has its own rules.
 func (j *Judge) JudgesClient() bool {
 	return !j.c.OfSuite && !j.c.Client.IsNone && len(j.leases.All()) > 0
 }
@@ -19,8 +20,8 @@ func (j *Judge) JudgesClient() bool {
 // IsCutOff reports whether an active fault leaves the client no broker to connect to.
 func (j *Judge) IsCutOff() bool { return j.faults.AnyActive() && j.leases.IsUnreachable() }
 
-// isBypassed reports whether the client seems to bypass the links: the test asked for direct addresses, all faults were
-// link faults, and no client used the links.
+// isBypassed reports whether the client seems to bypass the fault proxies: the test asked for direct addresses, all
+// faults were applied at the proxies, and no client used them.
 func (j *Judge) isBypassed() bool {
 	hitsMoreThanLinks := j.faults.Any(func(i *lifecycle.Injection) bool { return !i.OfLinks })
 	return !j.c.OfSuite && !j.c.Client.IsNone && !j.faults.AnyActive() && !hitsMoreThanLinks && j.leases.SeemsBypassed()
@@ -81,14 +82,16 @@ func (j *Judge) warnOfUnmetFault(i *lifecycle.Injection) {
 	})
 }
 
-// control is the state of the run in which the client never gets its broker back: see [evidence.LockOut].
+// control is the state of a control run, which must fail because the client never gets its broker back: see
+// [evidence.LockOut].
 type control struct {
 	// faultsEnded counts the times that the client has had to recover.
 	faultsEnded int
 	lockedOut   bool
 }
 
-// NoteChanceToRecover is called before a fault is healed, and once a fault that needs no healing has taken effect.
+// NoteChanceToRecover counts the end of a fault. Call it before healing, or once a fault that needs no healing has taken
+// effect.
 func (j *Judge) NoteChanceToRecover() {
 	j.t.Helper()
 	if !j.JudgesClient() {

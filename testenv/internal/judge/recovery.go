@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 )
 
-// ThenAdvice is for a case whose injection has waited for its client.
+// ThenAdvice is the hint for a case whose Then function has waited for the client.
 const ThenAdvice = "the function of Then must not wait for the client: start its call with Env.Go"
 
 const awaitResponse = "let the probe wait for the broker's response, as a synchronous send or the receipt of a new message does"
@@ -21,25 +21,26 @@ const awaitResponse = "let the probe wait for the broker's response, as a synchr
 // slowProbe is the duration from which a probe that succeeds has had to wait for the broker.
 const slowProbe = 2 * time.Second
 
-// ConfirmInterval is the time between two readings of the links.
+// ConfirmInterval is the time between two readings of the proxies' traffic.
 const ConfirmInterval = 20 * time.Millisecond
 
-// Recovery is a passed wait, which the links may not have confirmed yet.
+// Recovery is a wait that passed after a fault. Traffic between client and broker may still have to confirm it.
 type Recovery struct {
 	Claim string
 	// Start is when the recovery clock started. With a zero Budget, no time is reported.
 	Start  time.Time
 	Budget time.Duration
-	// Missing says what the links have not seen in time.
+	// Missing describes the expected traffic that was not seen in time.
 	Missing error
 
 	took   time.Duration
 	probes int
-	// done is closed once the links have seen the recovery, or Missing is final.
+	// done is closed once traffic confirms the recovery, or Missing is final.
 	done chan struct{}
 }
 
-// AwaitRecovery waits until a probe succeeds, on the clock of the latest fault. It returns nil after a failure.
+// AwaitRecovery waits until a probe succeeds. The budget counts from the end of the latest fault. It returns nil after a
+// failure.
 func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe poll.Probe) (_ *Recovery, end error) {
 	j.t.Helper()
 	clock := &j.faults.Clock
@@ -94,8 +95,8 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 	return &Recovery{Claim: claim, Start: clock.Start, Budget: budget, took: took, probes: r.Probes}, nil
 }
 
-// confirmation returns a function that reports what the links have not seen of a recovery from the latest fault. Any
-// goroutine may call it.
+// confirmation returns a function that fails until the traffic confirms a recovery from the latest fault. Any goroutine
+// may call it.
 func (j *Judge) confirmation(c lifecycle.Claim) func() error {
 	i := j.faults.Recovering()
 	if i == nil || i.Read == nil {
@@ -109,7 +110,7 @@ func (j *Judge) confirmation(c lifecycle.Claim) func() error {
 	}
 }
 
-// Confirm waits until the links have seen a recovery or the deadline passes. The recovery time includes this wait.
+// Confirm waits until traffic confirms a recovery or the deadline passes. The recovery time includes this wait.
 func (j *Judge) Confirm(r *Recovery, deadline time.Time, c lifecycle.Claim) {
 	j.watch(r, deadline, j.confirmation(c))
 }
@@ -123,8 +124,8 @@ func (j *Judge) watch(r *Recovery, deadline time.Time, confirm func() error) {
 	}
 }
 
-// ClaimRecovery reports a recovery once the links have seen it. It does not wait for that, because the next wait may be
-// the first that makes the client send something.
+// ClaimRecovery reports a recovery once traffic confirms it. It does not wait for that, because the next wait may be the
+// first that makes the client send something.
 func (j *Judge) ClaimRecovery(r *Recovery) {
 	j.t.Helper()
 	confirm := j.confirmation(lifecycle.Claim{})
@@ -141,7 +142,7 @@ func (j *Judge) ClaimRecovery(r *Recovery) {
 	})
 }
 
-// judgeRecoveries returns an error if the links have not seen a recovery that the case has claimed. It runs before each
+// judgeRecoveries returns an error if no traffic has confirmed a recovery that the case has claimed. It runs before each
 // further fault, and at the end.
 func (j *Judge) judgeRecoveries() (end error) {
 	j.t.Helper()
@@ -156,7 +157,7 @@ func (j *Judge) judgeRecoveries() (end error) {
 	return nil
 }
 
-// JudgeRecovery reports a recovery that the links have seen, and otherwise returns an error that ends with some advice.
+// JudgeRecovery reports a recovery that traffic has confirmed, and otherwise returns an error that ends with advice.
 func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
 	j.t.Helper()
 	if r.Missing == nil {

@@ -27,7 +27,7 @@ const (
 	tallyInterval = 200 * time.Millisecond
 )
 
-// requests is the state of the checks of the tally.
+// requests is the state of the checks on the client's requests and commits.
 type requests struct {
 	// claimedGroups are those whose commits a workload checks.
 	claimedGroups []string
@@ -53,7 +53,7 @@ func (j *Judge) window() tally.Window {
 	return w
 }
 
-// Requests returns what the links have seen of the clients' requests, and the time window for the rules.
+// Requests returns the clients' requests as the proxies have seen them, and the time window to check.
 func (j *Judge) Requests() (tally.Reading, tally.Window) { return j.leases.Tally().Read(), j.window() }
 
 // RequireRequests checks that the requests that worked before a fault work again. It waits only while a request keeps

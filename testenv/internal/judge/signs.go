@@ -59,7 +59,7 @@ func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs 
 	return s.Or(j.signsOfStall(f, r, w))
 }
 
-// setting returns a clause that names the client's setting, as seen on the links, that explains a failure, or "".
+// setting returns a clause that names the client setting, seen in its requests, that explains a failure, or "".
 func (j *Judge) setting(f failure) string {
 	// Outside a suite, a setting may belong to another client of the case. A loss still counts, because it is
 	// attributed to acks only if all clients use the same value.

@@ -13,7 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// facts returns what has been recorded so far.
 func (j *Judge) facts() verdict.Facts {
 	f := verdict.Facts{Ending: j.ending, Faults: j.faults.Proven(), NoFault: j.c.NoFault, Waited: j.faults.Waited()}
 	for _, failed := range j.failures.all {

@@ -30,7 +30,7 @@ const (
 	maxProbes = 20
 )
 
-// Check is how a wait is identified and judged. The zero value is a wait without an ID.
+// Check holds the ID and the options of a wait. The zero value is a wait without an ID.
 type Check struct {
 	// ID and Needs are the arguments of Env.Named.
 	ID    string
@@ -63,7 +63,6 @@ func (c Check) Validate() error {
 	return nil
 }
 
-// begin notes what the check waits for, and since when.
 func (c *Check) begin(probe poll.Probe, since time.Time) {
 	var first atomic.Pointer[error]
 	c.began = since
@@ -91,13 +90,14 @@ func (c Check) component() string {
 	return name
 }
 
-// dependsOn reports whether the scenario declares that the check cannot pass after a failure.
+// dependsOn reports whether the scenario declares that the check cannot pass after failure f.
 func (c Check) dependsOn(f failure) bool {
 	stalled := (f.Symptom == evidence.Stall || f.Symptom == evidence.Panic) && f.component != ""
 	return slices.Contains(c.Needs, f.Check) || stalled && (f.component == c.component() || slices.Contains(c.Needs, f.component))
 }
 
-// mayDependOn reports whether a failure is a stall whose relation to the check is not declared.
+// mayDependOn reports whether f is a stall that may explain the check's failure, because no IDs say how they are
+// related.
 func (c Check) mayDependOn(f failure) bool {
 	return f.Symptom == evidence.Stall && (c.ID == "" || f.component == "")
 }

@@ -124,7 +124,6 @@ func (r Result) count() string {
 	return fmt.Sprintf("%d probes", r.Probes)
 }
 
-// short rounds a duration for display.
 func short(d time.Duration) time.Duration {
 	if d >= 10*time.Millisecond {
 		return d.Round(time.Millisecond)

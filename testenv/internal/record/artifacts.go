@@ -28,13 +28,11 @@ import (
 // pieceLimit bounds the writing of one file of evidence.
 const pieceLimit = 5 * time.Second
 
-// wantsArtifacts reports whether go test has the flag -artifacts.
 func wantsArtifacts() bool {
 	f := flag.Lookup("test.artifacts")
 	return f != nil && f.Value.String() == "true"
 }
 
-// keeps reports whether a failure leaves artifacts.
 func (r *Record) keeps() bool { return wantsArtifacts() || r.settings.Keep }
 
 // Outcome is what the artifacts say about the end of the test.
@@ -96,7 +94,8 @@ func AddTimeline(b *evidence.Bundle, timeline *evidence.Timeline) {
 	b.Add("timeline.json", "the same for programs", func(_ context.Context, w io.Writer) error { return timeline.WriteJSON(w) })
 }
 
-// addHistories numbers the later ones of a test with several workloads, such as the fault-free run of a sweep.
+// addHistories saves each history. If a test has several, as the fault-free run of a sweep does, the later files are
+// numbered.
 func (r *Record) addHistories(b *evidence.Bundle, result verdict.Result) {
 	for i, h := range r.histories {
 		h.Append(history.Event{Kind: history.Concluded, Name: string(result.Verdict), Text: result.Reason})
@@ -222,7 +221,6 @@ func writeLaunch(w io.Writer, n runtime.Node) error {
 	return err
 }
 
-// bundleHead returns the beginning of the bundle's summary.
 func (r *Record) bundleHead(o Outcome) string {
 	var s strings.Builder
 	line := func(what, format string, args ...any) {

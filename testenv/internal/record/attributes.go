@@ -69,7 +69,7 @@ func (r *Record) ReportCase() {
 	r.Attr("client_version", r.c.Client.Version())
 }
 
-// List records the further attributes that the catalogue needs.
+// List records the case's About, KnownBad and KnownGood for faultgate's catalogue of cases.
 func (r *Record) List() {
 	if r.c.About != "" {
 		r.Attr("about", string(r.c.About))

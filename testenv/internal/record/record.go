@@ -154,7 +154,7 @@ func (r *Record) BeginFault(w *evidence.Wait, isFirst bool, how string) {
 }
 
 // prepareForCrash reports the replay command before a step, because a panic on a client's goroutine ends the process
-// without the clean-up. Unless it is forced, it does so only if the test has started another cluster.
+// without the clean-up. Without force, it does so only if the test has started another cluster.
 func (r *Record) prepareForCrash(force bool) {
 	if leases := len(r.leases.All()); !r.terse() && (force || leases != r.leasesInReplay) {
 		r.leasesInReplay = leases
@@ -208,7 +208,8 @@ func (r *Record) NoteInHistory(kind history.Kind, fault string) {
 	}
 }
 
-// Log returns the client log of that name, which is saved with the evidence. If there is none yet, it registers fresh.
+// Log returns the client log of that name, which is saved with the evidence. If there is none yet, the argument fresh
+// becomes that log.
 func (r *Record) Log(name string, fresh fmt.Stringer) fmt.Stringer {
 	log, _ := r.logs.LoadOrStore(name, fresh)
 	return log.(fmt.Stringer)

@@ -80,7 +80,6 @@ var buildTags = sync.OnceValue(func() string {
 	return ""
 })
 
-// replaySettings returns the settings of the replay command, each as KEY=VALUE.
 func (r *Record) replaySettings() (all []string) {
 	var named []string
 	for _, l := range r.leases.All() {

@@ -20,7 +20,7 @@ import (
 type snapshot struct {
 	goroutines []byte
 	threads    []threads
-	// ofWarning says that a failure replaces it.
+	// ofWarning says that the snapshot was taken for a warning, so a later failure replaces it.
 	ofWarning bool
 }
 

@@ -125,7 +125,7 @@ const Explore = "explore"
 // IsEpisode reports whether the trial replays a schedule.
 func (t Trial) IsEpisode() bool { return len(t) > 0 && t[0].Phase == Episode }
 
-// Command returns the command of faultgate that runs the trial, which is also the claim of its case.
+// Command returns the faultgate command that runs the trial. It is also the claim element of the case's name.
 func (t Trial) Command() string {
 	if t.IsEpisode() {
 		return Explore

@@ -32,14 +32,14 @@ type Testimony struct {
 	Outcome Outcome
 	Claim   string
 	Err     error
-	// Upgrade says that the library may not work with the release that the broker was upgraded to, or is empty.
+	// Upgrade is a note that the library may not work with the release that the broker was upgraded to, or is empty.
 	Upgrade string
 }
 
 // Signs describe what client and broker were seen to do. Each field is a clause, or empty.
 type Signs struct {
-	// ClientAct is the failure itself, or its cause, such as a seek. BrokerAct is the same for the broker, such as the
-	// delivery of acknowledged messages.
+	// ClientAct is an action of the client that is or causes the failure, such as a seek. BrokerAct is the same for the
+	// broker, such as the delivery of acknowledged messages.
 	ClientAct, BrokerAct string
 	// Omission is a request that the client has stopped making, or an error that it does not handle.
 	Omission string
@@ -64,7 +64,7 @@ type Inquiry struct {
 	ClientPanicked, ProbePanicked bool
 	// Incompatible says that the broker rejects the client's requests as unsupported.
 	Incompatible bool
-	// Listed is the side whose known bug the failure is, or empty.
+	// Listed says whether the failure is a known bug of the client or of the broker, or is empty.
 	Listed evidence.Blame
 	// Obstacle says why even a correct client may have failed, or is empty.
 	Obstacle string
@@ -86,7 +86,6 @@ type Finding struct {
 	Responsible string
 }
 
-// rule is a row of the table of blame.
 type rule struct {
 	applies bool
 	side    evidence.Blame

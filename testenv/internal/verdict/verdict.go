@@ -1,5 +1,5 @@
-// Package verdict decides a test from what has happened in it. Its functions are pure: package judge collects
-// the facts, asks the witness, and reports the result.
+// Package verdict decides a test from what has happened in it. Its functions are pure: package judge collects the facts
+// and reports the result.
 package verdict
 
 import (
@@ -42,7 +42,7 @@ func (f Failure) Accepted() bool { return f.Entry.Open != "" && f.Entry.NamesChe
 
 // Facts are all that a verdict depends on.
 type Facts struct {
-	// Failures are in order. The first one is no consequence.
+	// Failures are in order of occurrence. The first is never the consequence of another.
 	Failures []Failure
 	// Ending says why the test has ended early, if no check is the reason. It is zero otherwise.
 	Ending Result
@@ -109,7 +109,8 @@ func (f Failure) result() Result {
 	return r
 }
 
-// held returns the result of a claim that has held. That fails the test if these versions were seen to fail every time.
+// held returns the result of a test whose checks passed. It fails the test if these versions are listed as always
+// failing.
 func held(tested, inferred []evidence.Combination) Result {
 	r := Result{Verdict: evidence.Recovered}
 	switch entries := slices.Concat(tested, inferred); {

@@ -46,7 +46,7 @@ type Subject struct {
 type Claim struct {
 	// Name is short, and the name of the subtest: "leader-killed".
 	Name string
-	// Text is a sentence.
+	// Text states the claim in one sentence.
 	Text string
 	// Issue is the address of a public report, or empty.
 	Issue string
@@ -57,8 +57,8 @@ type Claim struct {
 	// cluster at the same time then share it and its faults. A pause does not qualify, because a slow
 	// test would prolong it for the others. Empty is a claim that shares no fault.
 	Cohort string
-	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts
-	// after the other claims of its kind.
+	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts after the
+	// lighter claims with the same value of Concurrent.
 	Heavy bool
 	// Long says that the claim mostly waits. It starts immediately, and no claim waits for it.
 	Long bool

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 )
 
-// Claim is a sequence of steps, which all checks follow. S is what a suite needs to set its broker up for it.
+// Claim is a sequence of steps, after which all checks run. S holds the suite's broker setup for the claim.
 type Claim[S any] struct {
 	// Claim has the name, the text and the scheduling.
 	claims.Claim
@@ -60,7 +60,7 @@ const (
 	ByteLimits
 	WholeRecords
 	OwnAPI
-	// Situations is SmallBuffers with MetadataRefresh, for a claim that also runs without them.
+	// Situations combines SmallBuffers and MetadataRefresh, for a claim that also runs if the client adopts neither.
 	Situations
 )
 

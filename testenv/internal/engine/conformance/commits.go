@@ -54,8 +54,8 @@ func (r *Run) CommitsAdvance() Goal {
 	}
 }
 
-// markFloor gives a single member time to commit every partition, and notes these offsets as the floor. With
-// several members, a rebalance may still make one of them start from older offsets.
+// markFloor gives a single member time to commit every partition, and records these offsets as ones that the group must
+// never go back behind. With several members, a rebalance may still make a member start from older offsets.
 func markFloor(r *Run) {
 	if !r.client.DurableCommits || len(r.group.Members) != 1 {
 		return

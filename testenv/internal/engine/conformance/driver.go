@@ -21,11 +21,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
-// Driver is the reference client for one topic and one consumer group. Its connections must bypass
-// the links, so that it cannot absorb a fault or satisfy its proof.
+// Driver is the harness's own client (the reference client) for one topic and one consumer group. It must bypass the
+// fault proxies, so that a fault cannot hit it in place of the client under test.
 type Driver interface {
 	workload.Store
-	// Links returns the broker whose links the client under test uses.
+	// Links returns the broker whose fault proxies the client under test uses.
 	Links() *testenv.Broker
 	// Size returns the initial number of partitions, and the number of records in the largest burst.
 	Size() (partitions, burst int)
@@ -59,7 +59,7 @@ type (
 	Transactions = workload.Transactions
 )
 
-// Network is what steps use of the links between client and broker.
+// Network injects faults into the proxies between client and broker, and counts their traffic.
 type Network interface {
 	Cut() testenv.Fault
 	CutToBroker() testenv.Fault
@@ -101,7 +101,7 @@ func instrumentsOf(d Driver) Instruments {
 // A driver implements the optional interfaces below that apply to its broker. They decide which claims and checks it
 // gets.
 type (
-	// Rebalancer has groups that another member can keep from finishing a rebalance.
+	// Rebalancer is a driver that can keep its group from finishing a rebalance.
 	Rebalancer interface {
 		KeepRebalancing() testenv.Fault
 	}
@@ -112,8 +112,8 @@ type (
 		// WrongGroup is called when the consumer has started.
 		WrongGroup(ctx context.Context) error
 	}
-	// Witness checks parts of the broker that the client needs and the reference client bypasses. An error
-	// of judge.Unexplained blames nobody.
+	// Witness checks the parts of the broker that the client needs and the reference client bypasses, to help assign
+	// blame for a failure. An error of judge.Unexplained blames nobody.
 	Witness interface {
 		Witness(ctx context.Context) error
 	}
@@ -121,7 +121,7 @@ type (
 	Mover interface {
 		MoveLeaders(partitions int) testenv.Fault
 	}
-	// Refresher has clients that poll for new partitions.
+	// Refresher is the driver of a broker whose clients poll for new partitions.
 	Refresher interface {
 		// FailRefreshes returns the fault that fails those requests.
 		FailRefreshes() testenv.Fault
@@ -135,7 +135,7 @@ type (
 	Transactor interface {
 		Transact(ctx context.Context, byPartition [][]string, commit bool) error
 	}
-	// Simulator has no real broker, so its Links are not used.
+	// Simulator is a driver without a real broker, so its Links method is not used.
 	Simulator interface {
 		Instruments() Instruments
 	}

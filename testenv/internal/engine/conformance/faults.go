@@ -62,7 +62,6 @@ func Heal(r *Run) {
 	r.producers.FaultsEnd(time.Since(r.faults.since))
 }
 
-// healOnly ends one fault and leaves the others active.
 func (r *Run) healOnly(f *testenv.Injected) {
 	f.Heal()
 	r.faults.active = slices.DeleteFunc(r.faults.active, func(other *testenv.Injected) bool { return other == f })
@@ -74,8 +73,8 @@ func HealOldest(r *Run) { r.healOnly(r.faults.active[0]) }
 func healLatest(r *Run) { r.healOnly(r.LatestFault()) }
 
 // Reaches applies a fault that may never affect the client, and runs steps. It reports whether the fault takes effect
-// before the goal from over is reached and interval has passed. If so, the caller injects the result of [Applied];
-// otherwise the fault is healed.
+// before the goal that over returns is reached and interval has passed. If so, the caller injects the result of
+// [Applied]; otherwise the fault is healed.
 func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, interval time.Duration) bool {
 	ctx, cancel := context.WithCancel(r.env.Context())
 	defer cancel()
@@ -105,7 +104,7 @@ func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, inter
 	return false
 }
 
-// Apply applies a fault without a proof, and returns the function that heals it.
+// Apply applies a fault without verifying that it takes effect, and returns the function that heals it.
 func (r *Run) Apply(f testenv.Fault) (heal func()) {
 	must := func(verb string, action func(context.Context) error) {
 		if action == nil {
@@ -119,7 +118,7 @@ func (r *Run) Apply(f testenv.Fault) (heal func()) {
 	return func() { must("heal", f.Heal) }
 }
 
-// Applied returns a fault that was applied already, so that its injection only proves it.
+// Applied returns a copy of a fault that is already applied. Injecting the copy only verifies that it took effect.
 func Applied(f testenv.Fault) testenv.Fault {
 	f.Apply = func(context.Context) error { return nil }
 	return f
@@ -172,7 +171,7 @@ func joinDuringRebalance(r *Run) {
 
 func moveLeaders(r *Run) { r.Inject(r.driver.(Mover).MoveLeaders(r.topic.Partitions())) }
 
-// writable is the proof that all partitions exist.
+// writable succeeds if the reference client can append to every partition.
 func (r *Run) writable(ctx context.Context) error { return r.Append(ctx, 5) }
 
 // AddPartitions adds two partitions.

@@ -16,7 +16,7 @@ import (
 // Aliases has the texts that checks had in earlier releases, by check ID.
 type Aliases map[string][]string
 
-// listed returns the alias of a check that an entry names, or "".
+// listed returns the former text of a check that a KnownBad entry names, or "".
 func (a Aliases) listed(id string, entries []testenv.Combination) string {
 	for _, text := range a[id] {
 		if slices.ContainsFunc(entries, func(c testenv.Combination) bool {
@@ -43,7 +43,6 @@ func (r *Run) reporter() report.Reporter {
 	return report.Reporter{T: r.t, Env: r.env, History: r.history, Claim: r.text}
 }
 
-// forClient returns a check with the limit that applies to the client.
 func (r *Run) forClient(c check.Check) check.Check {
 	return c.Within(max(c.Limit, r.client.Limits[c.ID]))
 }
@@ -73,7 +72,6 @@ func (r *Run) judge(topic *check.Topic, c check.Check) bool {
 	return r.reporter().Judge(topic, r.forClient(c))
 }
 
-// judgeStage applies the safety rules of a stage.
 func (r *Run) judgeStage(topic *check.Topic, stage check.Stage) {
 	r.t.Helper()
 	for _, c := range topic.Checks(stage) {
@@ -96,7 +94,8 @@ func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(contex
 	return w.finish(false)
 }
 
-// excuse records that a check has judged some records. Later checks ignore those records and the commits so far.
+// excuse records that a check has already covered some records. Later checks ignore those records and the commits so
+// far.
 func (r *Run) excuse(by check.Check, records []check.Violation) {
 	for _, v := range records {
 		r.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(v.ID)})

@@ -96,8 +96,8 @@ func (r *Run) resources() map[string]int {
 	return counts
 }
 
-// withoutPileUp repeats steps n times, and more often while a resource has grown by one a round. It finds
-// the leaks that Close would clean up. It counts rounds, not time, so load does not change its verdict.
+// withoutPileUp repeats steps n times, and more often while a goroutine or connection count grows in every round. It
+// finds the leaks that Close would clean up. It counts rounds, not time, so load does not change its verdict.
 func withoutPileUp(n int, steps ...Step) Step {
 	return func(r *Run) {
 		if !platform.Linux {
@@ -132,7 +132,7 @@ func withoutPileUp(n int, steps ...Step) Step {
 	}
 }
 
-// warmUp replaces the producer, so that its successor starts no goroutines for the whole process.
+// warmUp replaces the producer, so that the library's process-wide goroutines are not attributed to the new one.
 func warmUp(r *Run) {
 	stopProducer(r)
 	r.leaks.firstUse = monitor.LatestInstance()

@@ -36,8 +36,8 @@ func stopProducer(r *Run) {
 	}
 }
 
-// ReplaceProducer starts a new producer after a shutdown during an outage. The reference client stands in unless the
-// client promises a successor.
+// ReplaceProducer starts a new producer after a shutdown during an outage. Unless the client is Strict, the reference
+// client produces in its place.
 func ReplaceProducer(r *Run) {
 	stopProducer(r)
 	if !r.client.providesSuccessor() {
@@ -106,7 +106,7 @@ func CancelDuringOutage(r *Run) {
 	r.Do(Heal, ReplaceProducer)
 }
 
-// cancelWhileFull checks the same for a call that exceeds a small buffer, while no error frees any room.
+// cancelWhileFull is like [CancelDuringOutage] for a call that overflows a small buffer, while no error frees any room.
 func cancelWhileFull(r *Run) {
 	if r.hasProducer() && !r.client.IgnoresContext {
 		r.cancels(func(r *Run) { r.Inject(r.instruments.Unreachable()) }, 3*smallBuffer)
@@ -201,7 +201,6 @@ func Rebalance(r *Run) {
 	r.Allow(check.UsualLimit, r.groupHas(len(r.group.Members)))
 }
 
-// groupHas returns the goal that the coordinator knows at least this many members.
 func (r *Run) groupHas(members int) Goal {
 	return func(ctx context.Context) (int, error) {
 		n, err := r.driver.Members(ctx)

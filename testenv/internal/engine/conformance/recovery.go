@@ -22,8 +22,8 @@ func producerResumes(r *Run) {
 	r.recover(&wait{run: r, check: check.ProducerResumes, goal: r.producer.Acknowledges(2)})
 }
 
-// Recovery is a part of the client that has to resume within a time that a claim states. It returns nil if the
-// run does not have that part.
+// Recovery builds the wait for a producer or consumer to resume within a claim's time limit. It returns nil if the run
+// lacks that part.
 type Recovery func(*Run) *wait
 
 // Sending is the recovery that every caller gets new acknowledgements ("producer/resumes").

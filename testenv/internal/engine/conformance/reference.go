@@ -35,7 +35,7 @@ func (r *Run) readTopic() *check.Topic {
 	return topic
 }
 
-// ResetWitness registers the engine's witness, after a step that had its own.
+// ResetWitness restores the default [testenv.Env.Witness] after a step has registered another.
 func (r *Run) ResetWitness() {
 	r.env.WitnessUnderFault("the reference client writes and reads every partition", testenv.Independent(r.witness))
 }

@@ -50,7 +50,6 @@ func StartLight(members int) Step {
 	}
 }
 
-// startConsumer starts one member, and waits until it works.
 func startConsumer(r *Run) { r.Do(Join, awaitMembers) }
 
 // awaitMembers checks that the first members read every partition, in the group that they were given.
@@ -80,7 +79,7 @@ func startSupportedProducer(r *Run) {
 	}
 }
 
-// initial returns a check of the client's start, with a text that suits the claim.
+// initial removes "before the fault" from a check's text if the claim has no fault.
 func (r *Run) initial(c check.Check) check.Check {
 	if r.noFault {
 		return c.Saying(strings.TrimSuffix(c.Text, " before the fault"))
@@ -138,7 +137,7 @@ func calibrate(r *Run) {
 	r.env.RecordCount("burst size", int(r.producers.BurstSize.Load()))
 }
 
-// diagnosed ends the wait for an overdue goal if the client uses the wrong topic.
+// diagnosed wraps a goal so that the wait ends early if the client uses the wrong topic.
 func (r *Run) diagnosed(g Goal) Goal {
 	n, ok := r.driver.(Namer)
 	began := time.Now()
@@ -153,8 +152,8 @@ func (r *Run) diagnosed(g Goal) Goal {
 	}
 }
 
-// storedAsSent looks for one record of the client. A client that stores them elsewhere, or in another
-// encoding, would seem to lose them all.
+// storedAsSent returns an error unless the topic has a record from the client. A client that uses another topic or
+// encoding would otherwise seem to lose all records.
 func (r *Run) storedAsSent(ctx context.Context) error {
 	topic, err := r.topic.Peek(ctx)
 	if err != nil || check.Query(topic, func(v *check.View) bool {

@@ -12,7 +12,7 @@ func shared(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true, Heavy: true}
 }
 
-// long is shared for a claim that is mostly idle, so that it starts first.
+// long is like shared for a claim that is mostly idle, and therefore starts first.
 func long(name, text string) claims.Claim {
 	c := shared(name, text)
 	c.Long = true

@@ -39,13 +39,13 @@ type wait struct {
 	limit time.Duration
 	clock *monitor.Stopwatch
 	least int
-	// progressAt is when the client last got closer, and reading the highest time that was held against the limit.
+	// progressAt is when the client last got closer to the goal, and reading the longest time counted against the limit.
 	progressAt, reading time.Duration
 	// harnessErr is the latest failure of the reference client, and harnessAt when it happened.
 	harnessErr error
 	harnessAt  time.Duration
 	reachedAt  time.Time
-	// ahead is nil unless the wait runs in the background. Setting interrupted stops it.
+	// ahead receives the result of a wait in the background, and is otherwise nil. Setting interrupted stops that wait.
 	ahead       chan outcome
 	interrupted atomic.Bool
 }
@@ -141,8 +141,8 @@ func (w *wait) runAhead() {
 	})
 }
 
-// finish makes the wait's result that of its check. With afresh, a failure in the background does not count, and
-// the clock starts again.
+// finish completes the wait and reports its result as the check's. With afresh, a failure in the background does not
+// count, and the clock starts again.
 func (w *wait) finish(afresh bool) bool {
 	r, ahead := w.run, w.ahead
 	r.t.Helper()

@@ -172,7 +172,6 @@ func (c callers) guard(call func()) {
 	c.run.shared.NoteFatal(traffic.Call("the client", func() error { call(); return nil }), true)
 }
 
-// repeat makes a call in a loop from n goroutines.
 func (c callers) repeat(n int, call func()) {
 	for range n {
 		c.all.Go(func() {
@@ -292,7 +291,7 @@ func (c callers) administer(open func() (feature.Admin, error)) map[string]strin
 	return results
 }
 
-// outcome returns nothing for a call that fails or ends late, when the protocol may be the broker's own again.
+// outcome returns a call's result, or "" if it fails or ends late, when the broker's own protocol may be in use again.
 func (c callers) outcome(call func(context.Context) (int64, error)) string {
 	if c.ctx.Err() != nil {
 		return ""

@@ -23,12 +23,13 @@ type Costs map[string]int
 
 // The units with which the names end.
 const (
-	// Failures follows the name of a check. Both versions may fail it, in different episodes.
+	// Failures is appended to a check's name, and counts its failures. Both versions may fail a check, in different
+	// episodes.
 	Failures   = "-failures"
 	Errors     = "-errors"
 	Duplicates = "-duplicates"
 	Time       = "-ms"
-	// Omissions follows the name of what a client has left out, such as the request with which it signs off.
+	// Omissions counts what a client has left out, such as the request that it should send when it closes.
 	Omissions = "-omissions"
 	// Retries are requests that a fault has failed. No other traffic blurs them, so they have a narrower margin.
 	Retries  = "-retries"
@@ -97,7 +98,7 @@ func (c Costs) Exceeded(base Costs) (bounds []schedule.Bound) {
 // Failed reports whether a check has failed.
 func (c Costs) Failed() bool { return len(c.in(Failures)) > 0 }
 
-// Errors returns the costs of that unit.
+// Errors returns the costs that count errors.
 func (c Costs) Errors() Costs { return c.in(Errors) }
 
 func (c Costs) in(unit string) Costs {
@@ -106,5 +107,5 @@ func (c Costs) in(unit string) Costs {
 	return c
 }
 
-// Notable reports whether any base could cost far less.
+// Notable reports whether c is far above zero costs, so that a comparison with the base is worthwhile.
 func (c Costs) Notable() bool { return len(c.Exceeded(nil)) > 0 }

@@ -63,11 +63,10 @@ func Read(dir, exploration string) (suspects []Suspect, err error) {
 	return inTurns(suspects), nil
 }
 
-// excesses returns what makes an episode a suspect.
 func (s Suspect) excesses() []schedule.Bound { return s.Head.Exceeded(s.Base) }
 
-// inTurns queues each suspect under its rarest excess, the shortest first, and takes from the queues round-robin. A
-// cost that hundreds of episodes share, as with an open bug, then cannot crowd out the others.
+// inTurns queues each suspect under the rarest of its excessive costs, the shortest schedule first, and takes from the
+// queues round-robin. A cost that hundreds of episodes share, as with an open bug, then cannot crowd out the others.
 func inTurns(suspects []Suspect) (ordered []Suspect) {
 	frequency := map[string]int{}
 	for _, s := range suspects {

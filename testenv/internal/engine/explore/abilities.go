@@ -97,7 +97,7 @@ func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) epis
 	return byAction
 }
 
-// addEpisode takes the value of each setting that an episode has asked for, and its costs.
+// addEpisode records which requests an episode sent with its settings.
 func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -134,8 +134,9 @@ func (g generator) lacksOther(step schedule.Step) bool {
 	return strings.HasPrefix(step.Action, otherCall) && !slices.Contains(g.others, step.Action)
 }
 
-// alternatives returns the values with which the client sends a request, if the one that is set rules it out. A fault of
-// TxnOffsetCommit is wasted on a consumer without transactions, and one of Heartbeat on a consumer without a group.
+// alternatives returns the values of a setting with which the client sends a request, if the chosen value prevents it. A
+// fault of TxnOffsetCommit is wasted on a consumer without transactions, and one of Heartbeat on a consumer without a
+// group.
 func (g generator) alternatives(request string, set schedule.Setting) []string {
 	share := func(value string) float64 {
 		return g.traffic[schedule.Setting{Name: set.Name, Value: value}].share(request)

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// The bounds of the window.
+	// minEpisodes and maxEpisodes bound the window, which is the number of episodes that may run concurrently.
 	minEpisodes, maxEpisodes = 12, 400
 	// fewEpisodes is the window below which pings may lag more, in proportion. Other processes then cause most of
 	// the lag, and fewer episodes would not end it.
@@ -48,7 +48,7 @@ func (a *admission) enter(ctx context.Context) (leave func()) {
 	return nil
 }
 
-// observe adapts the window to the lag of a ping. It grows only while it is full.
+// observe shrinks the window after a slow ping. After a fast ping it grows the window, if all slots are in use.
 func (a *admission) observe(lag, tolerated time.Duration) {
 	a.change(func() {
 		if lag > tolerated*fewEpisodes/time.Duration(min(a.window, fewEpisodes)) {

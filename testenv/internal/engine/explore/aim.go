@@ -35,7 +35,8 @@ func (d *draft) addAimedFault() {
 	}
 }
 
-// provoke adds one of the causes of a request, just after its fault. If that is a fault, its own request is provoked too.
+// provoke adds a step that makes the client send request q, just after the fault on q. If that step is itself a fault,
+// its request is provoked too.
 func (d *draft) provoke(q Request, fault schedule.Step) {
 	for _, i := range d.r.Perm(len(q.Causes)) {
 		cause := q.Causes[i]
@@ -59,7 +60,7 @@ func (d *draft) provoke(q Request, fault schedule.Step) {
 	}
 }
 
-// aimAt makes a call concern the member of a fault. A join makes the group rebalance only if its member is new.
+// aimAt assigns a call to the member that a fault affects. A join makes the group rebalance only if its member is new.
 func (d *draft) aimAt(fault, call schedule.Step) schedule.Step {
 	if call.Action == join {
 		call.Who = max(2, fault.Who)

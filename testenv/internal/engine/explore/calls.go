@@ -30,7 +30,7 @@ type call struct {
 	who      int
 	// seq is the Seq of its event.
 	seq int
-	// began is on the clock of stalls.
+	// began is the start on the responsiveTime clock.
 	began time.Duration
 }
 
@@ -44,7 +44,6 @@ func (r *run) begin(name string, who int, callback bool) *call {
 	return c
 }
 
-// complete ends a call, and reports whether it was pending.
 func (r *run) complete(c *call, err error) bool {
 	r.history.Append(history.Event{Kind: history.Returned, Ref: c.seq, Text: text(err)})
 	if cost, counts := callTimes[c.name]; counts {
@@ -61,7 +60,6 @@ func text(err error) string {
 	return cmp.Or(err.Error(), "an error without text")
 }
 
-// call calls the client, and records that.
 func (r *run) call(name string, who int, f func() error) error {
 	c := r.begin(name, who, false)
 	err := r.invoke(name, who, f)
@@ -90,7 +88,7 @@ func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who
 	return err
 }
 
-// requirePrompt fails a call that has just completed if it is well past due, a time on the clock of stalls.
+// requirePrompt fails a call that has just completed if it is well past due, a time on the responsiveTime clock.
 func (r *run) requirePrompt(cause string, due time.Duration) {
 	if limit := time.Duration(float64(cancelPatience) * r.scale); r.now()-due > limit {
 		r.fail(failure{check: check.CallsCancel, cause: cause, detail: fmt.Sprint("by more than ", limit)})
@@ -208,7 +206,6 @@ func (p *pendingCalls) add(c *call) {
 	p.calls = append(p.calls, c)
 }
 
-// remove reports whether the call was pending.
 func (p *pendingCalls) remove(c *call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -27,11 +27,10 @@ const (
 
 var errHandler = errors.New("the handler fails, as scheduled")
 
-// consumerRun is an episode of a group.
 type consumerRun struct {
 	*run
 	members [schedule.Actors + 1]member
-	// promises is the first consumer. All have the same settings.
+	// promises is the first consumer, whose promises apply to all because they have the same settings.
 	promises  atomic.Pointer[episode.Consumer]
 	instances atomic.Int64
 	lastError atomic.Pointer[error]
@@ -61,7 +60,6 @@ func (m *member) uses(ctx context.Context, i *instance) bool {
 	return ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load()
 }
 
-// instance is one consumer.
 type instance struct {
 	episode.Consumer
 	gate gate
@@ -150,7 +148,7 @@ func (c *consumerRun) perform(step schedule.Step) {
 	}
 }
 
-// use makes a call whose errors are the application's to handle: the group may be rebalancing.
+// use makes a step's call on a consumer. An error fails no check, because the group may be rebalancing.
 func (c *consumerRun) use(i *instance, step schedule.Step) {
 	m := &c.members[step.Who]
 	ctx := m.calls.context(c.ctx)
@@ -181,7 +179,6 @@ func (c *consumerRun) append(n int) bool {
 	return c.must(c.topic.append(c.session.ctx, partitions, n))
 }
 
-// join starts a member, unless it is running.
 func (c *consumerRun) join(who int) {
 	m := &c.members[who]
 	m.turn.Lock()
@@ -416,7 +413,7 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	return nil
 }
 
-// resume is handlesAll for a group that may have no member left.
+// resume starts a member if none is running, and then calls handlesAll.
 func (c *consumerRun) resume() *check.Topic {
 	if len(c.active()) == 0 {
 		c.join(1)

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// The costs that are not those of one call or request.
+// The costs that are not tied to a single call or request.
 const (
 	constructorErrors, sendErrors, commitErrors = "constructor" + costs.Errors, "send" + costs.Errors, "commit" + costs.Errors
 	// consumerErrors are those that a consumer reports, and runErrors those that end it.
@@ -27,7 +27,8 @@ const (
 	// otherTime is that of [episode.Calls].
 	otherTime                   = "call" + costs.Time
 	deliveredTwice, storedTwice = "delivery" + costs.Duplicates, "send" + costs.Duplicates
-	// faultRetries are the first hit of a persistent fault, and those in its last two thirds.
+	// faultRetries counts the requests that a persistent fault fails: the first, and those in the last two thirds of its
+	// duration.
 	faultRetries = "fault" + costs.Retries
 )
 
@@ -90,14 +91,13 @@ func (q Request) signsOff(kind schedule.Kind) bool {
 	return q.Sent != nil && q.Weights[kind] > 0 && slices.Contains(q.Causes, closeClient)
 }
 
-// countTime keeps the longest time that something has taken. began is on the clock of stalls.
+// countTime keeps the longest duration under a cost's name. began is on the responsiveTime clock.
 func (r *run) countTime(cost string, began time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.costs[cost] = max(r.costs[cost], int((r.now() - began).Milliseconds()))
 }
 
-// totalCosts returns the costs of a finished episode.
 func (r *run) totalCosts(paths []*Path) costs.Costs {
 	r.mu.Lock()
 	total := maps.Clone(r.costs)
@@ -158,10 +158,10 @@ func (p *producerRun) countStored(partitions [][]history.Stored) {
 	}
 }
 
-// failuresOf returns the cost that counts the failures of a check.
 func failuresOf(c check.Check) string { return schedule.Word(c.ID) + costs.Failures }
 
-// applyBound fails an episode that has cost more than its schedule allows. That replaces the failures which the bound counts.
+// applyBound fails an episode that exceeds its schedule's cost bound. If that cost counts a check's failures, the new
+// failure replaces them.
 func (o *outcome) applyBound() {
 	b := o.plan.Bound
 	excess := failure{

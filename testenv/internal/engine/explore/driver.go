@@ -25,7 +25,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Driver is the reference client of one cluster. It is used concurrently, and bypasses all links.
+// Driver is the harness's own client for one cluster. It is used concurrently, and bypasses the fault proxies.
 type Driver interface {
 	// Connect returns a new path to the cluster, with the client under test bound to it.
 	Connect(log io.Writer) (*Path, error)
@@ -34,12 +34,12 @@ type Driver interface {
 	Ping(ctx context.Context) error
 }
 
-// Use is equal for episodes that can share a topic.
+// Use describes what an episode needs of its topic. Episodes with an equal Use can share a topic.
 type Use struct {
 	Kind schedule.Kind
-	// Failover says that they have a fault with [Fault.Failover], which then hits them all.
+	// Failover says that the episodes have a fault with [Fault.Failover], which affects all users of the topic.
 	Failover bool
-	// Dedicated says that they have a fault with [Fault.Dedicated], and so take turns.
+	// Dedicated says that the episodes have a fault with [Fault.Dedicated], so they use the topic one at a time.
 	Dedicated bool
 	// Fixed asks for the same number of partitions in every run.
 	Fixed bool
@@ -48,7 +48,7 @@ type Use struct {
 // Topic is a topic that several episodes use.
 type Topic interface {
 	Name() string
-	// Partitions returns their current number.
+	// Partitions returns the current number of partitions.
 	Partitions() int
 	Append(ctx context.Context, partition int, values []string) error
 	// ReadNew returns, for each partition, the committed records that earlier calls have not returned. Calls do not overlap.
@@ -74,7 +74,7 @@ type Record struct {
 	Value  string
 }
 
-// Path has the links from one producer or member to the cluster.
+// Path holds the fault proxies (links) between one producer or group member and the cluster.
 type Path struct {
 	Client
 	Rules *framing.Rules
@@ -145,11 +145,11 @@ type Request struct {
 	Name string
 	// Weights says how often a kind of episode draws it. The faults of connections have 5 to 7.
 	Weights map[schedule.Kind]int
-	// AtStart says that a client sends it mostly when it connects.
+	// AtStart says that a client sends the request mostly when it connects.
 	AtStart bool
 	// Causes are calls and faults that make a running client send it. Those that an episode cannot have are ignored.
 	Causes []string
-	// Sent returns how many the client has sent on a path. It may be nil.
+	// Sent returns how many such requests the client has sent on a path. It may be nil.
 	Sent   func(*Path) int
 	Faults []Fault
 }
@@ -165,19 +165,20 @@ type Fault struct {
 	// Counted says that it takes [Injection.Times], and Timed that it takes [Injection.For]. A fault that is only
 	// counted may get zero times, and then applies until the context of Inject ends.
 	Counted, Timed bool
-	// Failover is [episode.Setup.Failover].
+	// Failover says that the fault may change a partition's leader ([episode.Setup.Failover]).
 	Failover bool
-	// Silent is [episode.Setup.Silent]. Such a fault never persists while a client closes.
+	// Silent says that a request may get no response ([episode.Setup.Silent]). Such a fault never persists while a
+	// client closes.
 	Silent bool
-	// Fatal is [episode.Setup.Fatal].
+	// Fatal says that a request may be rejected permanently ([episode.Setup.Fatal]).
 	Fatal bool
-	// Denies says that only an operator can end it, as with a missing permission. It is fatal too.
+	// Denies says that only an operator could end the fault, as with a missing permission. Such a fault is also Fatal.
 	Denies bool
 	// Forgets says that the broker has lost a producer's sequence or a consumer's position, so that records may come again.
 	Forgets bool
 	// Dedicated says that the episode needs the topic to itself.
 	Dedicated bool
-	// Inject may block. Its error is a harness failure.
+	// Inject applies the fault, and may block. Its error is a harness failure.
 	Inject func(ctx context.Context, in Injection) error
 }
 

@@ -2,7 +2,7 @@ package explore
 
 import "sync"
 
-// gate keeps calls apart from Close, for a client that does not allow them together.
+// gate prevents calls from overlapping with Close, for a client that does not allow that.
 type gate struct {
 	mu sync.Mutex
 	// anytime is [episode.Promises.CloseAnytime].
@@ -47,7 +47,6 @@ func (g *gate) isShut() bool {
 	return g.closing
 }
 
-// through makes a call if the gate allows it.
 func (g *gate) through(f func()) {
 	if g.enter() {
 		defer g.leave()

@@ -77,7 +77,7 @@ type generator struct {
 	others []string
 	// missing has the calls that it has had in no episode so far.
 	missing []string
-	// traffic is that of [abilities].
+	// traffic is a copy of the field of [abilities].
 	traffic map[schedule.Setting]traffic
 	// decks is nil if the schedule is the only one.
 	decks *decks
@@ -88,7 +88,6 @@ func Draw(requests []Request, kind schedule.Kind, seed uint64) schedule.Schedule
 	return generator{requests: append(slices.Clip(requests), connections)}.draw(kind, seed)
 }
 
-// calls returns the actions of a kind of episode.
 func calls(kind schedule.Kind, others ...string) []action {
 	all := slices.Clone(actions[kind])
 	for _, name := range others {
@@ -143,14 +142,13 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 
 func isSlow(step schedule.Step) bool { return step.For >= pastTimeouts }
 
-// draft is a schedule that is being drawn.
 type draft struct {
 	generator
 	schedule.Schedule
 	r *rand.Rand
 	// span is one of spans, and actors the number of callers or members.
 	span, actors int
-	// cold says that calls are aimed at a fault of the start.
+	// cold says that calls are timed to coincide with a fault during the client's start.
 	cold bool
 }
 
@@ -158,7 +156,6 @@ func (d *draft) usableCalls() []action {
 	return slices.DeleteFunc(calls(d.Kind, d.others...), func(a action) bool { return slices.Contains(d.missing, a.name) })
 }
 
-// place gives a step its time.
 func (d *draft) place(step schedule.Step) schedule.Step {
 	faults := slices.DeleteFunc(slices.Clone(d.Steps), func(s schedule.Step) bool { return !s.IsFault() })
 	switch n := d.r.IntN(10); {

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// The pprof labels of a client's goroutines. A crash prints them with GODEBUG=tracebacklabels=1, as faultgate sets it.
+// The pprof labels of a client's goroutines. A crash prints them with GODEBUG=tracebacklabels=1, which faultgate sets.
 const (
 	episodeLabel = "brokerfault.episode"
 	callLabel    = "brokerfault.call"

@@ -33,9 +33,9 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 	}
 }
 
-// holdFaults keeps the persistent faults of a path from ending while its client closes, if that promises
-// [episode.Promises.ClosesInOutage]. Their end would free a Close that retries forever. Silent faults are not
-// held: a correct Close may wait out one timeout for each retry, which looks like a stall.
+// holdFaults keeps a path's persistent faults active while its client closes, if the client promises
+// [episode.Promises.ClosesInOutage]. Ending them would free a Close that retries forever. Silent faults are not held: a
+// correct Close may wait out one timeout for each retry, which looks like a stall.
 func (r *run) holdFaults(who int, p episode.Promises) (release func()) {
 	r.closesInOutage.Store(p.ClosesInOutage)
 	if !p.ClosesInOutage || r.setup.Silent {

@@ -27,7 +27,7 @@ func (s *pathSet) of(who int, connect func() *Path) *Path {
 	return s.current[who]
 }
 
-// retire gives the next consumer of a member new links. The old ones stay as they are until the episode ends.
+// retire gives a member's next consumer new proxies. The old ones stay unchanged until the episode ends.
 func (s *pathSet) retire(who int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

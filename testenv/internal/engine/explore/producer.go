@@ -30,7 +30,6 @@ type ReplacedError struct{ Err error }
 func (e ReplacedError) Error() string { return e.Err.Error() }
 func (e ReplacedError) Unwrap() error { return e.Err }
 
-// producerRun is an episode of a producer, with or without transactions.
 type producerRun struct {
 	*run
 	episode.Producer
@@ -38,7 +37,7 @@ type producerRun struct {
 	callers [schedule.Actors + 1]caller
 	// cancelled says that a context has ended. That may fail the records of other callers in the same batch.
 	cancelled atomic.Bool
-	// lanes numbers the sends whose order is not promised, each of which counts as a caller.
+	// lanes gives each send without an ordering guarantee its own caller number in the history.
 	lanes atomic.Int64
 	// padded has the records with largePadding, and costly the first record of each call that counts as one of sendErrors.
 	padded, costly sync.Map
@@ -59,7 +58,6 @@ type caller struct {
 	cancel context.CancelFunc
 }
 
-// context returns the context of the caller's next call.
 func (c *caller) context(parent context.Context) context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,8 +147,7 @@ func (p *producerRun) keepsFailing(what string) func() string {
 	}
 }
 
-// resume reports whether the producer sends a record, after as many attempts as it takes. After a fatal error they only
-// have to complete.
+// resume reports whether a send eventually succeeds. After a fatal fault, the attempts only have to return.
 func (p *producerRun) resume() bool {
 	defer p.countTime(recoveryTime, p.now())
 	p.spawn(func() {

@@ -15,8 +15,8 @@ var replays = map[schedule.Kind][]int{
 	schedule.Producer: {20, 60, 160}, schedule.Transactions: {12, 36, 48}, schedule.Consumer: {12, 24, 44},
 }
 
-// replayGrace is how long the episodes of a replay may continue after the overtime. On a busy machine the clock of
-// stalls is slow, so the episodes that are left then are those that matter.
+// replayGrace is how long the episodes of a replay may continue after the overtime. On a busy machine responsiveTime
+// advances slowly, so the episodes that remain then are the ones that matter.
 const replayGrace = 3 * time.Minute
 
 // replay plays a schedule many times, and returns the outcomes. wanted says which failures count.
@@ -34,7 +34,8 @@ func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (out
 	return outcomes, undecided
 }
 
-// excuseRareExcess drops the failures of a bound unless a quarter of the episodes have one. Costs vary with the interleaving.
+// excuseRareExcess ignores an exceeded cost bound unless at least a quarter of the episodes exceeded it. Costs vary with
+// the interleaving.
 func excuseRareExcess(outcomes []*outcome) {
 	isExcess := func(f failure) bool { return f.check.ID == check.CostsBounded.ID }
 	within := slices.DeleteFunc(slices.Clone(outcomes), func(o *outcome) bool { return slices.ContainsFunc(o.failures, isExcess) })

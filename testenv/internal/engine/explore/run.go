@@ -23,7 +23,7 @@ import (
 )
 
 type limits struct {
-	// until abandons the episode when it ends.
+	// until is a context whose end abandons the episode.
 	until context.Context
 	// patience multiplies the time for which the client may make no progress. Zero means 1.
 	patience float64
@@ -31,7 +31,6 @@ type limits struct {
 	firstUse bool
 }
 
-// failure is a failed check of an episode.
 type failure struct {
 	check   check.Check
 	symptom evidence.Symptom
@@ -72,7 +71,6 @@ func (o *outcome) has(key string) bool {
 
 var episodeIDs atomic.Int64
 
-// run is an episode in progress.
 type run struct {
 	*session
 	limits
@@ -82,9 +80,10 @@ type run struct {
 	name string
 	ctx  context.Context
 	end  context.CancelFunc
-	// releaseSlot releases the episode's admission slot, once its client is closed or it lingers.
+	// releaseSlot lets another episode start. It is called once the client is closed, or the episode has run for longer
+	// than lingering.
 	releaseSlot func()
-	// began is on the clock of stalls.
+	// began is the start on the responsiveTime clock.
 	began time.Duration
 	topic *sharedTopic
 	setup episode.Setup
@@ -100,11 +99,12 @@ type run struct {
 	denials atomic.Int64
 	// steps counts the unfinished steps.
 	steps atomic.Int64
-	// closesInOutage is the promise of that name, once a client has begun to close.
+	// closesInOutage holds [episode.Promises.ClosesInOutage] once a client has begun to close.
 	closesInOutage atomic.Bool
 	// constructorFailed says that a constructor has returned an error, and so nothing that could be closed.
 	constructorFailed atomic.Bool
-	// closing counts, for each path, the calls that its persistent faults have to outlast.
+	// closing counts the pending Close calls on each path. A path's persistent faults do not end while its count is
+	// positive.
 	closing [schedule.Actors + 1]atomic.Int64
 
 	paths   pathSet
@@ -129,7 +129,7 @@ func (s *session) newRun(plan schedule.Schedule, l limits, releaseSlot func()) *
 	return r
 }
 
-// play returns nil if the episode was abandoned.
+// play runs the episode and returns its outcome, or nil if it was abandoned.
 func (r *run) play() *outcome {
 	defer r.releaseSlot()
 	defer r.end()
@@ -195,7 +195,7 @@ func (r *run) conclude() *outcome {
 	return &o
 }
 
-// must reports whether the harness has succeeded. Otherwise it ends the session, unless the episode is over.
+// must reports whether err, an error of the harness, is nil. An error ends the session, unless the episode is over.
 func (r *run) must(err error) bool {
 	if err != nil && r.ctx.Err() == nil {
 		r.abort(err)
@@ -234,7 +234,6 @@ func (r *run) fail(f failure) {
 	r.wake()
 }
 
-// broken reports whether the episode cannot continue.
 func (r *run) broken() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -304,7 +303,6 @@ func (r *run) keepStacks(stacks []stack) {
 
 const maxLog = 128 << 10
 
-// clientLog keeps the beginning of a client's log.
 type clientLog struct {
 	testenv.Log
 	size atomic.Int64

@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// screenings are the sizes of the waves in which a suspect is played. Most are cleared by the first.
+// screenings are the sizes of the waves in which a suspect is replayed. The first wave clears most suspects.
 var screenings = []int{1, 3, 4}
 
 const (
@@ -108,7 +108,8 @@ func doubled(plan schedule.Schedule) schedule.Schedule {
 	return plan
 }
 
-// narrow updates a suspect after some replays. It adds the base's costs or, if it has those, a bound.
+// narrow updates a suspect after replays, and reports whether it is still suspect. Replays of the base set s.Base, and
+// replays of the head add a cost bound to the schedule.
 func narrow(s costs.Suspect, plan schedule.Schedule, played []costs.Costs) (_ costs.Suspect, remains bool) {
 	if s.Base == nil {
 		for _, c := range played {

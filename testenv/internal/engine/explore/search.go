@@ -22,8 +22,8 @@ const (
 	frequent = 10
 	// shrinkTime is how long shrinking may continue after the budget is spent.
 	shrinkTime = 30 * time.Second
-	// overtime is how long episodes and replay waves may run past the budget and the stall limit. Clients in a busy
-	// loop can almost stop the clock of stalls.
+	// overtime is how long episodes and replays may run past the budget and the stall limit. Clients in a busy loop can
+	// almost stop the responsiveTime clock.
 	overtime = 90 * time.Second
 	// shrinkPatience shortens the wait for a stall while shrinking, to the time within which a client must recover from
 	// a fault. The result is replayed with the full limit.

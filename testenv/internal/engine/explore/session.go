@@ -15,8 +15,9 @@ import (
 const (
 	// tick is the pause between two pings.
 	tick = 50 * time.Millisecond
-	// lagsPerPatience relates the lag that a ping may have to the client's timers: 12.5 ms for short ones. A client's request
-	// passes a link and queues behind its others, so it takes ten times as long as a ping, and a rebalance needs many.
+	// lagsPerPatience divides the stall limit to give the tolerated ping time: 12.5 ms for short timers. A client's
+	// request passes through a proxy and queues behind its other requests, so it takes ten times as long as a ping, and
+	// a rebalance needs many.
 	lagsPerPatience = 800
 	// maxLag keeps the steps of an episode near their times, however patient its client is.
 	maxLag = 25 * time.Millisecond
@@ -28,7 +29,7 @@ const (
 
 // Subject is what episodes need to know about the client under test.
 type Subject struct {
-	// Kinds are the episodes that it has a constructor for.
+	// Kinds are the kinds of episodes for which the client has a constructor.
 	Kinds []schedule.Kind
 	// Untuned are the kinds whose constructor has no settings, and keeps the timers that the client was given.
 	Untuned []schedule.Kind
@@ -42,7 +43,6 @@ type Subject struct {
 	Patience time.Duration
 }
 
-// warns reports whether a failure is only a warning for this client.
 func (s Subject) warns(f failure) bool { return f.check.Warns(history.Promises{Strict: s.Strict}) }
 
 // session runs episodes on one cluster.
@@ -57,12 +57,12 @@ type session struct {
 	abort   context.CancelCauseFunc
 	topics  topicPool
 	learned map[schedule.Kind]*abilities
-	// responsiveTime is the "clock of stalls": the time for which this process and the broker have been responsive. It slows
-	// down or stops on an overloaded machine.
+	// responsiveTime is the clock that measures stalls: the time for which this process and the broker have been
+	// responsive. It slows down or stops on an overloaded machine.
 	responsiveTime atomic.Int64
 	// hits counts the episodes in which a fault took effect.
 	hits atomic.Int64
-	// abandoned counts those that ran out of time before the clock of stalls could decide, except while shrinking.
+	// abandoned counts the episodes that ran out of real time before reaching the stall limit, except while shrinking.
 	abandoned atomic.Int64
 	work      sync.WaitGroup
 
@@ -81,7 +81,7 @@ func newSession(ctx context.Context, subject Subject, d Driver, requests []Reque
 	return s
 }
 
-// keepTime pings the broker. A prompt response advances the clock of stalls by a tick, and a late one by less.
+// keepTime pings the broker. A prompt response advances responsiveTime by a tick, and a late one by less.
 func (s *session) keepTime() {
 	patience := longPatience
 	if len(s.Untuned) < len(schedule.Kinds) {
@@ -104,7 +104,6 @@ func (s *session) keepTime() {
 
 func (s *session) now() time.Duration { return time.Duration(s.responsiveTime.Load()) }
 
-// err returns why the session has ended early, or nil.
 func (s *session) err() error { return context.Cause(s.ctx) }
 
 // close must be called after all episodes have ended.

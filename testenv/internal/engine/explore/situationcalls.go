@@ -147,7 +147,6 @@ func (v *visit) sendWhileGrowing(p episode.Producer) {
 	v.sendEachWay(p, "the next", "")
 }
 
-// consumption is a consumer with its application.
 type consumption struct {
 	episode.Consumer
 	// handled counts the records that the handler has accepted, and highest is their highest number.
@@ -166,7 +165,6 @@ var (
 	errRunReturned      = errors.New("the consumer has stopped without an error")
 )
 
-// application returns what a consumer delivers to.
 func (v *visit) application(c *consumption) episode.Application {
 	var mu sync.Mutex
 	work := v.slowWork()
@@ -250,7 +248,6 @@ func (v *visit) awaitNew(c *consumption, name string, partition int) bool {
 	return v.call(name, func() error { return c.until(v.ctx, func() bool { return c.highest.Load() >= n }) })
 }
 
-// callConsumer makes the calls of a running consumer.
 func (v *visit) callConsumer(c *consumption) {
 	if c.Commit != nil {
 		v.call("Commit", func() error { return c.Commit(v.ctx) })

@@ -37,7 +37,7 @@ type visit struct {
 	suite  Situations
 	driver Driver
 	kind   schedule.Kind
-	// title begins the names of its endings.
+	// title is the prefix of the names under which the results of the calls are reported.
 	title string
 	setup episode.Setup
 	topic Topic
@@ -54,7 +54,7 @@ type visit struct {
 	deadline time.Time
 	// pending has the calls that have not returned, and closing the Close that follows them.
 	pending, closing sync.WaitGroup
-	// broken is the ending after which only Close is called, or empty.
+	// broken describes the hang or panic after which only Close is called, or is empty.
 	broken  string
 	endings []evidence.Trait
 	// err is a harness failure.

@@ -23,7 +23,7 @@ type situation struct {
 	// produce and consume make the calls between the constructor and Close. Nil leaves that part out.
 	produce func(*visit, episode.Producer)
 	consume func(*visit, *consumption)
-	// transacts also gives it to the transactional producer.
+	// transacts also runs the situation with the transactional producer.
 	transacts bool
 	// missing leaves the topic uncreated, and denied rejects the requests that need a permission.
 	missing, denied bool
@@ -83,8 +83,8 @@ func BindAPI[Cluster any](api episode.API[Cluster], newDriver func(episode.API[C
 	return BoundAPI{newDriver(api), subject.Kinds}
 }
 
-// Play puts each part of the client into each situation, all concurrently, and returns how the calls have ended. scale
-// multiplies the time limits. An error is a harness failure.
+// Play runs the client's producers and consumer in every situation concurrently, and returns how their calls ended.
+// scale multiplies the time limits. An error is a harness failure.
 func (s Situations) Play(ctx context.Context, scale float64) (endings []evidence.Trait, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -12,17 +12,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// hitWaits is how long the steps after a hit wait for it, once all others have begun. A group's request may come only
-// at the end of a rebalance.
+// hitWaits is how long a step waits for its fault to take effect, once all other steps have begun. A group's request may
+// come only at the end of a rebalance.
 var hitWaits = map[schedule.Kind]time.Duration{
 	schedule.Producer: 300 * time.Millisecond, schedule.Transactions: 500 * time.Millisecond, schedule.Consumer: time.Second,
 }
 
 // triggers releases the steps that wait for a fault to take effect.
 type triggers struct {
-	// fired says that one has taken effect, in any round.
+	// fired says that a fault has taken effect, in any round.
 	fired atomic.Bool
-	// first and latest are the times of those hits, on the clock of stalls.
+	// first and latest are the times at which faults took effect, on the responsiveTime clock.
 	first, latest atomic.Int64
 	// byRequest has a *trigger for each request, and under "" the one for all.
 	byRequest sync.Map
@@ -43,7 +43,6 @@ func (t *triggers) backOff() time.Duration {
 	return time.Duration(t.latest.Load()-t.first.Load()) * 3 / 2
 }
 
-// markHit records that a step's fault has taken effect.
 func (r *run) markHit(step schedule.Step) {
 	r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
 	if !r.triggers.fired.Swap(true) {
@@ -56,7 +55,6 @@ func (r *run) markHit(step schedule.Step) {
 	}
 }
 
-// injectAtStart applies the faults that precede the client.
 func (r *run) injectAtStart() {
 	for _, step := range r.plan.Steps {
 		if step.From == schedule.Start && step.IsFault() {

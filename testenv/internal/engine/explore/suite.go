@@ -75,15 +75,13 @@ func Complete[Cluster any](api, basic episode.API[Cluster], strict bool) (episod
 	return api, s
 }
 
-// explorer is one test of a suite.
 type explorer struct {
 	Suite
 	settings settings.Settings
 	// client is the name that ends the names of the cases.
 	client string
 	// patterns has the Fails of each entry of KnownBad.
-	patterns []*regexp.Regexp
-	// knownGood is that of each case.
+	patterns  []*regexp.Regexp
 	knownGood []testenv.Combination
 }
 
@@ -270,7 +268,6 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 	return s.findings
 }
 
-// screenFile screens the suspects that an earlier run of the exploration has written.
 func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) {
 	suspects, err := costs.Read(dir, name)
 	if err != nil {
@@ -308,8 +305,8 @@ func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
 	return listed && evidence.Combination(bad).Covers(e.Client.Client.Version())
 }
 
-// listedClaim returns the claim under which a listed failure is checked. A case knows its entries before
-// it knows its failures, and matches them by the claim.
+// listedClaim returns the check text for a failure that a KnownBad entry lists. A case gets its entries before it knows
+// its failures, and matches them by this text.
 func listedClaim(bad testenv.Combination) string {
 	c, _ := check.Find(bad.Check)
 	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
@@ -375,7 +372,7 @@ func (e *explorer) wants(plan schedule.Schedule, found []*finding) func(failure)
 	}
 }
 
-// requireReached ends the test if a schedule that the user has named was not played as it is written.
+// requireReached ends the test if a schedule that the user has named could not be played as written.
 func (e *explorer) requireReached(t testing.TB, env *testenv.Env, s *session, plan schedule.Schedule, outcomes []*outcome) {
 	t.Helper()
 	if err := outcomes[0].unsupported; err != nil {

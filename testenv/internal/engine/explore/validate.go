@@ -10,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// find returns the fault of an action.
 func (g generator) find(action string) (Fault, bool) {
 	request, name, _ := strings.Cut(schedule.CurrentName(action), ".")
 	for _, q := range g.requests {

@@ -89,8 +89,8 @@ func (r *run) spawn(f func()) {
 	}()
 }
 
-// finish waits for all steps and calls, and reports whether they have completed. Otherwise it records a stall: that
-// of a pending call, or else of the check.
+// finish waits for all steps and calls, and reports whether they have completed. Otherwise it records a stall, either of
+// a pending call or of check c.
 func (r *run) finish(c check.Check, cause func() string) bool {
 	return r.finishWithin(r.limit(), c, cause)
 }

@@ -118,7 +118,8 @@ func sizeLimit(ctx context.Context, p feature.Producer, topic string) []evidence
 	return []evidence.Trait{{Name: fmt.Sprintf("a record of %d KiB is accepted", kibibytes), Value: strconv.FormatBool(err == nil)}}
 }
 
-// start keeps appending, since nothing shows when a consumer that starts at the end has fetched its offset.
+// start records whether a new group gets earlier records by default. It keeps appending, because nothing shows when a
+// consumer that starts at the end has fetched its offset.
 func start(s *session) {
 	topic := s.newTopic("orders", false)
 	earlier := s.append([]feature.Record{{Topic: topic, Value: []byte("earlier")}})
@@ -339,7 +340,7 @@ func creation(s *session) {
 	}
 }
 
-// empty is for Pulsar, whose empty messages have no payload on the wire unless they are in a batch.
+// empty tests Pulsar's empty messages, which have no payload on the wire unless they are in a batch.
 func empty(s *session) {
 	topic := s.newTopic("orders", false)
 	message := func(key string, headers ...feature.Header) feature.Record {

@@ -81,7 +81,7 @@ func (m *codecMeter) consume(ctx context.Context) (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
-// measure returns nothing for a codec that the client lacks, or with which it fails or is too slow.
+// measure returns a codec's cost per record, or nil if the client lacks the codec, fails with it, or is too slow.
 func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait {
 	heapBefore := conformance.LiveHeap()
 	var producers []feature.Producer

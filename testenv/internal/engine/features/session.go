@@ -20,7 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// session is one test of a claim.
 type session struct {
 	*conformance.Run
 	Target
@@ -42,7 +41,7 @@ func step(claim func(*session)) conformance.Step {
 	})
 }
 
-// newTopic creates a topic, which the witness then uses.
+// newTopic creates a topic. After a failure, the reference client reads this topic to help assign blame.
 func (s *session) newTopic(suffix string, keyed bool) string {
 	topic := s.TopicName(suffix)
 	s.Prepare("the reference client creates a topic", func(ctx context.Context) error { return s.Create(ctx, topic, keyed) })
@@ -67,7 +66,8 @@ func (s *session) read(ctx context.Context, topic string, partitions int) (all [
 	return all, nil
 }
 
-// supports runs calls of the client, and reports whether it has their options and they have succeeded.
+// supports runs calls of the client, and reports whether they succeeded. errors.ErrUnsupported is only noted, and fails
+// no check.
 func (s *session) supports(c check.Check, calls func(context.Context) error) bool {
 	var unsupported error
 	completed := s.Completes(c, func(ctx context.Context) error {
@@ -189,7 +189,6 @@ func (s *session) append(records []feature.Record) []Stored {
 	return stored
 }
 
-// consumer is a running consumer of the client.
 type consumer struct {
 	feature.Consumer
 	session *session
@@ -274,7 +273,6 @@ func place(r feature.Record) string {
 	return fmt.Sprintf("offset %d of %s-%d", r.Offset, r.Topic, r.Partition)
 }
 
-// omits checks that the consumer has got none of some records.
 func (c *consumer) omits(what string, records []Stored) {
 	c.session.Verify(check.RecordsSelected.Saying("the consumer gets no record "+what), func(context.Context) error {
 		return check.Listing("unwanted records", c.filter(records, true))

@@ -42,7 +42,7 @@ type Target struct {
 	Partitioners []string
 }
 
-// Bind sets the client's constructors. at returns the cluster for a part, "producer" or "consumer".
+// Bind returns t with the client's constructors. at returns the cluster to pass to the "producer" or the "consumer".
 func Bind[Cluster any](t Target, api feature.API[Cluster], at func(part string) Cluster) Target {
 	t.Partitioners = api.Partitioners
 	if api.Producer != nil {
@@ -56,7 +56,7 @@ func Bind[Cluster any](t Target, api feature.API[Cluster], at func(part string) 
 	return t
 }
 
-// Dialect says what the records of a broker have.
+// Dialect describes which fields a broker's records have.
 type Dialect struct {
 	// Nulls says that null differs from empty, and that header names may repeat.
 	Nulls bool

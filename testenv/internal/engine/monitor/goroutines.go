@@ -24,7 +24,7 @@ type Owner string
 
 var labels atomic.Int64
 
-// LatestInstance returns a label that no later instance has.
+// LatestInstance returns the newest label value. Producers and consumers that are created later get higher values.
 func LatestInstance() int64 { return labels.Load() }
 
 // NewOwner returns an owner without goroutines.

@@ -43,9 +43,9 @@ func (w Window) NoStorm(context.Context) error {
 	return nil
 }
 
-// mayHideStorm reports whether the client kept up with a broker that was too slow for a loop to exceed the limit.
-// The client's round trips pass a link, so they may take some times longer than the measured ones.
-// Only a prompt broker clears a suspect: on an overloaded machine, even a loop may make just a few requests.
+// mayHideStorm reports whether the client kept up with a broker that was too slow for a retry loop to exceed the limit.
+// The client's requests pass through a proxy, so they may take several times longer than the measured ones. Only a fast
+// broker rules out a loop: on an overloaded machine, even a loop may make just a few requests.
 func (w Window) mayHideStorm() bool {
 	const detour = 4
 	keepsUp := time.Duration(w.Requests)*detour*w.RoundTrip >= w.Took

@@ -16,7 +16,7 @@ import (
 // MutualTLS is the mechanism of client certificates.
 const MutualTLS = "certificate"
 
-// Mechanisms has the placeholders of each way to authenticate, by broker. The last is the secret.
+// Mechanisms lists the placeholders of each authentication mechanism, by broker. The last placeholder is the secret.
 var Mechanisms = map[string]map[string][]string{
 	"kafka": {
 		"plain": {"user", "password"}, "scram-sha-256": {"user", "password"}, "scram-sha-512": {"user", "password"},
@@ -29,7 +29,8 @@ var Mechanisms = map[string]map[string][]string{
 // InFiles are the placeholders whose value is the path of a file with their content.
 var InFiles = []string{"ca", "client_cert", "client_key"}
 
-// ParseSecurity returns the canonical form of what a user asks of a broker, or an error if the broker lacks it.
+// ParseSecurity normalizes a user's TLS and authentication options. It returns an error if they are not supported for
+// the broker.
 func ParseSecurity(broker string, wantsTLS bool, auth string) (usesTLS bool, mechanism string, err error) {
 	mechanism = strings.ToLower(auth)
 	usesTLS = wantsTLS || mechanism == MutualTLS

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Pattern also matches the forms that other programs expand, and the escaped one.
+// Pattern matches a placeholder such as {brokers}. It also matches the escaped form {{brokers}}, and ${brokers}, which
+// other programs expand.
 var Pattern = regexp.MustCompile(`\{\{[a-z][a-z0-9_]*\}\}|\$?\{[a-z][a-z0-9_]*\}|\\\{[A-Za-z][\w-]*\}`)
 
 // Expand replaces the placeholders of a template. Values are not expanded again.

@@ -17,7 +17,7 @@ import (
 type Row[W any] struct {
 	Name string
 	Wire W
-	// Sweep is nil if the sweep leaves the request out.
+	// Sweep lists the phases in which the sweep fails this request. Nil omits the request from the sweep.
 	Sweep Phases
 	// Weights, AtStart and Causes are copied to [explore.Request]. If Weights is nil, episodes omit the request.
 	Weights map[schedule.Kind]int

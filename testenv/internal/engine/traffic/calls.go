@@ -111,7 +111,7 @@ func Made(env *testenv.Env, what string, err error) {
 	}
 }
 
-// Producing returns a client's Produce with the guards of [Produce]. Nil stays nil.
+// Producing wraps a client's Produce function in [Produce]. It returns nil if produce is nil.
 func Producing[Cluster, S any](produce func(Cluster, string) (S, func(), error)) func(Cluster, string) (S, func(), error) {
 	if produce == nil {
 		return nil
@@ -124,7 +124,7 @@ func Producing[Cluster, S any](produce func(Cluster, string) (S, func(), error))
 // Consume is a client's function that consumes. The two names are those of topic and group, in the suite's order.
 type Consume[Cluster, Handler any] = func(ctx context.Context, at Cluster, first, second string, handle Handler) error
 
-// Consuming returns a client's function with the guard of [Call]. Nil stays nil.
+// Consuming wraps a client's consume function in [Call]. It returns nil if consume is nil.
 func Consuming[Cluster, Handler any](function string, consume Consume[Cluster, Handler]) Consume[Cluster, Handler] {
 	if consume == nil {
 		return nil

@@ -34,7 +34,7 @@ func (f Form) Value(stored []byte) string {
 	return value
 }
 
-// Check ends the test if what is stored could not be read back.
+// Check ends the test unless Decode reverses Encode.
 func (f Form) Check(env *testenv.Env) {
 	if err := f.roundTrip(); err != nil {
 		env.Check("Client.Decode undoes what Client.Encode does", func(context.Context) error { return err })

@@ -15,7 +15,7 @@ type steps = []engine.Step
 type phase struct {
 	// prepare comes before the fault, and finish after it. begin does not wait for the client.
 	prepare, begin, finish steps
-	// over returns the goal that the client has done it. Nil is that records flow.
+	// over returns the goal that the phase is complete. If it is nil, the goal is that records flow.
 	over func(*engine.Run) engine.Goal
 	// periodic says that the client's timers decide when its requests come.
 	periodic bool

@@ -24,7 +24,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// sweeper is one run of a sweep.
 type sweeper[D conformance.Driver] struct {
 	Sweep[D]
 	t       *testing.T
@@ -37,7 +36,8 @@ type sweeper[D conformance.Driver] struct {
 	failed sync.Map
 }
 
-// Test runs the selected trials as subtests. BROKERFAULT_TRIALS overrides the selectors, and none is all.
+// Test runs the selected trials as subtests, or all trials if there are no selectors. BROKERFAULT_TRIALS overrides the
+// selectors.
 func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string) {
 	t.Helper()
 	set, err := settings.FromEnvironment()

@@ -35,7 +35,7 @@ type Request[D conformance.Driver] struct {
 	// Phases limits the phases of its trials. Nil is each phase in which the client makes the request,
 	// except Redeliver.
 	Phases []sweep.Phase
-	// Count returns how many have reached the driver's links.
+	// Count returns how many such requests have reached the driver's proxies.
 	Count func(D) int
 	// Every is the interval of a request that a slow timer sends. Its trials in the phase Run wait that
 	// long, and the fault-free run need not see it.
@@ -47,7 +47,8 @@ type Request[D conformance.Driver] struct {
 	// Unmetered says that each failure leads to a reconnect or a rejoin that succeeds. The rate of retries then depends on
 	// the load of the broker, and is not checked.
 	Unmetered bool
-	// Recovers says that clients make it to recover, so sequences have it even if the fault-free run does not.
+	// Recovers says that clients send the request to recover, so sequences include it even if the fault-free run never
+	// sees it.
 	Recovers bool
 	Faults   []Fault[D]
 }
@@ -76,7 +77,7 @@ type Fault[D conformance.Driver] struct {
 	OnlyIn sweep.Phase
 	// Except has the phases in which the fault would not be realistic.
 	Except []sweep.Phase
-	// Exclusive says that an event hits every test on the broker.
+	// Exclusive says that the fault affects every test on the broker, so its trial cannot share one.
 	Exclusive bool
 }
 
@@ -100,7 +101,6 @@ func (w Fault[D]) extents(in sweep.Phase) []sweep.Extent {
 	return extents
 }
 
-// trials returns the single-fault trials of one fault in one phase.
 func (q Request[D]) trials(phase sweep.Phase, w Fault[D]) (trials []sweep.Trial) {
 	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) || w.OnlyIn != "" && w.OnlyIn != phase {
 		return nil

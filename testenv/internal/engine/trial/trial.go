@@ -135,8 +135,8 @@ func (p point[D]) holdFault(r *conformance.Run, d D) {
 
 // Some faults do not end by themselves in production: the client has to act. A trial keeps those until it has.
 
-// watchLookups is called when the fault has hit. The step that it returns keeps the fault of a broker that has
-// lost its role until the client has looked for the successor.
+// watchLookups is called once the fault has taken effect. The returned function waits until the client has looked for
+// the successor of the broker that lost its role.
 func (p point[D]) watchLookups(r *conformance.Run, d D, in phase) (await func()) {
 	if p.fault.Lookups == nil || p.Extent != sweep.Lasting || in.closes {
 		return func() {}
@@ -166,7 +166,6 @@ func outlastRequest(r *conformance.Run) {
 	r.Await(check.RequestsTimeOut, inTurn(goals...))
 }
 
-// inTurn returns the goal that each of some goals is reached, one after another.
 func inTurn(goals ...conformance.Goal) conformance.Goal {
 	return func(ctx context.Context) (int, error) {
 		for ; len(goals) > 0; goals = goals[1:] {

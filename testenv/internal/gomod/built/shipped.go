@@ -20,7 +20,7 @@ type origin struct {
 	// module is nil if there is nothing to compare.
 	module   *pins.Module
 	services []*pins.Module
-	// baseline is nil in a tests module.
+	// baseline is nil if the cases are in a separate tests module.
 	baseline *pins.Baseline
 }
 

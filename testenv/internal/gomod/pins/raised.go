@@ -19,11 +19,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
-// Baseline shows whether importing brokerfault has raised the client of a service whose cases are in its own module.
+// Baseline shows whether importing brokerfault has raised the client version of a service whose cases are in the
+// service's module.
 type Baseline struct {
 	// harness is brokerfault's go.mod, and committed is the service's go.mod as of the last commit.
 	harness, committed *Module
-	// err says why one of them is nil.
+	// err says why harness or committed is nil.
 	err error
 }
 

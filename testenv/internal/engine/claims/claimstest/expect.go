@@ -23,17 +23,17 @@ type Expectation[T any] struct {
 	Name, Claim  string
 	Client       T
 	Fails, Warns []string
-	// Waits are like Fails, but name the checks by their released texts.
+	// Waits names further checks that must fail, by the texts that they had in released versions.
 	Waits []string
 	// Known are further entries of KnownBad, whose failures must not hide the others.
 	Known []testenv.Combination
-	// Says is a part of the reason that is given.
+	// Says is text that the verdict's reason must contain.
 	Says string
 	// Rejected are parts of the reason with which the claim must end before any fault.
 	Rejected []string
 	// Full limits the expectation to the profile "full".
 	Full bool
-	// Containers says that the claim does not run with brokers as processes.
+	// Containers allows the verdict "not run", for a claim that needs brokers in containers.
 	Containers bool
 }
 

@@ -66,7 +66,6 @@ type client struct {
 	refresh, sendTimeout time.Duration
 }
 
-// connection is that of one producer or consumer.
 type connection struct {
 	client
 	// firstError is nil until a request has failed.

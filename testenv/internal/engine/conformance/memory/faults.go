@@ -14,7 +14,7 @@ import (
 func always(context.Context) error { return nil }
 
 // Fault returns a fault that applies effect to the next times requests of a kind, or until it is healed if times is
-// negative. Its proof is that a request was hit.
+// negative. It has taken effect once it has hit a request.
 func (b *Broker) Fault(kind Request, effect Effect, times int) testenv.Fault {
 	r := &rule{request: kind, effect: effect, times: times}
 	return testenv.Fault{

@@ -27,7 +27,7 @@ type Pace struct {
 	Rushing, Impatient atomic.Bool
 	// Idling stops the callers, except for the calls that a goal waits for.
 	Idling atomic.Bool
-	// Reserved is how many callers are held back.
+	// Reserved is how many callers are kept from sending.
 	Reserved atomic.Int64
 	// CallLimit is the duration after which callers give up, or zero.
 	CallLimit atomic.Int64
@@ -46,7 +46,7 @@ type caller struct {
 	id int
 	// owed is how many further calls must be acknowledged, however far behind the consumer is.
 	owed atomic.Int64
-	// earlier is 1 until a call is acknowledged that may have begun before owed was set. That is progress too.
+	// earlier is 1 until the call that may have begun before owed was set is acknowledged. That also counts as progress.
 	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
 	burst atomic.Int64

@@ -24,7 +24,7 @@ type Group struct {
 	// OneMember forbids a second consumer.
 	OneMember bool
 
-	// Members has the oldest first.
+	// Members lists the members, the oldest first.
 	Members []*Member
 	// GaveUp is the error with which Consume returned unexpectedly.
 	GaveUp FirstError

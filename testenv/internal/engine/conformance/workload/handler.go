@@ -56,7 +56,7 @@ func (f *HandlerFault) hit(id history.ID, first bool) error {
 	return nil
 }
 
-// Fault returns a handler fault for injection. It appends the records that it is to hit.
+// Fault returns f as an injectable fault, which also appends records for the handler to receive.
 func (g *Group) Fault(f *HandlerFault) testenv.Fault {
 	f.released = make(chan struct{})
 	activate := func() {

@@ -29,7 +29,6 @@ func (p *Payloads) Pad(n, shortest, longest int) {
 // PadNone makes later records small again.
 func (p *Payloads) PadNone() { p.Pad(0, 0, 0) }
 
-// draw chooses the lengths of new records.
 func (p *Payloads) draw(records history.Span) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -44,7 +43,6 @@ func (p *Payloads) draw(records history.Span) {
 	}
 }
 
-// text returns what is sent for a record.
 func (p *Payloads) text(id history.ID) string {
 	p.mu.Lock()
 	length := p.lengths[id]
@@ -68,7 +66,7 @@ func (p *Payloads) Texts(records history.Span) []string {
 	return texts
 }
 
-// value undoes text. For a damaged text it returns one that is no record's number.
+// value is the inverse of text. For a damaged text, the result is not a valid record number.
 func (p *Payloads) value(text string) string {
 	number, _, large := strings.Cut(text, "-")
 	switch id, err := strconv.Atoi(number); {

@@ -33,12 +33,12 @@ type Producers struct {
 	ClosesDuringSends bool
 	// HungFor is how long a call must hang on a healthy broker for its failure to count as a timeout.
 	HungFor time.Duration
-	// HasConsumer reports whether a backlog holds the callers back.
+	// HasConsumer reports whether there is a consumer, whose backlog slows the callers down.
 	HasConsumer func() bool
 
 	// TimedOut describes a call that hung on a healthy broker and then failed.
 	TimedOut FirstError
-	// Records counts the records of all calls, as if there were no bursts.
+	// Records counts the records of all calls, with at most usualCall for each call.
 	Records atomic.Int64
 
 	hasSent atomic.Bool

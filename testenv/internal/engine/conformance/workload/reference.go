@@ -93,7 +93,7 @@ func (t *Topic) issueWithOneKey() (records []history.Span) {
 // Read reads the whole topic, and keeps what it has read in the history.
 func (t *Topic) Read(ctx context.Context) (*check.Topic, error) { return t.read(ctx, check.Record) }
 
-// Peek is Read for a read that no rule judges.
+// Peek is like Read, but its result is not kept for the checks.
 func (t *Topic) Peek(ctx context.Context) (*check.Topic, error) { return t.read(ctx, check.Peek) }
 
 func (t *Topic) read(ctx context.Context, result func(*history.History, int, [][]history.Stored) *check.Topic) (*check.Topic, error) {

@@ -39,7 +39,7 @@ type Transactor struct {
 	CommitFailed atomic.Bool
 }
 
-// Produce is for [Producers.Produce].
+// Produce creates a producer whose calls are transactions, for [Producers.Produce].
 func (t *Transactor) Produce() (Send, func(), error) {
 	p := &transactional{Transactor: t}
 	return p.send, p.close, p.open()
