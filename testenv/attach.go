@@ -18,29 +18,29 @@ import (
 )
 
 // Attached describes a running broker that the harness has not started, for [Env.AttachKafka], [Env.AttachPulsar] and
-// [Env.AttachRocketMQ]. Clients must connect to the addresses of the result, which are the harness's proxies (links) on
-// 127.0.0.1.
+// [Env.AttachRocketMQ]. Clients must connect to the addresses that the returned cluster gives, which are the harness's
+// proxies (links) on 127.0.0.1.
 //
 // Such a broker supports network faults, faults of single requests and responses, and faults of Kafka's group members.
 // Asking for any other fault ends the test with the reason. When the test ends, the harness deletes what it has created
 // on the broker, and nothing else.
 type Attached struct {
 	// Addresses are the broker's addresses as a client would be given them, as host:port or as URLs such as
-	// pulsar://localhost:6650. Each must respond. Further nodes are found in the broker's responses, also if they
-	// appear later.
+	// pulsar://localhost:6650. Each must respond. The harness finds further nodes in the broker's responses, even nodes
+	// that join later.
 	Addresses []string
 	// Container is the container that runs the broker, or nil. It enables the faults Pause, Kill, PowerOff, Stop and
 	// Restart. The container is left running when the test ends, but a restart may have changed its mapped ports.
 	// Before the first fault that stops the container, the harness starts a copy of it. If the broker does not start in
 	// the copy, asking for the fault ends the test.
 	Container testcontainers.Container
-	// TLS is how the links connect to the broker and verify its certificate. Nil means no TLS. The links decrypt what
-	// they forward, so clients need [Kafka.TLSConfig] or [Pulsar.TLSConfig] instead of this configuration.
+	// TLS configures the connections from the harness's proxies to the broker. Nil means no TLS. The proxies decrypt
+	// what they forward, so clients need [Kafka.TLSConfig] or [Pulsar.TLSConfig] instead of this configuration.
 	TLS *tls.Config
 	// SASL is the mechanism for the harness's own requests to Kafka, as in [KafkaSecurity]. Empty means none.
 	SASL string
-	// User and Password are for PLAIN and SCRAM, and Token is for OAUTHBEARER and for Pulsar. Clients still authenticate by
-	// themselves.
+	// User and Password are the harness's credentials for PLAIN and SCRAM, and Token for OAUTHBEARER and Pulsar.
+	// Clients still authenticate by themselves.
 	User, Password, Token string
 	// Admin is the URL of Pulsar's admin interface, such as http://localhost:8080. Without it, [Pulsar.Admin] and the
 	// methods that use it return an error.

@@ -7,8 +7,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// Broker selects the nodes of a running cluster that a fault applies to: all of them, or some.
-// Clients reach each node through a link, the proxy that injects network faults.
+// Broker selects the nodes of a running cluster that a fault applies to: all of them, or some. Clients reach each node
+// through a link, which is the harness's proxy on 127.0.0.1 that injects faults.
 type Broker struct {
 	handle
 	holderType //nolint:unused // hooks.NewHolder calls its method.
@@ -26,7 +26,6 @@ type (
 
 func (b *Broker) bind(nodes *lease.Selection) { b.nodes, b.handle = nodes, hooks.NewHandle(nodes) }
 
-// selection returns nil if b is nil.
 func (b *Broker) selection() *lease.Selection {
 	if b == nil {
 		return nil
@@ -70,27 +69,28 @@ func (b *Broker) BytesFromClients() int64 {
 	return n
 }
 
-// Bypass returns the address behind one of the broker's client addresses (host:port). Network and
-// frame faults do not affect connections to it, so a reference client that uses it cannot absorb a
-// fault or satisfy its proof. The result may change when the broker restarts. Bypass also accepts the
-// addresses that brokers advertise on such connections.
+// Bypass returns the direct address (host:port) of the node behind a client address. Faults of the network and of
+// single requests do not affect direct connections, so a helper client that uses them is never hit in place of the
+// client under test. The result may change when the broker restarts. Bypass also accepts the addresses that brokers
+// advertise on direct connections.
 func (b *Broker) Bypass(address string) (string, error) { return b.nodes.Bypass(address) }
 
-// ConnectionCounts returns how many connections were made to the broker's client addresses, the proofs
-// of faults included, and how many are open now. Dials to a killed or unreachable broker are not seen.
+// ConnectionCounts returns how many connections were made to the broker's client addresses, and how many are open now.
+// It includes those with which the harness verifies faults, but not dials to a killed or unreachable broker.
 func (b *Broker) ConnectionCounts() (made, open int) { return b.nodes.ConnectionCounts() }
 
-// Observed returns the sorted values that the client's requests have shown for a property so far: "library",
-// "acks", "idempotence", "isolation level", "session timeout", "subscription type", "topic" or "group". It
-// counts all clients that the test connects to the broker's addresses. It returns nothing with [NoClient], and if the
-// links cannot read the requests.
+// Observed returns the sorted values of a client setting, as seen in requests so far. property is "library", "acks",
+// "idempotence", "isolation level", "session timeout", "subscription type", "topic" or "group". It covers all clients
+// that the test connects to the broker's addresses. It returns nothing with [NoClient], or if the harness cannot read
+// the requests.
 func (e *Env) Observed(property string) []string {
 	return e.leases.Observed().Values(observed.Property(property))
 }
 
-// Upgrade returns the upgrade of a broker ("kafka", "pulsar" or "rocketmq") that faultgate compare is testing, or that
-// BROKERFAULT_UPGRADE_FROM names, and reports whether there is one. Start the cluster with from.Version and from.Image,
-// and upgrade it with [Broker.RestartWith](to). In the baseline run of a comparison, from and to are equal.
+// Upgrade returns the old and new version in the upgrade of a broker ("kafka", "pulsar" or "rocketmq") that faultgate
+// compare is testing, or that BROKERFAULT_UPGRADE_FROM names, and reports whether there is one. Start the cluster with
+// from.Version and from.Image, and upgrade it with [Broker.RestartWith](to). In the baseline run of a comparison, from
+// and to are equal.
 func (e *Env) Upgrade(broker string) (from, to Change, ok bool) {
 	change := func(setting string) Change {
 		if settings.IsImage(setting) {

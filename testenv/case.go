@@ -7,8 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
-// Case declares what a test claims, where the claim comes from, and where it is
-// known to fail and to hold.
+// Case declares what a test claims, where the claim comes from, and with which versions it is known to fail or to hold.
 type Case struct {
 	// Name is "package/claim-in-short", unique in the suite.
 	Name string
@@ -16,38 +15,40 @@ type Case struct {
 	Claim string
 	// Issue is the URL of the public report, or empty.
 	Issue string
-	// Broker is the broker that the case is about, "kafka", "pulsar" or "rocketmq", for faultgate run -broker and for
-	// broker versions in KnownBad and KnownGood. If it is empty and the name of the test's package begins with one of
-	// these, that broker is used.
+	// Broker is the broker that the case is about: "kafka", "pulsar" or "rocketmq". faultgate run -broker selects cases
+	// by it, and the broker versions in KnownBad and KnownGood refer to it. Empty means the broker with whose name the
+	// test's package name begins, if any.
 	Broker string
 	// Client is the client under test, or NoClient.
 	Client Client
-	// About marks a claim whose verdict does not depend on both client and broker. faultgate compare does not run a
-	// case for a change that cannot alter its verdict, and says so.
+	// About says which versions can change the verdict: the client's, the broker's, or by default both. faultgate
+	// compare skips a case, and says so, if the compared change cannot alter its verdict.
 	About About
-	// NoFault declares that the incident needs no fault, so [Env.Inject] is rejected. Every wait is then judged, within
-	// the budget that it states. Without NoFault, a test that injects no fault ends as an environment failure.
+	// NoFault declares that the incident needs no fault, so [Env.Inject] is rejected. Every wait then counts toward the
+	// verdict, and its budget is not tripled (see [Env.Within]). Without NoFault, a test that injects no fault ends as
+	// an environment failure.
 	NoFault bool
 	// Shares declares that the test uses only uniquely named topics, groups and namespaces
 	// ([Env.UniqueName]). It may then reuse the broker of an earlier test of the package or, under
 	// faultgate, of the run. A broker is reused after a kill and restart, but not if it was left stopped, had its
 	// disk filled, or may be to blame for a failure. Without Shares or Concurrent, a test gets a dedicated broker.
 	Shares bool
-	// Concurrent declares that the test affects only its own topics, groups, namespaces and connections.
-	// It then shares a broker with other such tests concurrently, through private addresses. Faults that
-	// would hit the other tests, such as a kill, are rejected. A broker with TLS or authentication, or
-	// a Kafka before 0.10.2, is shared as with Shares.
+	// Concurrent declares that the test affects only its own topics, groups, namespaces and connections. Such tests use
+	// one broker concurrently, each through its own addresses. Faults that would hit the other tests, such as a kill,
+	// are rejected. A broker with TLS or authentication, or a Kafka before 0.10.2, is shared as with Shares.
 	Concurrent bool
 	// Cohort names a group of cases with Shares that inject and heal the same kills and restarts in the same order.
-	// Parallel tests of a cohort use one broker concurrently, through private addresses. Each such fault waits for all
-	// of them and is applied once, so the slowest test decides how long it lasts. Empty means no cohort.
+	// Parallel tests of a cohort use one broker concurrently, each through its own addresses. A kill or restart is
+	// applied once, when all tests have reached it, so the slowest test decides how long it lasts. Empty means no
+	// cohort.
 	Cohort string
-	// Help is the URL of a page with workarounds, or empty. A message that blames the client shows it,
-	// unless the failure is listed in KnownBad, a panic, or loss in a named check.
+	// Help is the URL of a page with workarounds, or empty. It is shown when the client is blamed, except for a failure
+	// that KnownBad lists, a panic, or a [Loss] in a [NamedCheck].
 	Help string
-	// KnownBad are combinations in which the claim was seen to fail. A test run with one of them fails.
+	// KnownBad lists the client and broker versions with which the claim was seen to fail. The test still runs with
+	// them, and the listed failure still fails it, unless [Combination.Open] is set.
 	KnownBad []Combination
-	// KnownGood are combinations in which the claim was seen to hold.
+	// KnownGood lists the client and broker versions with which the claim was seen to hold.
 	KnownGood []Combination
 }
 
@@ -64,7 +65,8 @@ const (
 	AboutRelease About = evidence.AboutRelease
 )
 
-// Combination is a client version and a broker version. An empty version matches any.
+// Combination is an entry of [Case.KnownBad] or [Case.KnownGood]: a client version and a broker version. An empty
+// version matches any.
 type Combination struct {
 	Client string `json:"client,omitempty"`
 	Broker string `json:"broker,omitempty"`
@@ -72,13 +74,14 @@ type Combination struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Helps is the workaround for these versions. Empty means that there is none.
 	Helps string `json:"helps,omitempty"`
-	// Fails is the claim of the one wait that fails, as it is given to Within, Holds or Recovers. A combination with
-	// Open needs Fails or Check, because a failure elsewhere counts as a new failure. This wait's budget is not scaled.
+	// Fails names the one wait that is known to fail, by the claim text given to Within, Holds or Recovers.
+	// BROKERFAULT_SCALE does not extend that wait's budget. An entry with Open needs Fails or Check, because a failure
+	// of another wait counts as new.
 	Fails string `json:"fails,omitempty"`
-	// Open marks a bug that no release fixes, or whose fix go.mod does not select. Its text says so, and where the bug
-	// is reported. The test runs and its verdict is recorded, but a claim that fails as listed is reported as skipped,
-	// so that an unfixed bug does not keep a suite red. A claim that holds although it is listed fails, because the
-	// entry is wrong.
+	// Open, if not empty, marks a bug that no release fixes, or whose fix go.mod does not select. The text says which,
+	// and where the bug is reported. The test runs and its verdict is recorded, but the listed failure skips the test
+	// instead of failing it, so that an unfixed bug does not keep a suite red. If the claim holds, the test fails,
+	// because the entry is wrong.
 	Open string `json:"open,omitempty"`
 	// Sometimes marks a flaky failure: the claim may fail or hold.
 	// It needs Check or Fails.
@@ -92,12 +95,11 @@ type Combination struct {
 	// the listed failure. Otherwise it ends there.
 	Symptom Symptom `json:"symptom,omitempty"`
 	// Versions is the range of affected client versions: ">=v1.19.0 <v1.22.4", with "||" between several intervals. It
-	// must contain Client, the version that was tested. The others are inferred, so the test passes if the claim holds
-	// with one of them. Empty means only Client.
+	// must contain Client, the version that was tested. The other versions are only assumed to fail, so with them the
+	// test passes if the claim holds. Empty means only Client.
 	Versions string `json:"versions,omitempty"`
 }
 
-// private converts the case to the type that the internal packages use.
 func (c Case) private() *subject.Case {
 	convert := func(all []Combination) (converted []evidence.Combination) {
 		if all != nil {
@@ -121,13 +123,13 @@ type Client struct {
 	// Module is the module path. For a wrapper it is the wrapper's module, or its package if it is part of
 	// the service. Results then also name the library that the wrapper is built on.
 	Module string
-	// Symbol is any function of the module, or a value of one of its types that has methods.
+	// Symbol is any function of the module, such as kgo.NewClient, or a value of one of its types that has methods.
 	Symbol any
 
 	none, program bool
 }
 
-// Program returns the client of a test that runs another program, of which only the name is known.
+// Program returns the [Client] for a test of an external program, which is identified only by its name.
 func Program(name string) Client { return Client{Module: name, program: true} }
 
 // NoClient is for a test that speaks the broker's protocol itself, so every failed claim is blamed on the broker.

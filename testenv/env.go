@@ -34,7 +34,7 @@ type Env struct {
 	c        *subject.Case
 	settings settings.Settings
 
-	// Each of these owns a part of the test's state. None of them can end the test.
+	// Each of these fields owns a part of the test's state. None of them can end the test.
 	scope  *scope.Scope
 	leases *lease.Set
 	faults lifecycle.Faults
@@ -45,8 +45,8 @@ type Env struct {
 	holder *holder
 }
 
-// New begins a case. It fails the test if a setting is invalid. Unlike in an [Incident], a fault that does not affect
-// the client, or a recovery that the links do not see, causes at most a warning.
+// New begins a case, and fails the test if a setting is invalid. It is more lenient than [Incident]: it at most warns
+// if a fault does not affect the client, or if the client's traffic does not confirm a recovery.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
 	e := newEnv(t, c)
@@ -60,7 +60,6 @@ func New(t testing.TB, c Case) *Env {
 	return e
 }
 
-// newEnv creates the Env's components and connects them.
 func newEnv(t testing.TB, c Case) *Env {
 	e := &Env{t: t, c: c.private()}
 	if suite, is := t.(hooks.Suite); is {
@@ -131,7 +130,6 @@ func (e *Env) begin() {
 	}
 }
 
-// endIf ends the test if reason is not nil.
 func (e *Env) endIf(reason error) {
 	if reason == nil {
 		return
@@ -167,7 +165,7 @@ func (e *Env) UniqueName(name string) string {
 	return name + "-" + strings.ToLower(rand.Text()[:8])
 }
 
-// Full reports whether the profile is "full", which uses the timings of the original incidents.
+// Full reports whether BROKERFAULT_PROFILE is "full", which asks for the timings of the original incidents.
 func (e *Env) Full() bool { return e.settings.Profile == "full" }
 
 // ByProfile returns full if [Env.Full] is true, and fast otherwise.
@@ -187,16 +185,15 @@ func (e *Env) Go(f func(ctx context.Context)) {
 }
 
 // CloseAtEnd registers a client to be closed at the end, before the brokers are stopped. A close that does not return
-// within 10 s is logged and abandoned. A nil function is ignored. A probe may call CloseAtEnd too, so that a witness
-// whose Close hangs still gives a result.
+// within 10 s is logged and abandoned. A nil function is ignored. A probe may call CloseAtEnd too, so that the probe of
+// [Env.Witness] returns even if its client's Close hangs.
 func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	if closeClient != nil {
 		e.scope.CloseAtEnd(name, closeClient)
 	}
 }
 
-// NotRun ends the test with the verdict "not run" and the reason. With
-// BROKERFAULT_REQUIRE=1 that is a failure.
+// NotRun ends the test with the verdict "not run" and the reason. With BROKERFAULT_REQUIRE=1 the test fails instead.
 func (e *Env) NotRun(format string, args ...any) {
 	e.t.Helper()
 	if e.settings.Require && !e.settings.List {

@@ -14,60 +14,57 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Fault describes a failure to inject: how to apply it, how to verify that it took effect, and how
-// to undo it.
+// Fault describes a failure to inject: how to apply it, how to verify that it took effect, and how to undo it. A
+// one-shot fault is a single event, such as a restart, and needs no undoing.
 type Fault struct {
 	// Name says what is wrong while it lasts: "the backlog quota is exceeded".
 	Name string
-	// Apply injects it.
+	// Apply injects the fault.
 	Apply func(ctx context.Context) error
-	// Bites is the proof: it succeeds once the fault has taken effect. It must be able to fail; a fault without proof
-	// is rejected. If it returns a connection, admin call or context error, the report says that the proof could not
-	// run; any other error means that the fault had no effect.
+	// Bites verifies the fault: it succeeds once the fault has taken effect. It is required, and must be able to fail.
+	// After a connection, admin call or context error, the report says that the verification could not run; any other
+	// error means that the fault had no effect.
 	Bites Probe
 	// BitesWithin is the time limit of Apply and, separately, of Bites. Zero means 30 s.
 	BitesWithin time.Duration
-	// Heal undoes it; nil means that the fault needs no undoing. It is retried for up to three and a half minutes,
+	// Heal undoes the fault; nil means that it needs no undoing. Heal is retried for up to three and a half minutes,
 	// because a broker that has just restarted may reject an administrative call at first.
 	Heal func(ctx context.Context) error
-	// Met succeeds once the fault has affected the client under test. It is only for a fault whose effect the links
-	// cannot see, such as a new partition. With nil, the client has to lose a connection, wait, or get an error
-	// response.
+	// Met succeeds once the fault has affected the client under test. Set it only if the effect does not show in the
+	// client's traffic, as with a new partition. With nil, the client counts as affected once it loses a connection,
+	// has to wait, or gets an error response.
 	Met Probe
 
 	// hits selects the nodes whose links show the fault's effect on clients. It is nil for other faults.
 	hits *Broker
-	// freezes says that those nodes stop responding, and keep their connections.
+	// freezes says that the nodes in hits stop responding, and keep their connections.
 	freezes bool
-	// slows says that those nodes respond, but slowly.
+	// slows says that the nodes in hits respond, but slowly.
 	slows bool
 	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
 	causesErrors bool
 	// effect, if it is not nil, returns the fault's own record of how it affected the client, or "".
-	effect func() string
-	// duration is set by For.
+	effect   func() string
 	duration time.Duration
-	// harms says that a broker no longer matches its spec, even after the fault is healed.
+	// harms says that the broker no longer matches its spec, even after the fault is healed.
 	harms bool
-	// ofBroker says that it hits all clients of the broker, and so every test that uses it.
+	// ofBroker says that the fault hits all clients of the broker, including other tests.
 	ofBroker bool
-	// ofLinks says that it hits only connections or frames, and so moves no leader.
+	// ofLinks says that the fault hits only connections or frames, and so moves no leader.
 	ofLinks bool
 	// followUps are the functions passed to Then. In a cohort, the tests that do not apply the fault call them too.
 	followUps []func(ctx context.Context) error
-	// avoidable says that a new connection or a retry passes while it is active.
+	// avoidable says that a new connection or a retry succeeds while the fault is active.
 	avoidable bool
-	// lasting says that it stays until the clean-up.
-	lasting bool
-	// endsUnhealed says that the clean-up need not heal it: a killed broker would be started only to
-	// be stopped.
+	lasting   bool
+	// endsUnhealed says that the clean-up need not heal the fault: a killed broker would be started only to be stopped.
 	endsUnhealed bool
 }
 
-// Then returns a copy of the fault that calls start after the fault is applied and before its proof. Use it to make the
-// client call that a network or frame fault should hit. start must not wait for anything that the fault blocks, so run
-// a blocking call with [Env.Go]. If start takes longer than the budget of the next [Env.Recovers] after such a fault,
-// it may have hidden a stall, and the case has no verdict.
+// Then returns a copy of the fault that calls start after Apply and before Bites. Use it to make the client call that a
+// fault of the network or of single requests should hit. start must not wait for anything that the fault blocks, so run
+// a blocking call with [Env.Go]. With such a fault, the case has no verdict if start takes longer than the budget of
+// the next [Env.Recovers], because start may have hidden a stall.
 func (f Fault) Then(start func(ctx context.Context) error) Fault {
 	apply := f.Apply
 	if apply == nil || start == nil {
@@ -99,15 +96,15 @@ func (t *followUpTimer) start() (stop func()) {
 }
 
 // Lasting returns a copy of the fault that stays active until the cleanup heals it, so other brokers or the client have
-// to compensate for it. The clock of [Env.Recovers] starts at the injection, and clients are judged while the fault is
-// active.
+// to compensate for it. The clock of [Env.Recovers] starts at the injection, and clients have to recover while the
+// fault is active.
 func (f Fault) Lasting() Fault {
 	f.lasting, f.duration = f.Heal != nil, 0
 	return f
 }
 
-// For returns the fault with a duration: [Env.Inject] lets it last that long after its proof, heals it, and only
-// then returns. BROKERFAULT_SCALE does not change the duration.
+// For returns the fault with a duration: [Env.Inject] keeps it active for d after it has taken effect, heals it, and
+// only then returns. BROKERFAULT_SCALE does not change the duration.
 func (f Fault) For(d time.Duration) Fault {
 	f.duration, f.lasting = d, false
 	return f
@@ -116,10 +113,9 @@ func (f Fault) For(d time.Duration) Fault {
 // isRepeatable reports whether the fault is known to be injectable again after it has ended.
 func (f Fault) isRepeatable() bool { return (f.ofLinks || f.hits != nil) && !f.lasting && !f.harms }
 
-// budget returns BitesWithin or its default.
 func (f Fault) budget() time.Duration { return cmp.Or(f.BitesWithin, 30*time.Second) }
 
-// stepsOf converts a fault for package lifecycle, without the function that reads its effects.
+// stepsOf converts a fault for package lifecycle, leaving Read unset.
 func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 	steps := lifecycle.Fault{
 		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
@@ -141,7 +137,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 	return steps
 }
 
-// with returns the fault with the steps that a broker's package has for it.
+// with returns the fault with the functions that apply, verify and heal it.
 func (f Fault) with(s fault.Steps) Fault {
 	f.Apply, f.Bites, f.Heal, f.effect = s.Apply, s.Proof, s.Heal, s.Effect
 	return f

@@ -9,7 +9,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// onLinks returns a fault of the selected links.
 func (b *Broker) onLinks(name string, steps fault.Steps) Fault {
 	return Fault{Name: name, ofLinks: true, hits: b}.with(steps)
 }

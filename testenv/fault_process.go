@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// changeLimit is ample for a stop and a start of nodes.
+// changeLimit is enough time to stop and start nodes.
 const changeLimit = lease.ReadyLimit + 2*lease.StopGrace
 
 // takeDown returns a fault that ends the selected nodes, and heals by starting them.
@@ -62,8 +62,8 @@ func (b *Broker) Pause() Fault {
 	return Fault{Name: b.nodes.Name() + " is paused", ofBroker: true, hits: b, freezes: true}.with(b.nodes.Pause())
 }
 
-// Change is the new version or configuration for [Broker.RestartWith]. All fields apply to the broker's original spec,
-// not to an earlier change.
+// Change is the new version or configuration for [Broker.RestartWith]. It is relative to the spec that the broker was
+// first started with, not to an earlier Change.
 type Change struct {
 	// Version is the new version. Empty keeps the original version.
 	Version string
@@ -101,7 +101,7 @@ func (b *Broker) RestartWith(c Change) Fault {
 // It needs a broker that runs in a container with a DataLimit. It is rejected for any other broker, so that it never
 // fills the host's disk.
 //
-// The proof does not depend on how the broker reacts. A broker that exits because its disk is full, as Kafka does when
+// The fault takes effect however the broker reacts. A broker that exits because its disk is full, as Kafka does when
 // its only log directory fails, does not end the test. Heal this fault, then inject [Broker.Restart] to start the
 // broker.
 func (b *Broker) FillDisk() Fault {

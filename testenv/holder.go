@@ -56,7 +56,6 @@ func (h *holder) Try(call func()) (err error) {
 	return nil
 }
 
-// Leases returns the holder's clusters.
 func (h *holder) Leases() *lease.Set { return h.leases }
 
 // Begin returns the injection of a fault, without applying it.

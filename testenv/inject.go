@@ -16,13 +16,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
-// Injected is a fault that has been injected.
+// Injected is the handle that [Env.Inject] returns, for keeping a fault active and healing it.
 type Injected struct {
 	env  *Env
 	life *lifecycle.Injection
 }
 
-// Inject injects a fault and returns once it is proven to have taken effect. A fault that does not take effect fails
+// Inject injects a fault and returns once it has taken effect ([Fault.Bites]). A fault that does not take effect fails
 // the test, because the test would prove nothing.
 func (e *Env) Inject(f Fault) *Injected {
 	e.t.Helper()
@@ -43,7 +43,6 @@ func (e *Env) Inject(f Fault) *Injected {
 	return i
 }
 
-// checkFor returns an error if a case cannot inject the fault.
 func (f Fault) checkFor(c *subject.Case) error {
 	var why string
 	switch {
@@ -92,7 +91,8 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	return i
 }
 
-// stepsOf returns the steps of a fault, with the function that reads its effects if the client is judged.
+// stepsOf converts a fault for package lifecycle. If the fault must be seen to affect the client, it adds Read, which
+// samples the client's traffic and calls.
 func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 	steps := e.holder.stepsOf(f)
 	if e.judge.JudgesClient() {
@@ -107,7 +107,7 @@ func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 	return steps
 }
 
-// apply applies the fault, calls the functions of Then, and waits for the proof.
+// apply applies the fault, calls the functions of Then, and waits for Bites.
 func (i *Injected) apply(f Fault) error {
 	e := i.env
 	ctx, budget := e.Context(), e.settings.Scaled(f.budget())
@@ -155,8 +155,7 @@ func (i *Injected) Last(d time.Duration) {
 	}
 }
 
-// Heal undoes the fault; a second call does nothing. The clock of Recovers
-// starts when it returns.
+// Heal undoes the fault; a second call does nothing. The clock of [Env.Recovers] starts when Heal returns.
 func (i *Injected) Heal() {
 	e := i.env
 	e.t.Helper()
@@ -185,7 +184,7 @@ func (e *Env) healAfterStall() {
 	}
 }
 
-// healActive heals the active faults that meet a condition, the latest first.
+// healActive heals the matching faults, the latest first.
 func (e *Env) healActive(condition func(*lifecycle.Injection) bool) {
 	e.t.Helper()
 	for _, i := range slices.Backward(e.faults.All()) {

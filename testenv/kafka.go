@@ -38,8 +38,8 @@ type KafkaSpec struct {
 	// Security configures TLS and authentication. The zero value disables both.
 	Security KafkaSecurity
 	// HostNames makes the brokers advertise host names, which only [Resolver] resolves, in place of 127.0.0.1.
-	// [Kafka.MoveHosts] and [Kafka.FailLookups] need it. It needs Kafka 0.11, and a Concurrent case has the
-	// cluster to itself.
+	// [Kafka.MoveHosts] and [Kafka.FailLookups] need it. It needs Kafka 0.11. The cluster is then not used
+	// concurrently, even with [Case.Concurrent].
 	HostNames bool
 	// Authorizer makes the brokers enforce ACLs, which [Kafka.Revoke] needs. Everything without an ACL is
 	// allowed. It needs Kafka 2.4.
@@ -84,7 +84,8 @@ func (k *Kafka) Connections() int {
 	return made
 }
 
-// Node returns one broker of the cluster, with faults that hit it alone. Its ID counts from 1, unless the cluster is attached.
+// Node returns one broker of the cluster, with faults that hit it alone. IDs count from 1, unless the cluster is
+// attached ([Env.AttachKafka]).
 func (k *Kafka) Node(id int) *Broker {
 	k.holder.Helper()
 	if k.nodes.IsAbsent(kafka.NodeName(id)) {
@@ -122,8 +123,8 @@ func (k *Kafka) Leader(ctx context.Context, topic string, partition int) (int, e
 	return k.control.Leader(ctx, topic, partition)
 }
 
-// Leaderless returns a probe that succeeds when every running broker reports a partition without a leader. The brokers
-// learn this one after the other.
+// Leaderless returns a probe that succeeds when every running broker reports that the partition has no leader. The
+// brokers learn this at different times.
 func (k *Kafka) Leaderless(topic string, partition int) Probe {
 	return k.control.Leaderless(topic, partition)
 }

@@ -66,10 +66,9 @@ func (k *Kafka) keepFormer(former *link.Link) {
 	k.other.former = append(k.other.former, former)
 }
 
-// Redirect returns the fault of a reused IP address or a wrong DNS record: the connections to an
-// address are reset, and new ones reach the broker to, which is a [Kafka.Node] of this or another
-// cluster. The address is [Kafka.Bootstrap], or a current or former address of a broker. Healing
-// resets the connections again.
+// Redirect returns the fault of a reused IP address or a wrong DNS record: connections to address are reset, and new
+// ones reach another broker. address is [Kafka.Bootstrap], or a current or former address of a broker. to is a
+// [Kafka.Node] of this or another cluster. Healing resets the connections again.
 func (k *Kafka) Redirect(address string, to *Broker) Fault {
 	k.holder.Helper()
 	from := k.linkAtAddress(address)
@@ -89,7 +88,6 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 	return Fault{Name: name}.with(lease.Redirect(address, from, target))
 }
 
-// linkAtAddress returns nil for an address that does not belong to the cluster.
 func (k *Kafka) linkAtAddress(address string) *link.Link {
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()

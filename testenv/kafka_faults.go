@@ -11,17 +11,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
-// AddBroker returns a one-shot fault: one of [KafkaSpec.Spares], or a removed broker, joins the
-// cluster. It takes effect once every broker lists it. It has no partitions until [Kafka.Reassign].
-// It needs Kafka 2.4.
+// AddBroker returns a one-shot fault: one of [KafkaSpec.Spares], or a removed broker, joins the cluster. It takes
+// effect once every broker lists the new one, which has no partitions until [Kafka.Reassign]. It needs Kafka 2.4.
 func (k *Kafka) AddBroker(id int) Fault {
 	k.requireOwn("AddBroker")
 	return changeOfMembers(kafka.NodeName(id)+" is added", k.control.AddBroker(id))
 }
 
-// RemoveBroker returns a one-shot fault: a broker's replicas move to the other brokers, and it shuts
-// down and becomes a spare. It takes effect once no broker lists it and its address refuses
-// connections. It needs Kafka 2.4, and from 3.3 on [KafkaSpec.DedicatedController].
+// RemoveBroker returns a one-shot fault: a broker hands its replicas to the others, shuts down and becomes a spare. The
+// fault takes effect once that broker is no longer in the metadata and refuses connections. It needs Kafka 2.4, and
+// from 3.3 on [KafkaSpec.DedicatedController].
 func (k *Kafka) RemoveBroker(id int) Fault {
 	k.requireOwn("RemoveBroker")
 	return changeOfMembers(kafka.NodeName(id)+" is removed", k.control.RemoveBroker(id))
@@ -35,10 +34,9 @@ func (k *Kafka) RotateBrokers() Fault {
 	return changeOfMembers("all brokers are rotated", k.control.RotateBrokers())
 }
 
-// ReplaceBroker returns a one-shot fault: a broker is killed and returns with an empty disk, under
-// the same ID and address. It takes effect once the broker has started without logs and has rejoined
-// every ISR. It needs Kafka 2.4, a second replica of each of its partitions, and a controller quorum
-// without it.
+// ReplaceBroker returns a one-shot fault: a broker is killed and returns with an empty disk, under the same ID and
+// address. It takes effect once the broker has started without logs and has rejoined every ISR. It needs Kafka 2.4, a
+// second replica of each of the broker's partitions, and a controller quorum without that broker.
 func (k *Kafka) ReplaceBroker(id int) Fault {
 	k.requireOwn("ReplaceBroker")
 	return changeOfMembers(kafka.NodeName(id)+" is replaced with an empty disk", k.control.ReplaceBroker(id))
@@ -55,9 +53,10 @@ func changeOfMembers(name string, steps fault.Steps) Fault {
 	return Fault{Name: name, ofBroker: true, harms: true, BitesWithin: changeLimit}.with(steps)
 }
 
-// Reassign returns a one-shot fault: the partitions of a topic, from 0 on, move to these brokers. It
-// takes effect once every broker reports the new replicas with a full ISR, and the former leaders reject requests.
-// A leader that remains a replica keeps leading until [Kafka.ElectPreferred]. It needs Kafka 2.4.
+// Reassign returns a one-shot fault: a topic's partitions move to other brokers, given as one list of IDs for each
+// partition, from 0 on. It takes effect once every broker reports the new replicas with a full ISR, and the former
+// leaders reject requests. A leader that remains a replica keeps leading until [Kafka.ElectPreferred]. It needs Kafka
+// 2.4.
 func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 	k.requireOwn("Reassign")
 	f := k.withErrors(fmt.Sprintf("%q is reassigned to %v", topic, partitions), k.control.Reassign(topic, partitions...))
@@ -88,29 +87,28 @@ func (k *Kafka) ElectUnclean(topic string, partition int, write func(ctx context
 
 // ExpireRecords returns a one-shot fault: all records of a topic are deleted, as by retention. It takes effect if the
 // start of a partition has moved. Only a consumer that is behind is affected, so block the consumer first, for example
-// with [Broker.Cut]. A numbered topic then requires only the later messages. It needs Kafka 2.4.
+// with [Broker.Cut]. A topic of package numbered then requires only the later messages. It needs Kafka 2.4.
 func (k *Kafka) ExpireRecords(topic string) Fault {
 	k.requireOwn("ExpireRecords")
 	return k.withErrors(fmt.Sprintf("the records of %q expire", topic), k.control.ExpireRecords(topic))
 }
 
 // AddPartitions returns a one-shot fault: a topic gets n more partitions. It takes effect once every broker reports
-// their leaders, and those serve clients. A client gets no error, and learns of the partitions from its next metadata or
-// assignment, so set the fault's Met. A numbered topic is rejected. It needs Kafka 2.4.
+// their leaders, and the leaders serve clients. A client gets no error, and learns of the partitions from its next
+// metadata or assignment, so set [Fault.Met]. A topic of package numbered is rejected. It needs Kafka 2.4.
 func (k *Kafka) AddPartitions(topic string, n int) Fault {
 	k.requireOwn("AddPartitions")
 	return Fault{Name: fmt.Sprintf("partitions are added to %q%s", topic, k.nodes.Suffix())}.with(k.control.AddPartitions(topic, n))
 }
 
-// withErrors returns a fault that clients notice by an error response.
 func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
 	return Fault{Name: name + k.nodes.Suffix(), causesErrors: !k.control.Opaque()}.with(steps)
 }
 
 // MoveLeaders returns a one-shot fault: every partition of a topic gets another leader, as before a broker's
 // maintenance. Without placements, the next replica leads, or another broker if there is only one replica. Otherwise
-// the partitions, from 0 on, get these replicas, of which the first leads. The fault takes effect once the new leaders
-// serve clients and the former ones reject them. It needs two brokers and Kafka 2.4.
+// placements lists the replicas of each partition, from 0 on, with the leader first. The fault takes effect once the
+// new leaders serve clients and the former ones reject them. It needs two brokers and Kafka 2.4.
 func (k *Kafka) MoveLeaders(topic string, placements ...[]int) Fault {
 	k.requireOwn("MoveLeaders")
 	return k.withErrors("every partition gets another leader", k.control.MoveLeaders(topic, placements...))
@@ -142,7 +140,7 @@ func (k *Kafka) Rebalance(group string) Fault {
 // as soon as all members have joined, so none finishes. Healing removes the member.
 //
 // In a group of KIP-848, no member can block a rebalance. There, the member repeatedly takes its partitions and leaves,
-// and the fault takes effect when it has them for the second time. The limits of [Kafka.Rebalance] apply.
+// and the fault takes effect when it has taken them twice. The limits of [Kafka.Rebalance] apply.
 func (k *Kafka) KeepRebalancing(group string) Fault {
 	return k.withMember("the group keeps rebalancing", group, true)
 }
@@ -155,7 +153,7 @@ func (k *Kafka) EvictMembers(group string) Fault {
 }
 
 func (k *Kafka) withMember(name, group string, restarts bool) Fault {
-	// A client in the group has looked it up through the links, but the links cannot always see that.
+	// A member has looked the group up through the links, but they cannot always see that request.
 	mayBeOfClient := func() bool {
 		return k.control.Opaque() || k.holder.Case.Client.IsNone || slices.Contains(k.holder.leases.Observed().Values("group"), group)
 	}

@@ -43,7 +43,7 @@ func (f KafkaFrames) Only(n int) KafkaFrames {
 }
 
 // Of selects only the frames that list a topic, by its name or its ID. [Kafka.Fail] then fails only that topic, and the
-// other faults hit the whole frame. A request in a version that the build's kmsg does not know passes.
+// other faults hit the whole frame. A request is not selected if the build's kmsg package does not know its version.
 //
 // A Fetch request matches every topic in its fetch session (KIP-227), and a session error affects them all.
 func (f KafkaFrames) Of(topic string) KafkaFrames {
@@ -78,18 +78,19 @@ func (k *Kafka) Lose(f KafkaFrames) Fault { return k.frames(f, "lost", framing.L
 func (k *Kafka) Truncate(f KafkaFrames) Fault { return k.frames(f, "truncated", framing.Truncate()) }
 
 // Fail makes requests fail with an error code, such as kerr.NotCoordinator.Code. With [KafkaRequests] the broker does
-// not apply them. With [KafkaResponses] it does, and its response is replaced. The fault takes effect when a request
-// has failed.
+// not apply them. With [KafkaResponses] the broker applies them, and its response is replaced. The fault takes effect
+// when a request has failed.
 //
 // A code that no broker sends in that situation is rejected, with a list of the valid ones. Requests that cannot get
-// the code, such as a Produce with acks=1 for NOT_ENOUGH_REPLICAS, pass and are not counted for Only. So do requests in
-// a version that the build's kmsg does not know. If no other request comes, the fault's error says why they were
-// skipped. Fail needs Kafka 0.10.
+// the code, such as a Produce with acks=1 for NOT_ENOUGH_REPLICAS, are forwarded unchanged and not counted for Only. So
+// are requests in a version that the build's kmsg package does not know. If no other request comes, the fault's error
+// says why they were skipped. Fail needs Kafka 0.10.
 func (k *Kafka) Fail(f KafkaFrames, code int16) Fault { return k.fail(f, code, nil) }
 
-// OmitLeaderEpochs gives every partition the leader epoch -1 in Metadata responses, as Redpanda does while it knows no
-// leader. The leaders stay, and there is no error. A client needs that epoch to detect a truncated log (KIP-320). The
-// fault takes effect when a response has lost an epoch, which needs Kafka 2.1 and a client that refreshes its metadata.
+// OmitLeaderEpochs returns a fault that gives every partition the leader epoch -1 in Metadata responses, as Redpanda
+// does while it knows no leader. The leaders stay, and there is no error. A client needs that epoch to detect a
+// truncated log (KIP-320). The fault takes effect when a response has lost an epoch, which needs Kafka 2.1 and a client
+// that refreshes its metadata.
 func (k *Kafka) OmitLeaderEpochs() Fault {
 	return k.frames(KafkaRequests(kmsg.Metadata.Int16()), "served without leader epochs", framing.Edit(frames.OmitLeaderEpochs))
 }
@@ -116,13 +117,12 @@ func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Faul
 	return Fault{Name: name, ofLinks: true}.with(k.control.OnFrames(kafka.Frames(f), become, action))
 }
 
-// Requests returns how many requests with this API key have reached the links since the start. That includes the
-// harness's metadata probes for readiness and for the proofs of a kill, a pause, a cut and a restart. It omits TLS
-// traffic that the links do not decrypt.
+// Requests returns how many requests with this API key have reached the harness's proxies since the start. That
+// includes the Metadata requests with which the harness checks readiness and verifies [Broker.Kill], [Broker.Pause],
+// [Broker.Cut] and [Broker.Restart]. It omits TLS traffic that the proxies do not decrypt.
 func (k *Kafka) Requests(key int16) int { return int(k.control.Wire.Seen(int(key), link.Up)) }
 
-// Answers returns how many responses to requests with this API key have reached the links since the start, including
-// responses to the harness's probes. It omits TLS traffic that the links do not decrypt.
+// Answers is like [Kafka.Requests], but counts the responses.
 func (k *Kafka) Answers(key int16) int { return int(k.control.Wire.Seen(int(key), link.Down)) }
 
 // String describes the selection: "response 2 to Metadata".
@@ -138,7 +138,7 @@ func (f KafkaFrames) String() string {
 }
 
 // WatchTopics returns a function that lists the topics whose metadata clients request from now until the test ends. It
-// omits TLS traffic that the links do not decrypt.
+// omits TLS traffic that the harness does not decrypt.
 func (k *Kafka) WatchTopics() func() []string {
 	var seen sync.Map
 	if match, err := k.control.Match(kafka.Frames{Key: kmsg.Metadata.Int16()}); err == nil {

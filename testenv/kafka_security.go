@@ -92,8 +92,8 @@ func (k *Kafka) ChangePassword() Fault {
 }
 
 // RefuseLogins returns a fault that deletes the clients' user. It needs SCRAM. It takes effect once every broker
-// rejects the user's authentication. Healing adds the user again, with the same password. Open connections are treated
-// as with ChangePassword.
+// rejects the user's authentication. Healing adds the user again, with the same password. Open connections are not
+// affected until they reauthenticate.
 func (k *Kafka) RefuseLogins() Fault {
 	k.requireOwn("RefuseLogins")
 	return Fault{Name: k.nodes.Name() + " refuses logins"}.with(k.control.RefuseLogins())
@@ -101,9 +101,9 @@ func (k *Kafka) RefuseLogins() Fault {
 
 // RejectReauthentication returns the fault of a broker that rejects one reauthentication (KIP-368), as Amazon MSK does
 // with credentials that are about to expire. Until it is healed, it also rejects a client that presents the same token
-// or PLAIN password again. The link corrupts the request, so the broker itself responds with SASL_AUTHENTICATION_FAILED
-// and closes the connection. The brokers need connections.max.reauth.ms in [KafkaSpec.Config]. The fault takes effect
-// when a client that is in use reauthenticates, within two minutes.
+// or PLAIN password again. The harness corrupts the request, so the broker itself responds with
+// SASL_AUTHENTICATION_FAILED and closes the connection. The brokers need connections.max.reauth.ms in
+// [KafkaSpec.Config]. The fault takes effect when a client that is in use reauthenticates, within two minutes.
 func (k *Kafka) RejectReauthentication() Fault {
 	f := Fault{Name: "a reauthentication is rejected" + k.nodes.Suffix(), ofLinks: true, BitesWithin: 2 * time.Minute}
 	return f.with(k.control.RejectReauthentication())

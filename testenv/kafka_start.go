@@ -70,7 +70,6 @@ func (h *holder) StartKafka(spec KafkaSpec) (*Kafka, error) {
 	return k, nil
 }
 
-// newKafka returns a handle that has no cluster yet.
 func newKafka(h *holder) *Kafka {
 	c := &kafka.Cluster{Wire: frames.New(), Security: new(kafka.Security)}
 	h.observe((*observed.Clients).WatchKafka, c.Wire)
@@ -167,9 +166,9 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 	}, nil
 }
 
-// inspect installs the layers of a link. From the client to the broker, they are the tally, the record of request
-// versions, frame faults, the cache of lookups and the rewriting of addresses. Private links always terminate TLS,
-// because they have to rewrite.
+// inspect installs the layers of a link. From the client to the broker, they count traffic, record request versions,
+// inject frame faults, cache lookups and rewrite addresses. Private links always terminate TLS, because they have to
+// rewrite.
 func (k *Kafka) inspect(_ string, l *link.Link) {
 	c, leases := k.control, k.holder.leases
 	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(c.Wire.At(l)), rewrite.Kafka(k.nodes.Routes()))

@@ -36,8 +36,8 @@ type PulsarSpec struct {
 	Config map[string]string
 	// Security configures TLS and authentication. The zero value disables both.
 	Security PulsarSecurity
-	// Proxy runs a Pulsar proxy in front of the brokers, in a further JVM. Clients can reach nothing else: see
-	// [Pulsar.Proxy]. It cannot be combined with TLS. ProxyConfig holds settings of its proxy.conf.
+	// Proxy runs a Pulsar proxy ([Pulsar.Proxy]) in a further JVM, and clients reach the brokers only through it. It
+	// cannot be combined with TLS. ProxyConfig holds settings of its proxy.conf.
 	Proxy       bool
 	ProxyConfig map[string]string
 	// ProxyVersion is the proxy's release. Empty means the brokers' release, but 3.0.2 runs with proxy 3.0.0, because
@@ -67,8 +67,8 @@ type Pulsar struct {
 // Version returns the version that the broker was originally started with, or "attached".
 func (p *Pulsar) Version() string { return p.version }
 
-// ServiceURL returns the URL for clients. It lists the links in front of the brokers, separated by commas. Restarts do
-// not change it.
+// ServiceURL returns the URL for clients. It lists the harness's proxies in front of the brokers, separated by commas.
+// Restarts do not change it.
 func (p *Pulsar) ServiceURL() string {
 	scheme := "pulsar://"
 	if p.security.TLS {
@@ -102,9 +102,9 @@ func (p *Pulsar) control() pulsar.Cluster {
 	return pulsar.Cluster{Target: p.selection(), Topology: p.topology, Security: p.security}
 }
 
-// Admin calls the broker's admin interface, bypassing the link. body and response may be nil;
-// both are JSON. A status other than 2xx is an error with the broker's message. In a cluster,
-// the call goes to a running broker and follows its redirects.
+// Admin calls the broker's admin interface, unaffected by network faults. body and response may be nil; both are JSON.
+// A status other than 2xx is an error with the broker's message. In a cluster, the call goes to a running broker and
+// follows its redirects.
 func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response any) error {
 	ctx, cancel := context.WithTimeout(ctx, p.nodes.Scaled(pulsar.AdminLimit))
 	defer cancel()
@@ -116,9 +116,9 @@ func (p *Pulsar) Admin(ctx context.Context, method, path string, body, response 
 
 // PulsarQuota is a backlog quota of a namespace. Zero means no limit.
 type PulsarQuota struct {
-	// LimitSize is in bytes.
+	// LimitSize is the largest allowed backlog, in bytes.
 	LimitSize int64
-	// LimitTime is in seconds: the age of the oldest unacknowledged message.
+	// LimitTime is the allowed age of the oldest unacknowledged message, in seconds.
 	LimitTime int
 	// Policy is producer_exception, producer_request_hold or consumer_backlog_eviction.
 	Policy string
@@ -166,8 +166,8 @@ func (p *Pulsar) ClearBacklog(ctx context.Context, topic, subscription string) e
 	return p.Admin(ctx, http.MethodPost, pulsar.TopicPath(topic)+"/subscription/"+url.PathEscape(subscription)+"/skip_all", nil, nil)
 }
 
-// PulsarTopicStats is the part of a topic's statistics that scenarios use. Its anonymous struct types are
-// frozen, because a new field would change their identity. Use [Pulsar.Admin] to read other statistics.
+// PulsarTopicStats is the part of a topic's statistics that scenarios use. Its anonymous structs will not gain fields,
+// because that would change their Go types. Use [Pulsar.Admin] to read other statistics.
 type PulsarTopicStats struct {
 	BacklogSize   int64      `json:"backlogSize"`
 	Publishers    []struct{} `json:"publishers"`
@@ -198,14 +198,14 @@ func (p *Pulsar) Bookie(id int) *Broker { return p.part(pulsar.BookieName(id)) }
 // MetadataStore returns the ZooKeeper of a cluster, for faults of its process.
 func (p *Pulsar) MetadataStore() *Broker { return p.part(pulsar.ZooKeeper) }
 
-// Owner returns the ID of the broker that serves a non-partitioned topic, or one partition. A topic without an owner
-// gets one. It is an error if the owner is down and has not yet lost the topic.
+// Owner returns the ID of the broker that serves a non-partitioned topic, or one partition. A topic without an owner is
+// assigned one. Owner returns an error while the topic still belongs to a broker that is down.
 func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
 	return p.control().Owner(ctx, topic)
 }
 
-// Proxy returns the proxy of [PulsarSpec.Proxy], with faults that hit it alone. All network faults and faults of
-// single frames apply between clients and proxy. [Pulsar.Node] has the faults of a broker's process behind it.
+// Proxy returns the proxy of [PulsarSpec.Proxy], with faults that hit it alone. All network faults and faults of single
+// frames apply between clients and proxy. Use [Pulsar.Node] for process faults of the brokers behind it.
 func (p *Pulsar) Proxy() *Broker {
 	p.holder.Helper()
 	if !p.topology.Proxy {

@@ -116,14 +116,14 @@ func (p *Pulsar) Truncate(c PulsarCommands) Fault {
 	return p.commands(c, "truncated", framing.Truncate())
 }
 
-// Fail makes commands fail as they can on a real broker. The code is a ServerError of PulsarApi.proto, such
-// as "ServiceNotReady", or a command with which the broker disconnects: "CLOSE_PRODUCER" or "CLOSE_CONSUMER".
-// With "CLOSE_TO_LOST_BROKER", that command names a next owner of the topic that cannot be reached (PIP-307).
-// A command of a client is not applied. A command of the broker is replaced, so the message of a failed
-// SEND_RECEIPT is stored. The fault takes effect when one command has failed.
+// Fail returns a fault that makes the selected commands fail as they can on a real broker. A selected client command is
+// not applied. A selected broker command is replaced with the failure, so after a failed SEND_RECEIPT the message is
+// stored. The fault takes effect when one command has failed.
 //
-// A disconnect also removes the producer or consumer from the broker, and PersistenceError on a send includes a
-// disconnect. A combination of command and code that no broker produces is rejected, with a list of the valid ones.
+// code is a ServerError of PulsarApi.proto, such as "ServiceNotReady", or one of three disconnects: "CLOSE_PRODUCER",
+// "CLOSE_CONSUMER", or "CLOSE_TO_LOST_BROKER", which also names an unreachable broker as the topic's next owner
+// (PIP-307). A disconnect removes the producer or consumer from the broker, and PersistenceError on a send includes
+// one. A code that no broker produces for the command is rejected, with a list of the valid ones.
 func (p *Pulsar) Fail(c PulsarCommands, code string) Fault { return p.FailTopic(c, code, "") }
 
 // FailTopic is like [Pulsar.Fail] for one topic or partition, such as "orders-partition-0"; empty means all. It accepts
@@ -141,8 +141,8 @@ func (p *Pulsar) FailTopic(c PulsarCommands, code, topic string) Fault {
 	return f
 }
 
-// Count returns how many commands of this type and direction have reached the links, including the harness's
-// handshakes. It omits TLS traffic that the links do not decrypt. An unknown type ends the test.
+// Count returns how many commands of this type and direction have reached the harness's proxies, including the
+// harness's handshakes. It omits TLS traffic that the proxies do not decrypt. An unknown type ends the test.
 func (p *Pulsar) Count(c PulsarCommands) int {
 	m, err := pulsar.Commands(c).Match(false)
 	if err != nil {
@@ -153,7 +153,8 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 }
 
 // Topics returns the sorted full names of the topics that clients have named in a type of command:
-// "PARTITIONED_METADATA", "LOOKUP", "PRODUCER" or "SUBSCRIBE". Other types have none, and TLS may hide them.
+// "PARTITIONED_METADATA", "LOOKUP", "PRODUCER" or "SUBSCRIBE". Other commands name no topic, and TLS may hide the
+// names.
 func (p *Pulsar) Topics(command string) []string { return p.topics.Of(command) }
 
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {

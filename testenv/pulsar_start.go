@@ -52,7 +52,6 @@ func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
 	return p, nil
 }
 
-// newPulsar returns a handle that has no cluster yet.
 func newPulsar(h *holder) *Pulsar {
 	p := &Pulsar{Broker: &Broker{holder: h}, wire: frames.New(), topics: new(frames.Topics)}
 	p.topics.Watch(p.wire)
@@ -136,7 +135,7 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 	}, nil
 }
 
-// inspect installs the tally, frame faults, the cache of lookups and the rewriting of addresses. Private links always
+// inspect makes a link count traffic, inject frame faults, cache lookups and rewrite addresses. Private links always
 // terminate TLS, because they have to rewrite.
 func (p *Pulsar) inspect(l *link.Link, config map[string]string) {
 	layers := rewrite.Responses(p.nodes.Plan().Cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.nodes.Routes()))

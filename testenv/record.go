@@ -25,12 +25,12 @@ func (e *Env) CountAcknowledged(n int) { e.record.Timeline().Count(n, 0) }
 // CountConsumed is like [Env.CountAcknowledged] for messages that a consumer received for the first time.
 func (e *Env) CountConsumed(n int) { e.record.Timeline().Count(0, n) }
 
-// Log returns the named client's log, an io.Writer to give to its logger. It is kept with the
-// evidence, and its lines can be counted.
+// Log returns the named client's log, an io.Writer to give to its logger. It is saved with the test's other logs, and
+// its lines can be counted.
 func (e *Env) Log(name string) *Log { return e.record.Log(name, new(Log)).(*Log) }
 
-// Log keeps the lines of a client's log. It is an io.Writer that many goroutines can write
-// to. [Env.Log] returns one that is kept with the evidence.
+// Log keeps the lines of a client's log. It is an io.Writer that many goroutines can write to. [Env.Log] returns one
+// that is saved with the test's other logs.
 type Log struct {
 	mu   sync.Mutex
 	text bytes.Buffer

@@ -58,12 +58,11 @@ type RocketMQSpec struct {
 //	"dLegerPeers": "n0-127.0.0.1:" + testenv.RocketMQFreePort
 //
 // Each broker and replica gets one such port, which is free in its runtime and does not change at a restart. The port
-// has no link, so network faults do not affect it.
+// is not proxied by the harness, so network faults do not affect it.
 const RocketMQFreePort = rocketmq.FreePortMark
 
-// RocketMQ is a running RocketMQ: a name server, a broker or several, and a gRPC proxy in
-// cluster mode, so that clients stay on the link and broker and proxy can be
-// faulted separately.
+// RocketMQ is a running RocketMQ: a name server, a broker or several, and a gRPC proxy in cluster mode. Broker and
+// proxy can thus fail separately, and clients keep using the link (see [Broker]).
 //
 // Clients of both protocols can use it. gRPC clients connect to Endpoint. Remoting clients, such as
 // github.com/apache/rocketmq-client-go, look the brokers up at NameServerAddress.
@@ -83,7 +82,8 @@ type RocketMQ struct {
 	changed atomic.Pointer[rocketmq.Login]
 }
 
-// Endpoint returns the host:port for gRPC clients, which is the link in front of the proxy. Restarts do not change it.
+// Endpoint returns the host:port for gRPC clients, which is the link (see [Broker]) in front of the proxy. Restarts do
+// not change it.
 func (r *RocketMQ) Endpoint() string { return r.link(rocketmq.Proxy, rocketmq.GRPCPort) }
 
 // Endpoints returns the addresses of all proxies, separated by semicolons, as clients take them. [RocketMQ.Endpoint]
@@ -93,8 +93,8 @@ func (r *RocketMQ) Endpoints() string {
 	return strings.Join(seq.Map(rocketmq.ProxyNames(r.proxies), address), ";")
 }
 
-// NameServerAddress returns the host:port at which remoting clients look up brokers, which is the link in front of the
-// name server. The routes that they get there lead to the links in front of the brokers. Restarts change none of these
+// NameServerAddress returns the host:port at which remoting clients look up brokers, which is the link (see [Broker])
+// in front of the name server. The routes that it returns lead to the brokers' links. Restarts change none of these
 // addresses.
 //
 // Two addresses bypass the links: the broker's address inside a message ID, and the broker's second
@@ -188,14 +188,14 @@ func (r *RocketMQ) CreateGroup(ctx context.Context, g RocketMQGroup) error {
 
 // RocketMQCommand is the content of a request or a response of the remoting protocol.
 type RocketMQCommand struct {
-	// Fields are those of its header class, such as ResetOffsetRequestHeader.
+	// Fields holds the header fields, named as in the Java header class, such as ResetOffsetRequestHeader.
 	Fields map[string]string
 	Body   []byte
 }
 
-// Admin sends the first broker a request, as mqadmin does, bypassing the links and using the harness's credentials. The
-// code is one of RocketMQ's RequestCode.java. A rejection is an error with the broker's code and remark. This resets
-// the offsets of a group:
+// Admin sends the first broker a request, as mqadmin does, with the harness's credentials and unaffected by network
+// faults. The code is one of RocketMQ's RequestCode.java. A rejection is an error with the broker's code and remark.
+// This resets the offsets of a group:
 //
 //	r.Admin(ctx, 222, testenv.RocketMQCommand{Fields: map[string]string{
 //		"topic": "orders", "group": "billing", "timestamp": "1", "isForce": "true",
@@ -247,7 +247,6 @@ func (r *RocketMQ) MinOffset(ctx context.Context, topic string, queue int) (int6
 	return admin.MinOffset(ctx, topic, queue)
 }
 
-// admin returns a client for the first broker.
 func (r *RocketMQ) admin() (rocketmq.Server, error) {
 	if r.isAttached() {
 		return rocketmq.Server{}, errOnlyProxy
@@ -284,7 +283,6 @@ func (r *RocketMQ) requested(remoting *sync.Map, method string) (names []string)
 	return slices.Compact(names)
 }
 
-// watchNames records the names in remoting requests.
 func (r *RocketMQ) watchNames() {
 	watch := func(request, field string, names *sync.Map) {
 		frameType, _, _ := frames.Type(request)

@@ -38,7 +38,7 @@ func (r *RocketMQ) ChangeSecret() Fault {
 	return Fault{Name: "the client's secret key is changed"}.with(r.control().ChangeSecret(r.login, r.changed.Store))
 }
 
-// RocketMQFrames selects requests or responses of either protocol. They are counted over all nodes and
+// RocketMQFrames selects requests or responses of gRPC or the remoting protocol. They are counted over all nodes and
 // connections of the test, from the fault's injection on.
 type RocketMQFrames struct {
 	// Request is a name in [RequestCode.java] for the remoting protocol: "PULL_MESSAGE". "SEND_MESSAGE"
@@ -48,8 +48,8 @@ type RocketMQFrames struct {
 	//
 	// [RequestCode.java]: https://github.com/apache/rocketmq/blob/develop/remoting/src/main/java/org/apache/rocketmq/remoting/protocol/RequestCode.java
 	Request string
-	// Responses selects the responses instead of the requests. For gRPC, only successful responses
-	// count, so empty polls pass.
+	// Responses selects the responses instead of the requests. For gRPC, only successful responses are selected, which
+	// excludes empty polls.
 	Responses bool
 	// Nth selects only the n-th frame, counted from 1. Zero selects all.
 	Nth int
@@ -78,7 +78,7 @@ func (f RocketMQFrames) Errors() []string {
 	return frames.Errors(f.Request, f.Responses)
 }
 
-// Hold holds frames back until the fault is healed. With remoting, later frames of the same connection
+// Hold returns a fault that holds frames back until it is healed. With remoting, later frames of the same connection
 // and direction wait behind them. It takes effect when a frame is held.
 func (r *RocketMQ) Hold(f RocketMQFrames) Fault {
 	return r.frames(f, "held", framing.Hold(), rocketmq.WaitFor(math.MaxInt64))
@@ -89,18 +89,18 @@ func (r *RocketMQ) Delay(f RocketMQFrames, d time.Duration) Fault {
 	return r.frames(f, fmt.Sprintf("delayed by %v", d), framing.Delay(d), rocketmq.WaitFor(d))
 }
 
-// Drop drops frames and keeps their connections open. It takes effect when a frame was dropped.
+// Drop returns a fault that drops frames and keeps their connections open. It takes effect when a frame was dropped.
 func (r *RocketMQ) Drop(f RocketMQFrames) Fault {
 	return r.frames(f, "dropped", framing.Drop(), rocketmq.OnCall(rawgrpc.Drop))
 }
 
-// Lose drops frames and resets their connections. It takes effect when a frame was lost.
+// Lose is like [RocketMQ.Drop], but also resets the connection of each dropped frame.
 func (r *RocketMQ) Lose(f RocketMQFrames) Fault {
 	return r.frames(f, "lost", framing.Lose(), rocketmq.OnCall(rawgrpc.Lose))
 }
 
-// Truncate delivers the first half of a response and resets its connection. With gRPC, that is half of
-// its messages, without the trailers. It takes effect when a response was truncated.
+// Truncate returns a fault that delivers the first half of a response and resets its connection. With gRPC, that is
+// half of its messages, without the trailers. It takes effect when a response was truncated.
 func (r *RocketMQ) Truncate(responses RocketMQFrames) Fault {
 	if !responses.Responses {
 		return responses.invalid("truncated", errors.New("only responses can be truncated: use RocketMQResponses"))
@@ -108,10 +108,10 @@ func (r *RocketMQ) Truncate(responses RocketMQFrames) Fault {
 	return r.frames(responses, "truncated", framing.Truncate(), rocketmq.OnCall(rawgrpc.Truncate))
 }
 
-// Fail injects an error response, such as "SYSTEM_BUSY" or "TOO_MANY_REQUESTS". Selected requests get
-// the error and are not applied. Selected responses are replaced with it, after the request was applied.
-// A code that a real broker cannot return in that situation is rejected: see [RocketMQFrames.Errors].
-// It takes effect when a request has failed.
+// Fail returns a fault that injects an error response, such as "SYSTEM_BUSY" or "TOO_MANY_REQUESTS". Selected requests
+// get the error and are not applied. Selected responses are replaced with it, after the request was applied. A code
+// that a real broker cannot return in that situation is rejected: see [RocketMQFrames.Errors]. It takes effect when a
+// request has failed.
 func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
 	become := failedWith(code, f.Responses)
 	if !slices.Contains(f.Errors(), code) {
@@ -126,7 +126,7 @@ func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
 	return r.frames(f, become, framing.Edit(frames.Fail(code)), nil)
 }
 
-// Seen returns how many of these frames have reached the test's links. It ignores Nth.
+// Seen returns how many of these frames have reached the test's links (see [Broker]). It ignores Nth.
 func (r *RocketMQ) Seen(f RocketMQFrames) int {
 	if rocketmq.Frames(f).IsGRPC() && r.intercepted != nil {
 		return r.intercepted.relay.Count(f.Request, rocketmq.Frames(f).Selects)
@@ -149,13 +149,11 @@ func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Acti
 	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(r.wire, match, become, remoting))
 }
 
-// calls returns a fault of gRPC calls.
 func (r *RocketMQ) calls(f RocketMQFrames, become string, action rocketmq.CallAction) Fault {
 	intercepted := func() *rawgrpc.Relay { return cmp.Or(r.intercepted, new(Relay)).relay }
 	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix()}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
 }
 
-// invalid returns a fault that cannot be applied.
 func (f RocketMQFrames) invalid(become string, reason error) Fault {
 	if err := rocketmq.Frames(f).Validate(); err != nil {
 		reason = err

@@ -42,7 +42,7 @@ type RelayCall struct {
 type RelayRule struct {
 	// Method is the last part of the gRPC method name.
 	Method string
-	// Matches selects the calls, and nil selects all. Unless Unmade is set, it sees each call with its responses.
+	// Matches selects the calls, and nil selects all. The call includes the server's responses, unless Unmade is set.
 	Matches func(RelayCall) bool
 	// Skip is how many matching calls are forwarded before the rule begins.
 	Skip int
@@ -82,8 +82,8 @@ func (r *RelayRule) Bites(ctx context.Context) error {
 	return r.added.Bites(ctx)
 }
 
-// Relay opens a relay that lasts as long as the test. Clients connect to its Address, with or
-// without TLS, and the relay connects to the link.
+// Relay opens a relay that lasts as long as the test. Clients connect to its Address, with or without TLS, and the
+// relay forwards their calls to [RocketMQ.Endpoint].
 func (r *RocketMQ) Relay() *Relay {
 	r.holder.Helper()
 	return r.openRelay(func() (string, error) { return r.Endpoint(), nil })
@@ -93,8 +93,8 @@ func (r *RocketMQ) Relay() *Relay {
 // [RocketMQ.Fail] and the other faults of frames can select gRPC calls. Call it before the client
 // connects. Further calls return the same relay.
 //
-// Network faults still hit the client's connections. But the relay hides the proxy's own
-// connections, so do not combine it with faults of the proxy's process.
+// Network faults still hit the client's connections. But clients no longer see what happens to the proxy's connections,
+// so do not combine it with faults of the proxy's process.
 func (r *RocketMQ) Intercept() *Relay {
 	r.holder.Helper()
 	if r.proxies > 1 {
@@ -165,8 +165,8 @@ func (r *Relay) Calls(method string) []RelayCall {
 	return seq.Map(r.relay.Calls(method), func(c rawgrpc.Call) RelayCall { return RelayCall(c) })
 }
 
-// Fault returns a fault that adds the rule, and takes effect once the rule was applied to a call. apply makes such
-// calls, as in [Fault.Then], and may be nil.
+// Fault returns a fault that adds the rule, and takes effect once the rule was applied to a call. apply, which may be
+// nil, is passed to [Fault.Then] to make such a call.
 func (r *Relay) Fault(name string, rule *RelayRule, apply Probe) Fault {
 	f := Fault{
 		Name: name,

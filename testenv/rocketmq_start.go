@@ -58,7 +58,6 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 	return r, nil
 }
 
-// printedWarnings has the warnings that this process has written to its standard error.
 var printedWarnings sync.Map
 
 // warnOfExposure warns of what RocketMQ does beyond loopback when it runs as processes.
@@ -99,7 +98,7 @@ func (s *RocketMQSpec) pick(h *holder) error {
 	return nil
 }
 
-// plan returns the plan of a spec in which both versions are set.
+// plan requires that both versions of the spec are set.
 func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	distribution, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MaxBrokers) {
@@ -230,7 +229,6 @@ func (r *RocketMQ) control() rocketmq.Cluster {
 	}
 }
 
-// roundTrip is the readiness probe.
 func (r *RocketMQ) roundTrip(ctx context.Context) error { return r.control().Ready(ctx) }
 
 func (r *RocketMQ) newLinks(faults link.Inspector) (map[string]*link.Link, error) {

@@ -17,7 +17,6 @@ import (
 // processScheduler leases the clusters of this process. The supervisor stops idle ones when the process exits.
 var processScheduler = scheduler.New(schedulerLimits)
 
-// maxBrokers is the limit of SetBrokers, or zero.
 var maxBrokers int
 
 // unlimited is more than the number of tests in a package.
@@ -73,9 +72,8 @@ func ProcessDir() (string, error) {
 	return dir, nil
 }
 
-// KafkaVersions returns the versions to test a claim on: the given ones and the default. If
-// BROKERFAULT_KAFKA is set, it returns that version alone. If the setting names an image, the version
-// is empty, as in KafkaSpec.
+// KafkaVersions returns the Kafka versions to test a claim on: the given ones and the default. If BROKERFAULT_KAFKA is
+// set, it returns that version alone. If the setting names an image, the version is empty, as in KafkaSpec.
 func KafkaVersions(these ...string) []string {
 	s, _ := settings.FromEnvironment() // New reports invalid settings.
 	if os.Getenv("BROKERFAULT_KAFKA") != "" {

@@ -10,14 +10,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Probe makes one attempt of a wait. It should respect its context, which ends with the wait's budget; a probe that
-// does not is reported as hung and abandoned. If it hangs inside the client, the client is blamed.
+// Probe checks a condition once, and returns nil if it holds. Waits such as [Env.Within] call it repeatedly. It should
+// respect its context, which ends with the wait's budget; otherwise it is reported as hung and abandoned. If it hangs
+// inside the client, the client is blamed.
 type Probe = func(ctx context.Context) error
 
 // Permanent wraps an error that no further probe can fix, so that the wait fails immediately.
 func Permanent(err error) error { return poll.Stop(err) }
 
-// NoRetry makes the first failure of a probe final.
+// NoRetry returns a probe whose first error fails the wait immediately.
 func NoRetry(probe Probe) Probe {
 	if probe == nil {
 		return nil // The wait rejects it.
@@ -44,8 +45,8 @@ func InARow(n int, probe Probe) Probe {
 }
 
 // Within waits until the probe succeeds, and fails the test if that does not happen within the budget (scaled by
-// BROKERFAULT_SCALE). The first probe runs immediately. Before the first fault, when nobody is judged yet, the budget
-// is tripled, except in a case with NoFault.
+// BROKERFAULT_SCALE). The first probe runs immediately. Before the first fault, a wait only sets the test up, so its
+// budget is tripled, except with [Case.NoFault].
 func (e *Env) Within(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	NamedCheck{env: e}.Within(claim, budget, probe)
@@ -75,7 +76,7 @@ func (c NamedCheck) Holds(claim string, duration time.Duration, probe Probe) boo
 }
 
 // Check runs a probe once, for at most 30 s, and fails the test if the probe fails. Use it for a claim about what has
-// already happened. As after a wait, the witness decides who is to blame.
+// already happened. After a failure, the probe of [Env.Witness] decides who is to blame.
 func (e *Env) Check(claim string, probe Probe) {
 	e.t.Helper()
 	NamedCheck{env: e}.Check(claim, probe)
@@ -89,13 +90,13 @@ func (c NamedCheck) Check(claim string, probe Probe) bool {
 }
 
 // Recovers waits until the probe succeeds. Its clock starts at the latest heal, or at the injection of a fault that
-// needs no healing, and the time it took is reported against the budget. If it fails, the witness decides whether
-// client or broker is to blame. If no fault was healed, there is nothing to recover from, and the test ends as an
-// environment failure.
+// needs no healing, and the time it took is reported against the budget. If the budget runs out, the probe of
+// [Env.Witness] decides whether client or broker is to blame. If no fault was healed, there is nothing to recover from,
+// and the test ends as an environment failure.
 //
-// In an [Incident], the links also have to see the client work with the broker within the budget. If they do not, that
-// is also an environment failure. Use [Env.Within] for a wait that only requires Close or an error. The case also fails
-// at its end if requests that worked before the fault have only failed since.
+// In an [Incident], the client's traffic must also show within the budget that it works with the broker, or the test
+// ends as an environment failure. So use [Env.Within] to wait only for Close or an error. The case also fails at its
+// end if requests that worked before the fault have only failed since.
 func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	NamedCheck{env: e}.Recovers(claim, budget, probe)
@@ -151,8 +152,8 @@ func (e *Env) passed(passed bool, end error) bool {
 	return passed
 }
 
-// RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does.
-// Call it after a wait that has its own rule for giving up. It checks nothing.
+// RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does. Call it after you
+// have waited for the recovery yourself. It checks nothing.
 func (e *Env) RecordRecovery(claim string, budget time.Duration) {
 	e.t.Helper()
 	if budget > 0 {
@@ -171,9 +172,9 @@ type NamedCheck struct {
 // "component/check", such as "consumer/resumes". Without Named, the ID is the claim in lower case
 // with dashes, so it changes with the wording.
 //
-// After a component has stalled or panicked, a [Stall] or [Violation] in its other checks is a consequence, not a new
-// failure. needs lists further dependencies of this check: components whose stall, and IDs of checks whose failure, has
-// the same effect. If a listed check has failed, the same symptom in this check is also a consequence.
+// needs lists the other components and the check IDs that this check depends on. A [Stall] or [Violation] of this check
+// counts as a consequence, not a new failure, once its own or a needed component has stalled or panicked, or a needed
+// check has failed. So does the symptom with which a needed check has failed.
 func (e *Env) Named(id string, needs ...string) NamedCheck {
 	e.t.Helper()
 	c := judge.Check{ID: id, Needs: needs}
@@ -213,6 +214,6 @@ const (
 	Violation Symptom = evidence.Violation
 )
 
-// WithSymptom marks a probe's error with a symptom, which replaces the derived one. It returns nil
+// WithSymptom marks a probe's error with a symptom, in place of the one that the error's type implies. It returns nil
 // if err is nil.
 func WithSymptom(s Symptom, err error) error { return judge.WithSymptom(s, err) }

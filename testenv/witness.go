@@ -4,8 +4,9 @@ import "github.com/brokerfault/brokerfault/testenv/internal/judge"
 
 // Witness registers a probe that decides who is to blame if the client under test does not recover. The probe uses a
 // fresh client on the same broker, and claim says what it does: "a fresh producer sends". It is tried once a second for
-// 15 s. If it succeeds, the client under test is at fault. If it fails too, nobody is blamed, because a bug in the
-// library that both clients use looks the same as a broker bug: see [Independent]. A later call replaces the witness.
+// 15 s. If the probe succeeds, the client under test is at fault. If the probe fails too, nobody is blamed, because a
+// bug in the library that both clients use looks the same as a broker bug: see [Independent]. A later call replaces the
+// witness.
 //
 // The probe must cover everything that the next wait claims. A fresh producer proves nothing about a consumer, and if
 // each message must arrive once, the probe should fail on a duplicate in the topic. A probe that has only sent
@@ -33,8 +34,9 @@ func (e *Env) WitnessUnderFault(claim string, fresh Probe) {
 	e.judge.SetWitness(&judge.Witness{Claim: claim, Probe: fresh, UnderFault: true})
 }
 
-// Independent marks a witness that shares no code with the client under test, such as one that uses the methods of
-// [Kafka], [Pulsar] or [RocketMQ], or another library. Only the failure of such a witness blames the broker.
+// Independent marks a probe for [Env.Witness] as sharing no code with the client under test, for example because it
+// uses another library or the methods of [Kafka], [Pulsar] or [RocketMQ]. The broker is blamed only if such a probe
+// fails.
 func Independent(witness Probe) Probe {
 	if witness == nil {
 		return nil // Witness rejects it.

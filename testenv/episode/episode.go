@@ -6,8 +6,8 @@
 //		return episode.Producer{Enqueue: bus.Publish, Close: bus.Close}, err
 //	}
 //
-// A function that is nil is never called. Fields such as Once and Ordered declare what the client promises, and a
-// promise that is false is not checked. docs/reference/explore.md has the checks.
+// A function that is nil is never called. Fields such as Once and Ordered declare what the client promises, and only
+// those that are set are checked. docs/reference/explore.md has the checks.
 package episode
 
 import (
@@ -23,27 +23,27 @@ import (
 // back on Produce, Transact or Consume of the suite's Client.
 type API[Cluster any] struct {
 	Producer func(at Cluster, s Setup) (Producer, error)
-	// Transactor returns a Producer with Transact. For Kafka, its transactional ID is [Setup.Group].
+	// Transactor creates a Producer whose Transact is set. For Kafka, its transactional ID is [Setup.Group].
 	Transactor func(at Cluster, s Setup) (Producer, error)
-	// Consumer joins [Setup.Group], which starts at the beginning of the topic.
+	// Consumer creates a member of [Setup.Group], which starts at the beginning of the topic.
 	Consumer func(at Cluster, s Setup, app Application) (Consumer, error)
-	// KnownBad lists failures that episodes find. Check is the ID of the check. Fails is a regular expression
-	// for "CAUSE: SCHEDULE", both as a failure prints them. All entries count as Sometimes.
-	// Explore adds the unfixed bugs of a supported library by itself; Replay does not.
+	// KnownBad lists known failures of episodes. In each entry, Check is the ID of the failing check, and Fails is a
+	// regular expression for the "CAUSE: SCHEDULE" that the failure prints. A listed failure need not occur, as with
+	// [testenv.Combination.Sometimes]. Explore adds the unfixed bugs of a supported library by itself; Replay does not.
 	KnownBad []testenv.Combination
 }
 
 // Setup holds the names and the settings of an episode.
 type Setup struct {
 	Topic, Group string
-	// IdleTopic has no records. A Kafka consumer may subscribe to it as well, in some or all of its members.
+	// IdleTopic is a topic without records. Some or all members of a Kafka group may subscribe to it as well.
 	IdleTopic string
 	// OutputTopic is for records that a Kafka or Pulsar consumer produces, for example in a transaction with its
 	// offsets. No check reads it. On Pulsar, no other group uses it, so it can be a retry or dead-letter topic.
 	OutputTopic string
-	// Defaults asks for the library's default timers. Otherwise a constructor must shorten them, so that the client
-	// recovers from any fault within five seconds. Leave periodic refreshes long in some episodes: they would hide that
-	// the client fails to react to a fault.
+	// Defaults asks for the library's default timers. Otherwise a constructor must shorten the timers, so that the
+	// client recovers from any fault within five seconds. Leave periodic refreshes long in some episodes: frequent ones
+	// would hide that the client fails to react to a fault.
 	Defaults bool
 	// Failover says that a partition may change its leader, which loses records that only the leader has acknowledged.
 	Failover bool
@@ -57,9 +57,9 @@ type Setup struct {
 	Choose func(setting string, values []string) int
 }
 
-// Pick returns the value of a setting in this episode. usual should be the library's default: it is the value with
-// [Setup.Defaults], and the one that a failing episode is shrunk to. Schedules name a value as [fmt.Sprint] prints it,
-// so to choose between functions, pick a name and look the function up.
+// Pick returns the value of a setting in this episode: usual or one of others. usual should be the library's default:
+// Pick returns it with [Setup.Defaults], and Explore prefers it when it simplifies a failing episode. Schedules name a
+// value as [fmt.Sprint] prints it, so to choose between functions, pick a name and look the function up.
 func Pick[T any](s Setup, setting string, usual T, others ...T) T {
 	if s.Choose == nil {
 		return usual
@@ -72,15 +72,16 @@ func Pick[T any](s Setup, setting string, usual T, others ...T) T {
 	return values[s.Choose(setting, names)]
 }
 
-// Producer is a producer for [Setup.Topic], and what it promises with the settings of the episode. Set one of
-// Send, SendAsync, Enqueue and Transact, or both of the first two. Values are digits, in some episodes followed by 64 KiB of letters.
+// Producer is a producer for [Setup.Topic], and what it promises with the settings of the episode. Set one of Send,
+// SendAsync, Enqueue and Transact, or both Send and SendAsync. Record values are digits, in some episodes followed by
+// 64 KiB of letters.
 type Producer struct {
 	// Send returns nil once the value is acknowledged.
 	Send func(ctx context.Context, value string) error
 	// SendAsync calls done exactly once, with the error that Send would return. It may block while a buffer is full.
 	SendAsync func(ctx context.Context, value string, done func(error))
-	// Enqueue reports no outcome. If it returns nil before Close is called, the value must be stored by the time Close
-	// returns.
+	// Enqueue sends a value without reporting an acknowledgement. If it returns nil before Close is called, the value
+	// must be stored by the time Close returns.
 	Enqueue func(value string) error
 	// Flush returns nil once done has been called for every SendAsync that had returned before.
 	Flush func(ctx context.Context) error
@@ -88,7 +89,7 @@ type Producer struct {
 	// committed may or may not be committed. Calls do not overlap.
 	Transact func(ctx context.Context, values []string, commit bool) error
 	Others   Calls
-	// Close is called once, after all other calls have returned, unless CloseAnytime is set.
+	// Close closes the producer. It is called once, after all other calls have returned, unless CloseAnytime is set.
 	Close func()
 
 	// Concurrent allows several goroutines to send at the same time.
@@ -97,10 +98,10 @@ type Producer struct {
 	Once bool
 	// Ordered promises that a partition stores the values of one goroutine's SendAsync, Enqueue or Transact calls in order.
 	Ordered bool
-	// MayLose says that an acknowledgement proves nothing, as with acks=0.
+	// MayLose says that an acknowledged value may be lost, as with acks=0.
 	MayLose bool
-	// Retries promises that a send fails only after a context has ended or Close has been called, or with an
-	// error for which ByDesign, which may be nil, returns true.
+	// Retries promises that a send fails only after a context has ended or Close has been called, or with an error for
+	// which the optional ByDesign returns true.
 	Retries  bool
 	ByDesign func(err error) bool
 	// RetriesFor is like Retries with a time limit: the first failure comes only after sends have been pending for this
@@ -125,7 +126,7 @@ type Consumer struct {
 	// Pause stops fetching until Resume is called.
 	Pause, Resume func()
 	Others        Calls
-	// Close is called once, after all other calls have returned, unless CloseAnytime is set.
+	// Close closes the consumer. It is called once, after all other calls have returned, unless CloseAnytime is set.
 	Close func()
 
 	// Redelivers promises that a record is redelivered after [Application.Handle] has failed. Without it, Handle never
@@ -141,7 +142,7 @@ type Consumer struct {
 	StaysPaused bool
 	// Exclusive says that the group cannot have a second member.
 	Exclusive bool
-	// Forwards says that a record may be committed before it is handled, since it is redelivered from
+	// Forwards says that a record may be committed before it is handled, because the consumer redelivers it through
 	// [Setup.OutputTopic].
 	Forwards bool
 	// Reader says that the consumer has no group: it begins at the start of the topic, commits nothing, and gets each record once.
@@ -149,8 +150,8 @@ type Consumer struct {
 	Promises
 }
 
-// Calls holds further calls of a client, keyed by names that consist of letters and dashes: "force-rebalance". They are
-// made at any moment, must return, and must not break a promise.
+// Calls holds further calls of a client, keyed by names that consist of letters and dashes: "force-rebalance". An
+// episode makes them at any moment. They must return, and must not break the client's promises.
 type Calls map[string]func(ctx context.Context)
 
 // Promises are the guarantees that both producers and consumers can declare.
@@ -170,13 +171,14 @@ type Promises struct {
 	Retains []string
 }
 
-// Application is what a consumer delivers to. Its functions are safe for concurrent use.
+// Application stands for the service's code, to which a consumer delivers records and errors. Its functions are safe
+// for concurrent use.
 type Application struct {
 	// Handle processes a record. After an error, the record must not be committed or acknowledged.
 	Handle func(value string) error
 	// Error reports an error that reaches the application although the library should have hidden it.
 	Error func(err error)
-	// ByDesign reports any other error of the library, and accepts nil. Such an error counts only in a comparison, if
-	// the base version reports none in the same situation.
+	// ByDesign reports any other error of the library, and accepts nil. Such an error counts only when two versions are
+	// compared, if the base version reports none in the same situation.
 	ByDesign func(err error)
 }

@@ -1,6 +1,6 @@
 // Package feature describes the options of a client, and its calls with complete records, to the function Test of
-// kafkatest, pulsartest and rocketmqtest. Claims without a fault use each family of options once, and the suite's
-// reference client compares every field of the records in both directions.
+// kafkatest, pulsartest and rocketmqtest. Tests without a fault use each family of options once. The suite's own client
+// reads what the client sends, writes what it consumes, and compares every field.
 //
 //	client.Features.Producer = func(at kafkatest.Cluster, o feature.Options) (feature.Producer, error) {
 //		if o.Compression != "" {
@@ -21,7 +21,8 @@ import (
 // Kafka's Cluster, which the claims "feature-tls-*" set.
 type API[Cluster any] struct {
 	Producer func(at Cluster, o Options) (Producer, error)
-	// Consumer begins at the start of its topics, and calls handle with each record, possibly concurrently.
+	// Consumer creates a consumer that begins at the start of its topics, and calls handle with each record, possibly
+	// concurrently.
 	Consumer func(at Cluster, o Options, handle func(Record)) (Consumer, error)
 	// Partitioners names the library's other key-based partitioners, for [Options.Partitioner].
 	Partitioners []string
@@ -30,11 +31,11 @@ type API[Cluster any] struct {
 	Admin func(at Cluster, topics, groups []string) (Admin, error)
 }
 
-// Admin is a client for administration.
+// Admin is a Kafka admin client, created by [API.Admin].
 type Admin struct {
-	// Calls are made concurrently, and must change nothing. Each returns a number that summarizes its result, such as
-	// the total of the end offsets. The numbers are not checked, but a comparison of two versions lists the calls whose
-	// numbers differ.
+	// Calls holds the admin client's queries by name. They run concurrently, and must change nothing. Each returns a
+	// number that summarizes its result, such as the total of the end offsets. The numbers are not checked, but a
+	// comparison of two versions lists the calls whose numbers differ.
 	Calls map[string]func(ctx context.Context) (int64, error)
 	// Close is called after all calls have returned. It may be nil.
 	Close func()
@@ -43,8 +44,8 @@ type Admin struct {
 // IsSet reports whether the API has a constructor.
 func (a API[Cluster]) IsSet() bool { return a.Producer != nil || a.Consumer != nil }
 
-// Options differ from the library's defaults in one family of settings at a time. A zero field leaves the default
-// untouched.
+// Options are the settings with which to create a producer or consumer. They differ from the library's defaults in one
+// family of settings at a time. A zero field leaves the default untouched.
 type Options struct {
 	// Topics holds the producer's single topic, or the consumer's topics.
 	Topics []string
@@ -55,7 +56,8 @@ type Options struct {
 	// "gzip" on Pulsar.
 	Compression string
 	// Linger is how long the producer waits for further records of a batch. Unbatched says that it sends each alone.
-	// When the costs of codecs are measured, a short Linger accompanies Compression, and may be ignored.
+	// When the suite measures the costs of codecs, it sets a short Linger with Compression; the producer may ignore
+	// that Linger.
 	Linger    time.Duration
 	Unbatched bool
 	// Keyed asks for the library's default key-based partitioner. On RocketMQ, the key is [Record.OrderingKey], and the
@@ -77,16 +79,16 @@ type Options struct {
 	DefaultStart bool
 	// Tag makes the RocketMQ consumer receive only the messages with this tag.
 	Tag string
-	// Assigned and Revoked are for the Kafka consumer's rebalance callbacks. If they are set, it must commit its
-	// handled records in the callback that calls Revoked, and nowhere else.
+	// Assigned and Revoked, if set, are to be called from the Kafka consumer's rebalance callbacks. The consumer must
+	// then commit its handled records only in the callback that calls Revoked.
 	Assigned, Revoked func(partitions []int)
 }
 
 // Record is a record or message. A field that the broker lacks is zero.
 type Record struct {
 	Topic string
-	// Partition applies to a record that is sent only if [Options.Partitions] is set. For a consumed record, Partition
-	// and Offset are compared only on Kafka.
+	// Partition is the record's partition. A producer uses it only if [Options.Partitions] is set. For a consumed
+	// record, Partition and Offset are compared only on Kafka.
 	Partition int
 	Offset    int64
 	// Key and Value are nil for Kafka's null, which differs from empty. RocketMQ's keys are separated by spaces.
@@ -119,7 +121,7 @@ type Producer struct {
 	Concurrent bool
 }
 
-// Consumer is a consumer that has not started yet.
+// Consumer is the result of [API.Consumer]. It starts when Run is called.
 type Consumer struct {
 	// Run consumes until ctx ends, and closes the consumer. It is called once.
 	Run func(ctx context.Context) error

@@ -7,7 +7,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
-// bind returns the client under test for the driver's topic and group.
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, tuning := d.client, &conformance.Tuning{Uses: uses}
 	bound := conformance.Client{Tuning: tuning, DurableCommits: true, Promises: conformance.Promises{

@@ -13,7 +13,6 @@ type (
 	steps = []engine.Step
 )
 
-// setup is the cluster of a claim.
 type setup struct {
 	spec testenv.KafkaSpec
 	// optional claims restart several brokers or wait for long timeouts, so they run only on request.
@@ -24,7 +23,6 @@ type setup struct {
 
 const stored = "each acknowledged record is stored once and in order"
 
-// Most claims state these limits.
 var (
 	producerResumes = engine.ResumeWithin(engine.Sending(30 * time.Second))
 	consumerResumes = engine.ResumeWithin(engine.Consuming(45 * time.Second))
@@ -43,12 +41,11 @@ func concurrent(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true}
 }
 
-// long is like concurrent, for a claim that mostly waits, so that the heavy claims do not wait for it.
+// long is like concurrent, but the heavy claims do not wait for this claim, which is mostly idle.
 func long(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true, Long: true}
 }
 
-// kafkaClaims are the claims that only Kafka has.
 var kafkaClaims = []claim{{
 	Claim: inCohort(oneKilled, "leader-killed",
 		"when a partition leader is killed, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+

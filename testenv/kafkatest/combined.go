@@ -171,8 +171,8 @@ func holdRequests(key kmsg.Key) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaRequests(key.Int16())) }
 }
 
-// withObstacle combines the fault f with a second fault that obstructs the recovery from f. Only f is proven, because the
-// obstacle does not affect every client.
+// withObstacle combines the fault f with a second fault that obstructs the recovery from f. Only f is verified, because
+// the obstacle does not affect every client.
 func withObstacle(obstacle, f testenv.Fault) testenv.Fault {
 	both := obstacle.Then(f.Apply)
 	both.Name, both.Bites = f.Name+", and "+obstacle.Name, f.Bites
@@ -217,8 +217,8 @@ func (d *driver) moveInFlight(r *engine.Run) {
 	r.Do(engine.Last(500*time.Millisecond), onAll((*testenv.Kafka).ResetConnections))
 }
 
-// withholdOffsets makes the leaders reject offset requests, as newly elected leaders do. It is proven by the client's
-// request for its committed offsets, since not every client then asks the leaders.
+// withholdOffsets makes the leaders reject offset requests, as newly elected leaders do. It takes effect when the
+// client requests its committed offsets, since not every client then asks the leaders.
 func (d *driver) withholdOffsets() testenv.Fault {
 	before := d.kafka.Answers(kmsg.OffsetFetch.Int16())
 	fetched := poll.That("it has not fetched its committed offsets", func() bool {

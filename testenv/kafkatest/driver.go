@@ -13,10 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-// topicPartitions is the initial number of partitions of a driver's topic.
 const topicPartitions = 3
 
-// topicStore reads the topic and the commits of a driver.
 type topicStore = store.Kafka
 
 // driver is the reference client for one topic and one group.
@@ -36,8 +34,7 @@ type driver struct {
 	oneSeed      bool
 	// backdated gives new records timestamps of the past.
 	backdated atomic.Bool
-	// send is the Send function of the client's latest producer.
-	send atomic.Pointer[Send]
+	send      atomic.Pointer[Send]
 	// requested lists the topics that the client has asked for. It is nil unless the client is slow to start.
 	requested    func() []string
 	watchedSince time.Time
@@ -56,7 +53,7 @@ func (f *fixture) newDriver(uses conformance.Feature) *driver {
 
 func (d *driver) Links() *testenv.Broker { return d.kafka.Broker }
 
-// Size returns a burst that exceeds the default queues of most clients. The claim "buffers-full" covers the other
+// Size returns a burst size that exceeds the default queues of most clients. The claim "buffers-full" covers the other
 // clients.
 func (d *driver) Size() (partitions, burst int) { return topicPartitions, 12288 }
 

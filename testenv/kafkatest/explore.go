@@ -24,7 +24,7 @@ func Explore(t *testing.T, c Client, schedules ...string) {
 	c.explorer().Explore(t, schedules)
 }
 
-// Replay plays a schedule that [Explore] has printed, up to 240 times, as a regression case.
+// Replay is a regression test for a failure that [Explore] has found. It runs the printed schedule up to 240 times.
 func Replay(t testing.TB, c Client, schedule string) {
 	t.Helper()
 	c.explorer().Replay(t, schedule)
@@ -68,7 +68,8 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 				if c.TryConsume != nil {
 					return c.TryConsume(ctx, at, s.Group, s.Topic, app.Handle)
 				}
-				return c.Consume(ctx, at, s.Group, s.Topic, func(value string) { _ = app.Handle(value) }) // it fails only with Redelivers
+				// Handle fails only with Redelivers.
+				return c.Consume(ctx, at, s.Group, s.Topic, func(value string) { _ = app.Handle(value) })
 			}
 			return consumer, nil
 		}
@@ -76,8 +77,8 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 	return api
 }
 
-// Transactor returns a producer for [episode.API.Transactor]. It aborts a transaction after an error, and if that
-// fails too, replaces the client with a new one from open.
+// Transactor returns a producer for [episode.API.Transactor]. The producer aborts a transaction after an error. If the
+// abort fails too, it replaces the client with a new one from open.
 func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Producer, error) {
 	t, err := open()
 	usable := err == nil
@@ -106,7 +107,7 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 			}
 		}
 		if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
-			if discard(); commit { // a client may refuse to abort what could be committed
+			if discard(); commit { // A client may reject the abort if the commit may have succeeded.
 				return errors.Join(err, aborted)
 			}
 			return explore.ReplacedError{Err: errors.Join(err, aborted)}

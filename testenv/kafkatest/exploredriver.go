@@ -34,8 +34,7 @@ type episodeCluster struct {
 	// versions caches ApiVersions, the brokers' longest response, with which every connection begins.
 	versions *framing.Cache
 	// vacated is an address at which no broker listens.
-	vacated *link.Link
-	// groupTopics counts the topics of consumers.
+	vacated     *link.Link
 	groupTopics atomic.Int64
 	// idleTopic and outputTopic are the topics of [episode.Setup]. createShared creates them once.
 	idleTopic, outputTopic string
@@ -70,7 +69,6 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 	return c.episodesOn(t, env, k)
 }
 
-// episodesOn returns the reference client of a running cluster.
 func (c Client) episodesOn(t testing.TB, env *testenv.Env, k *testenv.Kafka) explore.Driver {
 	t.Helper()
 	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
@@ -149,9 +147,8 @@ type episodeTopic struct {
 	initial    int
 	partitions atomic.Int32
 	tails      []reference.Tail
-	// changing serializes the changes of the topic.
-	changing sync.Mutex
-	moves    singleflight.Group
+	changing   sync.Mutex
+	moves      singleflight.Group
 }
 
 func (t *episodeTopic) Name() string { return t.name }

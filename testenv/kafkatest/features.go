@@ -16,7 +16,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
-// featureClaims returns the claims without a fault.
 func featureClaims() []claim {
 	all := append(engine.Features(setup{spec: oneBroker}, features.CodecCosts),
 		engine.WholeAPIClaim(setup{spec: threeCoordinators}, engine.With((*driver).callWholeAPI)))

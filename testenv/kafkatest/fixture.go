@@ -15,7 +15,6 @@ var threeBrokers = testenv.KafkaSpec{Brokers: 3}
 // oneBroker is the cluster of the claims that need no replicas.
 var oneBroker = testenv.KafkaSpec{Config: map[string]string{"auto.create.topics.enable": "true"}}
 
-// fixture is a cluster with the client under test.
 type fixture struct {
 	t      testing.TB
 	env    *testenv.Env
@@ -29,7 +28,6 @@ type fixture struct {
 	imitated string
 }
 
-// require ends the test if the harness itself has failed.
 func (f *fixture) require(err error) {
 	f.t.Helper()
 	if err != nil {
@@ -59,7 +57,6 @@ func (f *fixture) coordinator() int {
 	return id
 }
 
-// next returns the ID of the broker after this one.
 func (f *fixture) next(id int) int { return id%len(f.kafka.Addresses()) + 1 }
 
 // at returns the Cluster for the client under test. Its addresses begin with the broker whose ID is first.
@@ -78,7 +75,6 @@ func (f *fixture) at(log string, first int) Cluster {
 	}
 }
 
-// requireVersion ends the test as not run on older brokers.
 func (f *fixture) requireVersion(release ...int) {
 	f.t.Helper()
 	if f.kafka.Before(release...) {

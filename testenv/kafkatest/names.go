@@ -21,14 +21,13 @@ const watchFor = 7 * time.Second
 
 func (c Client) hasFixedNames() bool { return c.Topic != "" || c.Group != "" }
 
-// offeredTopic is the result of [Cluster.Topic].
 type offeredTopic struct {
 	name  string
 	taken atomic.Bool
 }
 
-// Topic returns the topic of the claim, for an API that creates a producer for one topic. If Produce calls it,
-// Send is given no other topic, and the claims that need one are not run.
+// Topic returns the topic that the test uses, for a producer that is bound to one topic. If Produce calls this method,
+// Send gets only that topic, and claims that need several topics are not run.
 func (c Cluster) Topic() string {
 	if c.topic == nil {
 		return ""
@@ -40,7 +39,6 @@ func (c Cluster) Topic() string {
 // hasOneTopic reports whether the started producer cannot send to another topic.
 func (d *driver) hasOneTopic() bool { return d.client.Topic != "" || d.offered.taken.Load() }
 
-// requireSeveralTopics ends the claim as not run unless the started producer can send to another topic.
 func (d *driver) requireSeveralTopics() {
 	if d.hasOneTopic() {
 		d.env.Unsupported("the producer is for one topic only")

@@ -15,7 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-// recordClaims returns the claims that need [Client.Features].
 func recordClaims() []claim {
 	all := features.Claims(setup{spec: oneBroker}, features.Defaults, features.Batching, features.Codecs, features.Keys,
 		features.Explicit,

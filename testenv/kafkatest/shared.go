@@ -8,7 +8,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
-// sharedClaims returns the claims of the conformance engine.
 func sharedClaims() []claim {
 	return conformance.Shared((*driver)(nil), func(c *claim) bool {
 		c.Setup.spec, c.Steps = threeBrokers, append(steps{since(1, 0)}, c.Steps...)
@@ -16,10 +15,10 @@ func sharedClaims() []claim {
 	}, nil)
 }
 
-// Withstand runs the workload and all checks of the shared claims around a fault of your own, in a case of your own.
-// fault is called with the name of the topic, which has three partitions. The fault stays active for the given
-// duration, and is then healed. Client.Security must match the broker's. Only the client's functions and promises are
-// used; the [testenv.Case] provides the name and the known failures.
+// Withstand tests the client against a fault of your own, with the workload and checks of [Test]. fault is called with
+// the name of the topic, which has three partitions. The fault stays active for the given duration, and is then healed.
+// Client.Security must match the broker's. Only the client's functions and guarantees, such as AnyOrder, are used; the
+// name and the known failures come from env's [testenv.Case].
 func Withstand(t testing.TB, env *testenv.Env, k *testenv.Kafka, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
 	t.Helper()
 	c.form().Check(env)

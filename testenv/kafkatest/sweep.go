@@ -12,12 +12,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Sweep fails each request of a client in each way that a broker can. A fault-free run finds the requests. Each trial
-// is then a subtest with a name such as "start.offset-fetch.not-coordinator.once", and runs all checks of the claims. A
-// trial whose fault hit nothing has the verdict "not run".
+// Sweep makes each request of a client fail in each way that a broker can. A fault-free run finds the requests. Each
+// combination, called a trial, is a subtest with a name such as "start.offset-fetch.not-coordinator.once", and runs the
+// checks of [Test]. A trial whose fault hit nothing has the verdict "not run".
 //
-// trials are names, or patterns with "*". Without any, all trials run, and BROKERFAULT_TRIALS overrides them. The same
-// names and patterns can be keys of [Client.KnownBad]. The name of the test function should end in "Sweep".
+// trials are names, or patterns with "*". Without any, all trials run. BROKERFAULT_TRIALS overrides the argument. The
+// same names and patterns can be keys of [Client.KnownBad]. The name of the test function should end in "Sweep".
 func Sweep(t *testing.T, c Client, trials ...string) {
 	t.Helper()
 	c.sweep().Test(t, c.subject(), trials)

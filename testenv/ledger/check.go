@@ -12,7 +12,7 @@ import (
 // Limits relax the guarantees that [Reader.Check] requires. The zero value is the strictest: each acknowledged message
 // arrives, none arrives twice, and the messages of a key arrive in order.
 type Limits struct {
-	// Repeats says where a message may arrive more than once. Zero is [Never].
+	// Repeats says which duplicates are allowed: none ([Never], the zero value), [InPlace] or [Anywhere].
 	Repeats Repeats
 	// AnyOrder allows the messages of a key to arrive in any order.
 	AnyOrder bool
@@ -24,7 +24,7 @@ type Limits struct {
 	AnyFailed bool
 }
 
-// Repeats says where a message may arrive more than once.
+// Repeats says which duplicates of a message are allowed.
 type Repeats int
 
 const (
@@ -149,7 +149,8 @@ func (e *Error) empty() bool {
 // Error returns how many messages there are of each kind, and the first five of them.
 func (e *Error) Error() string { return e.text("acknowledged but lost") }
 
-// Behind is like Error for a reader that has not reached the end, and so may still get missing messages.
+// Behind is like [Error.Error], but calls missing messages "not yet consumed" instead of "lost". Use it for a reader
+// that has not reached the end.
 func (e *Error) Behind() string { return e.text("acknowledged but not yet consumed") }
 
 func (e *Error) text(missing string) string {
@@ -161,7 +162,6 @@ func (e *Error) text(missing string) string {
 	return "messages " + strings.Join(kinds, "; ")
 }
 
-// describe appends a description of the messages of a kind, if there are any.
 func describe[M fmt.Stringer](kinds []string, kind string, messages []M) []string {
 	const shown = 5
 	if len(messages) == 0 {

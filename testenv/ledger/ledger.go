@@ -21,7 +21,7 @@ import (
 	"sync"
 )
 
-// Message names a message.
+// Message identifies a message by its key and number.
 type Message struct {
 	Key    string
 	Number int
@@ -110,7 +110,6 @@ type Reader struct {
 	committed map[Message]bool
 }
 
-// delivery is one reading of a message.
 type delivery struct {
 	Message
 	committed bool // whether it was already committed when it arrived

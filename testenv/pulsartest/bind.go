@@ -30,7 +30,6 @@ func (c Client) guarded() Client {
 
 func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
 
-// cluster returns what the client under test knows of the broker.
 func (d *driver) cluster() Cluster {
 	at := Cluster{
 		URL: d.broker.ServiceURL(), Version: d.broker.Version(), Log: d.env.Log("client"), CloseAtEnd: d.env.CloseAtEnd,
@@ -45,7 +44,6 @@ func (d *driver) cluster() Cluster {
 	return at
 }
 
-// bind returns the client under test for the driver's topic.
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	c, at, kept := d.client, d.cluster(), new(closers)
 	at.CloseAtEnd = kept.add

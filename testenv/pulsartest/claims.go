@@ -94,7 +94,6 @@ var all = slices.Concat([]claim{{
 	Steps: running(conformance.Inject((*driver).loseReceipts), wait(2*time.Second), conformance.Heal, resume(patience)),
 }}, timerClaims, sharedClaims(), clusterClaims, featureClaims())
 
-// sharedClaims returns the claims that all brokers have.
 func sharedClaims() []claim {
 	// The timers of these claims must survive a reconnect.
 	afterReconnect := func(c *claim) {

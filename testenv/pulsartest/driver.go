@@ -41,7 +41,6 @@ type setup struct {
 	survives bool
 }
 
-// topicStore reads the topic and the positions of a driver.
 type topicStore = store.Pulsar
 
 // driver is the reference client for one topic.
@@ -55,8 +54,7 @@ type driver struct {
 	reference                      *reference.Client
 	namespace, topic, subscription string
 	// hung is the address of a frozen broker, for which the reference client need not wait.
-	hung atomic.Value
-	// consuming says that the client's consumer has been started.
+	hung      atomic.Value
 	consuming atomic.Bool
 	// earlier are the topics that the test had used before this driver, as in the fault-free run of a sweep.
 	earlier []string

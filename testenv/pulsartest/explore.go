@@ -27,7 +27,7 @@ func Explore(t *testing.T, c Client, schedules ...string) {
 	c.explorer().Explore(t, schedules)
 }
 
-// Replay plays a schedule that [Explore] has printed, up to 240 times, as a regression case.
+// Replay is a regression test for a failure that [Explore] has found. It runs the printed schedule up to 240 times.
 func Replay(t testing.TB, c Client, schedule string) {
 	t.Helper()
 	c.explorer().Replay(t, schedule)
@@ -71,7 +71,8 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 				if c.TryConsume != nil {
 					return c.TryConsume(ctx, at, s.Topic, s.Group, app.Handle)
 				}
-				return c.Consume(ctx, at, s.Topic, s.Group, func(value string) { _ = app.Handle(value) }) // it fails only with Redelivers
+				// Handle fails only with Redelivers.
+				return c.Consume(ctx, at, s.Topic, s.Group, func(value string) { _ = app.Handle(value) })
 			}
 			return consumer, nil
 		}
@@ -91,7 +92,7 @@ func episodeRequests() []explore.Request {
 
 func addEpisodeFaults(q *explore.Request, wire command) {
 	command, response := wire.request, wire.response
-	if command == "CLOSE_CONSUMER" { // only the sweep fails its response
+	if command == "CLOSE_CONSUMER" { // Only Sweep injects faults into this command's response.
 		response = ""
 	}
 	if number, known := frames.Type(command); known {
@@ -108,7 +109,7 @@ func addEpisodeFaults(q *explore.Request, wire command) {
 		}
 		q.Faults = slices.Concat(q.Faults, network)
 		for _, code := range frames.AllCodes(sent, fromBroker) {
-			action, _ := frames.Fail(sent, fromBroker, code, "") // the code is valid
+			action, _ := frames.Fail(sent, fromBroker, code, "") // AllCodes returns only valid codes.
 			f := explore.OnFrames(explore.ErrorName(code, fromBroker), number, link.Direction(d), explore.Always(action))
 			f.Silent = code == "CLOSE_TO_LOST_BROKER"
 			q.Faults = append(q.Faults, f)

@@ -67,9 +67,8 @@ func (e episodeCluster) NewTopic(ctx context.Context, _ explore.Use) (explore.To
 
 type episodeTopic struct {
 	*driver
-	count   atomic.Int32
-	cursors []*reference.Cursor
-	// changing serializes the changes of the topic.
+	count    atomic.Int32
+	cursors  []*reference.Cursor
 	changing sync.Mutex
 	groups   sync.Map
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
-// featureClaims returns the claims without a fault.
 func featureClaims() []claim {
 	wholeAPI := conformance.WholeAPIClaim(setup{partitions: 3}, conformance.With((*driver).callWholeAPI))
 	situations := conformance.SituationsClaim(setup{partitions: episodePartitions}, conformance.With((*driver).playSituations))

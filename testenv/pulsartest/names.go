@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )
 
-// WrongTopic allows further topics, such as one for dead letters.
+// WrongTopic tolerates additional topics, such as one for dead letters.
 func (d *driver) WrongTopic() error {
 	isGiven := func(topic string) bool { return topic == d.topic || strings.HasPrefix(topic, d.topic+"-partition-") }
 	used := slices.Concat(d.broker.Topics("PARTITIONED_METADATA"), d.broker.Topics("LOOKUP"))

@@ -48,8 +48,8 @@ type Client struct {
 	// returns when ctx ends, or with an error after which a service has to call it again.
 	Consume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string)) error
 	// TryConsume is like Consume with a handler that can fail. After an error the message must not be acknowledged, and
-	// has to be delivered again within a minute. TryConsume may return; it is restarted then. Without Consume, it
-	// serves the other claims too.
+	// has to be delivered again within a minute. TryConsume may return; it is restarted then. If Consume is nil,
+	// TryConsume replaces it.
 	TryConsume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string) error) error
 	// DeadLetters says that TryConsume may give up on a message after several errors, as for a dead-letter queue. The
 	// claim "handler-keeps-failing" is not run then.
@@ -62,8 +62,8 @@ type Client struct {
 	// Without them, values are stored unchanged.
 	Encode func(value string) []byte
 	Decode func(stored []byte) (value string, err error)
-	// Subscription is the fixed name of a wrapper that ignores the subscription that it is given. Empty lets the suite
-	// choose.
+	// Subscription is the fixed subscription name of a wrapper that ignores the name that it is given. Empty lets the
+	// suite choose.
 	Subscription string
 	// Security is what the brokers of all claims require; [Cluster] has the credentials. The zero value is
 	// plaintext without authentication.
@@ -71,8 +71,8 @@ type Client struct {
 	// Repeats allows a message to be stored twice although the broker deduplicates, as happens when a
 	// wrapper sends it again after an error.
 	Repeats bool
-	// Cluster adds the claims that need a cluster of two brokers, such as "owner-killed". They are also run
-	// in the profile full, and if Claims names them.
+	// Cluster adds the claims that need a cluster of two brokers, such as "owner-killed". They are also run with
+	// BROKERFAULT_PROFILE=full, and if Claims names them.
 	Cluster bool
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool
@@ -103,13 +103,13 @@ type Client struct {
 // an error each value may or may not be stored.
 type Send = func(ctx context.Context, values ...string) error
 
-// Cluster is where a client connects.
+// Cluster holds the address, credentials and settings with which the client under test connects.
 type Cluster struct {
 	// URL is the service URL: "pulsar://127.0.0.1:40001". For a cluster, it has several hosts, separated by commas.
 	URL string
 	// Version is the broker's version: "3.0.2".
 	Version string
-	// Log is for the client's log, which is kept with the evidence.
+	// Log is the writer for the client's log, which is saved with the test's other logs.
 	Log io.Writer
 	// CloseAtEnd registers a function to call when the test ends. Use it for a resource that outlives a producer or a
 	// consumer, such as a client whose connections they share. The name is used in messages.
@@ -126,37 +126,40 @@ type Cluster struct {
 	tuning *conformance.Tuning
 }
 
-// MetadataRefresh returns the interval at which a client should look for new partitions: usual, or 5 s in
-// the claims that add topics and partitions. The claim "partitions-added" is run only if Consume calls it,
-// and "partition-not-ready" only if Produce does.
+// MetadataRefresh returns the interval at which a client should look for new partitions: usual, or 5 s in the claims
+// that add topics and partitions. The claim "partitions-added" is run only if Consume calls this method, and
+// "partition-not-ready" only if Produce does.
 func (c Cluster) MetadataRefresh(usual time.Duration) time.Duration {
 	return c.tuning.MetadataRefresh(usual)
 }
 
-// BufferLimit returns how many records a queue of a producer or consumer should hold: usual, or 16 in
-// "feature-situations" and the claims about full queues. The latter are run only if the client calls it.
+// BufferLimit returns the queue size, in messages, to configure for a producer or consumer. It returns usual, or
+// 16 in "feature-situations" and the claims about timeouts or full queues. The claims about full queues run only if
+// the client calls this method.
 func (c Cluster) BufferLimit(usual int) int { return c.tuning.BufferLimit(usual) }
 
-// ByteLimit returns how many bytes a buffer, a batch or a fetch should hold: usual, or 64 KiB in the claims
-// about timeouts and in "large-records", which is run only if the client calls it. Their values are not numbers,
-// and some exceed the limit: Send may fail for those, but a consumer must still deliver them.
+// ByteLimit returns the size in bytes to configure for a buffer, a batch or a fetch. It returns usual, or 64 KiB
+// in the claims about timeouts and in "large-records". These claims may pad message values with text.
+//
+// "large-records" runs only if the client calls this method, and has messages beyond the limit. Send may reject such a
+// message, but a consumer must deliver it if it is stored.
 func (c Cluster) ByteLimit(usual int) int { return c.tuning.ByteLimit(usual) }
 
-// Timeout returns the time after which a send or another request should fail: usual, or 5 s in the claims
-// about timeouts. Those are run only if the client calls it.
+// Timeout returns the time after which a send or another request should fail: usual, or 5 s in the claims about
+// timeouts. Those claims run only if the client calls this method.
 func (c Cluster) Timeout(usual time.Duration) time.Duration { return c.tuning.Timeout(usual) }
 
-// Test runs every claim with a client. Claims whose faults hit only the client's connections and topics
-// run concurrently on one broker; the others have a dedicated broker.
+// Test checks the client against every claim, each as a subtest. Claims whose faults hit only the client's connections
+// and topics run concurrently on one broker; the others have a dedicated broker.
 func Test(t *testing.T, c Client) {
 	t.Helper()
 	suite().Test(t, c.subject(), c.guarded())
 }
 
-// Withstand runs the workload and all checks of the claims around your own fault, in your own case. fault is called
-// with the name of the topic, which has three partitions. The fault stays active for the given duration, and is then
-// healed. Only the client's functions and promises are used: the [testenv.Case] has the name and the known failures,
-// and the broker's spec has the security.
+// Withstand tests the client against a fault of your own, with the workload and checks of [Test]. fault is called with
+// the name of the topic, which has three partitions. The fault stays active for the given duration, and is then healed.
+// Only the client's functions and guarantees, such as AnyOrder, are used. The name and the known failures come from
+// env's [testenv.Case], and the security from the broker's spec.
 func Withstand(t testing.TB, env *testenv.Env, p *testenv.Pulsar, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
 	t.Helper()
 	c.form().Check(env)

@@ -10,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// recordClaims returns the claims that need [Client.Features].
 func recordClaims() []claim {
 	return features.Claims(setup{}, features.Defaults, features.Batching, features.Codecs, features.Keys,
 		features.Explicit, features.Pattern, features.Schema, features.Empty)

@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Sweep fails each command of a client in each way that a broker can, and runs the checks of the claims on
-// every trial. A fault-free run finds the commands. Call it in a test function whose name ends in Sweep.
+// Sweep makes each command of a client fail in each way that a broker can. Each combination, called a trial, runs the
+// checks of [Test]. A fault-free run finds the commands. Call it in a test function whose name ends in Sweep.
 //
 // trials are names or patterns, such as "reconnect.subscribe.*". Without any, all trials with a single fault run.
 // BROKERFAULT_TRIALS overrides them. See docs/reference/sweep.md.

@@ -99,7 +99,6 @@ func (d *driver) orStandIn(produce func() (Send, func(), error)) func() (Send, f
 	}
 }
 
-// at returns the Cluster of one new producer or consumer.
 func (d *driver) at() Cluster {
 	at := Cluster{Version: d.broker.Version(), Retries: d.retries, Log: d.env.Log("client")}
 	at.AccessKey, at.SecretKey = d.broker.Credentials()

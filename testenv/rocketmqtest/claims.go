@@ -12,7 +12,6 @@ import (
 
 type claim = engine.Claim[setup]
 
-// setup is what a claim needs of the cluster, the driver and the client.
 type setup struct {
 	// about limits the claim to clients that connect to this node. Empty is all clients.
 	about node
@@ -114,7 +113,6 @@ var all = slices.Concat([]claim{{
 	Steps: []engine.Step{start, engine.With((*driver).deadLetter), resumes},
 }}, sharedClaims(), upgradeClaims, featureClaims())
 
-// sharedClaims returns the claims that all brokers have.
 func sharedClaims() []claim {
 	quick := func(c *claim) { c.Setup.overlapped = false }
 	return engine.Shared((*driver)(nil), func(c *claim) bool {
@@ -180,7 +178,6 @@ var resumes = engine.With(func(d *driver, r *engine.Run) {
 	r.Do(engine.ResumeWithin(engine.Sending(recovery), engine.Consuming(patience)))
 })
 
-// outage returns the steps of a claim about a node's process.
 func outage(fault func(*testenv.RocketMQ) testenv.Fault, meanwhile ...engine.Step) []engine.Step {
 	inject := engine.Inject(func(d *driver) testenv.Fault { return fault(d.broker) })
 	return []engine.Step{start, inject, engine.Repeat(1, meanwhile...), engine.Heal, resumes}

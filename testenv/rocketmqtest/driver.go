@@ -22,8 +22,7 @@ type driver struct {
 	client Client
 
 	topic, group string
-	// queues is the topic's initial number of queues.
-	queues int
+	queues       int
 	// retries is how often a message is redelivered before it goes to the dead-letter queue.
 	retries int
 	pool    rocketmq.Pool
@@ -111,7 +110,6 @@ func (d *driver) Read(ctx context.Context, queue int, last string) ([]conformanc
 
 func (d *driver) value(m rocketmq.Message) string { return d.client.form().Value([]byte(m.Body)) }
 
-// request returns the name of a request in the client's protocol.
 func (d *driver) request(grpc, remoting string) string {
 	if d.client.Remoting {
 		return remoting

@@ -28,7 +28,7 @@ func Explore(t *testing.T, c Client, schedules ...string) {
 	c.explorer().Explore(t, schedules)
 }
 
-// Replay plays a schedule that [Explore] has printed, up to 240 times, as a regression case.
+// Replay is a regression test for a failure that [Explore] has found. It runs the printed schedule up to 240 times.
 func Replay(t testing.TB, c Client, schedule string) {
 	t.Helper()
 	c.explorer().Replay(t, schedule)

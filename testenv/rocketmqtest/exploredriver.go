@@ -86,7 +86,6 @@ type episodeTopic struct {
 	next    [episodeQueues]int64
 }
 
-// of returns a driver of the topic and a group.
 func (t *episodeTopic) of(group string) *driver {
 	c := t.cluster
 	return &driver{env: c.env, broker: c.broker, client: c.client, topic: t.name, group: group, queues: c.queues, retries: c.retries}

@@ -8,7 +8,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 )
 
-// featureClaims returns the claims without a fault.
 func featureClaims() []claim {
 	prepared := setup{prepare: (*driver).prepareShared}
 	all := append(engine.Features(prepared),

@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// recordClaims returns the claims that need [Client.Features].
 func recordClaims() []claim {
 	return features.Claims(setup{}, features.Defaults, features.Batching, features.Keys, features.Tags)
 }

@@ -87,7 +87,8 @@ type Client struct {
 type Security struct {
 	// ACL makes the proxy and the broker require [Cluster.AccessKey] and [Cluster.SecretKey].
 	ACL bool
-	// TLS sets [Cluster.TLS]. It is for gRPC only, and the proxy accepts plaintext as well.
+	// TLS gives the client a configuration in [Cluster.TLS]. It is for gRPC only, and the proxy accepts plaintext as
+	// well.
 	TLS bool
 }
 
@@ -95,7 +96,7 @@ type Security struct {
 // acknowledged. After an error each value may or may not be stored. An ordered client sends them in this order.
 type Send = func(ctx context.Context, values ...string) error
 
-// Cluster is where a client connects.
+// Cluster holds the addresses, credentials and settings with which the client under test connects.
 type Cluster struct {
 	// Endpoint is the proxy's address, as host:port. It is empty for a client with Remoting.
 	Endpoint string
@@ -104,7 +105,7 @@ type Cluster struct {
 	NameServer string
 	// Instance is a unique instance name for this producer or consumer of a client with Remoting.
 	Instance string
-	// AccessKey and SecretKey are empty without [Security.ACL].
+	// AccessKey and SecretKey are the client's credentials. They are empty without [Security.ACL].
 	AccessKey, SecretKey string
 	// TLS trusts the CA of the proxy's certificate. It is nil without [Security.TLS].
 	TLS *tls.Config
@@ -114,25 +115,24 @@ type Cluster struct {
 	// get this number from the proxy. A Remoting client must be configured with it, because that client sends it to the
 	// broker.
 	Retries int
-	// Log is for the client's log, which is kept with the evidence.
+	// Log is the writer for the client's log, which is saved with the test's other logs.
 	Log io.Writer
 }
 
-// Test runs every claim with a client. Claims whose faults hit only the client's connections run
-// concurrently on one broker; the others get a dedicated broker. With Remoting and without
-// Instances, they run one at a time.
+// Test checks the client against every claim, each as a subtest. Claims whose faults hit only the client's connections
+// run concurrently on one broker; the others get a dedicated broker. With Remoting and without Instances, they run one
+// at a time.
 func Test(t *testing.T, c Client) {
 	t.Helper()
 	suite(c).Test(t, c.subject(), c.guarded())
 }
 
-// Withstand runs the workload and all checks of the claims around a fault of your own, in a case of your own. fault is
-// called with the name of the topic, which has three queues. The fault stays active for the given duration, and is then
-// healed. The cluster must have one master. The [testenv.Case] has the name and the known failures.
+// Withstand tests the client against a fault of your own, with the workload and checks of [Test]. fault is called with
+// the name of the topic, which has three queues. The fault stays active for the given duration, and is then healed. The
+// cluster must have one master. The name and the known failures come from env's [testenv.Case].
 //
-// Call [testenv.RocketMQ.Intercept] first for a fault of gRPC calls. The commits of a gRPC client are not
-// checked, and the proxy keeps the messages of a push consumer's lost response invisible for up to
-// renewMaxTimeMillis.
+// Call [testenv.RocketMQ.Intercept] first for a fault of gRPC calls. The commits of a gRPC client are not checked. If a
+// response to a push consumer is lost, the proxy keeps its messages invisible for up to renewMaxTimeMillis.
 func Withstand(t testing.TB, env *testenv.Env, r *testenv.RocketMQ, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
 	t.Helper()
 	c.check(t, env)
@@ -165,7 +165,6 @@ func (c Client) sharesInstance() bool { return c.Remoting && !c.Instances }
 // oneMember reports whether the client has not promised that Consume can run concurrently.
 func (c Client) oneMember() bool { return c.sharesInstance() || !c.Strict && !c.Instances }
 
-// check ends the test if the client's fields contradict each other.
 func (c Client) check(t testing.TB, env *testenv.Env) {
 	t.Helper()
 	if c.Remoting && c.Security.TLS {
@@ -174,7 +173,6 @@ func (c Client) check(t testing.TB, env *testenv.Env) {
 	c.form().Check(env)
 }
 
-// spec returns the RocketMQ of all claims and trials.
 func (c Client) spec() testenv.RocketMQSpec {
 	broker, proxy := rocketmq.SuiteSettings()
 	return testenv.RocketMQSpec{ACL: c.Security.ACL, Config: broker, ProxyConfig: proxy}

@@ -11,7 +11,7 @@ import (
 
 // Accepted is a known failure of the service. It is reported, but does not fail the test. Any other failure still does.
 type Accepted struct {
-	// Claim is the claim that fails, such as "sigkill". Empty matches any claim.
+	// Claim is the fault scenario that fails, such as "sigkill". Empty matches any claim.
 	Claim string
 	// Check is the ID of the check that fails, such as "output/no-loss".
 	Check string

@@ -81,7 +81,6 @@ func branchName(node *avro.SchemaNode) string {
 	return node.Namespace + "." + node.Name
 }
 
-// rawJSON encodes what has been decoded from JSON, which cannot fail.
 func rawJSON(value any) json.RawMessage {
 	text, _ := json.Marshal(value)
 	return text

@@ -34,7 +34,6 @@ type claim struct {
 	steps   func(*run)
 }
 
-// cluster is what a claim runs on.
 type cluster int
 
 const (
@@ -120,8 +119,9 @@ func (s *spec) checkClaims() error {
 	return nil
 }
 
-// Plan returns the names of the claims that [Test] runs. If they must run one at a time, fixed names the resource that
-// they share, such as "the group". err is the first configuration mistake that can be found without a broker.
+// Plan returns the names of the claims (fault scenarios) that [Test] runs. If they must run one at a time, fixed names
+// the resource that they share, such as "the group". err is the first configuration mistake that can be found without a
+// broker.
 func (s Service) Plan() (claims []string, fixed string, err error) {
 	p, err := s.parse()
 	if err != nil {

@@ -18,7 +18,6 @@ import (
 // input hands messages of one caller to the service. It returns nil if all are accepted.
 type input func(ctx context.Context, caller int, messages []message) error
 
-// postTo returns the input of a service with an HTTP endpoint.
 func postTo(url string, client *http.Client, hidden *secrets) input {
 	return func(ctx context.Context, _ int, messages []message) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0].value))
@@ -75,8 +74,7 @@ type feed struct {
 	// due is how many messages each caller is to send now.
 	due []float64
 	// repeats has the messages that each caller is to send once more.
-	repeats [][]history.ID
-	// calls counts the calls in flight.
+	repeats   [][]history.ID
 	calls     int
 	rate      float64
 	burstSize int
@@ -85,7 +83,6 @@ type feed struct {
 	wake      []chan struct{}
 }
 
-// start runs the callers until ctx ends.
 func (f *feed) start(ctx context.Context, running *sync.WaitGroup) {
 	f.rate, f.burstSize = minRate, minBurst
 	f.due, f.repeats, f.wake = make([]float64, f.callers), make([][]history.ID, f.callers), make([]chan struct{}, f.callers)

@@ -42,7 +42,7 @@ type sighting struct {
 type sightings struct {
 	list   []sighting
 	copies map[int]int
-	// anonymous counts the records without an ID of this claim, and example is the beginning of the latest.
+	// anonymous counts the records without an ID of this claim. example holds the first bytes of the latest one.
 	anonymous int
 	example   string
 }
@@ -110,12 +110,10 @@ func (s *scanner) endRecord() {
 	s.carry, s.head, s.found = nil, s.head[:0], nil
 }
 
-// of returns a scanner like this one for a partition.
 func (s *scanner) of(partition int, into *sightings) *scanner {
 	return &scanner{prefix: s.prefix, keep: s.keep, into: into, stream: partition}
 }
 
-// record scans a whole record of a topic.
 func (s *scanner) record(key, value []byte) {
 	if s.keep != nil {
 		s.keep(key, value)

@@ -39,7 +39,6 @@ type instance struct {
 	exits   []exit
 }
 
-// exit is an unexpected end of a process.
 type exit struct {
 	began  time.Time
 	status string
@@ -139,7 +138,6 @@ func (i *instance) terminate() error {
 	return p.Signal(syscall.SIGTERM)
 }
 
-// isStopping reports whether the service was asked to exit.
 func (i *instance) isStopping() bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()

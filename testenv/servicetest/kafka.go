@@ -180,7 +180,6 @@ func (k *kafkaBroker) frames(f frameFault) testenv.Fault {
 	return k.Hold(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()))
 }
 
-// commits returns how many commit requests the service has sent.
 func (k *kafkaBroker) commits() int {
 	return k.Requests(kmsg.OffsetCommit.Int16()) + k.Requests(kmsg.TxnOffsetCommit.Int16())
 }

@@ -63,7 +63,6 @@ func (r *run) restart() {
 	r.inject(testenv.Fault{Name: "the service is restarted", Apply: nothing, Bites: hasStarted, BitesWithin: 2 * r.Startup})
 }
 
-// revive restarts the service after a fault has ended it.
 func (r *run) revive() {
 	r.t.Helper()
 	r.noteEnd()

@@ -120,7 +120,6 @@ func (t *tail) around(id history.ID, prefix idPrefix, end int) string {
 	return "the service's log after " + name + " was sent:\n" + strings.Join(shown, "\n")
 }
 
-// lastLines returns the end of the log for an error message.
 func (t *tail) lastLines() string {
 	var lines []string
 	for _, line := range slices.Backward(strings.Split(t.String(), "\n")) {

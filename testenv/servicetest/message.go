@@ -12,7 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// message is what the input gets.
 type message struct {
 	value []byte
 	// headers are pairs of a name and a value.

@@ -43,7 +43,6 @@ type writerFunc func(p []byte) (int, error)
 
 func (w writerFunc) Write(p []byte) (int, error) { return w(p) }
 
-// lines returns the writer for the stdout of one process.
 func (c *collector) lines(stream int) io.Writer {
 	s := &scanner{prefix: c.prefix, into: &c.seen, stream: stream}
 	return writerFunc(func(p []byte) (int, error) {
@@ -91,7 +90,6 @@ func scanFile(name string, s *scanner) error {
 	return err
 }
 
-// commandLimit is how long the output command and the verify command may run.
 const commandLimit = 30 * time.Second
 
 // readCommand runs a shell command that prints the output. pipes is a private directory.

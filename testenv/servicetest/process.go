@@ -87,7 +87,6 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 	return p, nil
 }
 
-// openPipe creates a named pipe and opens both ends.
 func openPipe(path string) (reader, writer *os.File, err error) {
 	if err := makePipe(path); err != nil {
 		return nil, nil, fmt.Errorf("make a named pipe: %w", err)

@@ -65,7 +65,6 @@ func (r *run) resumes() {
 	r.concludeOrGiveUp(check.ServiceStaysUp, r.crashLoop())
 }
 
-// checkResult applies the checks that end each claim.
 func (r *run) checkResult() {
 	r.t.Helper()
 	r.resumes()

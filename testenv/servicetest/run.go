@@ -81,7 +81,6 @@ type run struct {
 	listed []testenv.Combination
 }
 
-// newRun starts the broker, creates the topics and sets up input and output.
 func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	t.Helper()
 	set, _ := settings.FromEnvironment() // New has checked them

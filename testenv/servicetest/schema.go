@@ -90,7 +90,6 @@ func (s *schema) register(g *registry.Registry, topics []string) (wirePrefix []b
 	return new(sr.ConfluentHeader).AppendEncode(nil, id, s.selector)
 }
 
-// encode returns a message as the input gets it.
 func (r *run) encode(text string) []byte {
 	if r.schema == nil {
 		return []byte(text)

@@ -28,7 +28,7 @@
 //	{user}, {password}   with Auth, those of SASL, or RocketMQ's access key and secret key
 //	{token}              with Auth, Pulsar's token
 //	{client_cert}        with Auth, a PEM file with the client's certificate
-//	{client_key}         the same with its key before it
+//	{client_key}         with Auth, a PEM file with the client's key and then its certificate
 //	{registry}           the URL of a schema registry with Confluent's API
 //	{config}             the rendered Config file
 //
@@ -62,7 +62,8 @@ import (
 type Service struct {
 	// Broker is "kafka", "pulsar" or "rocketmq". BROKERFAULT_KAFKA, or the other broker's variable, sets the version.
 	Broker string
-	// Name is the last element of the case names. It defaults to the image's name, or to [NameOf] the command.
+	// Name names the service in results, as the last element of each case's name. It defaults to the image's name, or
+	// to [NameOf] the command.
 	Name string
 	// Command is the program and its arguments. No shell interprets them.
 	Command []string
@@ -74,7 +75,8 @@ type Service struct {
 	Env []string
 	// Dir is the program's working directory. Empty means the current directory.
 	Dir string
-	// Config is the optional path of a configuration file template, of at most 1 MiB.
+	// Config is the optional path of a configuration file template, of at most 1 MiB. {config} is the path of a copy
+	// with the placeholders replaced.
 	Config string
 
 	// In is where the service gets its messages:
@@ -132,8 +134,8 @@ type Service struct {
 	// Ordered requires that the messages of each key appear in input order, ignoring duplicates. An output topic then
 	// has one partition.
 	Ordered bool
-	// Recovery is how long the service may take to resume after a fault, and a message to reach the output. Zero means
-	// 90 s.
+	// Recovery is how long the service may take to resume after a fault, and how long a message may take to reach the
+	// output. Zero means 90 s.
 	Recovery time.Duration
 	// Grace is how long the service may take to exit after SIGTERM. Zero means 30 s.
 	Grace time.Duration
@@ -145,13 +147,14 @@ type Service struct {
 	// [DefaultOutage].
 	Outage time.Duration
 
-	// Claims names the claims to run. Empty means all that apply to the service.
+	// Claims names the fault scenarios to run, such as "sigkill". Empty means all that apply to the service.
 	Claims []string
 	// Accepted lists known failures, which do not fail the test.
 	Accepted []Accepted
 }
 
-// DefaultOutage outlasts the usual retries of producers, and Kafka's delivery.timeout.ms of two minutes.
+// DefaultOutage is the default of [Service.Outage]. It outlasts the usual retries of producers, and Kafka's
+// delivery.timeout.ms of two minutes.
 const DefaultOutage = 130 * time.Second
 
 const (
@@ -161,7 +164,6 @@ const (
 	maxCommandBytes, maxVariables = 256 << 10, 1000
 )
 
-// shape is a kind of input or output.
 type shape int
 
 const (
@@ -186,8 +188,7 @@ type spec struct {
 	in, out endpoint
 	// deadTopics has at most one topic.
 	inTopics, outTopics, deadTopics []topic
-	// config is the content of the Config file.
-	config string
+	config                          string
 	// schema is nil if messages are text.
 	schema *schema
 	// program and args are the two parts of Command. An image has no program.

@@ -20,7 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// verifyInterval is the pause between two runs of the verify command.
 const verifyInterval = time.Second
 
 // verifyPlaceholders returns the names of the files that only the verify command gets.
@@ -35,7 +34,6 @@ func (r *run) verifyFile(placeholder string) string {
 	return filepath.Join(r.dir, placeholder+".jsonl")
 }
 
-// sentLine is a line of {accepted} or {uncertain}.
 type sentLine struct {
 	ID    string `json:"id"`
 	Key   string `json:"key"`
@@ -43,7 +41,6 @@ type sentLine struct {
 	Value string `json:"value"`
 }
 
-// outputLine is a line of {output}.
 type outputLine struct {
 	Topic  string `json:"topic"`
 	Key    string `json:"key"`

@@ -25,7 +25,6 @@ const (
 	latency = 20 * time.Millisecond
 )
 
-// fault is an active fault.
 type fault = *testenv.Injected
 
 func (r *run) inject(f testenv.Fault) fault {

@@ -27,7 +27,6 @@ func misspelledIn(known []string, templates ...string) (typed, meant string) {
 	return "", ""
 }
 
-// values maps placeholder names to their values.
 type values map[string]string
 
 func (v values) expand(template string) string {

@@ -19,7 +19,6 @@ type topic struct{ name, placeholder string }
 // followsInput reports whether the service derives the name from that of its input, as in {in}.reply.
 func (t topic) followsInput() bool { return strings.Contains(t.name, "{in}") }
 
-// parseTopics lists the topics of the input and of the output.
 func (s *spec) parseTopics() (err error) {
 	if s.inTopics, err = s.topicsOf("in", s.in, s.MoreIn); err != nil {
 		return err
@@ -94,7 +93,6 @@ type names struct {
 // all is in the order of [spec.topics].
 func (n names) all() []string { return slices.Concat(n.inputs, n.outputs, n.deadLetters) }
 
-// topics returns the number of partitions by topic.
 func (n names) topics() map[string]int {
 	all := map[string]int{}
 	for _, name := range n.all() {

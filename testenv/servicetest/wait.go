@@ -56,7 +56,7 @@ type snapshot struct {
 	streams [][]history.Stored
 	// deadLetters has the messages that are only in the dead-letter topic, each once and in order.
 	deadLetters []history.Stored
-	// anonymous counts the records without an ID, and example is the beginning of the latest.
+	// anonymous counts the records without an ID. example holds the first bytes of the latest one.
 	anonymous int
 	example   string
 }
@@ -162,8 +162,7 @@ type catchUp struct {
 	mark, handled int
 	// progressed is when handled last grew.
 	began, progressed time.Time
-	// err is the latest result.
-	err error
+	err               error
 }
 
 func (r *run) newCatchUp() *catchUp {
