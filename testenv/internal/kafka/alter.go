@@ -106,7 +106,6 @@ func alterUser(ctx context.Context, address string, r *kmsg.AlterUserSCRAMCreden
 	return explained(result.ErrorCode, result.ErrorMessage)
 }
 
-// explained returns the error of a code, with the broker's message.
 func explained(code int16, message *string) error {
 	err := kerr.ErrorForCode(code)
 	if err != nil && message != nil {

@@ -27,17 +27,17 @@ type Cluster struct {
 	Security *Security
 	// Protocol is the security protocol of the client listener.
 	Protocol Protocol
-	// TerminatesTLS means that the links decrypt what they forward.
+	// TerminatesTLS means that the links, the harness's proxies in front of the brokers, decrypt what they forward.
 	TerminatesTLS atomic.Bool
 	// Wire holds the frame rules of the links.
 	Wire *framing.Rules
-	// Sessions is nil in a suite, whose faults select no topic.
+	// Sessions tracks the clients' fetch sessions. It is nil in a suite, whose faults select no topic.
 	Sessions *frames.Sessions
 	// Reference is the client for the faults of groups and leaders.
 	Reference *reference.Client
 	// Inherited are the partitions that earlier tests have left on a reused cluster.
 	Inherited []Partition
-	// Attached is nil unless the user has started the brokers.
+	// Attached lists the brokers of a cluster that the user has started. It is nil for any other cluster.
 	Attached interface{ IDs() []int }
 	// Created lists the topics that the harness has created on an attached cluster.
 	Created interface {

@@ -155,9 +155,10 @@ func (c *Cluster) partitionsAt(ctx context.Context, address, topic string) ([]Pa
 	return partitionsIn(known, topic), nil
 }
 
-// ChangeTopic creates or deletes a topic through askController. done is the error for a change that is already made. A
-// broker resends a forwarded request after losing its controller, so even the first attempt can return done. That counts
-// as an error only if the topic was already in that state beforehand.
+// ChangeTopic creates or deletes a topic by calling ask with each broker's address until the controller accepts. done
+// is the error that means "already created" or "already deleted". A broker resends a forwarded request after losing its
+// controller, so even the first attempt can return done. ChangeTopic therefore returns done only if the topic was
+// already in that state before the call.
 func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(context.Context, string) error) error {
 	before, lookupErr := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 	err := c.askController(ctx, done, ask)

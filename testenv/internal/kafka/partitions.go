@@ -40,7 +40,6 @@ func Partitions(ctx context.Context, address, topic string) ([]Partition, error)
 	return all, nil
 }
 
-// partitionsIn returns the partitions of a topic in a response, or those of all topics if topic is empty.
 func partitionsIn(known *kmsg.MetadataResponse, topic string) (all []Partition) {
 	for _, t := range known.Topics {
 		for _, p := range t.Partitions {
@@ -53,7 +52,6 @@ func partitionsIn(known *kmsg.MetadataResponse, topic string) (all []Partition) 
 	return all
 }
 
-// findPartition returns the partition with the topic and the index of want.
 func findPartition(all []Partition, want Partition) (Partition, error) {
 	for _, p := range all {
 		if p.Topic == want.Topic && p.Index == want.Index {

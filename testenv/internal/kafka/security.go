@@ -177,7 +177,6 @@ func (s *Security) settings(version, home string) map[string]string {
 	return set
 }
 
-// clientListener is the prefix of the client listener's settings.
 const clientListener = "listener.name.client."
 
 // KeyStore returns the settings with the brokers' current certificate and the clients' CA.

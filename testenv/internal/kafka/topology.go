@@ -46,7 +46,6 @@ func (t Topology) Combined(version string) bool {
 	return !HasZooKeeper(version) && !t.DedicatedController
 }
 
-// clusterID returns 16 bytes in base64.
 func (t Topology) clusterID() string {
 	id := "brokerfault-test"
 	if t.Ordinal > 0 {

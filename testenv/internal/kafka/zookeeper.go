@@ -13,7 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 )
 
-// zooKeeper returns the node of the ZooKeeper whose jars are part of Kafka's distribution.
 func zooKeeper(distribution dist.Distribution) broker.Node {
 	return broker.Node{
 		Name: ZooKeeper,

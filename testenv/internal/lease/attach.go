@@ -58,8 +58,8 @@ func (l *Lease) IsAttached() bool { return l.attached != nil }
 // Attached returns the attached cluster, or nil if the harness started the broker.
 func (l *Lease) Attached() *attached.Cluster { return l.attached }
 
-// current returns the selection with its current nodes and links. Only a selection of an entire attached cluster can gain
-// any.
+// current returns the selection with its current nodes and links. They change only if it selects a whole attached
+// cluster.
 func (s *Selection) current() *Selection {
 	if !s.IsAttached() || s != s.whole {
 		return s

@@ -52,7 +52,7 @@ type Upgrade struct {
 // NoteUpgrade records that nodes start with another release from now on.
 func (l *Lease) NoteUpgrade(release string) { l.upgrade.Store(&Upgrade{release, time.Now()}) }
 
-// Upgraded returns the zero value if the cluster runs the version that it was started with.
+// Upgraded returns the latest upgrade, or the zero value if the cluster runs the version that it was started with.
 func (l *Lease) Upgraded() Upgrade {
 	if u := l.upgrade.Load(); u != nil && u.Release != l.plan.Release() {
 		return *u

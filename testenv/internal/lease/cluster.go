@@ -31,7 +31,7 @@ type cluster struct {
 	// relays means that the runtime has a relay in front of the nodes.
 	relays bool
 	kept   sync.Once
-	// upgrade is nil until a node is restarted with a version.
+	// upgrade is the latest restart with another version, or nil.
 	upgrade atomic.Pointer[Upgrade]
 	// load is measured for the scheduler, under its lock.
 	load *scheduler.Meter
@@ -107,8 +107,8 @@ func (c *cluster) forward(l *link.Link, to string) {
 	l.Forward(func() (string, error) { return c.members[i].Address(port) })
 }
 
-// park cuts a link permanently, but keeps its port until the cluster stops. A client that still dials the
-// address thus cannot reach a later test's link.
+// park makes a link reset all connections permanently, but keeps its port until the cluster stops. A client that still
+// dials the address thus cannot reach a later test's link.
 func (c *cluster) park(l *link.Link) {
 	l.Cut()
 	l.Inspect(nil)
@@ -131,7 +131,6 @@ func (c *cluster) NoteExit(node string, err error) {
 	c.state.exited(d)
 }
 
-// pids returns the process IDs of the nodes that are visible on this machine.
 func (c *cluster) pids() (pids []int) {
 	for _, n := range c.members {
 		if pid := n.PID(); pid != 0 {
@@ -154,7 +153,6 @@ func (c *cluster) saveStartupData(ctx context.Context) (errs error) {
 	return errs
 }
 
-// close closes the links, and then kills the nodes in reverse order.
 func (c *cluster) close(ctx context.Context) (errs error) {
 	for _, l := range c.advertised {
 		errs = errors.Join(errs, l.Close())

@@ -17,8 +17,8 @@ func (s *Set) cohortLease() *Lease {
 	return nil
 }
 
-// Together calls act to inject or heal a fault. If the fault also affects the other tests of a cohort, Together waits for
-// those tests, and only one of them calls act. It reports whether this test did.
+// Together calls act to inject or heal a fault. If the fault also affects other tests on the same cluster (a cohort),
+// Together waits for those tests, and only one of them calls act. It reports whether this test did.
 func (s *Set) Together(f *lifecycle.Injection, verb string, act func() error) (acted bool, err error) {
 	l := s.cohortLease()
 	if l == nil || !f.OfBroker {

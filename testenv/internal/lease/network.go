@@ -25,8 +25,8 @@ import (
 const (
 	// silentFor is how long a handshake waits before its peer counts as silent.
 	silentFor = time.Second
-	// MaxLatency and maxRate bound the faults that the harness can prove. A higher latency needs a wait of minutes, and a
-	// busy machine may not reach a higher rate even without a throttle.
+	// MaxLatency and maxRate bound the faults whose effect the harness can verify. A higher latency needs a wait of
+	// minutes, and a busy machine may not reach a higher rate even without a throttle.
 	MaxLatency = time.Minute
 	maxRate    = 16 << 20
 )
@@ -196,8 +196,7 @@ func (s *Selection) SilenceConnections() fault.Steps {
 }
 
 // onOpenConnections returns a fault that affects only the currently open connections. act applies it to a link, and
-// returns the number of affected connections. seen verifies the effect on a connection that the harness opened for the
-// proof.
+// returns the number of affected connections. seen verifies the effect on a connection that the harness has opened.
 func (s *Selection) onOpenConnections(act func(l *link.Link) int, seen func(at LinkPort, own net.Conn) error) fault.Steps {
 	clients := 0
 	return fault.Steps{
@@ -337,7 +336,7 @@ type linkFault struct {
 	prepare func(ctx context.Context, at LinkPort) error
 	// apply injects the fault at a link, and undo removes it.
 	apply, undo func(l *link.Link) error
-	// proof runs at all links concurrently.
+	// proof verifies that the fault has taken effect. It runs at all links concurrently.
 	proof func(ctx context.Context, at LinkPort) error
 }
 
@@ -388,7 +387,6 @@ func (l *linkFaults) release(ports []LinkPort, kind string) {
 	}
 }
 
-// onLinks returns the steps that apply f to all selected links.
 func (s *Selection) onLinks(f linkFault) fault.Steps {
 	var active []LinkPort
 	healLaterLinks := func() error { return nil }
@@ -441,7 +439,8 @@ func (s *Selection) onLinks(f linkFault) fault.Steps {
 	}
 }
 
-// LinkPorts returns the links in a fixed order. It returns an error if a fault could not be proven at them.
+// LinkPorts returns the links in a fixed order. It returns an error if there are none, or if one has no handshake with
+// which to verify a fault.
 func (s *Selection) LinkPorts() ([]LinkPort, error) {
 	links := s.Present().links
 	if len(links) == 0 {
@@ -458,7 +457,6 @@ func (s *Selection) LinkPorts() ([]LinkPort, error) {
 	return all, nil
 }
 
-// eachLink calls act for all links concurrently.
 func (s *Selection) eachLink(ctx context.Context, act func(ctx context.Context, at LinkPort) error) error {
 	ports, err := s.LinkPorts()
 	if err != nil {

@@ -53,12 +53,13 @@ type Plan struct {
 
 	// With returns the plan of the same cluster after a change.
 	With func(c Change) (Plan, error)
-	// Step returns the settings that a node needs in order to change its version while the others keep theirs.
+	// Step returns the settings that a node needs in order to change its version while the other nodes are not
+	// upgraded.
 	Step func() map[string]string
 	// VerifyChange returns an error unless the responses or logs of the nodes show that the change has taken effect.
 	VerifyChange func(ctx context.Context, nodes []runtime.Node, c fault.Change) error
 
-	// Handshakes maps port names to handshakes. Ports without a handshake are missing.
+	// Handshakes maps the names of the ports that have a handshake to that handshake.
 	Handshakes map[string]Handshake
 	// Inspect is called with each link and the name of its port, once all links of the lease are open.
 	Inspect func(port string, l *link.Link)
@@ -90,7 +91,6 @@ func releaseOf(version, image string) string {
 	return fmt.Sprintf("%s (%s)", version, image)
 }
 
-// key returns a string that is equal for plans whose clusters are interchangeable.
 func (p *Plan) key() string { return fmt.Sprintf("%s %s %+v", p.Name, p.Release(), p.Spec) }
 
 // Node returns the node with a name, or the zero value.

@@ -184,7 +184,6 @@ func (s *Selection) launch(ctx context.Context, n runtime.Node) error {
 	return n.Start(ctx)
 }
 
-// startPrecondition returns the probe that must succeed before a node starts, or nil.
 func (s *Selection) startPrecondition(node string) poll.Probe {
 	if s.plan.Before == nil {
 		return nil
@@ -252,7 +251,6 @@ func (s *Selection) checkHandshakes(ctx context.Context, symptom func(name strin
 	return nil
 }
 
-// wasRefused returns nil if the handshake with name was refused or reset.
 func wasRefused(name string, err error) error {
 	switch {
 	case err == nil:
@@ -270,7 +268,6 @@ var refusals = []error{
 	syscall.ECONNREFUSED, syscall.ECONNRESET, syscall.EPIPE, io.EOF, io.ErrUnexpectedEOF, runtime.ErrNotRunning,
 }
 
-// wasUnanswered returns nil if the handshake with name timed out.
 func wasUnanswered(name string, err error) error {
 	switch {
 	case err == nil:

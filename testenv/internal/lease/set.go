@@ -1,9 +1,9 @@
 // Package lease holds running clusters for a test, or for faultgate up: their start, nodes, links, sharing and stop.
 //
-// The test or command is called the holder. A [Set] contains one holder's clusters, a [Lease] is its use of one cluster,
-// and a [Selection] is all or some nodes of a lease. A [Plan] says how to start and probe a cluster. The package never
-// ends a test. It returns errors, which are of type [evidence.UnprovenError] if no verdict is possible, and reports its
-// progress through a callback.
+// The test or command is called the holder. A [Set] contains one holder's clusters, a [Lease] is its use of one
+// cluster, and a [Selection] is all or some nodes of a lease. A [Plan] says how to start and probe a cluster. Clients
+// reach each node through a TCP proxy, a [link.Link]. The package never ends a test. It returns errors, which are of
+// type [evidence.UnprovenError] if no verdict is possible, and reports its progress through a callback.
 package lease
 
 import (
@@ -157,9 +157,9 @@ type Lease struct {
 
 	set  *Set
 	plan Plan
-	// grant is nil unless the cluster comes from the scheduler.
+	// grant is the scheduler's lease, or nil if the cluster does not come from the scheduler.
 	grant *scheduler.Lease
-	// attached is nil unless the user started the broker. The embedded cluster then holds only state.
+	// attached is the broker that the user started, or nil. If it is set, the embedded cluster holds only state.
 	attached *attached.Cluster
 	// shared means that other tests use the cluster concurrently, so the test has private links.
 	shared bool
@@ -167,8 +167,7 @@ type Lease struct {
 	inCohort bool
 	// active means that the cluster has been ready. It is false for an attached one.
 	active bool
-	// whole selects all nodes.
-	whole *Selection
+	whole  *Selection
 	// logFrom holds the length of each node's log at the start of the lease.
 	logFrom map[string]int64
 	// clientsAtStart holds the counts that earlier tests have left on each link.

@@ -51,7 +51,7 @@ func (s *Set) Start(from *scheduler.Scheduler, p Plan) error {
 	return s.StartIn(from, rt, among, p)
 }
 
-// StartIn is like [Set.Start], with a given runtime and turnstile.
+// StartIn is like [Set.Start], with a given runtime and a given semaphore for concurrent cluster starts.
 func (s *Set) StartIn(from *scheduler.Scheduler, rt runtime.Runtime, among scheduler.Turnstile, p Plan) error {
 	s.o.Helper()
 	s.runtime = rt.Name()
@@ -216,7 +216,8 @@ var engineCPUs = sync.OnceValue(func() int {
 	return cpus
 })
 
-// turnstile returns the turnstile of all test processes of this user. It admits one start for every two CPUs.
+// turnstile returns the semaphore that limits concurrent cluster starts across all test processes of this user, to half
+// the number of CPUs.
 func turnstile(runtime string) (scheduler.Turnstile, error) {
 	session, err := supervisor.Current()
 	if err != nil {
@@ -262,7 +263,6 @@ func (l *Lease) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leave
 	})
 }
 
-// runtimes maps each auto.Choice to a function that returns its runtime.
 var runtimes sync.Map
 
 // RuntimeOf returns the process's one runtime for these settings, chosen at the first call.

@@ -39,7 +39,6 @@ func newState() *state {
 	}
 }
 
-// lastLines is how many lines of a node's log an error message quotes.
 const lastLines = 12
 
 // maxRestarts is how many times a node is restarted after it aborts its startup. A misconfigured node aborts every time.
@@ -50,7 +49,6 @@ type nodeStart struct {
 	times   int  // the number of aborted startups
 }
 
-// markDown records that a fault has stopped or paused a node.
 func (s *state) markDown(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -171,7 +169,6 @@ func (s *state) exited(d *ExitError) {
 	}
 }
 
-// alive reports whether no node has exited unexpectedly.
 func (s *state) alive() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -194,7 +191,6 @@ func (s *state) leave(holder *Set) {
 	s.owners = slices.DeleteFunc(s.owners, func(owner *Set) bool { return owner == holder })
 }
 
-// progress reports a slow step of the runtime to the tests that use the cluster.
 func (s *state) progress(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

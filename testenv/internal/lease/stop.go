@@ -90,8 +90,8 @@ func (l *Lease) discard() {
 	l.set.o.Scope.Step("stop "+l.whole.name, scope.StepLimit, l.close)
 }
 
-// keepsClients reports whether the test has left clients connected. The next test uses the same addresses, so its faults
-// would hit those clients, which would satisfy its proofs.
+// keepsClients reports whether the test has left clients connected. The next test uses the same addresses, so its
+// faults would hit those clients and wrongly count as effective.
 func (l *Lease) keepsClients() bool {
 	if l.shared || l.plan.UsesLinks || !l.set.o.Case.Shares && !l.set.o.Case.Concurrent {
 		return false

@@ -42,8 +42,8 @@ func (m Meter) Traffic() (latest link.Traffic) {
 // Tally returns the tally of the clients' requests. It is nil under faultgate up.
 func (s *Set) Tally() *tally.Tally { return s.o.Tally }
 
-// Tap returns an inspector that puts the tally in front of a link's other layers. The suites' claims without a fault get
-// no tally, because they measure the allocations of their process.
+// Tap returns an inspector that counts requests in the tally before a link's other layers see them. Suite cases without
+// a fault are not counted, because they measure the allocations of their process.
 func (s *Set) Tap(decode tally.Decoder, layers link.Inspector) link.Inspector {
 	if s.o.Case.OfSuite && s.o.Case.NoFault {
 		return layers
@@ -51,8 +51,8 @@ func (s *Set) Tap(decode tally.Decoder, layers link.Inspector) link.Inspector {
 	return s.o.Tally.Tap(decode, layers)
 }
 
-// ReadsTLS reports whether the links terminate TLS so that the tally, by which a case's recovery is judged, can read the
-// requests. The links do not if configs contain TLS settings, because those settings are part of what the case tests.
+// ReadsTLS reports whether the links terminate TLS, so that the harness can read the requests to check a client's
+// recovery. It returns false if configs contain TLS settings, because those settings are part of what the case tests.
 func (s *Set) ReadsTLS(configs ...map[string]string) bool {
 	for _, config := range configs {
 		for key := range config {
@@ -95,7 +95,8 @@ func (s *Selection) ClientCounts() (sum link.Clients) {
 	return sum
 }
 
-// ConnectionCounts returns how many connections the links have accepted, those of proofs included, and how many are open.
+// ConnectionCounts returns how many connections the links have accepted, including the harness's, and how many are
+// open.
 func (s *Selection) ConnectionCounts() (made, open int) {
 	for _, l := range s.current().links {
 		made += int(l.Counts().Accepted)
@@ -176,7 +177,6 @@ func (l *Lease) nodeRecognizer() func(first []byte) bool {
 	return func([]byte) bool { return false }
 }
 
-// isRequestOfKafkaNode reports whether a request is a controller request, or carries a replica ID.
 func isRequestOfKafkaNode(request []byte) bool {
 	const keyOffset, clientIDOffset = 4, 12
 	if len(request) < clientIDOffset+2 {

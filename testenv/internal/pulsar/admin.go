@@ -31,8 +31,7 @@ type AdminError struct {
 	// Message is the body of the broker's response.
 	Message string
 
-	code int
-	// location is the target of a redirect.
+	code     int
 	location *url.URL
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
-// Unload makes the broker close a topic. The proof is that a client has reopened it.
+// Unload makes the broker close a topic. The fault counts as effective once a client has reopened the topic.
 func (c Cluster) Unload(topic string) fault.Steps {
 	var before string
 	return fault.Steps{
@@ -91,7 +91,6 @@ func (c Cluster) ReplaceAuthority() fault.Steps {
 	return fault.ReplaceAuthority(c, c.Security.ReplaceAuthority, c.installCertificate, c.showsCertificate)
 }
 
-// installCertificate calls renew, and rewrites the nodes' certificate files.
 func (c Cluster) installCertificate(ctx context.Context, renew func()) error {
 	if c.Security.TLSConfig() == nil {
 		return errors.New("clients connect without TLS: set PulsarSpec.Security.TLS")
@@ -104,7 +103,6 @@ func (c Cluster) installCertificate(ctx context.Context, renew func()) error {
 	return errs
 }
 
-// showsCertificate returns an error unless every running broker presents its current certificate.
 func (c Cluster) showsCertificate(ctx context.Context) error {
 	return c.AtEachBroker(ctx, c.Security.ShowsCertificate)
 }
@@ -164,7 +162,6 @@ func (c Cluster) ExpireToken(token string) fault.Steps {
 	}
 }
 
-// refusesToken returns an error unless the broker rejects authentication with the token.
 func (c Cluster) refusesToken(ctx context.Context, token string) error {
 	err := c.AtEachBroker(ctx, c.Security.Login(token))
 	if err == nil {

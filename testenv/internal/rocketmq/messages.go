@@ -196,7 +196,6 @@ const (
 // maxBody is eight times the largest message that clients send by default.
 const maxBody = 32 << 20
 
-// decompress returns a stored body as it was before the producer compressed it.
 func decompress(flags uint32, body []byte) ([]byte, error) {
 	if flags&bodyCompressed == 0 {
 		return body, nil

@@ -28,7 +28,6 @@ const (
 	replicaPort       = "ha"
 	proxyRemotingPort = "proxy-remoting"
 
-	// storeDir is the broker's data directory, below the node's own.
 	storeDir = "store"
 
 	// MaxBrokers is the maximum number of brokers.
@@ -164,7 +163,6 @@ func CheckRoles(config map[string]string, brokers int) error {
 	return nil
 }
 
-// runningReplicas returns the IDs of the masters whose replicas run.
 func (c Cluster) runningReplicas() []int {
 	if !c.Replicated {
 		return nil

@@ -52,7 +52,6 @@ func (p *Pool) take() net.Conn {
 	return nil
 }
 
-// keep reports whether the pool has taken the connection.
 func (p *Pool) keep(conn net.Conn) bool {
 	if p == nil {
 		return false

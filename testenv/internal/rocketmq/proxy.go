@@ -23,7 +23,6 @@ import (
 // of apache/rocketmq-apis, because the generated Go code is a part of the client under test.
 const popService = "/apache.rocketmq.v2.MessagingService/"
 
-// fields is an encoded message.
 type fields = protobuf.Fields
 
 // Values of enumerations in the same definitions.

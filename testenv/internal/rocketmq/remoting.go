@@ -70,7 +70,6 @@ func (r *Rejection) Error() string {
 	return fmt.Sprintf("request %d was rejected with code %d: %s", r.request, r.code, r.remark)
 }
 
-// exchange sends one request and reads the response.
 func exchange(conn net.Conn, request command) (command, error) {
 	frame, err := request.frame()
 	if err != nil {

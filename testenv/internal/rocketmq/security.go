@@ -72,7 +72,6 @@ func (u Users) proxySettings() map[string]string {
 	}
 }
 
-// object renders a JSON object in one line.
 func object(fields map[string]string) string {
 	text, err := json.Marshal(fields)
 	if err != nil {

@@ -40,7 +40,7 @@ func LinkTLS() (asProxy, asClient *tls.Config) {
 	return asProxy, asClient
 }
 
-// noteCall reads a call that has ended. Its own status is in one of the responses, if it has any.
+// noteCall records a finished call. RocketMQ's status code is in one of the responses, if there are any.
 func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call) {
 	var code uint64
 	for _, response := range call.Answers {

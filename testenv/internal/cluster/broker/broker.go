@@ -42,7 +42,7 @@ type Port struct {
 	// Inside is the port number in a node's own network (a container). A process gets a free port
 	// of the machine instead.
 	Inside int
-	// Client is set if clients use this port, so that it needs a link in front of it.
+	// Client is set if clients use this port, so that it needs a link (the harness's TCP proxy) in front of it.
 	Client bool
 	// AsAdvertised is set if a node with its own network listens on the port number of its link instead of Inside. A
 	// broker needs that if it connects to itself at its advertised address.

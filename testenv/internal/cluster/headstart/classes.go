@@ -6,14 +6,13 @@ import (
 )
 
 const (
-	// listSuffix ends the name of a list of classes.
 	listSuffix = ".classes"
 	// startsSuffix ends the name of a file that has one byte for each start with a known list.
 	startsSuffix = ".starts"
 )
 
-// StartsUntilArchive is the start, counted once the class list is known, that creates the archive. Creating it costs as
-// much CPU time as it saves in about six starts, so a rarely used version is faster without one.
+// StartsUntilArchive is the number of starts with a known class list at which the archive is created. Creating it costs
+// as much CPU time as it saves in about six starts, so a rarely used version is faster without one.
 const StartsUntilArchive = 6
 
 // Record returns the JVM flag that writes a list of the classes a program loads to a file.

@@ -48,7 +48,6 @@ func (s Store) write(name string, content []byte) error {
 	return nil
 }
 
-// digest returns a short hash of its arguments.
 func digest(parts ...string) string {
 	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
 	return hex.EncodeToString(sum[:])[:16]

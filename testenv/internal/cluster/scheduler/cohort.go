@@ -15,9 +15,9 @@ type step struct {
 	err            error
 }
 
-// Together waits until all members of the lease's cohort have called it or have left. The first of them then runs do, and
-// all get its error. After the first call, the cohort admits no further member. A member that asks for a step other than
-// the pending one gets an error.
+// Together runs do once for all tests of the lease's cohort (see [Request.Cohort]), and returns its error to each. It
+// first waits until every member has called Together or has left. After the first call, the cohort admits no further
+// member. A member that names a step other than the pending one gets an error.
 func (l *Lease) Together(ctx context.Context, name string, do func() error) (err error) {
 	b, leads := l.slot, false
 	var s *step

@@ -8,10 +8,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// stopTimeout bounds the stop of an expired cluster.
 const stopTimeout = 20 * time.Second
 
-// idleCluster is a cluster that is kept for a later test.
 type idleCluster struct {
 	cluster Cluster
 	key     string
@@ -64,7 +62,6 @@ func (s *Scheduler) findIdle(r Request) *idleCluster {
 	return seq.Find(s.idle, func(c *idleCluster) bool { return r.Mode != Dedicated && c.key == r.Key })
 }
 
-// takeIdle removes and returns an idle cluster that suits the request, or returns nil.
 func (s *Scheduler) takeIdle(r Request) Cluster {
 	if c := s.findIdle(r); c != nil {
 		return s.removeIdle(c)

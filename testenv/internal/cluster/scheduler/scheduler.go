@@ -44,8 +44,8 @@ type Request struct {
 	// Key is equal for interchangeable clusters.
 	Key  string
 	Mode Mode
-	// Cohort is equal for Exclusive requests whose tests take the same steps with [Lease.Together], and so can use one
-	// cluster concurrently. Empty means that the test needs the cluster to itself.
+	// Cohort names a group of Exclusive requests that can use one cluster concurrently, because their tests take the
+	// same steps with [Lease.Together]. Empty means that the test needs the cluster to itself.
 	Cohort string
 	// Nodes is the size of the cluster.
 	Nodes int
@@ -57,10 +57,11 @@ type Request struct {
 type Limits struct {
 	// Exclusive and Dedicated limit the unshared leases. At the limit, a request of that mode waits.
 	Exclusive, Dedicated int
-	// CPUs is the number of unshared leases at which a test waits for a busy cluster instead of starting a second one
-	// with the same key, unless that key's queue is long.
+	// CPUs limits duplicate clusters. With this many unshared leases, a test waits for a busy cluster with its key
+	// instead of starting a second one, unless that key's queue is long.
 	CPUs int
-	// Overloaded is the number of Shared leases on an overloaded cluster at which requests wait. Zero is unlimited.
+	// Overloaded is how many Shared leases an overloaded cluster admits before further requests wait. Zero is
+	// unlimited.
 	Overloaded int
 	// Patience is how long, per node, a test waits for a busy cluster even below the CPUs limit.
 	Patience time.Duration

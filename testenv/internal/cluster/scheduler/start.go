@@ -20,7 +20,7 @@ const (
 	measureEvery = time.Second
 )
 
-// Start is the start of a cluster, which needs a turn.
+// Start describes a cluster's startup, which waits for its turn at a [Turnstile].
 type Start struct {
 	// Who names the start in the reports of waiting processes.
 	Who string

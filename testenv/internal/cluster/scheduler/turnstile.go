@@ -8,7 +8,6 @@ import (
 )
 
 const (
-	// lookEvery is how often a waiting process checks whether its turn has come.
 	lookEvery = 100 * time.Millisecond
 	// A wait is first reported after reportAfter, and then every reportEvery.
 	reportAfter = 5 * time.Second
@@ -18,7 +17,8 @@ const (
 // RunVariable is the environment variable in which faultgate gives its process ID to the tests that it runs.
 const RunVariable = "FAULTGATE_RUN"
 
-// Turnstile is a queue across processes that limits how many run a step concurrently.
+// Turnstile is a first-in, first-out semaphore across processes. Each caller queues with a ticket file, and has its
+// turn while it holds the semaphore.
 type Turnstile struct {
 	// Dir is the directory of the tickets. It is created if it does not exist.
 	Dir string
@@ -39,7 +39,7 @@ type queue struct {
 func (s Turnstile) ofMachine() queue { return queue{s, "ticket-"} }
 func (s Turnstile) ofRun() queue     { return queue{s, runPrefix + s.Run + "-"} }
 
-// Turn is the turn of another process or test.
+// Turn describes another process or test that holds the [Turnstile].
 type Turn struct {
 	Who string
 	// Since is when the turn began.

@@ -29,7 +29,6 @@ func awaitEnd(cmd *exec.Cmd) (reap func() error) {
 	}
 }
 
-// programName returns the name of a running program, or an empty string.
 func programName(pid int) string {
 	name, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "comm"))
 	if err != nil {

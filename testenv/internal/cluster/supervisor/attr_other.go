@@ -21,7 +21,6 @@ func awaitEnd(cmd *exec.Cmd) (reap func() error) {
 	return func() error { return err }
 }
 
-// programName returns the name of a running program, or an empty string.
 func programName(pid int) string {
 	path, err := exec.Command("ps", "-o", "comm=", "-p", strconv.Itoa(pid)).Output()
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"time"
 )
 
-// parentEvery is how often a test binary checks that its go test still runs.
 const parentEvery = 500 * time.Millisecond
 
 // goTest is the PID of the go test that started this program, or 0. It is read at program start,

@@ -9,7 +9,6 @@ import (
 	"strconv"
 )
 
-// rootMode restricts the sessions directory to its owner.
 const rootMode = 0o700
 
 // Root returns the directory that holds the session directories of this user. The path is absolute even if TMPDIR is not,
@@ -22,7 +21,6 @@ func Root() string {
 	return root
 }
 
-// makeRoot creates the directory of sessions, or checks the existing one.
 func makeRoot(root string) error {
 	if err := os.Mkdir(root, rootMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("make the directory of sessions: %w", err)

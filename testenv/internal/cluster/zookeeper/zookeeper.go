@@ -69,7 +69,6 @@ func Create(ctx context.Context, address, path string, data []byte) error {
 	return nil
 }
 
-// exchangeFrames sends one frame and returns the next.
 func exchangeFrames(conn io.ReadWriter, request []byte) ([]byte, error) {
 	if _, err := conn.Write(appendSized(nil, request)); err != nil {
 		return nil, err

@@ -9,12 +9,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// NewCache returns a cache for Kafka's lookups. Those include the placeholders of rejected requests.
+// NewCache returns a cache for Kafka's lookups, including the ApiVersions requests that replace rejected requests.
 func NewCache() *framing.Cache {
 	return newCache(false, int(kmsg.ApiVersions), int(kmsg.Metadata), int(kmsg.FindCoordinator))
 }
 
-// NewVersionCache returns a cache for only ApiVersions, for brokers that all have and keep one version.
+// NewVersionCache returns a cache of ApiVersions responses only. All brokers must run one version that never changes.
 func NewVersionCache() *framing.Cache { return newCache(true, int(kmsg.ApiVersions)) }
 
 func newCache(uniform bool, types ...int) *framing.Cache {

@@ -63,9 +63,9 @@ var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
 	ConsumerGroupHeartbeat:    {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
 }
 
-// rare has the errors of requests that were not applied which the sweep leaves out. Kafka 4.2 sends UNKNOWN_TOPIC_ID while its
-// metadata is stale, and CONCURRENT_TRANSACTIONS for back-to-back transactions. A fetch fails as a whole after an
-// unexpected exception.
+// rare lists further rejections, which the sweep does not inject. Kafka 4.2 sends UNKNOWN_TOPIC_ID while its metadata
+// is stale, and CONCURRENT_TRANSACTIONS for back-to-back transactions. A fetch fails as a whole after an unexpected
+// exception.
 var rare = map[kmsg.Key][]int16{
 	kmsg.Produce: {unknownTopicID}, kmsg.OffsetCommit: {unknownTopicID}, kmsg.OffsetFetch: {unknownTopicID},
 	kmsg.TxnOffsetCommit: {concurrentTransactions}, kmsg.Fetch: {serverError},
@@ -79,7 +79,7 @@ type Failure struct {
 	Applied bool
 }
 
-// AllFailures returns all transient ones that a broker can send for a request.
+// AllFailures returns all transient errors that a broker can send for a request.
 func AllFailures(key kmsg.Key) []Failure {
 	all := Failures(key)
 	for _, code := range rare[key] {
@@ -88,7 +88,7 @@ func AllFailures(key kmsg.Key) []Failure {
 	return all
 }
 
-// Failures returns those of [AllFailures] that are not rare.
+// Failures is like [AllFailures], but omits the rare errors.
 func Failures(key kmsg.Key) (all []Failure) {
 	for _, code := range codes[key].rejected {
 		all = append(all, Failure{key, code, false})
@@ -110,7 +110,7 @@ func (f Failure) Name() string {
 	return fmt.Sprint("code ", f.Code)
 }
 
-// Check returns an error with the valid codes, unless a broker can fail in this way.
+// Check returns an error that lists the valid codes, unless f is one of [AllFailures].
 func (f Failure) Check() error {
 	if slices.Contains(AllFailures(f.Key), f) {
 		return nil
@@ -188,7 +188,7 @@ func (f Failure) fits(request kmsg.Request) bool {
 	return true
 }
 
-// readOnly reports whether forwarding the request changes nothing that the error would deny.
+// readOnly reports whether the request only reads, so that it can be forwarded although the client gets an error.
 func (f Failure) readOnly() bool {
 	return slices.Contains([]kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}, f.Key)
 }
@@ -206,8 +206,8 @@ const (
 	unknownProducer   = 59
 )
 
-// fatal has what a broker sends while an ACL is missing or a topic's limit is too low, after an unexpected exception,
-// and when it has lost a part of its state.
+// fatal lists the errors that a broker sends while an ACL is missing or a topic's limit is too low, after an unexpected
+// exception, and when it has lost a part of its state.
 var fatal = map[kmsg.Key][]int16{
 	kmsg.Produce:              {tooLarge, topicDenied, corrupt, serverError, outOfSequence, unknownProducer},
 	kmsg.Fetch:                {topicDenied, outOfRange},
@@ -238,7 +238,7 @@ func (f Failure) Denies() bool {
 	return f.Code == topicDenied || f.Code == groupDenied || f.Code == transactionDenied
 }
 
-// FatalFailures returns the rejections of a request after which a client may give up. [Failure.Check] rejects them.
+// FatalFailures returns the errors for a request after which a client may give up. They do not pass [Failure.Check].
 func FatalFailures(key kmsg.Key) (all []Failure) {
 	for _, code := range fatal[key] {
 		all = append(all, Failure{key, code, false})

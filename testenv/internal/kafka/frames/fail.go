@@ -18,8 +18,7 @@ const (
 	AllPartitions  = -2
 )
 
-// Editor returns the editor of requests that makes them fail for a selection of partitions. The
-// failure must be valid.
+// Editor returns an editor that fails requests with f, for the selected partitions. f must be valid.
 func (f Failure) Editor(partition int) framing.Editor { return f.editorOf(Topic{}, partition) }
 
 func (f Failure) editorOf(topic Topic, partition int) framing.Editor {
@@ -32,7 +31,7 @@ type editor struct {
 	Failure
 	topic     Topic
 	partition atomic.Int64
-	// leaders has those that a rejection names, by partition.
+	// leaders holds the leader hint for each partition of a rejection.
 	leaders []Leader
 }
 
@@ -190,8 +189,8 @@ func merge(response, rejection kmsg.Response) {
 	}
 }
 
-// ExpiredCredentials returns the condition that a SaslAuthenticate request is the first reauthentication from now
-// on, or repeats the credentials of that one.
+// ExpiredCredentials returns a condition that matches the next SaslAuthenticate request of a reauthentication, and
+// every later request with the same credentials.
 func ExpiredCredentials() framing.Condition {
 	var expired atomic.Pointer[[]byte]
 	return func(frame []byte, f framing.Frame) bool {

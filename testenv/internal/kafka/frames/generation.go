@@ -36,7 +36,7 @@ func generationOf(message any) (g generation) {
 	return g
 }
 
-// noteGeneration follows what a response says about the generation in its request.
+// noteGeneration records whether a response rejects the request's generation, or grants one.
 func noteGeneration(c *tally.Conn, asked generation, response kmsg.Response, codes []tally.Code) {
 	if asked.number > 0 && slices.ContainsFunc(codes, func(code tally.Code) bool { return slices.Contains(revoking, code.Name) }) {
 		c.SetRevoked(asked.String(), true)

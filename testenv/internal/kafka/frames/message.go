@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// exchange is a decoded request.
 type exchange struct {
 	request kmsg.Request
 	// header is the request's, without the size. id is its correlation ID.
@@ -136,7 +135,6 @@ func copyFields(to, from reflect.Value, names ...string) {
 	}
 }
 
-// addChild appends a zero element to a list and returns it.
 func addChild(list reflect.Value) reflect.Value {
 	list.Set(reflect.Append(list, reflect.Zero(list.Type().Elem())))
 	return list.Index(list.Len() - 1)

@@ -13,13 +13,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// Profile is the protocol of another broker: the requests that it accepts, and how it rejects the others.
+// Profile describes a broker to imitate: the request versions that it accepts, and how it rejects the others.
 type Profile struct {
 	// Name is short, "2.1", and Title is for sentences, "Kafka 2.1".
 	Name, Title string
 	// Release is the version that a user of that broker would configure: "2.1.0".
 	Release string
-	// Needs is the oldest release that has all of its requests.
+	// Needs is the oldest Kafka release that supports all of the profile's requests.
 	Needs []int
 	// Highest has the highest version of each API that it accepts.
 	Highest map[int16]int16
@@ -27,7 +27,7 @@ type Profile struct {
 	lowest map[int16]int16
 	// resets says that it resets the connection of a newer ApiVersions request, in place of responding with an error.
 	resets bool
-	// lacksTopicIDs says that its metadata has none, although it accepts the requests that use them.
+	// lacksTopicIDs means that the metadata has no topic IDs, although the broker accepts requests that use them.
 	lacksTopicIDs bool
 }
 

@@ -24,7 +24,6 @@ func protocol() (up, down framing.Reader) {
 	return c.readRequest, c.readResponse
 }
 
-// connection tracks requests, to match them with their responses.
 type connection struct {
 	// requests has the key and the version of each request, as key*maxVersion + version.
 	requests framing.Requests

@@ -16,7 +16,7 @@ import (
 // maxSkipReasons bounds what a client that cycles through versions can put into a message.
 const maxSkipReasons = 4
 
-// Skipped counts the requests that cannot get an error, by reason. The zero value is ready for use.
+// Skipped counts, by reason, the requests into which an error could not be injected. The zero value is ready for use.
 type Skipped struct {
 	mu     sync.Mutex
 	counts map[string]int

@@ -40,7 +40,7 @@ var redirecting = strings.Fields(`NOT_LEADER_FOR_PARTITION NOT_LEADER_OR_FOLLOWE
 	UNKNOWN_TOPIC_ID OFFSET_OUT_OF_RANGE FETCH_SESSION_ID_NOT_FOUND INVALID_FETCH_SESSION_EPOCH SHARE_SESSION_NOT_FOUND
 	INVALID_SHARE_SESSION_EPOCH SASL_AUTHENTICATION_FAILED`)
 
-// remedies has the request that each error asks for.
+// remedies maps an error to the request that a client must send to recover from it.
 var remedies = map[string]kmsg.Key{
 	"NOT_LEADER_FOR_PARTITION": kmsg.Metadata, "NOT_LEADER_OR_FOLLOWER": kmsg.Metadata, "FENCED_LEADER_EPOCH": kmsg.Metadata,
 	"KAFKA_STORAGE_ERROR": kmsg.Metadata, "INCONSISTENT_TOPIC_ID": kmsg.Metadata, "NOT_COORDINATOR": kmsg.FindCoordinator,
@@ -126,7 +126,8 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 	})
 }
 
-// noteResponse notes each error once, and returns them. The request has also succeeded if one of its partitions has.
+// noteResponse records and returns the distinct errors of a response. It also records a success if there are none, or
+// if any partition succeeded.
 func noteResponse(c *tally.Conn, key kmsg.Key, response kmsg.Response, isStale bool) (codes []tally.Code) {
 	kind, top, partitions := kindOf(key), fieldsOf(response), partitionsOf(response)
 	parts := slices.Concat([]reflect.Value{top}, children("Groups", top), children("Coordinators", top),

@@ -64,7 +64,6 @@ func (t Topic) partitionsOf(message any) []reflect.Value {
 	return children("Partitions", t.partsOf(message)...)
 }
 
-// is reports whether an entry of a list of topics is about this one.
 func (t Topic) is(entry reflect.Value) bool {
 	if t.Name == "" || entry.Kind() != reflect.Struct {
 		return t.Name == ""

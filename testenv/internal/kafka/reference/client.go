@@ -1,5 +1,5 @@
-// Package reference is the Kafka client that verdicts rest on. It is synchronous and uses only the
-// message types of kmsg, so a bug in the client under test cannot affect it.
+// Package reference is the harness's own Kafka client, on whose results verdicts are based. It is synchronous and uses
+// only the message types of kmsg, so a bug in the client under test cannot affect it.
 package reference
 
 import (
@@ -25,7 +25,7 @@ const (
 	retryLimit = 45 * time.Second
 )
 
-// Client is safe for concurrent use. Most of its methods retry any error for 45 s.
+// Client is a Kafka client that is safe for concurrent use. Most of its methods retry any error for 45 s.
 type Client struct {
 	// Brokers returns the plaintext addresses of the running brokers, by ID.
 	Brokers func() map[int]string
@@ -38,7 +38,7 @@ type Client struct {
 
 	mu   sync.Mutex
 	idle map[string][]*conn
-	// producers are those that no call uses.
+	// producers holds the idle producers.
 	producers []producer
 	closed    bool
 	routes    sync.Map // from target to broker ID

@@ -57,7 +57,7 @@ func (c *Client) Positions(ctx context.Context, group string) (all []Position, e
 	return all, err
 }
 
-// Uncommitted returns how many records follow a group's [Client.Positions], as far as one fetch of each shows them.
+// Uncommitted returns how many records follow a group's committed offsets. It counts at most one fetch per partition.
 func (c *Client) Uncommitted(ctx context.Context, group string) (records int, err error) {
 	positions, err := c.Positions(ctx, group)
 	for _, p := range positions {
@@ -102,11 +102,11 @@ type Group struct {
 	Share bool
 	// Stable says that every member has confirmed its latest assignment.
 	Stable bool
-	// Owned is the number of partitions that those clients have, without those that they were told to give up.
+	// Owned is the number of partitions that the Clients own, except partitions that are being revoked.
 	Owned int
 }
 
-// Describe returns the zero Group if there is none of this name.
+// Describe returns the state of a group, or the zero Group if it does not exist.
 func (c *Client) Describe(ctx context.Context, group string) (g Group, err error) {
 	classic := true
 	err = retry(ctx, c, coordinatorOf(group), &kmsg.DescribeGroupsRequest{Groups: []string{group}}, func(r *kmsg.DescribeGroupsResponse) error {

@@ -76,7 +76,7 @@ func (m *Member) Heartbeat(ctx context.Context) error {
 }
 
 // FindGeneration finds the generation of another client's member with the same ID. No response names it, so
-// FindGeneration sends a heartbeat with each in turn, and returns the last result.
+// FindGeneration sends heartbeats with increasing generations, and returns the last result.
 func (m *Member) FindGeneration(ctx context.Context) error {
 	const maxGeneration = 1000
 	for m.generation = 1; ; m.generation++ {

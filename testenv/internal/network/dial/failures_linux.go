@@ -77,7 +77,6 @@ func failedDial(report []byte) (target netip.AddrPort, cookie uint64) {
 	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(socket[portOffset:])), cookie
 }
 
-// attribute returns the value of a netlink attribute, or nil.
 func attribute(all []byte, kind uint16) []byte {
 	for len(all) >= unix.NLA_HDRLEN {
 		size := int(binary.NativeEndian.Uint16(all))

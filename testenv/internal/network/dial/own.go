@@ -14,7 +14,6 @@ import (
 // claimLimit bounds how long a listener waits to learn whose connection it has accepted.
 const claimLimit = time.Second
 
-// listeners maps addresses to their *Listener.
 var listeners sync.Map
 
 // Listener distinguishes the harness's connections to a local address from the connections of clients.

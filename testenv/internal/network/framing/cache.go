@@ -92,7 +92,6 @@ func (c *Cache) editor(of *link.Inspector, open *atomic.Int64) Editor {
 	}
 }
 
-// counting returns a reader that adds delta to a count for each frame.
 func counting(read Reader, count *atomic.Int64, delta int64) Reader {
 	return func(beginning []byte) (Frame, error) {
 		frame, err := read(beginning)
@@ -103,7 +102,6 @@ func counting(read Reader, count *atomic.Int64, delta int64) Reader {
 	}
 }
 
-// chain is a filter whose output goes to a second one.
 type chain struct{ first, second link.Filter }
 
 func (c chain) Pass(data []byte) { c.first.Pass(data) }

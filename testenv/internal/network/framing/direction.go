@@ -160,7 +160,6 @@ func (d *direction) End() {
 	}
 }
 
-// act applies the rule to the current frame.
 func (d *direction) act(rule *Rule) {
 	switch rule.action.kind {
 	case hold:
@@ -265,7 +264,6 @@ func (q *queue) wait(i item) {
 	}
 }
 
-// end blocks until the queue is drained.
 func (q *queue) end() {
 	close(q.items)
 	<-q.ended

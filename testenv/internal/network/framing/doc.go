@@ -1,4 +1,4 @@
-// Package framing injects faults into single frames of a broker's protocol as they pass a link.
+// Package framing injects faults into single frames of a broker's protocol as they pass a proxy, a [link.Link].
 //
 // A frame is a size prefix followed by that many bytes. A [Protocol] parses the frame's header. The packages
 // kafka/frames, pulsar/frames and rocketmq/frames each provide one, and also test this package.

@@ -28,7 +28,8 @@ type Outcome struct {
 	Undecided bool
 }
 
-// Follower returns the replacement for a whole frame, and whether it is finished.
+// Follower edits the frames that follow an edited one. It returns the replacement for a whole frame, and whether it is
+// finished.
 type Follower func(frame []byte) (forward []byte, done bool)
 
 // Edit buffers each frame and passes it to an editor.

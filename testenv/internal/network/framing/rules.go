@@ -131,7 +131,7 @@ func (r *Rule) Matched() int64 { return r.matched.Load() }
 // Acted returns how many frames the rule has acted on.
 func (r *Rule) Acted() int64 { return r.acted.Load() }
 
-// Missed is the error of a rule that has not acted yet.
+// Missed is the error that reports that a rule has not acted on any frame yet.
 type Missed struct {
 	Matched int64
 	// Become describes the rule's action, for example "dropped".

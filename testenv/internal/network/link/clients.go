@@ -2,8 +2,7 @@ package link
 
 import "sync/atomic"
 
-// Clients holds the counters of client connections since Listen. It excludes the connections with which the harness
-// proves faults.
+// Clients holds the counters of client connections since Listen. It excludes the harness's own connections.
 type Clients struct {
 	// Connected is the number of connections that the link has accepted.
 	Connected int64

@@ -14,9 +14,9 @@ const (
 
 // Traffic holds the times of the latest client activity on a link. A zero time means never.
 type Traffic struct {
-	// Exchanged is when bytes last passed on an intact connection whose client has received a response, or expects none.
-	// A TLS handshake that fails does not count, and neither do the connections of the harness, of witnesses and of
-	// nodes.
+	// Exchanged is when bytes last passed on an intact connection whose client has received a response, or expects
+	// none. A TLS handshake that fails does not count, and neither do the connections of the harness, of broker nodes
+	// and of witnesses (see [Link.SetWitnessing]).
 	Exchanged time.Time
 	// Harmed is when a client last lost a connection, got an error response, or had bytes withheld.
 	Harmed time.Time
@@ -39,11 +39,12 @@ func (l *Link) Traffic() Traffic { return Traffic{l.clients.exchanged.load(), l.
 // RecognizeNodes sets the function that reports whether the first bytes of a connection come from a broker node.
 func (l *Link) RecognizeNodes(isNode func(first []byte) bool) { l.isNode.Store(&isNode) }
 
-// SetWitnessing sets whether new connections belong to a witness, the fresh client that decides blame.
+// SetWitnessing sets whether new connections belong to a witness: a fresh client that shows whether the broker or the
+// client under test caused a failure.
 func (l *Link) SetWitnessing(witnessing bool) { l.witnessing.Store(witnessing) }
 
-// SetLockedOut cuts the connections of clients, but not those of the harness or the nodes. Healing a fault does not undo
-// it.
+// SetLockedOut sets whether the link resets the connections of clients, but not those of the harness or the nodes.
+// Healing a fault does not undo it.
 func (l *Link) SetLockedOut(lockedOut bool) {
 	l.lockedOut.Store(lockedOut)
 	l.eachOpen(func(s *session) bool { return s.dialogue.hasSent.Load() && s.isLockedOut() && s.abort() })

@@ -1,10 +1,9 @@
-// Package link provides the stable address in front of a client-facing port.
+// Package link provides a link: a TCP proxy with a stable address in front of a broker's client-facing port.
 //
-// A broker advertises the address of its link. The link is opened first and keeps its address
-// through restarts, kills and pauses of the broker, so that a cut, a delay or a throttle affects
-// the path that clients really use. The link forwards what the two sides do: bytes, half-closes
-// and resets. Filters can inspect the bytes and hold them back, separately for each direction of
-// a connection.
+// A broker advertises the address of its link. The link is opened first and keeps its address through restarts, kills
+// and pauses of the broker, so that network faults affect the path that clients really use. The link forwards what the
+// two sides do: bytes, half-closes and resets. Filters can inspect the bytes and hold them back, separately for each
+// direction of a connection.
 //
 // Toxiproxy is not used: it leaks its goroutines when a write fails, its toxics cannot be changed
 // while a receiver does not read (a stopped broker), and its bandwidth toxic drops bytes when it is
@@ -27,7 +26,7 @@ const dialTimeout = 10 * time.Second
 
 var errNoTarget = errors.New("link has no target yet")
 
-// Link forwards connections from its address to a target.
+// Link is a TCP proxy that forwards connections from its address to a target.
 type Link struct {
 	name     string
 	host     host

@@ -37,7 +37,6 @@ func newSession(l *Link, client *net.TCPConn) *session {
 	return s
 }
 
-// serve forwards until both sides have closed or one of them was reset.
 func (s *session) serve(target func() (string, error), inspect Inspector) {
 	defer s.end()
 	upstream, err := s.dial(target)

@@ -41,7 +41,6 @@ func (l *Link) reshape(change func(*shape)) {
 	}
 }
 
-// chunk is a piece of a stream and the time when it was read.
 type chunk struct {
 	data []byte
 	read time.Time
@@ -61,7 +60,6 @@ func (p *pipe) delay(in <-chan chunk, out chan<- []byte) {
 	}
 }
 
-// waitUntil returns false if changed is signaled first.
 func waitUntil(due time.Time, changed <-chan struct{}) bool {
 	timer := time.NewTimer(time.Until(due))
 	defer timer.Stop()

@@ -1,5 +1,5 @@
-// Package observed records what the requests on a broker's links reveal about their clients: library, settings
-// and the names in use. It also knows which failures those settings cause.
+// Package observed records what the requests to a broker reveal about their clients: library, settings and the names in
+// use. It also knows which failures those settings cause.
 package observed
 
 import (
@@ -97,7 +97,7 @@ const (
 	readUncommitted = "read_uncommitted"
 )
 
-// Failure is what decides whether a setting can explain a failed check.
+// Failure describes a failed check, for [Clients.Explain].
 type Failure struct {
 	Check   string
 	Symptom evidence.Symptom
@@ -111,7 +111,7 @@ type Cause struct {
 	Setting, Fix string
 }
 
-// Explain returns the observed setting that causes a failure.
+// Explain returns the client setting, as seen in requests, that causes a failure.
 func (c *Clients) Explain(f Failure) Cause {
 	has := func(p Property, value string) bool { return slices.Contains(c.Values(p), value) }
 	// A client with several values has several producers, and the one that lost a record is unknown.

@@ -16,7 +16,7 @@ import (
 	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
-// harness is the client name that the proofs of faults send in their handshakes.
+// harness is the client name in the harness's own handshakes.
 const harness = "brokerfault"
 
 // WatchKafka observes the requests on Kafka links.

@@ -50,7 +50,7 @@ func (w *Wire) SetPart(part string) {
 	w.part = part
 }
 
-// ofPart returns the name of a field that producers and consumers both send, with different values.
+// ofPart appends the current sender to the name of a field that both producers and consumers send.
 func (w *Wire) ofPart(name string) string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

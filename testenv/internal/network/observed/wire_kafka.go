@@ -11,7 +11,7 @@ import (
 const (
 	// Retention is the name of a field that OffsetCommit has up to version 4.
 	Retention = "OffsetCommit retention_time_ms"
-	// AutoCreation is the prefix of that field's names, which end with the part of the client.
+	// AutoCreation is the prefix of a field name that ends with the sender, such as "of the producer".
 	AutoCreation = "Metadata allow_auto_topic_creation"
 )
 

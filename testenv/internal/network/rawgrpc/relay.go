@@ -21,7 +21,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// maxAnswers bounds the responses that are recorded for a call.
 const maxAnswers = 100
 
 // Relay is a gRPC server on loopback that forwards calls of any service, with their metadata and
@@ -243,7 +242,6 @@ func (r *Relay) forward(ctx context.Context, method string, call *Call, sent []b
 	}
 }
 
-// answer sends the server's responses to the client.
 func (c *Call) answer(client grpc.ServerStream) error {
 	for _, answer := range c.Answers {
 		if err := client.SendMsg(&answer); err != nil {

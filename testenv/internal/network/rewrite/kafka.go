@@ -9,8 +9,8 @@ import (
 // loopback is the host of every link.
 const loopback = "127.0.0.1"
 
-// Kafka returns the rewrite of Kafka's responses, or nil without routes. It applies the routes that lead
-// from one link to another.
+// Kafka returns a function that replaces the broker addresses in Kafka's responses, or nil without routes. It applies
+// only the routes that lead from one link to another.
 //
 // Every version of every response encodes a broker's address as the host followed by a 32-bit port:
 // Metadata, FindCoordinator, DescribeCluster, and the node endpoints of Produce, Fetch, ShareFetch and
@@ -44,7 +44,6 @@ func Kafka(routes Routes) Func {
 	}
 }
 
-// linkPort returns the port of a link's address, or zero for any other address.
 func linkPort(address string) uint32 {
 	parsed, err := netip.ParseAddrPort(address)
 	if err != nil || parsed.Addr().String() != loopback {

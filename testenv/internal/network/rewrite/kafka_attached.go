@@ -31,7 +31,6 @@ func AttachedKafka(inner link.Inspector, route KafkaRoute) link.Inspector {
 	}
 }
 
-// kafkaConn matches the responses of a connection with their requests.
 type kafkaConn struct {
 	link.Conn
 	route KafkaRoute
@@ -135,7 +134,6 @@ func (w *walker) each(fields func()) {
 	}
 }
 
-// tags skips the tagged fields of a struct (KIP-482).
 func (w *walker) tags() {
 	if !w.flexible {
 		return

@@ -24,7 +24,7 @@ var pulsarURLs = map[protowire.Number][]protowire.Number{
 	topicMigrated:       {3, 4},
 }
 
-// Pulsar returns the rewrite of Pulsar's commands, or nil without routes.
+// Pulsar returns a function that replaces the broker URLs in Pulsar's commands, or nil without routes.
 func Pulsar(routes Routes) Func {
 	if len(routes) == 0 {
 		return nil
@@ -34,9 +34,9 @@ func Pulsar(routes Routes) Func {
 	})
 }
 
-// AttachedPulsar returns the rewrite for brokers whose addresses are not known beforehand. All links of a cluster share
-// it. A command can name a broker's ports with and without TLS. Both are replaced with the link of the port that clients
-// use.
+// AttachedPulsar is like [Pulsar], for brokers whose addresses are not known in advance. All links of a cluster share
+// the function. A command can name a broker's plaintext URL and its TLS URL. usesTLS selects the one to pass to route,
+// and the address that route returns replaces both.
 func AttachedPulsar(usesTLS bool, route func(advertised string) (link string)) Func {
 	// A proxy's clients keep using the proxy's address. They pass the URL to the proxy, which needs the real one.
 	var isProxied atomic.Bool
@@ -70,7 +70,7 @@ func mapURLs(kind protowire.Number, content []byte, change func(address string) 
 	})
 }
 
-// pulsarCommands returns the rewrite that changes the content of commands that contain a URL.
+// pulsarCommands returns a function that applies change to each command that contains a URL.
 func pulsarCommands(change func(kind protowire.Number, content []byte) []byte) Func {
 	return func(frame []byte) []byte {
 		const header = 8 // the sizes of the frame and of its command

@@ -1,5 +1,5 @@
-// Package rewrite replaces the addresses that brokers advertise with those of one test's links. Tests can thus share a
-// cluster, each with its own network faults, and the clients of an attached broker stay on its links.
+// Package rewrite replaces the addresses that brokers advertise with those of one test's proxies ([link.Link]). Tests
+// can thus share a cluster, each with its own network faults, and the clients of an attached broker stay on its links.
 //
 // It is a link's layer closest to the broker, so frame faults see responses after the rewrite.
 package rewrite
@@ -21,8 +21,8 @@ type Routes map[string]string
 // and returns a frame that it does not understand unchanged.
 type Func func(frame []byte) []byte
 
-// Responses returns inner with every frame from the broker rewritten first. A nil rewrite adds nothing.
-// A stream that does not consist of size-prefixed frames, such as TLS, passes unchanged.
+// Responses returns an inspector that rewrites every frame from the broker before inner sees it. A nil rewrite changes
+// nothing. A stream that does not consist of size-prefixed frames, such as TLS, passes unchanged.
 func Responses(inner link.Inspector, rewrite Func) link.Inspector {
 	if rewrite == nil {
 		return inner
@@ -36,7 +36,6 @@ func Responses(inner link.Inspector, rewrite Func) link.Inspector {
 // buffers avoids an allocation for each large frame.
 var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// filter splits a stream into frames.
 type filter struct {
 	next link.Filter
 	// choose returns the rewrite of a frame, given its first header bytes, or all of a shorter frame.

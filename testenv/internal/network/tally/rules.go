@@ -8,23 +8,23 @@ import (
 const (
 	// Pause is more than the time between two heartbeats, fetches or retries of a running client.
 	Pause = 6 * time.Second
-	// responseLimit is more than a healthy broker takes for a request that is no long poll.
+	// responseLimit exceeds a healthy broker's response time, except for long polls.
 	responseLimit = 10 * time.Second
 	// heartbeatLimit is more than any client waits between two heartbeats.
 	heartbeatLimit = 65 * time.Second
 	// settleFor is how long an acknowledgement takes to be safe from a fault of the network.
 	settleFor = time.Second
-	// manyErrors is the number from which errors count although other requests of their kind succeed.
+	// manyErrors is how many errors it takes to count as recurring while other requests of their kind succeed.
 	manyErrors = 5
 )
 
-// Window has the times that the rules use. Without a fault, Began and Ended are zero.
+// Window holds the times of a test's faults, and the current time. Without a fault, Began and Ended are zero.
 type Window struct {
-	// Began is when the first fault began, and Ended since when the client has had to recover from the latest one.
+	// Began is when the first fault began. Ended is when the client's time to recover from the latest fault began.
 	Began, Ended, Now time.Time
 }
 
-// Of returns the latest times of the entries with a role.
+// Of returns the times of the latest request and the latest success among the requests with a role.
 func (r Reading) Of(role Role) (latest Entry) {
 	for _, e := range r.Entries {
 		if e.Role == role {
@@ -53,11 +53,11 @@ func Later(a, b time.Time) time.Time {
 type Progress int
 
 const (
-	// Working says that they work again, or that the client no longer has a use for them.
+	// Working means that the requests succeed again, or that the client no longer needs them.
 	Working Progress = iota
-	// Failing says that some have only failed since the fault, and that the client still has time.
+	// Failing means that some requests have only failed since the fault, and the recovery budget has not expired.
 	Failing
-	// Overdue says that this time is over.
+	// Overdue is like Failing, but the budget has expired.
 	Overdue
 )
 
@@ -99,7 +99,7 @@ func (e Entry) isHeldAfter(errs Errors) bool {
 	return !e.Unanswered.IsZero() && e.Asked.After(errs.Latest().At)
 }
 
-// latestJoin returns when a request that waits for a group has last succeeded, and whether the broker holds one now.
+// latestJoin returns when a join or a similar request last succeeded, and whether the broker is holding one now.
 func (r Reading) latestJoin() (succeeded time.Time, isHeld bool) {
 	for _, e := range r.Entries {
 		if e.Waits {

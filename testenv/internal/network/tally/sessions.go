@@ -5,7 +5,7 @@ import "time"
 // maxKeys bounds the memory for generations and sequence numbers.
 const maxKeys = 10_000
 
-// Confirm notes that the broker has confirmed so many messages of a producer.
+// Confirm adds to the number of sent messages that the broker has confirmed.
 func (c *Conn) Confirm(messages int64) {
 	c.update(func(t *Tally, _ time.Time) { t.summary.Confirmed += messages })
 }

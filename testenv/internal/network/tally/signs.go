@@ -30,8 +30,8 @@ func (r Reading) lasting(w Window) []Errors {
 	return slices.DeleteFunc(slices.Clone(r.Errors), func(e Errors) bool { return e.isRoutine(w) || !r.stillOccurs(e, w) })
 }
 
-// isNeglected reports whether the client fails to send the remedy for a lasting error. A remedy sent only during the
-// first half of the errors does not count.
+// isNeglected reports whether the client fails to send the [Code.Remedy] of a lasting error. A remedy sent only during
+// the first half of the errors does not count.
 func (r Reading) isNeglected(e Errors, w Window) bool {
 	if e.Code.Stale || e.Code.Remedy == "" {
 		return e.Code.Stale
@@ -53,7 +53,7 @@ func (r Reading) disabling(w Window) (_ Errors, found bool) {
 	return Errors{}, false
 }
 
-// Neglect describes a recurring error whose remedy the client does not send, as a clause, or returns "".
+// Neglect describes a recurring error whose [Code.Remedy] the client does not send, as a clause, or returns "".
 func (r Reading) Neglect(w Window) string {
 	if e, found := r.disabling(w); found {
 		return fmt.Sprintf("%s has got %s, and it does not send %s", e.Kind.Name, e.Code.Name, e.Code.Remedy)
@@ -144,8 +144,8 @@ func (r Reading) IsPolling(w Window) bool {
 	return keepsAsking && polls.Asked.After(w.Ended) && !slices.ContainsFunc(r.lasting(w), onlyFails)
 }
 
-// IsStarved reports whether the broker accepts a consumer's polls but delivers nothing, where the broker chooses the
-// messages.
+// IsStarved reports whether the broker accepts a consumer's polls but delivers nothing. It applies only to
+// [Kind.Dispatched] polls.
 func (r Reading) IsStarved(w Window) bool {
 	isDispatched := func(e Entry) bool { return e.Dispatched && e.Asked.After(w.Ended) }
 	return r.IsPolling(w) && slices.ContainsFunc(r.Entries, isDispatched) && w.Now.Sub(r.Delivered) > Pause

@@ -11,14 +11,14 @@ import (
 // The counts still include all messages.
 const maxRemembered, messageBytes = 32 << 20, 200
 
-// Source is what a group consumes.
+// Source identifies a consumer group and the topic that it consumes.
 type Source struct {
 	Group string
 	// Topic is empty for a Kafka consumer group, whose fetches do not name the group.
 	Topic string
 }
 
-// Stream is what a group has got from a source, and how it has acknowledged that.
+// Stream counts a source's deliveries and acknowledgements over time.
 type Stream struct {
 	Source
 	// Delivered counts messages. Acknowledged has the value of that count at each acknowledgement, or for a Kafka
@@ -65,7 +65,7 @@ func (t *Tally) stream(source Source) *stream {
 	return t.streams[source]
 }
 
-// Streams returns those that have had an acknowledgement.
+// Streams returns the streams with at least one acknowledgement.
 func (t *Tally) Streams() (all []Stream) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -109,7 +109,7 @@ func (c *Conn) DeliverRecords() {
 	c.update(func(t *Tally, now time.Time) { t.summary.Delivered = now })
 }
 
-// DeliverBatch notes a response with messages that are not followed singly, and counts it as one.
+// DeliverBatch records a response whose messages are not tracked individually, as one delivery.
 func (c *Conn) DeliverBatch(source Source) {
 	c.update(func(t *Tally, now time.Time) {
 		t.summary.Delivered = now

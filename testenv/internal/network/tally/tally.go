@@ -31,7 +31,7 @@ const (
 type Kind struct {
 	Name string
 	Role Role
-	// Waits says that the broker may hold the response until something else has happened, as that of a join.
+	// Waits means that the broker may hold the response until another event, as it does for a join.
 	Waits bool
 	// Dispatched says that the broker chooses the messages of a poll, whereas a fetch names their offset.
 	Dispatched bool
@@ -42,9 +42,9 @@ type Code struct {
 	Name string
 	// Redirects says that the error sends the client elsewhere: to another node, another offset or other credentials.
 	Redirects bool
-	// Remedy is the request with which the error asks the client to continue, or empty.
+	// Remedy is the request that the client must send to recover from the error, or empty.
 	Remedy string
-	// Disables says that the broker fails the client's other requests too, until it has sent the remedy.
+	// Disables means that the broker fails the client's other requests too, until the client has sent the Remedy.
 	Disables bool
 	// Stale says that the request had a generation which the broker had already rejected.
 	Stale bool
@@ -52,7 +52,7 @@ type Code struct {
 	Final bool
 }
 
-// Entry has the requests of one kind.
+// Entry summarizes the requests of one kind.
 type Entry struct {
 	Kind
 	// Asked and Succeeded are the times of the latest request and of the latest success. Zero is never.
@@ -61,14 +61,14 @@ type Entry struct {
 	Unanswered time.Time
 }
 
-// Errors has the responses with one code to one kind of request.
+// Errors counts the responses with one error code to one kind of request.
 type Errors struct {
 	Kind Kind
 	Code Code
 	Series
 }
 
-// Reading is a tally at one moment.
+// Reading is a snapshot of a [Tally].
 type Reading struct {
 	Entries []Entry
 	Errors  []Errors
@@ -78,8 +78,8 @@ type Reading struct {
 	Began, Delivered time.Time
 	// Rewound is when a client first asked to go back, with a seek or with a commit below an earlier one. Zero is never.
 	Rewound time.Time
-	// Replays counts the acknowledged messages that were redelivered. Replayed is the earliest of their
-	// acknowledgements that reached the broker in time, or zero.
+	// Replays counts the acknowledged messages that were redelivered. Replayed is the time of the earliest
+	// acknowledgement of such a message that reached the broker in time, or zero.
 	Replays  int
 	Replayed time.Time
 	// Sought is the time of the latest seek, and SoughtReplays counts the replays that have followed a seek.
@@ -96,7 +96,7 @@ type Reading struct {
 	Forgets bool
 }
 
-// Tally has the requests of all clients of one test. The zero value is ready for use, by any goroutine.
+// Tally counts the requests of all clients of one test. The zero value is ready, and safe for concurrent use.
 type Tally struct {
 	mu sync.Mutex
 	// summary lacks Entries and Errors.

@@ -39,8 +39,8 @@ func Whole(read framing.Reader, handle func(whole []byte, f framing.Frame)) Read
 	}
 }
 
-// Tap returns inner behind a layer that decodes the connections of clients. A nil tally only has the link count the
-// error responses.
+// Tap returns an inspector that decodes and counts the clients' traffic, and passes it to inner. If t is nil, only
+// error responses are counted, by the link.
 func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 	return func(conn link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 		if !conn.IsOfClient() {
@@ -58,12 +58,11 @@ func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 	}
 }
 
-// side is one direction of a connection. That of the requests is also the filter in front of next.
+// side is one direction of a connection. The request side is also the filter in front of next.
 type side struct {
-	conn *Conn
-	read Reader
-	next link.Filter
-	// partial is the beginning of a frame.
+	conn    *Conn
+	read    Reader
+	next    link.Filter
 	partial bytes.Buffer
 }
 
@@ -111,14 +110,13 @@ type Conn struct {
 	unreadable bool
 }
 
-// request is waiting for its response.
 type request struct {
 	kind    Kind
 	asked   time.Time
 	respond func(response []byte)
 }
 
-// update changes the tally, unless the connection has turned out to be a node's, or leads nowhere.
+// update changes the tally, unless [link.Conn.IsOfClient] reports false.
 func (c *Conn) update(change func(t *Tally, now time.Time)) {
 	if c.tally != nil && c.link.IsOfClient() {
 		c.tally.mu.Lock()

@@ -21,13 +21,11 @@ func NewCache() *framing.Cache {
 	})
 }
 
-// requestID returns zeros for a malformed frame.
 func requestID(frame []byte) (id uint64, command int) {
 	c, _ := wire.Parse(frame)
 	return c.Uint(wire.RequestID[c.Type]), c.Type
 }
 
-// withRequestID returns a malformed frame unchanged.
 func withRequestID(frame []byte, id uint64) []byte {
 	c, err := wire.Parse(frame)
 	if err != nil {

@@ -33,8 +33,9 @@ var (
 )
 
 // disconnect drops a command and closes its producer or consumer on both sides. It sends the broker a close request,
-// and replaces the response with a broker CLOSE that has the fields further, followed by the frame also. So the client
-// gets all earlier receipts first, and cannot register again before the broker has released its name.
+// and replaces the response with a broker CLOSE. The client thus gets all earlier receipts first, and cannot register
+// again before the broker has released its name. further holds extra fields for the CLOSE, and also is a frame to send
+// after it.
 func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *framing.Outcome {
 	id, fromBroker, began := c.Uint(wire.Handle), c.Type == r.receives, time.Now()
 	closing := func(request uint64, fields wire.Fields) []byte {

@@ -53,7 +53,7 @@ func AllCodes(command string, fromBroker bool) []string {
 	return slices.Concat(Codes(command, false), rare[command])
 }
 
-// Codes returns those of [AllCodes] that are not rare.
+// Codes is like [AllCodes], but omits the rare errors.
 func Codes(command string, fromBroker bool) []string {
 	for _, f := range failures {
 		if f.command == command && f.fromBroker == fromBroker {
@@ -113,7 +113,7 @@ func fail(code, topic string) framing.Action {
 	})
 }
 
-// outcome returns nil if the command cannot have the error.
+// outcome fails a command with a code. It returns nil if the command cannot get that error.
 func outcome(c wire.Command, code string) *framing.Outcome {
 	switch {
 	case code == "ProducerFenced" && c.Uint(wire.ProducerAccessMode) == 0: // A broker fences only exclusive producers.

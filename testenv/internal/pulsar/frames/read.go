@@ -16,7 +16,6 @@ import (
 // headerBytes are the two sizes that a frame begins with.
 const headerBytes = framing.SizeBytes + 4
 
-// typeField is the number of BaseCommand's type.
 const typeField = 1
 
 // New returns rules for Pulsar's frames.

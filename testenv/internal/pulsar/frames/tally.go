@@ -18,7 +18,7 @@ var requestIDs = map[string]wire.Field{
 	"NEW_TXN": 1, "ADD_PARTITION_TO_TXN": 1, "ADD_SUBSCRIPTION_TO_TXN": 1, "END_TXN": 1,
 }
 
-// responses has the fields of those responses. One without an error lacks the code.
+// responses holds the field numbers of each type of response. code is unset for a type without an error.
 var responses = map[string]struct{ id, code, text wire.Field }{
 	"SUCCESS": {id: 1}, "PRODUCER_SUCCESS": {id: 1}, "GET_LAST_MESSAGE_ID_RESPONSE": {id: 2}, "ERROR": {1, 2, 3},
 	"PARTITIONED_METADATA_RESPONSE": {2, 4, 5}, "LOOKUP_RESPONSE": {4, 6, 7}, "ACK_RESPONSE": {6, 4, 5},
@@ -30,7 +30,6 @@ var roles = map[string]tally.Role{"SEND": tally.Send, "ACK": tally.Acknowledge, 
 
 func kindOf(command string) tally.Kind { return tally.Kind{Name: command, Role: roles[command]} }
 
-// counter reads one connection.
 type counter struct {
 	*tally.Conn
 	// consumers has the subscription of each consumer ID. A reader has none.

@@ -16,7 +16,8 @@ import (
 // retryLimit is how long after its start a call may begin another attempt.
 const retryLimit = 30 * time.Second
 
-// Client is safe for concurrent use. Its methods take a topic without partitions, or one partition.
+// Client is a Pulsar client that is safe for concurrent use. Its methods take a topic without partitions, or one
+// partition.
 type Client struct {
 	// Brokers are the advertised addresses, as host:port.
 	Brokers []string

@@ -63,7 +63,6 @@ func (c *Client) Handshake(ctx context.Context) error {
 	return err
 }
 
-// dialOwner connects to the broker that serves a topic.
 func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
 	broker, authoritative := c.Brokers[rand.N(len(c.Brokers))], uint64(0)
 	for range maxRedirects {

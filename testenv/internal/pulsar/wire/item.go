@@ -13,7 +13,6 @@ type Item struct {
 	BatchSize int
 }
 
-// itemFields are the numbers of a message's own fields.
 type itemFields struct{ properties, key, eventTime, orderingKey Field }
 
 // These are the field numbers in MessageMetadata and SingleMessageMetadata.

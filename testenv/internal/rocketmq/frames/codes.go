@@ -5,7 +5,6 @@ import (
 	"slices"
 )
 
-// code is a request code.
 type code struct {
 	number int
 	// forms are the codes of the same request in other forms: with short names, or for a batch.
@@ -58,7 +57,7 @@ var codes = map[string]code{
 // the codes are too large.
 var names = slices.Sorted(maps.Keys(codes))
 
-// types has the types by the codes.
+// types maps request codes to frame types.
 var types = func() map[int]int {
 	types := map[int]int{}
 	for i, name := range names {

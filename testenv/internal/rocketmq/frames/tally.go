@@ -65,8 +65,8 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	})
 }
 
-// noteProgress returns the function for a successful pull or commit. The client chooses the offsets that it pulls, so
-// single messages are not followed. A binary header has no fields.
+// noteProgress returns a function that records a pull or a commit once it has succeeded. The client chooses the offsets
+// that it pulls, so individual messages are not tracked. A binary header has no fields.
 func noteProgress(c *tally.Conn, request string, fields map[string]string) (confirm func()) {
 	source := tally.Source{Group: fields["consumerGroup"], Topic: fields["topic"]}
 	offset, err := strconv.ParseInt(fields["commitOffset"], 10, 64)

@@ -53,7 +53,7 @@ func WithDescendants(pids []int) (all []int) {
 	return all
 }
 
-// readStat returns zero values for a process or a thread that has exited.
+// readStat returns a process's or a thread's state and parent, or zero values if it has exited.
 func readStat(file string) (state string, parent int) {
 	text, _ := os.ReadFile(file)
 	// The fields follow the name, which is in parentheses and may contain parentheses itself.

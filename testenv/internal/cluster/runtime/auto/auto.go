@@ -64,7 +64,6 @@ func New(ctx context.Context, c Choice) (runtime.Runtime, error) {
 	return process.New(ctx, cache)
 }
 
-// exposureWarning is printed once per process.
 var exposureWarning sync.Once
 
 // Resolve returns the runtime that a value of BROKERFAULT_BACKEND stands for on this machine. It warns if other hosts can

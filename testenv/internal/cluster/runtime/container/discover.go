@@ -30,7 +30,6 @@ var pingLimit = 10 * time.Second
 // ErrNoEngine is returned if no container engine can be used.
 var ErrNoEngine = errors.New("no container engine responds")
 
-// connect returns an engine, and the route to its containers.
 func connect(ctx context.Context) (client.APIClient, Route, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryLimit)
 	defer cancel()
@@ -141,7 +140,6 @@ func libraryOn(engine client.APIClient, logger log.Logger) *testcontainers.Docke
 // setting it later would be a race.
 func init() { log.SetDefault(quietWhileConnecting{log.Default()}) }
 
-// connecting counts the calls of connect in progress.
 var connecting atomic.Int32
 
 type quietWhileConnecting struct{ log.Logger }

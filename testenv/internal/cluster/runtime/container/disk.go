@@ -132,7 +132,6 @@ func (d *disk) Fill(ctx context.Context) error {
 func (d *disk) Full(ctx context.Context) error  { return d.sh(ctx, full) }
 func (d *disk) Clear(ctx context.Context) error { return d.sh(ctx, "rm -f "+filler) }
 
-// sh runs a script in the disk's directory.
 func (d *disk) sh(ctx context.Context, script string) error {
 	said, status, err := d.run(ctx, "cd "+d.dir+" || exit 1\n"+script)
 	if err != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
-// baseWithJava returns the default base image for a release of Java.
 func baseWithJava(major int) string { return fmt.Sprintf("eclipse-temurin:%d-jre", major) }
 
 // Options configure a Runtime.
@@ -94,7 +93,6 @@ func (r *Runtime) baseOf(distribution dist.Distribution) string {
 // containers numbers the containers of this process that are not nodes.
 var containers atomic.Int64
 
-// containerName returns a new name for such a container.
 func (r *Runtime) containerName(job string) string {
 	return fmt.Sprintf("brokerfault-%s-%s-%d", strings.TrimPrefix(r.session.ID, "session-"), job, containers.Add(1))
 }

@@ -30,7 +30,6 @@ func (r *Runtime) startShell(ctx context.Context, image string, network containe
 	return shell, remove, nil
 }
 
-// exec runs a shell script in a container, and returns what it printed and its exit status.
 func (r *Runtime) exec(ctx context.Context, container, script string) (output string, status int, err error) {
 	var said bytes.Buffer
 	command := client.ExecCreateOptions{Cmd: []string{"/bin/sh", "-c", script}, Env: []string{"LC_ALL=C"}}

@@ -25,8 +25,7 @@ import (
 const (
 	imageLabel = "io.brokerfault"
 	// layout is part of the tag: increment it when the paths in an image change.
-	layout = "1"
-	// lockPoll is the retry interval for a lock that another process holds.
+	layout   = "1"
 	lockPoll = 200 * time.Millisecond
 )
 
@@ -43,10 +42,8 @@ func (p progress) Printf(format string, args ...any) {
 type image struct {
 	ref string
 	// key identifies the jars.
-	key string
-	// libs is the directory of the jars.
+	key  string
 	libs string
-	// base is the image that it was built on.
 	base string
 	// archived is the main class for which it has a class-data archive, or empty.
 	archived string

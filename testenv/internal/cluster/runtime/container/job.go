@@ -31,9 +31,9 @@ func findJob(ctx context.Context, engine client.APIClient) *container.InspectRes
 	return findSharer(ctx, engine, &own.Container, namespace)
 }
 
-// findSharer returns the container that has the mount namespace mounts and shares owner's network, or else owner. Such a
-// container, as with network_mode: service:db in Compose, has the owner's host name and /etc/hostname. The result carries
-// the owner's network settings.
+// findSharer returns the container that shares owner's network and whose mount namespace is named by mounts, or else
+// owner. Such a container, as with network_mode: service:db in Compose, has the owner's host name and /etc/hostname.
+// The result carries the owner's network settings.
 func findSharer(ctx context.Context, engine client.APIClient, owner *container.InspectResponse, mounts string) *container.InspectResponse {
 	running, _ := engine.ContainerList(ctx, client.ContainerListOptions{}) // Without the list, the owner is the best guess.
 	for _, c := range running.Items {
@@ -50,7 +50,6 @@ func findSharer(ctx context.Context, engine client.APIClient, owner *container.I
 	return owner
 }
 
-// inContainer reports whether this process runs in a container of Docker or podman.
 func inContainer() bool {
 	for _, mark := range []string{"/.dockerenv", "/run/.containerenv"} {
 		if _, err := os.Stat(mark); err == nil {

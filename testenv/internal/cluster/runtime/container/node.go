@@ -130,7 +130,6 @@ func (n *node) Rewrite(ctx context.Context) error {
 	return nil
 }
 
-// copy copies the files of a launch and its start script into the container.
 func (n *node) copy(ctx context.Context, l broker.Launch) error {
 	if n.image.thirdParty != nil {
 		l.JVM = n.image.thirdParty.flags(l.JVM)
@@ -146,7 +145,6 @@ func (n *node) copy(ctx context.Context, l broker.Launch) error {
 	return nil
 }
 
-// make creates the container, at the first start.
 func (n *node) make(ctx context.Context) error {
 	if n.made {
 		return nil
@@ -167,7 +165,6 @@ func (n *node) make(ctx context.Context) error {
 	return nil
 }
 
-// request describes the node's container.
 func (n *node) request() client.ContainerCreateOptions {
 	config := &container.Config{
 		Image:      n.image.ref,
@@ -197,7 +194,6 @@ func (n *node) request() client.ContainerCreateOptions {
 	return client.ContainerCreateOptions{Name: n.container, Config: config, HostConfig: host, NetworkingConfig: networks}
 }
 
-// published returns the node's ports, and where the engine has to publish them.
 func (n *node) published() (network.PortSet, network.PortMap) {
 	var binding network.PortBinding
 	if !n.anyAddress {

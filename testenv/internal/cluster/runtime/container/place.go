@@ -25,7 +25,6 @@ var placements atomic.Int64
 // placement is the state that the nodes of one broker share.
 type placement struct {
 	*Runtime
-	// prefix is the prefix of the container names.
 	prefix string
 	ports  map[string]map[string]broker.Port // by node and port
 	// fixed holds the nodes' addresses, and hosts the same data as hosts file entries.

@@ -32,8 +32,7 @@ type run struct {
 	// stopRequested is set once the node is stopped or killed on purpose.
 	stopRequested atomic.Bool
 	// over is closed once the container has exited and its output is written.
-	over chan struct{}
-	// cancel stops waiting for the exit.
+	over   chan struct{}
 	cancel context.CancelFunc
 }
 
@@ -113,7 +112,6 @@ func (n *node) watch(r *run, end client.ContainerWaitResult, followed <-chan str
 	}
 }
 
-// explain returns how a container exited.
 func (n *node) explain(e container.WaitResponse) error {
 	how := fmt.Errorf("exit status %d", e.StatusCode)
 	if e.Error != nil {

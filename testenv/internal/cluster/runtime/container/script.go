@@ -143,5 +143,4 @@ func archive(l broker.Launch, flags []string, libs string) (*bytes.Buffer, error
 	return &b, w.Close()
 }
 
-// portKey returns a port in the engine's notation.
 func portKey(p broker.Port) string { return strconv.Itoa(p.Inside) + "/tcp" }

@@ -10,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 )
 
-// thirdPartyImage describes a third-party image, as found by inspecting it.
 type thirdPartyImage struct {
 	id string
 	// java is the version that its Java prints, and major its major version.
@@ -50,7 +49,6 @@ func (r *Runtime) pullThirdParty(ctx context.Context, distribution dist.Distribu
 	return image{ref: ref, key: key, libs: found.libs, thirdParty: found}, nil
 }
 
-// inspectImageOnce inspects an image once per process.
 func (r *Runtime) inspectImageOnce(ctx context.Context, id string, distribution dist.Distribution) (*thirdPartyImage, error) {
 	if known, is := r.inspected.Load(id); is {
 		return known.(*thirdPartyImage), nil
@@ -100,7 +98,6 @@ done
 exit 0
 `
 
-// inspection is the parsed output of inspectScript.
 type inspection struct {
 	// java is what java -version prints; empty means that there is no java.
 	java string

@@ -114,7 +114,6 @@ func (n *node) tidy(ctx context.Context, l broker.Launch) error {
 	return nil
 }
 
-// runAll runs each program to completion, in order.
 func (n *node) runAll(ctx context.Context, l broker.Launch, programs []broker.Program) error {
 	for _, p := range programs {
 		if err := n.runtime.session.Run(ctx, n.command(l, p)); err != nil {
@@ -135,7 +134,6 @@ func (n *node) Keep(context.Context) error {
 	return n.start.KeepClasses(n.Launch().Main.Class, list)
 }
 
-// store returns the head-start store of the jars with this key.
 func (r *Runtime) store(key string, progress func(string, ...any)) headstart.Store {
 	s := headstart.New(r.cache.Dir, key, r.cache.Run)
 	s.Progress = progress

@@ -64,7 +64,6 @@ func FindJava(ctx context.Context) (Java, error) {
 	return Java{path, version, major}, nil
 }
 
-// javaBuild returns the exact build of a java.
 func javaBuild(java string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()

@@ -120,7 +120,6 @@ func (n *node) writeFile(name string, content []byte) error {
 	return nil
 }
 
-// classPath returns the paths of the jars, sorted by name.
 func (n *node) classPath() []string {
 	paths := make([]string, len(n.jars.Names))
 	for i, name := range n.jars.Names {

@@ -91,7 +91,6 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	return placed, nil
 }
 
-// jars returns the jars of a distribution, if this Java can run them.
 func (r *Runtime) jars(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (dist.Jars, error) {
 	if err := r.java.Runs(distribution); err != nil {
 		return dist.Jars{}, err
