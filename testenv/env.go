@@ -193,7 +193,7 @@ func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	}
 }
 
-// NotRun ends the test with the verdict "not run" and the reason. With BROKERFAULT_REQUIRE=1 the test fails instead.
+// NotRun ends the test with the verdict "not run" and the reason. With BROKERFAULT_REQUIRE=1 the test also fails.
 func (e *Env) NotRun(format string, args ...any) {
 	e.t.Helper()
 	if e.settings.Require && !e.settings.List {

@@ -50,8 +50,8 @@ type RelayRule struct {
 	Times int
 	// Unmade prevents the call from reaching the server.
 	Unmade bool
-	// Rewrite changes the request on its way to the server. It is applied to each matching call, in addition to a rule
-	// for the response. For a rewrite, Matches sees the call without responses.
+	// Rewrite changes the request of each matching call on its way to the server. Another rule may still alter the
+	// response of that call. For a rewrite, Matches sees the call without responses.
 	Rewrite func(request []byte) []byte
 
 	// Swallow drops the response: the client waits until its deadline.

@@ -91,7 +91,8 @@ var restoreLeaders = engine.With(func(d *driver, r *engine.Run) {
 	}
 })
 
-// dropDials first resets the open connections. Clients would otherwise spend the outage waiting on those.
+// dropDials makes the brokers unreachable, so that dials time out. It first resets the open connections, because
+// clients would otherwise spend the outage waiting on them.
 func (d *driver) dropDials(r *engine.Run) {
 	cut := d.env.Inject(d.kafka.Cut())
 	r.Inject(d.kafka.Unreachable())

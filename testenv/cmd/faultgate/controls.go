@@ -155,7 +155,7 @@ func runControls(c *cobra.Command, s *suite.Suite, cases results.Catalogue, repl
 // grouping has one group for each set of versions, in the order of their first controls.
 type grouping []*group
 
-// add puts a control of a case into the group with its versions, and returns that group.
+// add puts a [results.Control] of case e into the group that runs with the same versions, and returns that group.
 func (all *grouping) add(e results.Entry, control results.Control) *group {
 	set := suite.SetOf(e, control.At)
 	g := seq.Find(*all, func(g *group) bool { return g.set.String() == set.String() })

@@ -74,8 +74,8 @@ func exitUnlisted(c *cobra.Command, err error) error {
 	return exitEnvironment(c, err)
 }
 
-// orUnlisted returns err if all test packages compiled. Otherwise it reports the packages that did not, because they
-// may contain the missing cases.
+// orUnlisted returns err if all test packages compiled, or if err is an environment failure that was already printed.
+// Otherwise it reports the packages that did not compile, because they may contain the missing cases.
 func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
 	var printed explained
 	if len(s.Unlisted()) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {

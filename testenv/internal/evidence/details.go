@@ -18,7 +18,7 @@ type Details struct {
 	EndMS int64 `json:"end_ms,omitempty"`
 	// FaultsEnded is how often the client of a case has had to recover. It is zero if the case ends during a fault.
 	FaultsEnded int `json:"faults_ended,omitempty"`
-	// FaultsAtCrash replaces Faults if the test process crashed.
+	// FaultsAtCrash names the faults injected before the test process crashed. Reports show it if Faults is empty.
 	FaultsAtCrash string `json:"faults_at_crash,omitempty"`
 }
 

@@ -109,8 +109,8 @@ func (f Failure) result() Result {
 	return r
 }
 
-// held returns the result of a test whose checks passed. It fails the test if these versions are listed as always
-// failing.
+// held returns the result of a test whose checks passed. It fails the test if these versions were seen to fail every
+// time. An inferred entry never fails it.
 func held(tested, inferred []evidence.Combination) Result {
 	r := Result{Verdict: evidence.Recovered}
 	switch entries := slices.Concat(tested, inferred); {

@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// FeatureClaim describes a claim without a fault. Its name gets the prefix of features.
+// FeatureClaim returns a claim that injects no fault. Its name gets the prefix "feature-".
 func FeatureClaim(name, text string) claims.Claim {
 	return claims.Claim{Name: claims.FeaturePrefix + name, Text: text, Concurrent: true}
 }

@@ -137,7 +137,7 @@ func calibrate(r *Run) {
 	r.env.RecordCount("burst size", int(r.producers.BurstSize.Load()))
 }
 
-// diagnosed wraps a goal so that the wait ends early if the client uses the wrong topic.
+// diagnosed wraps a goal so that, after suspectAfter, the wait ends early if the client uses the wrong topic.
 func (r *Run) diagnosed(g Goal) Goal {
 	n, ok := r.driver.(Namer)
 	began := time.Now()

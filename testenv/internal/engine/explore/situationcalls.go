@@ -189,7 +189,8 @@ func (v *visit) application(c *consumption) episode.Application {
 	}}
 }
 
-// playConsumer returns the function that stops and closes the consumer once its calls have returned.
+// playConsumer starts a consumer and runs the situation's consume function. It returns a function that stops the
+// consumer, waits for Run to return, and closes the consumer.
 func (v *visit) playConsumer() (closeClient func() error) {
 	c := new(consumption)
 	running, stop := context.WithCancel(context.WithoutCancel(v.ctx))

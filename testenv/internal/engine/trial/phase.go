@@ -11,7 +11,7 @@ import (
 
 type steps = []engine.Step
 
-// phase makes the client do something while a fault waits for its request.
+// phase holds the steps that make the client send the request that a fault is waiting for, such as by joining a group.
 type phase struct {
 	// prepare comes before the fault, and finish after it. begin does not wait for the client.
 	prepare, begin, finish steps

@@ -22,7 +22,8 @@ type tier struct {
 	alone bool
 }
 
-// limitedOrder is the order with a time limit. The tiers most likely to show a regression per CPU second come first.
+// limitedOrder is the order of the tiers in a comparison that has a time limit. The tiers most likely to show a
+// regression per CPU second come first.
 var limitedOrder = []tier{
 	{name: "cases listed as bad", has: (*runner).isListedForHead, alone: true},
 	{name: "features", has: func(r *runner, e results.Entry) bool { return r.isFeature(e) && !r.raced.Named(e.Case) }, onBase: always},

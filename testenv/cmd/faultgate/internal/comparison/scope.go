@@ -230,8 +230,8 @@ func (sc *Scope) classify(changes []clientChange) error {
 	return nil
 }
 
-// setSecondPathsAside moves a library's second module path to the untested clients of a broker that changes. Its cases
-// are built with one path at a time.
+// setSecondPathsAside handles a library that is used under two module paths while its broker changes. It moves the
+// second path from sc.same to sc.untested, because the library's cases are built with one path at a time.
 func (sc *Scope) setSecondPathsAside() {
 	taken := pathsOf(sc.changed)
 	sc.same = slices.DeleteFunc(sc.same, func(ch clientChange) bool {

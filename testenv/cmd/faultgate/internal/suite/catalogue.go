@@ -233,7 +233,7 @@ func (s *Suite) pattern(e results.Entry, test string) string {
 	return strings.Join(pattern, "/")
 }
 
-// hasOthers reports whether a test of the case's package has subtests that are other cases.
+// hasOthers reports whether the named test in e's package has a subtest that belongs to a case other than e.
 func (s *Suite) hasOthers(e results.Entry, test string) bool {
 	return slices.ContainsFunc(s.listed, func(other results.Entry) bool {
 		return other.Case != e.Case && other.Package == e.Package && slices.ContainsFunc(other.Tests, func(t string) bool {

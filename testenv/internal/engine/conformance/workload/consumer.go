@@ -133,7 +133,8 @@ func (g *Group) StopAll() {
 	}
 }
 
-// Unhandled returns a function that counts the records so far that are not handled.
+// Unhandled returns a function that counts how many of the records sent before the call to Unhandled are still not
+// handled.
 func (g *Group) Unhandled() func() int {
 	earlier := history.Query(g.Topic.History, (*history.State).All)
 	return func() int {
