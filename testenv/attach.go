@@ -34,8 +34,9 @@ type Attached struct {
 	// Before the first fault that stops the container, the harness starts a copy of it. If the broker does not start in
 	// the copy, asking for the fault ends the test.
 	Container testcontainers.Container
-	// TLS configures the connections from the harness's proxies to the broker. Nil means no TLS. The proxies decrypt
-	// what they forward, so clients need [Kafka.TLSConfig] or [Pulsar.TLSConfig] instead of this configuration.
+	// TLS configures the connections from the harness's proxies to the broker, including how they verify its
+	// certificate. Nil means no TLS. The proxies decrypt what they forward, so clients need [Kafka.TLSConfig] or
+	// [Pulsar.TLSConfig] instead of this configuration.
 	TLS *tls.Config
 	// SASL is the mechanism for the harness's own requests to Kafka, as in [KafkaSecurity]. Empty means none.
 	SASL string

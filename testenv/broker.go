@@ -71,8 +71,8 @@ func (b *Broker) BytesFromClients() int64 {
 
 // Bypass returns the direct address (host:port) of the node behind a client address. Faults of the network and of
 // single requests do not affect direct connections, so a helper client that uses them is never hit in place of the
-// client under test. The result may change when the broker restarts. Bypass also accepts the addresses that brokers
-// advertise on direct connections.
+// client under test, and cannot make a fault count as effective. The result may change when the broker restarts. Bypass
+// also accepts the addresses that brokers advertise on direct connections.
 func (b *Broker) Bypass(address string) (string, error) { return b.nodes.Bypass(address) }
 
 // ConnectionCounts returns how many connections were made to the broker's client addresses, and how many are open now.

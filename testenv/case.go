@@ -80,8 +80,8 @@ type Combination struct {
 	Fails string `json:"fails,omitempty"`
 	// Open, if not empty, marks a bug that no release fixes, or whose fix go.mod does not select. The text says which,
 	// and where the bug is reported. The test runs and its verdict is recorded, but the listed failure skips the test
-	// instead of failing it, so that an unfixed bug does not keep a suite red. If the claim holds, the test fails,
-	// because the entry is wrong.
+	// instead of failing it, so that an unfixed bug does not keep a suite red. If the claim holds with the tested
+	// versions and Sometimes is not set, the test fails, because the entry is wrong.
 	Open string `json:"open,omitempty"`
 	// Sometimes marks a flaky failure: the claim may fail or hold.
 	// It needs Check or Fails.

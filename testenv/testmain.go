@@ -17,6 +17,7 @@ import (
 // processScheduler leases the clusters of this process. The supervisor stops idle ones when the process exits.
 var processScheduler = scheduler.New(schedulerLimits)
 
+// maxBrokers is the limit that SetBrokers has set, or zero.
 var maxBrokers int
 
 // unlimited is more than the number of tests in a package.

@@ -35,8 +35,8 @@ func (e *Env) WitnessUnderFault(claim string, fresh Probe) {
 }
 
 // Independent marks a probe for [Env.Witness] as sharing no code with the client under test, for example because it
-// uses another library or the methods of [Kafka], [Pulsar] or [RocketMQ]. The broker is blamed only if such a probe
-// fails.
+// uses another library or the methods of [Kafka], [Pulsar] or [RocketMQ]. The failure of a witness counts as evidence
+// against the broker only if the witness has this mark.
 func Independent(witness Probe) Probe {
 	if witness == nil {
 		return nil // Witness rejects it.

@@ -80,7 +80,7 @@ type Options struct {
 	// Tag makes the RocketMQ consumer receive only the messages with this tag.
 	Tag string
 	// Assigned and Revoked, if set, are to be called from the Kafka consumer's rebalance callbacks. The consumer must
-	// then commit its handled records only in the callback that calls Revoked.
+	// then commit its handled records in the callback that calls Revoked, and nowhere else.
 	Assigned, Revoked func(partitions []int)
 }
 

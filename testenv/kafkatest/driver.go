@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
+// topicPartitions is the initial number of partitions of a driver's topic.
 const topicPartitions = 3
 
 type topicStore = store.Kafka
@@ -34,7 +35,8 @@ type driver struct {
 	oneSeed      bool
 	// backdated gives new records timestamps of the past.
 	backdated atomic.Bool
-	send      atomic.Pointer[Send]
+	// send is the Send function of the client's latest producer.
+	send atomic.Pointer[Send]
 	// requested lists the topics that the client has asked for. It is nil unless the client is slow to start.
 	requested    func() []string
 	watchedSince time.Time

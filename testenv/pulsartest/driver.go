@@ -54,7 +54,8 @@ type driver struct {
 	reference                      *reference.Client
 	namespace, topic, subscription string
 	// hung is the address of a frozen broker, for which the reference client need not wait.
-	hung      atomic.Value
+	hung atomic.Value
+	// consuming says that the client's consumer has been started.
 	consuming atomic.Bool
 	// earlier are the topics that the test had used before this driver, as in the fault-free run of a sweep.
 	earlier []string

@@ -22,7 +22,8 @@ type driver struct {
 	client Client
 
 	topic, group string
-	queues       int
+	// queues is the topic's initial number of queues.
+	queues int
 	// retries is how often a message is redelivered before it goes to the dead-letter queue.
 	retries int
 	pool    rocketmq.Pool

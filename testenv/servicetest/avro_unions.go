@@ -81,6 +81,7 @@ func branchName(node *avro.SchemaNode) string {
 	return node.Namespace + "." + node.Name
 }
 
+// rawJSON encodes a value that was decoded from JSON, so encoding cannot fail.
 func rawJSON(value any) json.RawMessage {
 	text, _ := json.Marshal(value)
 	return text

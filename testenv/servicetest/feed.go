@@ -74,7 +74,8 @@ type feed struct {
 	// due is how many messages each caller is to send now.
 	due []float64
 	// repeats has the messages that each caller is to send once more.
-	repeats   [][]history.ID
+	repeats [][]history.ID
+	// calls counts the calls in flight.
 	calls     int
 	rate      float64
 	burstSize int

@@ -39,6 +39,7 @@ type instance struct {
 	exits   []exit
 }
 
+// exit describes an unexpected end of the service's process.
 type exit struct {
 	began  time.Time
 	status string

@@ -90,6 +90,7 @@ func scanFile(name string, s *scanner) error {
 	return err
 }
 
+// commandLimit is how long the output command and the verify command may run.
 const commandLimit = 30 * time.Second
 
 // readCommand runs a shell command that prints the output. pipes is a private directory.

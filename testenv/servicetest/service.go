@@ -188,7 +188,8 @@ type spec struct {
 	in, out endpoint
 	// deadTopics has at most one topic.
 	inTopics, outTopics, deadTopics []topic
-	config                          string
+	// config is the content of the Config file.
+	config string
 	// schema is nil if messages are text.
 	schema *schema
 	// program and args are the two parts of Command. An image has no program.

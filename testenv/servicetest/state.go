@@ -34,6 +34,7 @@ func (r *run) verifyFile(placeholder string) string {
 	return filepath.Join(r.dir, placeholder+".jsonl")
 }
 
+// sentLine is a line of the file {accepted} or {uncertain}.
 type sentLine struct {
 	ID    string `json:"id"`
 	Key   string `json:"key"`

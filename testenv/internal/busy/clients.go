@@ -44,7 +44,7 @@ type Client struct {
 	set    *Set
 	start  func() error
 	opened time.Time
-	// precedesMessages says that no message had been sent when the client was opened.
+	// precedesMessages says that the proxies had seen no message when the client was opened.
 	precedesMessages bool
 	// claim describes the traffic that must confirm the client's recovery.
 	claim lifecycle.Claim
@@ -219,7 +219,7 @@ func (c *Client) WorkedAfter(t time.Time) poll.Probe {
 	}
 }
 
-// publishesAlone reports whether a message is sent within a limit, while the other busy clients pause.
+// publishesAlone reports whether the proxies see a message within a limit, while the other busy clients pause.
 func (c *Client) publishesAlone(limit time.Duration) bool {
 	if others := c.others(); len(others) > 0 {
 		defer pauseCalls(others)()

@@ -60,7 +60,8 @@ type FailedCheck struct {
 	Candidates []string `json:"candidates,omitempty"`
 	// Trace follows the first record that violates the check. It is nil unless the check has a history.
 	Trace *Trace `json:"trace,omitempty"`
-	// Cause is the client setting that explains the failure, such as "acks=1", or empty. Hint then has its fix.
+	// Cause is the client setting, as seen in requests, that explains the failure, such as "acks=1", or empty. Hint
+	// then has its fix.
 	Cause string `json:"cause,omitempty"`
 	// WatchedMS is how long a stalled wait lasted in total if it got [Overtime]. Late reports whether it then succeeded.
 	WatchedMS int64 `json:"watched_ms,omitempty"`

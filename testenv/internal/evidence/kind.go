@@ -1,7 +1,8 @@
 package evidence
 
-// KindAttr is the test attribute that holds a [Kind]. Its first value counts: a sweep or an exploration sets it
-// before it creates the Env, which sets [PlainCase].
+// KindAttr is the test attribute that holds a [Kind]. If a test sets the attribute twice, faultgate uses the first
+// value. Creating an Env always sets [PlainCase], so a sweep, an exploration or a trial sets its kind before it creates
+// the Env.
 const KindAttr = "kind"
 
 // Kind says how a comparison runs and repeats a case.
@@ -19,7 +20,9 @@ const (
 	TrialCase Kind = "trial"
 )
 
-// About says which versions the verdict of a case depends on. Package testenv documents the values.
+// About says whether a case's verdict depends on the client's version only ([AboutClient]), on the broker's version
+// only ([AboutBroker]), on neither ([AboutRelease]), or on both (the zero value). Package testenv says when to use each
+// value.
 type About string
 
 // The zero value is both client and broker.

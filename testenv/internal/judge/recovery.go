@@ -39,8 +39,9 @@ type Recovery struct {
 	done chan struct{}
 }
 
-// AwaitRecovery waits until a probe succeeds. The budget counts from the end of the latest fault. It returns nil after a
-// failure.
+// AwaitRecovery waits until a probe succeeds. The budget counts from the latest heal, or from the injection of a fault
+// that is lasting or needs no healing. If the test continues after a failure, it counts from this call. It returns nil
+// after a failure.
 func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe poll.Probe) (_ *Recovery, end error) {
 	j.t.Helper()
 	clock := &j.faults.Clock

@@ -158,7 +158,7 @@ func (c *Cluster) partitionsAt(ctx context.Context, address, topic string) ([]Pa
 // ChangeTopic creates or deletes a topic by calling ask with each broker's address until the controller accepts. done
 // is the error that means "already created" or "already deleted". A broker resends a forwarded request after losing its
 // controller, so even the first attempt can return done. ChangeTopic therefore returns done only if the topic was
-// already in that state before the call.
+// already in that state before the call, or if that state could not be looked up.
 func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Error, ask func(context.Context, string) error) error {
 	before, lookupErr := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 	err := c.askController(ctx, done, ask)

@@ -31,7 +31,7 @@ type cluster struct {
 	// relays means that the runtime has a relay in front of the nodes.
 	relays bool
 	kept   sync.Once
-	// upgrade is the latest restart with another version, or nil.
+	// upgrade is the latest restart that named a version, even the original one, or nil.
 	upgrade atomic.Pointer[Upgrade]
 	// load is measured for the scheduler, under its lock.
 	load *scheduler.Meter
@@ -131,6 +131,7 @@ func (c *cluster) NoteExit(node string, err error) {
 	c.state.exited(d)
 }
 
+// pids returns the process IDs of the nodes whose processes are visible on this machine.
 func (c *cluster) pids() (pids []int) {
 	for _, n := range c.members {
 		if pid := n.PID(); pid != 0 {

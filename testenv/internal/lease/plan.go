@@ -91,6 +91,7 @@ func releaseOf(version, image string) string {
 	return fmt.Sprintf("%s (%s)", version, image)
 }
 
+// key returns a string that is equal for plans whose clusters are interchangeable.
 func (p *Plan) key() string { return fmt.Sprintf("%s %s %+v", p.Name, p.Release(), p.Spec) }
 
 // Node returns the node with a name, or the zero value.

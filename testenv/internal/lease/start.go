@@ -217,7 +217,7 @@ var engineCPUs = sync.OnceValue(func() int {
 })
 
 // turnstile returns the semaphore that limits concurrent cluster starts across all test processes of this user, to half
-// the number of CPUs.
+// the number of the runtime's CPUs, but at least one.
 func turnstile(runtime string) (scheduler.Turnstile, error) {
 	session, err := supervisor.Current()
 	if err != nil {
@@ -263,6 +263,7 @@ func (l *Lease) awaitTurn(ctx context.Context, among scheduler.Turnstile) (leave
 	})
 }
 
+// runtimes maps each auto.Choice to a function that returns its runtime.
 var runtimes sync.Map
 
 // RuntimeOf returns the process's one runtime for these settings, chosen at the first call.

@@ -163,6 +163,7 @@ func CheckRoles(config map[string]string, brokers int) error {
 	return nil
 }
 
+// runningReplicas returns the IDs of the masters whose replicas are running.
 func (c Cluster) runningReplicas() []int {
 	if !c.Replicated {
 		return nil

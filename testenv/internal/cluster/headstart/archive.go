@@ -77,6 +77,7 @@ func (p Program) archive() (string, error) {
 	return p.Main + "-" + digest(parts...) + archiveSuffix, nil
 }
 
+// make creates the archive. The caller must hold the program's lock.
 func (s Store) make(ctx context.Context, p Program, name, list string) (string, error) {
 	s.progress("creating the class archive of %s, once", p.Main)
 	began := time.Now()
@@ -102,6 +103,7 @@ func (s Store) make(ctx context.Context, p Program, name, list string) (string, 
 	return s.path(name), nil
 }
 
+// use marks an archive as recently used, for [Store.forget], and returns its path.
 func (s Store) use(name string) string {
 	now := time.Now()
 	_ = os.Chtimes(s.path(name+sealSuffix), now, now)

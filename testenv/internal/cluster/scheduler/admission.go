@@ -17,7 +17,8 @@ const admitEvery = time.Second
 // admission limits the tests on a Shared cluster that gets too little CPU time. Each further test would slow all
 // responses, until tests fail because of load rather than their injected fault.
 type admission struct {
-	// window is the maximum number of leases until the next check.
+	// window is the number of leases at which further requests wait. Each check sets it, to zero if the cluster is
+	// overloaded.
 	window  int
 	checked time.Time
 	// recheck is set while requests wait for the next check.

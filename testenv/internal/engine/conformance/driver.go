@@ -22,7 +22,7 @@ import (
 )
 
 // Driver is the harness's own client (the reference client) for one topic and one consumer group. It must bypass the
-// fault proxies, so that a fault cannot hit it in place of the client under test.
+// fault proxies, so that a fault cannot hit it in place of the client under test, and wrongly count as effective.
 type Driver interface {
 	workload.Store
 	// Links returns the broker whose fault proxies the client under test uses.

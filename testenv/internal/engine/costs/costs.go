@@ -29,7 +29,8 @@ const (
 	Errors     = "-errors"
 	Duplicates = "-duplicates"
 	Time       = "-ms"
-	// Omissions counts what a client has left out, such as the request that it should send when it closes.
+	// Omissions is appended to the name of something that a client has left out, such as the request that it should
+	// send when it closes, and counts those omissions.
 	Omissions = "-omissions"
 	// Retries are requests that a fault has failed. No other traffic blurs them, so they have a narrower margin.
 	Retries  = "-retries"

@@ -41,6 +41,7 @@ func (r reporter) failHarness(claim string, err error) {
 	r.Conclude(check.ReferenceWorks.Saying(claim), evidence.OfHarness(err))
 }
 
+// requireBroker is the last check of a case.
 func (r reporter) requireBroker(d Driver) {
 	r.Verify(check.ReferenceWorks.Saying("the broker has served all episodes"), func(ctx context.Context) error {
 		return evidence.OfHarness(d.Ping(ctx))

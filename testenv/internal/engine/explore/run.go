@@ -103,8 +103,8 @@ type run struct {
 	closesInOutage atomic.Bool
 	// constructorFailed says that a constructor has returned an error, and so nothing that could be closed.
 	constructorFailed atomic.Bool
-	// closing counts the pending Close calls on each path. A path's persistent faults do not end while its count is
-	// positive.
+	// closing counts the pending Close calls on each path for which [run.holdFaults] holds the faults. A path's
+	// persistent faults do not end while its count is positive.
 	closing [schedule.Actors + 1]atomic.Int64
 
 	paths   pathSet
@@ -303,6 +303,7 @@ func (r *run) keepStacks(stacks []stack) {
 
 const maxLog = 128 << 10
 
+// clientLog keeps only the beginning of a client's log.
 type clientLog struct {
 	testenv.Log
 	size atomic.Int64

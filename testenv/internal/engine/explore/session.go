@@ -62,7 +62,8 @@ type session struct {
 	responsiveTime atomic.Int64
 	// hits counts the episodes in which a fault took effect.
 	hits atomic.Int64
-	// abandoned counts the episodes that ran out of real time before reaching the stall limit, except while shrinking.
+	// abandoned counts the episodes that ran out of real time before reaching the stall limit, except those with the
+	// library's default timers or a changed stall limit, as while shrinking.
 	abandoned atomic.Int64
 	work      sync.WaitGroup
 

@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// hitWaits is how long a step waits for its fault to take effect, once all other steps have begun. A group's request may
-// come only at the end of a rebalance.
+// hitWaits is how long the steps that are timed from a hit ([schedule.Hit]) wait for the fault to take effect, once all
+// other steps have begun. A group's request may come only at the end of a rebalance.
 var hitWaits = map[schedule.Kind]time.Duration{
 	schedule.Producer: 300 * time.Millisecond, schedule.Transactions: 500 * time.Millisecond, schedule.Consumer: time.Second,
 }

@@ -40,6 +40,7 @@ type port struct {
 	ipv6 *port
 }
 
+// newPort returns a port whose accept loop is not running yet.
 func newPort(listener *net.TCPListener, handle func(*net.TCPConn, bool)) *port {
 	address := listener.Addr().(*net.TCPAddr)
 	return &port{socket: socket{listener: listener}, address: address, handle: handle, harness: harnessdial.Listen(address.String())}

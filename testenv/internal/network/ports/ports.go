@@ -51,6 +51,7 @@ func (p *Port) Close() {
 	p.releases = nil
 }
 
+// probed holds the ports that this process has assigned to nodes.
 var probed sync.Map
 
 // probe reserves a port that is free now, but only within this process. Another program may take it before the

@@ -134,6 +134,7 @@ func (w *walker) each(fields func()) {
 	}
 }
 
+// tags skips the tagged fields of a struct (KIP-482).
 func (w *walker) tags() {
 	if !w.flexible {
 		return

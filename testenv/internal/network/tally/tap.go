@@ -60,9 +60,10 @@ func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 
 // side is one direction of a connection. The request side is also the filter in front of next.
 type side struct {
-	conn    *Conn
-	read    Reader
-	next    link.Filter
+	conn *Conn
+	read Reader
+	next link.Filter
+	// partial holds the beginning of an incomplete frame.
 	partial bytes.Buffer
 }
 
@@ -116,7 +117,8 @@ type request struct {
 	respond func(response []byte)
 }
 
-// update changes the tally, unless [link.Conn.IsOfClient] reports false.
+// update changes the tally, unless the connection has turned out to be a broker node's, or leads nowhere (see
+// [link.Conn.IsOfClient]).
 func (c *Conn) update(change func(t *Tally, now time.Time)) {
 	if c.tally != nil && c.link.IsOfClient() {
 		c.tally.mu.Lock()

@@ -21,6 +21,7 @@ func NewCache() *framing.Cache {
 	})
 }
 
+// requestID returns a frame's request ID and command type, or zeros if the frame is malformed.
 func requestID(frame []byte) (id uint64, command int) {
 	c, _ := wire.Parse(frame)
 	return c.Uint(wire.RequestID[c.Type]), c.Type

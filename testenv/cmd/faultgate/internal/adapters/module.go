@@ -16,6 +16,7 @@ import (
 // nested is the directory of the module testenv/clients in the archive.
 const nested = "clients"
 
+// lastRelease maps a library's former module path to the last release under that path.
 var lastRelease = map[string]string{
 	"github.com/Shopify/sarama":                  "v1.38.1",
 	"github.com/confluentinc/confluent-kafka-go": "v1.9.2",

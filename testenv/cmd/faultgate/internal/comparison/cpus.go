@@ -19,6 +19,7 @@ const (
 
 // cpuGauge reports whether the machine has CPU time left.
 type cpuGauge struct {
+	// count is how many CPUs the comparison may use.
 	count int
 	// busy returns the total busy time of the machine's CPUs in seconds, or zero if it is unknown.
 	busy func() float64

@@ -287,8 +287,9 @@ func (ch *Change) headFailsAsListed() bool {
 	})
 }
 
-// NothingPassed reports whether no run of the head passed, and a case fails on both sides with a failure that no
-// KnownBad entry describes. That suggests a broken adapter or machine, so the comparison must not allow the change.
+// NothingPassed reports whether nothing blocks the change, no run of the head passed, and a case fails on both sides
+// with a failure that no KnownBad entry describes. That suggests a broken adapter or machine, so the comparison must
+// not allow the change.
 func (c *Comparison) NothingPassed() bool {
 	return !c.Blocks() && seq.All(c.Changes, func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }) &&
 		slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() })

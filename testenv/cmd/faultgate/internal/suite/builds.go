@@ -107,7 +107,8 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 }
 
 // binaryFlags returns the flags that make go test keep its binaries, so that each is linked only once. It returns nil
-// if two package paths end in the same element, because go test names a binary after that element.
+// unless s.Builds asks for binaries. It also returns nil if two package paths end in the same element, because go test
+// names a binary after that element.
 func (s *Suite) binaryFlags(clients []Client) []string {
 	if s.Builds == nil || !s.Builds.Binaries {
 		return nil

@@ -109,6 +109,7 @@ func reasonIn(said string) string {
 	return ": " + last
 }
 
+// interruptGrace is how long go test may take to exit after an interrupt.
 const interruptGrace = 20 * time.Second
 
 // goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the

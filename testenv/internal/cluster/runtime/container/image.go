@@ -44,6 +44,7 @@ type image struct {
 	// key identifies the jars.
 	key  string
 	libs string
+	// base is the image that this image was built on.
 	base string
 	// archived is the main class for which it has a class-data archive, or empty.
 	archived string
