@@ -60,7 +60,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
-	e.faults.Strict = true
+	e.faults.MakeStrict()
 	c.takeWitness()
 	e.Named("client/starts").Within("the client works before the fault", startLimit, c.client.Starts)
 	c.client.SetBaseline()

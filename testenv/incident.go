@@ -40,7 +40,7 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	case c.Client.Module == "" && !c.Client.none:
 		e.endUnproven(evidence.BadScenario, "the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient", client)
 	}
-	e.faults.Strict = true
+	e.faults.MakeStrict()
 	return e
 }
 

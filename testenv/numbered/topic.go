@@ -132,7 +132,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.report = report.Reporter{T: test, Env: env, History: t.history}
 	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: owners.Faults}, began: time.Now()}
 	owners.Record.KeepHistory(t.history)
-	owners.Faults.Strict = true
+	owners.Faults.MakeStrict()
 	owners.Judge.BeforeFault(t.prepareForFault)
 	owners.Judge.BeforeEachFault(t.noteFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)

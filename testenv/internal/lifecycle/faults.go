@@ -7,7 +7,8 @@ import (
 
 // Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
 type Faults struct {
-	// Strict says that a case which breaks a rule gets no verdict. Otherwise it gets a warning.
+	// Strict says that a case which breaks a rule gets no verdict. Otherwise it gets a warning. Other packages
+	// set it with [Faults.MakeStrict].
 	Strict bool
 	// Clock times the recovery from the latest fault.
 	Clock Clock
@@ -21,6 +22,9 @@ type Faults struct {
 	// fault.
 	waited, unprepared bool
 }
+
+// MakeStrict sets [Faults.Strict] for the rest of the test.
+func (fs *Faults) MakeStrict() { fs.Strict = true }
 
 // Begin adds a fault that is about to be applied.
 func (fs *Faults) Begin(f Fault) *Injection {
