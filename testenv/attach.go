@@ -32,7 +32,8 @@ type Attached struct {
 	// Container is the container that runs the broker, or nil. It enables the faults Pause, Kill, PowerOff, Stop and
 	// Restart. The container is left running when the test ends, but a restart may have changed its mapped ports.
 	// Before the first fault that stops the container, the harness starts a copy of it. If the broker does not start in
-	// the copy, asking for the fault ends the test.
+	// the copy, asking for the fault ends the test. If the engine cannot copy the container while it runs, it is paused
+	// for that time.
 	Container testcontainers.Container
 	// TLS configures the connections from the harness's proxies to the broker, including how they verify its
 	// certificate. Nil means no TLS. The proxies decrypt what they forward, so clients need [Kafka.TLSConfig] or

@@ -158,6 +158,7 @@ func TestProcessFaultNeverCostsTheBroker(t *testing.T) {
 		})
 	}
 
+	testCopy(t, image)
 	t.Run("exit that the copy does not show", func(t *testing.T) {
 		t.Parallel()
 		const twice = `echo >>/data/starts; [ "$(wc -l </data/starts)" -le 2 ] || { echo "no third start"; exit 7; }` + "\n"

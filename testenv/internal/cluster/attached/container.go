@@ -45,6 +45,8 @@ type container struct {
 	age   time.Duration
 	// secrets are redacted from the container's output.
 	secrets []string
+	// superviseCopies is the function of that name, except in tests without an engine.
+	superviseCopies func(client.APIClient) (session string, err error)
 
 	// mu is held during a change.
 	mu              sync.Mutex
@@ -56,7 +58,7 @@ type container struct {
 func openContainer(ctx context.Context, s Spec) (_ *container, err error) {
 	ctx, cancel := context.WithTimeout(ctx, engineLimit)
 	defer cancel()
-	c := &container{id: s.Container.GetContainerID(), secrets: []string{s.Password, s.Token}}
+	c := &container{id: s.Container.GetContainerID(), secrets: []string{s.Password, s.Token}, superviseCopies: superviseCopies}
 	if c.host, err = s.Container.Host(ctx); err != nil {
 		return nil, fmt.Errorf("find the host of the container: %w", err)
 	}
@@ -111,12 +113,16 @@ func (c *container) lastLines(ctx context.Context, id string) string {
 		_, _ = stdcopy.StdCopy(plain, plain, bytes.NewReader(raw))
 		text = plain.String()
 	}
+	return "its last lines:\n" + cmp.Or(strings.TrimSpace(c.redact(text)), "(none)")
+}
+
+func (c *container) redact(text string) string {
 	for _, secret := range c.secrets {
 		if secret != "" {
 			text = strings.ReplaceAll(text, secret, "***")
 		}
 	}
-	return "its last lines:\n" + cmp.Or(strings.TrimSpace(text), "(none)")
+	return text
 }
 
 // locate returns a function that tracks an address of the container across restarts, and the port inside the container.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -15,12 +14,14 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// restartable holds the IDs of the containers whose copy has started.
-var restartable sync.Map
+// trials maps the ID of each container that this process has tried to the error of its copy, or to nil.
+var trials sync.Map
+
+// errNoCopy marks a failure of the engine, which says nothing about the container's script.
+var errNoCopy = errors.New("the engine cannot copy it")
 
 // checkRestart returns an error if the broker would not come back with its data after its container is stopped.
 //
@@ -38,22 +39,42 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	}
 	// Without its peers, a copy would fail for another reason.
 	hasPeers := own.first.hasPeers || slices.ContainsFunc(c.Nodes(), func(n *Node) bool { return !n.inContainer() })
-	if _, isKnown := restartable.Load(own.id); isKnown || hasPeers || !own.first.listens {
-		return nil
+	result, isKnown := trials.Load(own.id)
+	if !isKnown && !hasPeers && own.first.listens {
+		err := c.tryCopies(ctx, limit)
+		if isInconclusive(ctx, err) {
+			return err
+		}
+		result = err
+		trials.Store(own.id, result)
 	}
+	if result != nil {
+		// The trial may be that of an attachment with other secrets.
+		return errors.New(own.redact(fmt.Sprint("a copy of it does not start: ", result)))
+	}
+	return nil
+}
+
+// isInconclusive reports whether a trial has failed because of the engine, or because the test has ended.
+func isInconclusive(ctx context.Context, err error) bool {
+	return err != nil && (errors.Is(err, errNoCopy) || ctx.Err() != nil)
+}
+
+// tryCopies returns nil if a copy starts, and otherwise the error of the last one.
+func (c *Cluster) tryCopies(ctx context.Context, limit time.Duration) error {
+	own := c.container
+	now := own.latest.Load()
 	c.options.Report("a copy of the container %.12s is started, to see whether the broker comes back after a stop", own.id)
 	// The script may wait as long as it could have waited at the first start.
 	patience := min(max(own.age, 0), time.Minute) + 2*c.options.Limit
-	err := own.rehearse(ctx, nil, patience, limit)
-	if mode := now.HostConfig.NetworkMode; err != nil && !mode.IsHost() && !mode.IsContainer() && !mode.IsNone() {
-		c.options.Report("the copy has not started without a network, so another is started with one")
-		err = own.rehearse(ctx, slices.Sorted(maps.Keys(now.NetworkSettings.Networks)), patience, limit)
+	err := own.rehearse(ctx, c.options.Report, nil, patience, limit)
+	mode := now.HostConfig.NetworkMode
+	hasOwnNetwork := !mode.IsHost() && !mode.IsContainer() && !mode.IsNone()
+	if err == nil || isInconclusive(ctx, err) || !hasOwnNetwork {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("a copy of it does not start: %w", err)
-	}
-	restartable.Store(own.id, true)
-	return nil
+	c.options.Report("the copy has not started without a network, so another is started with one")
+	return own.rehearse(ctx, c.options.Report, slices.Sorted(maps.Keys(now.NetworkSettings.Networks)), patience, limit)
 }
 
 // isOnTmpfs reports whether the innermost mount that contains a file is a tmpfs.
@@ -78,12 +99,18 @@ func isOnTmpfs(of *api.InspectResponse, file string) bool {
 //
 // A script may continue after that, for example to create topics, and stop the container if it fails. The copy therefore
 // gets the same duration to settle at the original's number of processes.
-func (c *container) rehearse(ctx context.Context, networks []string, patience, limit time.Duration) error {
+func (c *container) rehearse(ctx context.Context, report func(string, ...any), networks []string, patience, limit time.Duration) error {
 	copying, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	id, remove, err := c.startCopy(copying, networks)
+	id, remove, err := c.createCopy(copying, report, networks)
 	defer remove()
 	if err != nil {
+		return fmt.Errorf("%w: %w", errNoCopy, err)
+	}
+	if _, err := c.engine.ContainerStart(copying, id, client.ContainerStartOptions{}); err != nil {
+		if copying.Err() != nil {
+			return fmt.Errorf("%w: %w", errNoCopy, err)
+		}
 		return err
 	}
 	atRest := min(len(c.first.running), len(c.lookAs(copying, c.id, c.first.user).running))
@@ -113,78 +140,4 @@ func (c *container) rehearse(ctx context.Context, networks []string, patience, l
 		return ended.Why
 	}
 	return err
-}
-
-// startCopy starts a container with the files that a kill would leave now. It shares no volume with the original.
-// The original is not paused for this, because its clients would notice.
-func (c *container) startCopy(ctx context.Context, networks []string) (id string, remove func(), err error) {
-	var image client.ContainerCommitResult
-	var made client.ContainerCreateResult
-	remove = func() { // The supervisor removes what this does not.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), engineLimit)
-		defer cancel()
-		_, _ = c.engine.ContainerRemove(ctx, made.ID, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
-		_, _ = c.engine.ImageRemove(ctx, image.ID, client.ImageRemoveOptions{})
-	}
-	session, err := supervisor.Current()
-	if err == nil {
-		err = session.OwnsContainers(supervisor.EngineAt(c.engine.DaemonHost()))
-	}
-	if err != nil {
-		return "", remove, err
-	}
-	original := c.latest.Load()
-	config := *original.Config
-	config.Labels, config.Healthcheck = map[string]string{supervisor.Label: session.ID}, &api.HealthConfig{Test: []string{"NONE"}}
-	if image, err = c.engine.ContainerCommit(ctx, c.id, client.ContainerCommitOptions{NoPause: true, Config: &config}); err != nil {
-		return "", remove, fmt.Errorf("commit the container: %w", err)
-	}
-	config.Image = image.ID
-	host := isolated(original)
-	if len(networks) > 0 {
-		host.NetworkMode, networks = api.NetworkMode(networks[0]), networks[1:]
-	}
-	if made, err = c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Config: &config, HostConfig: host}); err != nil {
-		return "", remove, fmt.Errorf("create the copy: %w", err)
-	}
-	for _, name := range networks { // Older engines create a container with only one.
-		if _, err := c.engine.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: made.ID}); err != nil {
-			return "", remove, fmt.Errorf("connect the copy to the network %s: %w", name, err)
-		}
-	}
-	for _, m := range original.Mounts {
-		if isOnTmpfs(original, m.Destination) {
-			continue
-		}
-		files, err := c.engine.CopyFromContainer(ctx, c.id, client.CopyFromContainerOptions{SourcePath: m.Destination})
-		if err == nil {
-			to := client.CopyToContainerOptions{DestinationPath: path.Dir(m.Destination), Content: files.Content}
-			_, err = c.engine.CopyToContainer(ctx, made.ID, to)
-			files.Content.Close()
-		}
-		if err != nil {
-			return "", remove, fmt.Errorf("copy %s: %w", m.Destination, err)
-		}
-	}
-	_, err = c.engine.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
-	return made.ID, remove, err
-}
-
-// isolated returns the container settings that a start may need, without any that reach outside the container.
-func isolated(original *api.InspectResponse) *api.HostConfig {
-	h := original.HostConfig
-	host := &api.HostConfig{
-		NetworkMode: "none", Init: h.Init, Tmpfs: h.Tmpfs, ShmSize: h.ShmSize, CapAdd: h.CapAdd, GroupAdd: h.GroupAdd,
-		SecurityOpt: h.SecurityOpt, UsernsMode: h.UsernsMode, Resources: api.Resources{Memory: h.Memory, Ulimits: h.Ulimits},
-		Mounts: slices.DeleteFunc(slices.Clone(h.Mounts), func(m mount.Mount) bool { return m.Type != mount.TypeTmpfs }),
-	}
-	names := []string{original.Config.Hostname, strings.TrimPrefix(original.Name, "/")}
-	for _, network := range original.NetworkSettings.Networks {
-		names = append(names, network.Aliases...)
-	}
-	for _, name := range names {
-		host.ExtraHosts = append(host.ExtraHosts, name+":127.0.0.1")
-	}
-	host.ExtraHosts = append(host.ExtraHosts, h.ExtraHosts...)
-	return host
 }
