@@ -23,6 +23,7 @@ import (
 type backend struct {
 	store interface {
 		workload.Store
+		Scan(ctx context.Context, partition int, last string, read func(store.Record)) error
 		Committed(ctx context.Context, partitions int) ([]int64, error)
 	}
 	partitions int

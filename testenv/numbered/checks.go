@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
@@ -34,14 +35,20 @@ const (
 // warning.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
+	t.rejectExcess()
 	t.checked = true
 	t.requireNewAcknowledgement()
 	topic := t.readBack(t.messages.Read)
 	if topic == nil {
 		return
 	}
-	acknowledged := check.Query(topic, func(v *check.View) int {
-		return len(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Record(id).Caller != history.Reference }))
+	acknowledged := check.Query(topic, func(v *check.View) (n int) {
+		for id := range v.All().IDs() {
+			if v.IsDue(id) && v.Record(id).Caller != history.Reference {
+				n++
+			}
+		}
+		return n
 	})
 	if acknowledged == 0 && !hooks.Of(t.env).Judge.HasFailures() {
 		hooks.Of(t.env).Reject("no message of %q was acknowledged, so there is nothing to check: send with Send or Next", t.Name)
@@ -121,6 +128,7 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 // If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
 func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.T.Helper()
+	t.rejectExcess()
 	t.checked = true
 	owners := hooks.Of(t.env)
 	if budget <= 0 {
@@ -288,12 +296,26 @@ func (t *Topic) noteFault() {
 	}
 	if t.appended && !owners.Faults.AnyActive() {
 		topic, err := t.readWithoutAppending(lookLimit)
-		if t.backlog, t.backlogErr = nil, err; err == nil && len(check.Query(topic, check.Unhandled)) > 0 {
+		if t.backlog, t.backlogErr = nil, err; err == nil && countStored(topic, isUnhandled) > 0 {
 			t.backlog = topic
 		}
 	}
 	t.group.NoteFault()
 }
+
+// countStored returns how many stored messages meet a condition. Unlike a rule, it does not describe each of them.
+func countStored(topic *check.Topic, meets func(check.Placed) bool) int {
+	return check.Query(topic, func(v *check.View) (n int) {
+		for p := range v.Deliverable() {
+			if meets(p) {
+				n++
+			}
+		}
+		return n
+	})
+}
+
+func isUnhandled(p check.Placed) bool { return p.Handled == 0 }
 
 func lastID(s *history.State) (last history.ID) {
 	for id := range s.All().IDs() {
@@ -350,7 +372,10 @@ func (t *Topic) awaitCommits(offsets []int64) {
 
 // await returns when a condition holds or the limit has passed. The caller judges the state.
 func (t *Topic) await(limit time.Duration, holds func() bool) {
-	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: workload.PollInterval}, poll.That("not yet", holds))
+	t.report.T.Helper()
+	isOver := poll.That("not yet", func() bool { return t.limit.isExceeded() || holds() })
+	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: workload.PollInterval}, isOver)
+	t.rejectExcess()
 }
 
 // readBack returns nil if the reference client has failed and the case continues.
@@ -362,6 +387,7 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 		topic.Store(result)
 		return err
 	})
+	t.rejectExcess()
 	return topic.Load()
 }
 
@@ -370,14 +396,14 @@ func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) 
 	partitions := make([][]history.Stored, t.messages.Partitions())
 	for p := range partitions {
 		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(limit))
-		records, err := t.backend.store.Read(ctx, p, "")
+		err := t.backend.store.Scan(ctx, p, "", func(r store.Record) {
+			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
+		})
 		cancel()
 		if err != nil {
 			return nil, fmt.Errorf("read partition %d of %q: %w", p, t.Name, err)
 		}
-		for _, r := range records {
-			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
-		}
+		t.history.Promises().Sort(partitions[p])
 	}
 	return check.Peek(t.history, 0, partitions), nil
 }
@@ -407,7 +433,7 @@ func (t *Topic) takeWitness() (restore func()) {
 			return err
 		}
 		vanished := slices.DeleteFunc(topic.Evaluate(check.TopicNoLoss).Violations, func(v check.Violation) bool {
-			return t.storedAtFault == nil || t.storedAtFault.Copies(v.ID) == 0
+			return t.storedAtFault.Copies(v.ID) == 0
 		})
 		return cmp.Or(check.Listing("the broker lost records of the reference client", check.Query(topic, check.LostByBroker)),
 			check.Listing("the broker lost messages that the reference client had read before the fault", vanished))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -105,8 +106,16 @@ func (t *Topic) countMembers(ctx context.Context) {
 	}
 }
 
+// largeTopic is the number of messages above which a topic's memory exceeds that of the test binary.
+const largeTopic = 100_000
+
 // observe returns the input for the commit checks, without the messages that are stored twice.
 func (t *Topic) observe(topic *check.Topic) commits.Observation {
+	if t.history.Len() > largeTopic {
+		// The result is as large as the history. If a collection ran while it is in use, the heap could then grow to twice
+		// their sum. A collection now makes that unlikely.
+		debug.FreeOSMemory()
+	}
 	g := &t.group
 	o := commits.Observation{Began: g.began, Faults: g.Faults(), Partitions: make([][]commits.Message, t.messages.Partitions())}
 	g.mu.Lock()
@@ -114,24 +123,29 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	g.mu.Unlock()
 	isPool := t.spec.AnyOrder || t.spec.Keys > 0
 	o.Sequential = t.backend.members != nil && !g.shared.Load() && !isPool && !t.backend.hidesDelivered()
-	sent, handled := map[history.ID]time.Time{}, map[history.ID][]time.Time{}
-	for e := range t.history.Events() {
-		switch at := g.began.Add(e.At); e.Kind {
-		case history.Sent:
-			for id := range e.IDs() {
-				sent[id] = at
+	byNumber := make([]*commits.Message, t.history.Len()+1)
+	for p, records := range topic.Read.Partitions {
+		o.Partitions[p] = make([]commits.Message, len(records))
+		for i, r := range records {
+			if topic.Copies(r.ID) == 1 {
+				o.Partitions[p][i] = commits.Message{Number: int(r.ID), Partition: p, Offset: r.Offset}
+				byNumber[r.ID] = &o.Partitions[p][i]
 			}
-		case history.Handled:
-			handled[e.First] = append(handled[e.First], at)
 		}
 	}
-	for p, records := range topic.Read.Partitions {
-		for _, r := range records {
-			if len(handled[r.ID]) > 0 && topic.Copies(r.ID) == 1 {
-				m := commits.Message{Number: int(r.ID), Partition: p, Offset: r.Offset, Sent: sent[r.ID], Handled: handled[r.ID]}
-				o.Partitions[p] = append(o.Partitions[p], m)
+	for e := range t.history.EventsOf(history.Sent, history.Handled) {
+		for id := range e.IDs() {
+			switch at := g.began.Add(e.At); {
+			case int(id) >= len(byNumber) || byNumber[id] == nil:
+			case e.Kind == history.Sent:
+				byNumber[id].Sent = at
+			default:
+				byNumber[id].Handled = append(byNumber[id].Handled, at)
 			}
 		}
+	}
+	for p, messages := range o.Partitions {
+		o.Partitions[p] = slices.DeleteFunc(messages, func(m commits.Message) bool { return len(m.Handled) == 0 })
 	}
 	o.Readings = g.Readings()
 	return o
@@ -240,10 +254,7 @@ func (t *Topic) hasReconnected() bool {
 func (t *Topic) judgeDuplicates(topic *check.Topic) {
 	t.report.T.Helper()
 	t.group.judgedRepeats = t.group.repeats.Load()
-	again := check.Query(topic, func(v *check.View) int {
-		return len(v.Where(func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
-	})
-	t.env.RecordCount("handled again", again)
+	t.env.RecordCount("handled again", countStored(topic, func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
 	if !t.spec.Repeats && t.judgePosition(topic) && t.spec.ExactlyOnce {
 		once := check.ConsumerNoReplay.Saying("no message is handled twice")
 		once.Finding = "handled twice"

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -48,6 +49,9 @@ func (t *Topic) feed(ctx context.Context) {
 	feeders.Wait()
 }
 
+// maxEncoded is how many values of a partition are in memory during an append.
+const maxEncoded = 1000
+
 // pacedStore reports all messages of the reference client to the topic's pace.
 type pacedStore struct {
 	workload.Store
@@ -58,7 +62,12 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 	for _, number := range numbers {
 		s.topic.pace.noteAppended(s.topic.find(number), partition, time.Now())
 	}
-	err := s.Store.Append(ctx, partition, numbers)
+	var err error
+	for chunk := range slices.Chunk(numbers, maxEncoded) {
+		if err = s.Store.Append(ctx, partition, chunk); err != nil {
+			break
+		}
+	}
 	if s.topic.appends.note(partition, err); err != nil {
 		s.topic.pace.noteFailed(partition, len(numbers))
 	}

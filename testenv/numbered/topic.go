@@ -73,6 +73,7 @@ type Topic struct {
 	group    group
 	pace     *pace
 	appends  appendLog
+	limit    *limit
 
 	callers callers
 	// feeding, appended and checked say that the case has called Feed, Append and a check.
@@ -85,8 +86,8 @@ type Topic struct {
 	backlogErr error
 	// preventsWrites is the fault under which the reference client could not append, or nil.
 	preventsWrites *lifecycle.Injection
-	// storedAtFault is a read of the producer's messages from before the first fault, or nil.
-	storedAtFault *check.Topic
+	// storedAtFault has the producer's messages that were read before the first fault.
+	storedAtFault check.Census
 	// positionAtFault is the group's committed position when the first fault began.
 	positionAtFault []int64
 	// issuedAtFault is the latest message from before the first fault, or zero.
@@ -104,6 +105,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	test.Helper()
 	spec.Name, spec.Group = cmp.Or(spec.Name, env.UniqueName("orders")), cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: traffic.Form{Encode: spec.Encode, Decode: spec.Decode}}
+	t.limit = newLimit()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
 		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
@@ -127,24 +129,31 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		hooks.OnExpiry(kafka, t.Name, func() { t.history.Append(history.Event{Kind: history.Expired}) })
 	}
 	t.pace = newPace(t.backend.partitions)
-	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
+	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history}
 	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: owners.Faults}, began: time.Now()}
 	owners.Record.KeepHistory(t.history)
 	owners.Faults.MakeStrict()
+	owners.Judge.BeforeEachFault(t.rejectExcess)
 	owners.Judge.BeforeFault(t.prepareForFault)
 	owners.Judge.BeforeEachFault(t.noteFault)
+	owners.Judge.AtEnd(t.rejectExcess)
 	owners.Judge.AtEnd(t.judgeAtEnd)
 	env.Go(t.watchPosition)
 	return t
 }
 
-// Append makes the reference client append n messages to each partition now, up to 100,000.
+// Append makes the reference client append n messages to each partition now, up to 100,000. It ends the case if
+// the topic would have more than 2,000,000 messages.
 func (t *Topic) Append(n int) {
 	t.report.T.Helper()
 	if n < 1 || n > maxAppend {
 		hooks.Of(t.env).Reject("Append(%d): it takes 1 to %d", n, maxAppend)
+	}
+	t.rejectExcess()
+	if total := t.history.Len() + n*t.messages.Partitions(); total > t.limit.messages {
+		hooks.Of(t.env).Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer", n, t.Name, total, t.limit.messages)
 	}
 	t.appended = true
 	t.withReference(func(ctx context.Context) error {
@@ -159,6 +168,9 @@ func (t *Topic) Append(n int) {
 func (t *Topic) Handled(value []byte) int {
 	t.used.Store(true)
 	number := t.form.Value(value)
+	if n := t.limit.findExcess(number); n != 0 {
+		return n
+	}
 	if id := t.find(number); id != 0 {
 		t.beforeHandled(id)
 	}
@@ -196,6 +208,9 @@ func (t *Topic) Next() (value []byte, done func(error)) {
 // issue returns the n-th message of the producer.
 func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 	t.used.Store(true)
+	if t.history.Len() >= t.limit.messages {
+		return t.issueExcess(), func(err error) { t.sends.finish(n, err) }
+	}
 	message := t.messages.Issue(caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
 		defer t.sends.finish(n, err)

@@ -2,7 +2,9 @@ package numbered
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
@@ -14,7 +16,7 @@ import (
 func (t *Topic) Key(value []byte) string { return t.keyOf(t.form.Value(value)) }
 
 func (t *Topic) keyOf(number string) string {
-	id := t.find(number)
+	id := cmp.Or(t.find(number), history.ID(t.limit.findExcess(number)))
 	if t.spec.Keys == 0 || id == 0 {
 		return ""
 	}
@@ -54,7 +56,8 @@ func (t *Topic) callDecode(value []byte) (number string, err error) {
 			err = fmt.Errorf("panic in Spec.Decode: %v", cause)
 		}
 	}()
-	return t.spec.Decode(value)
+	number, err = t.spec.Decode(value)
+	return strings.Clone(number), err // A substring would keep the whole value in memory.
 }
 
 func hasUnknownValues(s *history.State) bool { return len(s.Foreign) > 0 }
@@ -72,10 +75,8 @@ func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
 func (t *Topic) rejectUnknownStored(topic *check.Topic) {
 	t.report.T.Helper()
 	unknown := check.Query(topic, check.NeverSent)
-	known := check.Query(topic, func(v *check.View) []check.Violation {
-		return v.Where(func(p check.Placed) bool { return p.Caller != history.Reference })
-	})
-	if len(unknown) > 0 && len(known) == 0 {
+	known := countStored(topic, func(p check.Placed) bool { return p.Caller != history.Reference })
+	if len(unknown) > 0 && known == 0 {
 		hooks.Of(t.env).Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",
 			t.Name, unknown[0], t.decodingAdvice())
 	}
@@ -96,7 +97,7 @@ func (t *Topic) checkSentValues() {
 	}
 	if topic, err := t.readWithoutAppending(lookLimit); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
-		t.storedAtFault = topic
+		t.storedAtFault = topic.Census
 	}
 }
 

@@ -70,18 +70,6 @@ type Event struct {
 // MaxText bounds the cost of an event.
 const MaxText = 400
 
-// Stored is a record in a partition. Offsets do not decrease within a partition.
-type Stored struct {
-	Offset int64 `json:"o"`
-	// ID is zero for a value that nobody sent, which is then in Foreign.
-	ID      ID     `json:"id,omitempty"`
-	Foreign string `json:"foreign,omitempty"`
-	// Key is the key that chose the partition, or empty.
-	Key string `json:"key,omitempty"`
-	// OrderKey is the key within which the client promises order, if [Promises.Keyed] is set.
-	OrderKey string `json:"order_key,omitempty"`
-}
-
 // Kind is the type of an event.
 type Kind uint8
 
@@ -194,7 +182,7 @@ type Promises struct {
 	Repeats bool `json:"repeats,omitempty"`
 	// Transactional says that each call is a transaction.
 	Transactional bool `json:"transactional,omitempty"`
-	// AnyOrder allows any order of delivery. Otherwise order is per partition, or per [Stored.OrderKey] with Keyed.
+	// AnyOrder allows any order of delivery. Otherwise order is per partition, or per [Texts.OrderKey] with Keyed.
 	AnyOrder bool `json:"any_order,omitempty"`
 	Keyed    bool `json:"keyed,omitempty"`
 	// RetriesInOrder says that this order also holds for a record whose handler has failed.

@@ -23,31 +23,8 @@ type History struct {
 	began time.Time
 
 	mu     sync.Mutex
-	events []packed
+	events eventLog
 	state  State
-}
-
-// packed is an event in 32 bytes. A claim has some 100,000 events, and dozens of claims run concurrently.
-type packed struct {
-	at time.Duration
-	// whole is nil unless the event has further fields.
-	whole           *Event
-	first, n, actor int32
-	kind            Kind
-}
-
-func pack(e Event) packed {
-	if e.Name != "" || e.Text != "" || e.Offsets != nil || e.Partitions != nil || e.Ref != 0 || e.AsOf != 0 || e.Actor != int(int32(e.Actor)) {
-		return packed{whole: new(e)}
-	}
-	return packed{at: e.At, first: int32(e.First), n: int32(e.N), actor: int32(e.Actor), kind: e.Kind}
-}
-
-func (p packed) unpack(seq int) Event {
-	if p.whole != nil {
-		return *p.whole
-	}
-	return Event{Seq: seq, At: p.at, Kind: p.kind, Actor: int(p.actor), Span: Span{ID(p.first), int(p.n)}}
 }
 
 // New returns an empty history.
@@ -75,7 +52,7 @@ func (h *History) Append(e Event) int {
 }
 
 func (h *History) append(e Event) int {
-	e.Seq, e.At, e.Text = len(h.events)+1, time.Since(h.began), Clip(e.Text)
+	e.Seq, e.At, e.Text = h.events.length+1, time.Since(h.began), Clip(e.Text)
 	if err := h.state.validate(e); err != nil {
 		panic("history: " + err.Error())
 	}
@@ -84,7 +61,7 @@ func (h *History) append(e Event) int {
 }
 
 func (h *History) add(e Event) {
-	h.events = append(h.events, pack(e))
+	h.events.add(e)
 	h.state.Apply(e)
 }
 
@@ -123,7 +100,7 @@ func (h *History) Stored(offset int64, value string) Stored {
 	if id := Query(h, func(s *State) ID { return s.Find(value) }); id != 0 {
 		return Stored{Offset: offset, ID: id}
 	}
-	return Stored{Offset: offset, Foreign: Clip(value)}
+	return Stored{Offset: offset}.With(Texts{Foreign: Clip(value)})
 }
 
 // Query calls read with the current state, which no event changes meanwhile. read must not keep the state or
@@ -153,23 +130,26 @@ func (h *History) IsWaived(check string) bool {
 	return Query(h, func(s *State) bool { return s.Waived[check] })
 }
 
-// Event returns the event with a Seq.
+// Event returns the event with a Seq. It panics if there is none.
 func (h *History) Event(seq int) Event {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.events[seq-1].unpack(seq)
+	block := (seq - 1) / blockSize
+	return slices.Collect(h.events.events(block, block+1, func(other int, _ Kind) bool { return other == seq }))[0]
 }
 
 // Events yields the events that were appended before the call.
 func (h *History) Events() iter.Seq[Event] {
+	return h.eventsWhere(func(int, Kind) bool { return true })
+}
+
+// EventsOf is [History.Events] for some kinds. It saves the memory of unpacking each [Read].
+func (h *History) EventsOf(kinds ...Kind) iter.Seq[Event] {
+	return h.eventsWhere(func(_ int, kind Kind) bool { return slices.Contains(kinds, kind) })
+}
+
+func (h *History) eventsWhere(wanted func(seq int, kind Kind) bool) iter.Seq[Event] {
 	h.mu.Lock()
-	events := slices.Clip(h.events)
-	h.mu.Unlock()
-	return func(yield func(Event) bool) {
-		for i, p := range events {
-			if !yield(p.unpack(i + 1)) {
-				return
-			}
-		}
-	}
+	defer h.mu.Unlock()
+	return h.events.events(0, len(h.events.blocks), wanted)
 }

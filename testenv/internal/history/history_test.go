@@ -2,10 +2,11 @@ package history
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"strings"
 	"testing"
-	"unsafe"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -37,6 +38,26 @@ func TestSavedHistoryLoadsWhole(t *testing.T) {
 	require.Equal(t, h.state, loaded.state)
 }
 
+func TestFormat1IsSavedAsItWasLoaded(t *testing.T) {
+	const file = `{"history_format":1,"began":"2026-01-02T03:04:05Z","promises":{"keyed":true}}
+{"seq":1,"ns":10,"kind":"sent","actor":-1,"id":1,"n":2}
+{"seq":2,"ns":20,"kind":"failed","id":2,"n":1,"text":"timeout"}
+{"seq":3,"ns":30,"kind":"read","partitions":[null,[],[{"o":0,"id":1,"key":"a","order_key":"b"},{"o":1,"foreign":"x"}]],"as_of":2}
+{"seq":4,"ns":40,"kind":"committed","offsets":[-1,0,2]}
+`
+	h, err := Load(strings.NewReader(file))
+	require.NoError(t, err)
+	require.Equal(t, strings.Split(file, "\n"), strings.Split(saved(t, h), "\n"))
+}
+
+func TestOnlyOffsetsThatAreNotPulsarsDecideTheOrder(t *testing.T) {
+	for ledgers, first := range map[bool]ID{false: 2, true: 1} {
+		records := []Stored{{Offset: 9, ID: 1}, {Offset: 3, ID: 2}}
+		Promises{Ledgers: ledgers}.Sort(records)
+		require.Equal(t, first, records[0].ID)
+	}
+}
+
 func TestBacklogCountsAcknowledgedRecordsUntilHandledOrDeleted(t *testing.T) {
 	h := New(Promises{})
 	call := h.Send(0, 3)
@@ -64,9 +85,44 @@ func TestOnlyTheSentSpellingOfAValueIsKnown(t *testing.T) {
 }
 
 func TestEventsOfRecordsAreSmall(t *testing.T) {
-	require.EqualValues(t, 32, unsafe.Sizeof(packed{}))
-	require.Nil(t, pack(Event{Kind: Delivered, Actor: 2, Span: One(7)}).whole)
+	var log eventLog
+	const records = 10 * blockSize
+	for id := range (Span{1_000_000, records}).IDs() {
+		log.add(Event{At: time.Duration(id) * time.Millisecond, Kind: Sent, Span: One(id)})
+		log.add(Event{At: time.Duration(id) * time.Millisecond, Kind: Failed, Span: One(id - 1000), Text: "the buffer is full"})
+	}
+	require.Len(t, log.shapes.values, 2)
+	require.Less(t, len(slices.Concat(log.blocks...)), 2*records*7)
 	require.Len(t, example().state.Foreign[0], MaxText)
+}
+
+func TestLogReturnsEachEventUnchanged(t *testing.T) {
+	variants := []Event{
+		{Kind: Sent, Actor: Reference, Span: Span{7, 500}},
+		{Kind: Failed, Actor: math.MaxInt, Span: One(math.MaxInt), Text: "timeout", At: math.MaxInt64},
+		{Kind: CheckFailed, Name: "topic/order", Ref: 3, AsOf: 4, At: math.MinInt64},
+		{Kind: Floor},
+		{Kind: Floor, Offsets: []int64{}},
+		{Kind: Committed, Offsets: []int64{-1, 9}},
+		{Kind: Read, Partitions: [][]Stored{}},
+		{Kind: Read, Partitions: [][]Stored{nil, {}, {
+			Stored{Offset: 5, ID: 9}.With(Texts{Key: "a", OrderKey: "b"}), Stored{Offset: 5}.With(Texts{Foreign: "x"}),
+			Stored{Offset: math.MaxInt64, ID: 2}.With(Texts{Key: "a"}), {Offset: -1, ID: 2},
+		}}},
+	}
+	h := New(Promises{})
+	var want []Event
+	for i := range 2*blockSize + 1 {
+		e := variants[i%len(variants)]
+		e.Seq, e.At = i+1, e.At+time.Duration(i)
+		earlier := h.Events()
+		h.events.add(e)
+		require.Len(t, slices.Collect(earlier), i, "an iterator does not see later events")
+		require.Equal(t, e, h.Event(e.Seq))
+		want = append(want, e)
+	}
+	require.Equal(t, want, slices.Collect(h.Events()))
+	require.Equal(t, slices.DeleteFunc(want, func(e Event) bool { return e.Kind != Sent }), slices.Collect(h.EventsOf(Sent)))
 }
 
 func TestTraceFollowsOneRecord(t *testing.T) {

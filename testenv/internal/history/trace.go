@@ -17,7 +17,7 @@ func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
 	partition, offset, where := locate(h.Promises(), id, h.Event(read).Partitions)
 	var steps []evidence.TraceEvent
 	committed := false
-	for e := range h.Events() {
+	for e := range h.eventsWhere(func(seq int, kind Kind) bool { return kind != Read || seq == read }) {
 		step := evidence.TraceEvent{MS: e.At.Milliseconds(), Kind: e.Kind.String()}
 		switch {
 		case e.Seq == read:

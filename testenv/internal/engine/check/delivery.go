@@ -153,7 +153,7 @@ func phantoms(v *View) []Violation {
 	for _, records := range v.Read.Partitions {
 		for _, r := range records {
 			if r.ID == 0 {
-				stored[r.Foreign] = true
+				stored[r.Texts().Foreign] = true
 			}
 		}
 	}

@@ -31,7 +31,7 @@ func (s *simulation) store(partition int, records ...history.ID) {
 	for _, id := range records {
 		r := history.Stored{Offset: int64(len(s.log[partition])), ID: id}
 		if s.Promises().Keyed {
-			r.OrderKey = (id % 2).String()
+			r = r.With(history.Texts{OrderKey: (id % 2).String()})
 		}
 		s.log[partition] = append(s.log[partition], r)
 	}
@@ -126,7 +126,7 @@ func TestEachBugBreaksExactlyItsRuleAlsoWhenJudgedAgain(t *testing.T) {
 	strays := func(s *simulation) {
 		for p, id := range s.send(2) {
 			s.store(p, id)
-			s.log[p][len(s.log[p])-1].Key = "key"
+			s.log[p][len(s.log[p])-1] = s.log[p][len(s.log[p])-1].With(history.Texts{Key: "key"})
 		}
 	}
 	overtakes := func(by int) func(*simulation) {

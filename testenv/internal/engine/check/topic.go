@@ -99,7 +99,7 @@ func NeverSent(v *View) (found []Violation) {
 	for _, records := range v.Read.Partitions {
 		for _, r := range records {
 			if r.ID == 0 {
-				found = append(found, Violation{Text: fmt.Sprintf("%.40q", r.Foreign)})
+				found = append(found, Violation{Text: fmt.Sprintf("%.40q", r.Texts().Foreign)})
 			}
 		}
 	}
@@ -110,13 +110,14 @@ func NeverSent(v *View) (found []Violation) {
 func strayed(v *View) []Violation {
 	home := map[string]int{}
 	return v.Where(func(p Placed) bool {
-		if !v.Keyed || p.Key == "" || p.Caller == history.Reference {
+		key := p.Texts().Key
+		if !v.Keyed || key == "" || p.Caller == history.Reference {
 			return false
 		}
-		if _, seen := home[p.Key]; !seen {
-			home[p.Key] = p.Partition
+		if _, seen := home[key]; !seen {
+			home[key] = p.Partition
 		}
-		return home[p.Key] != p.Partition
+		return home[key] != p.Partition
 	})
 }
 

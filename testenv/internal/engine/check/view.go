@@ -12,7 +12,7 @@ type Topic struct {
 	// Read is the event with the records. Its Seq is zero if it is not part of the history.
 	Read    history.Event
 	history *history.History
-	copies  map[history.ID]int
+	Census
 }
 
 // Record appends a read of the topic to a history, and returns it for judging. asOf is [history.History.Now]
@@ -29,17 +29,8 @@ func Peek(h *history.History, asOf int, partitions [][]history.Stored) *Topic {
 }
 
 func topicOf(h *history.History, read history.Event) *Topic {
-	t := &Topic{Read: read, history: h, copies: map[history.ID]int{}}
-	for _, records := range read.Partitions {
-		for _, r := range records {
-			t.copies[r.ID]++
-		}
-	}
-	return t
+	return &Topic{Read: read, history: h, Census: censusOf(read.Partitions)}
 }
-
-// Copies returns how often a record is stored.
-func (t *Topic) Copies(id history.ID) int { return t.copies[id] }
 
 // Query calls a function with the current view. The history does not change meanwhile.
 func Query[T any](t *Topic, read func(*View) T) T {
@@ -141,7 +132,7 @@ func (v *View) laneOf(p Placed, caller int) lane {
 	if v.Reader {
 		return lane{p.Partition, caller, ""}
 	}
-	return lane{p.Partition, caller, p.OrderKey}
+	return lane{p.Partition, caller, p.Texts().OrderKey}
 }
 
 // inversions returns the records that rank lower than an earlier record of the same lane, and names that record. It

@@ -43,7 +43,7 @@ func roundTrip(r *Run) {
 	}
 }
 
-func hasOwnKey(p check.Placed) bool { return p.Key != "" && p.Caller != history.Reference }
+func hasOwnKey(p check.Placed) bool { return p.Texts().Key != "" && p.Caller != history.Reference }
 
 // transacts starts a transactional producer, and returns the goal that it has committed, or that this version of
 // the client has no transactions.

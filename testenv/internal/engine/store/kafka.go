@@ -3,6 +3,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -65,25 +66,37 @@ func (s Kafka) AppendRecords(ctx context.Context, partition int, records []refer
 
 // Read implements workload.Store.
 func (s Kafka) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
+	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
+	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
+	return records, err
+}
+
+// Scan is a [ScanFunc].
+func (s Kafka) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
 	markerWait := 15 * time.Second
 	if deadline, ok := ctx.Deadline(); ok {
 		markerWait = min(markerWait, time.Until(deadline)/4)
 	}
-	all, err := s.Client.Read(ctx, s.Topic, partition, markerWait)
-	for _, r := range all {
-		records = append(records, Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
+	hasLast := last == ""
+	err := s.Client.Scan(ctx, s.Topic, partition, markerWait, func(r reference.Record) {
+		value := s.Form.Value(r.Value)
+		hasLast = hasLast || value == last
+		read(Record{Offset: r.Offset, Value: value, Key: string(r.Key)})
+	})
+	if err == nil && !hasLast { // The high watermark of a new leader may lag.
+		return fmt.Errorf("record %.20s is not readable", last)
 	}
-	// The high watermark of a new leader may lag.
-	if err == nil && last != "" && !slices.ContainsFunc(records, func(r Record) bool { return r.Value == last }) {
-		err = fmt.Errorf("record %.20s is not readable", last)
-	}
-	return records, err
+	return err
 }
 
 // Committed returns the group's committed offset of each partition, or -1 where it has none.
 func (s Kafka) Committed(ctx context.Context, partitions int) ([]int64, error) {
 	return s.Client.Committed(ctx, s.Group, s.Topic, partitions)
 }
+
+// ScanFunc calls read for each record that a store's Read would return, and does not keep them. The records of a Kafka
+// transaction arrive when it commits, so offsets may decrease.
+type ScanFunc func(ctx context.Context, partition int, last string, read func(Record)) error
 
 // Record is a stored value. Offsets do not decrease within a partition.
 type Record struct {

@@ -67,13 +67,18 @@ func (s Pulsar) Append(ctx context.Context, partition int, values []string) erro
 }
 
 // Read implements workload.Store.
-func (s Pulsar) Read(ctx context.Context, partition int, _ string) ([]Record, error) {
-	messages, err := s.Client.Read(ctx, s.Partition(partition))
-	records := make([]Record, len(messages))
-	for i, m := range messages {
-		records[i] = Record{Offset: wire.Offset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)}
-	}
+func (s Pulsar) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
+	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
 	return records, err
+}
+
+// Scan is a [ScanFunc].
+func (s Pulsar) Scan(ctx context.Context, partition int, _ string, read func(Record)) error {
+	cursor := s.Client.Cursor(s.Partition(partition))
+	defer cursor.Close()
+	return cursor.Scan(ctx, func(m reference.Message) {
+		read(Record{Offset: wire.Offset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)})
+	})
 }
 
 // Committed returns the positions after the subscription's mark-delete positions. It asks for each

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -57,26 +56,36 @@ func (s RocketMQ) Append(ctx context.Context, partition int, values []string) er
 
 // Read implements workload.Store. With an empty last, it returns what the queue has now.
 func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
+	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
+	return records, err
+}
+
+// Scan is a [ScanFunc].
+func (s RocketMQ) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
+	var offset int64
 	// The broker adds a message to its queue shortly after the acknowledgement.
-	for !slices.ContainsFunc(records, func(r Record) bool { return last != "" && r.Value == last }) {
+	for hasLast := false; !hasLast; {
 		server, queue := s.locate(partition)
-		messages, err := server.Read(ctx, s.Topic, queue, int64(len(records)))
+		messages, err := server.Read(ctx, s.Topic, queue, offset)
 		switch {
 		case err != nil:
-			return nil, err
+			return err
 		case len(messages) == 0 && last == "":
-			return records, nil
+			return nil
 		case len(messages) == 0:
 			time.Sleep(20 * time.Millisecond)
 		}
 		for _, m := range messages {
-			records = append(records, Record{Offset: int64(len(records)), Value: s.Form.Value([]byte(m.Body))})
+			value := s.Form.Value([]byte(m.Body))
+			hasLast = hasLast || last != "" && value == last
+			read(Record{Offset: offset, Value: value})
+			offset++
 			if s.OnRead != nil {
 				s.OnRead(m)
 			}
 		}
 	}
-	return records, nil
+	return nil
 }
 
 // Committed returns the group's offset of each queue, or -1 where it has none. For a gRPC consumer, the broker

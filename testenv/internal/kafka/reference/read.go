@@ -38,10 +38,29 @@ func (l *log) add(b batch) {
 	l.next = b.next
 }
 
+// drain passes the committed records to read, and forgets them.
+func (l *log) drain(read func(Record)) {
+	for _, r := range l.committed {
+		read(r)
+	}
+	l.committed = nil
+}
+
 // Read returns the committed records of a partition up to its high watermark. It waits up to markerWait
 // for open transactions to end, since markers are written after a commit returns. Unlike a read-committed
 // fetch, it reads past a transaction that the client under test has left open.
 func (c *Client) Read(ctx context.Context, topic string, partition int, markerWait time.Duration) ([]Record, error) {
+	var records []Record
+	if err := c.Scan(ctx, topic, partition, markerWait, func(r Record) { records = append(records, r) }); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
+	return records, nil
+}
+
+// Scan calls read for each record that [Client.Read] would return, and keeps only those of open transactions. A
+// transaction's records arrive when it commits, so offsets may decrease.
+func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWait time.Duration, read func(Record)) error {
 	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
 	isOpen := func() bool {
 		for _, records := range l.open {
@@ -54,14 +73,14 @@ func (c *Client) Read(ctx context.Context, topic string, partition int, markerWa
 	for end < 0 || l.next < end || isOpen() {
 		watermark, err := c.fetch(ctx, topic, partition, &l, 100)
 		if err != nil {
-			return nil, err
+			return err
 		}
+		l.drain(read)
 		if end < 0 || watermark < end {
 			end = watermark
 		}
 	}
-	slices.SortFunc(l.committed, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
-	return l.committed, nil
+	return nil
 }
 
 func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log, waitMillis int32) (watermark int64, err error) {
@@ -101,10 +120,7 @@ func (c *Client) Follow(ctx context.Context, topic string, partition int, t *Tai
 	}
 	for end := int64(-1); end < 0 || t.log.next < end; {
 		watermark, err := c.fetch(ctx, topic, partition, &t.log, 0)
-		for _, r := range t.log.committed {
-			read(r)
-		}
-		if t.log.committed = nil; err != nil {
+		if t.log.drain(read); err != nil {
 			return err
 		}
 		if end < 0 || watermark < end {

@@ -33,17 +33,22 @@ func (c *Cursor) Close() {
 // Next returns at least the unread messages that were stored before the call. An undecodable entry is the producer's
 // bug and not the broker's, so it is returned as a message whose payload is the reason.
 func (c *Cursor) Next(ctx context.Context) (messages []Message, err error) {
-	err = retry(ctx, "read "+c.topic, func() error {
+	err = c.Scan(ctx, func(m Message) { messages = append(messages, m) })
+	return messages, err
+}
+
+// Scan calls read for each message that [Cursor.Next] would return, and keeps none of them.
+func (c *Cursor) Scan(ctx context.Context, read func(Message)) error {
+	return retry(ctx, "read "+c.topic, func() error {
 		err := c.subscribe(ctx)
 		if err == nil {
-			messages, err = c.readToEnd(ctx, messages)
+			err = c.readToEnd(ctx, read)
 		}
 		if err != nil {
 			c.Close()
 		}
 		return err
 	})
-	return messages, err
 }
 
 func (c *Cursor) subscribe(ctx context.Context) (err error) {
@@ -62,16 +67,16 @@ func (c *Cursor) subscribe(ctx context.Context) (err error) {
 	return c.conn.write(ctx, wire.Command{Type: wire.Flow, Fields: wire.Fields{}.WithUint(wire.Handle, 0).WithUint(wire.FlowPermits, 1<<30)}.Frame())
 }
 
-// readToEnd asks for the last position, and appends the messages that arrive until it is reached.
-func (c *Cursor) readToEnd(ctx context.Context, messages []Message) ([]Message, error) {
+// readToEnd asks for the last position, and reads the messages that arrive until it is reached.
+func (c *Cursor) readToEnd(ctx context.Context, read func(Message)) error {
 	if err := c.conn.request(ctx, wire.Command{Type: wire.LastID, Fields: wire.Fields{}.WithUint(wire.Handle, 0)}); err != nil {
-		return messages, err
+		return err
 	}
 	var last *Position
 	for last == nil || last.Entry >= 0 && c.at.before(*last) {
 		m, err := c.conn.await(ctx, wire.Message, wire.LastIDResponse)
 		if err != nil {
-			return messages, err
+			return err
 		}
 		if m.Type == wire.LastIDResponse {
 			last = new(position(m.Nested(wire.LastIDResponseID)))
@@ -87,8 +92,8 @@ func (c *Cursor) readToEnd(ctx context.Context, messages []Message) ([]Message, 
 			items = []wire.Item{{Payload: []byte(err.Error())}}
 		}
 		for _, item := range items {
-			messages = append(messages, Message{next, item})
+			read(Message{next, item})
 		}
 	}
-	return messages, nil
+	return nil
 }

@@ -25,7 +25,9 @@ type Store interface {
 
 // Topic is the topic of a run, as the reference client writes and reads it. Its errors are [evidence.HarnessError].
 type Topic struct {
-	Store   Store
+	Store Store
+	// Scan reads a partition with less memory than Store does. It may be nil.
+	Scan    store.ScanFunc
 	History *history.History
 	// Key returns the key within which the client promises order. It may be nil.
 	Key func(value string) string
@@ -113,17 +115,34 @@ func (t *Topic) read(ctx context.Context, result func(*history.History, int, [][
 
 // ReadPartition returns the records of a partition, at least up to the record last.
 func (t *Topic) ReadPartition(ctx context.Context, partition int, last history.ID) ([]history.Stored, error) {
-	records, err := t.Store.Read(ctx, partition, t.text(last))
+	// Growing a slice of millions of records would double its memory.
+	stored := make([]history.Stored, 0, t.History.Len()/max(1, t.Partitions())*21/20)
+	shared := history.SharedTexts{}
+	err := t.scan(ctx, partition, t.text(last), func(r store.Record) {
+		record := t.History.Stored(r.Offset, t.value(r.Value))
+		texts := record.Texts()
+		texts.Key = r.Key
+		if t.Key != nil && record.ID != 0 {
+			texts.OrderKey = t.Key(r.Value)
+		}
+		stored = append(stored, shared.Add(record, texts))
+	})
 	if err != nil {
 		return nil, evidence.OfHarness(fmt.Errorf("read partition %d: %w", partition, err))
 	}
-	stored := make([]history.Stored, len(records))
-	for i, r := range records {
-		stored[i] = t.History.Stored(r.Offset, t.value(r.Value))
-		stored[i].Key = r.Key
-		if t.Key != nil && stored[i].ID != 0 {
-			stored[i].OrderKey = t.Key(r.Value)
-		}
+	if t.Scan != nil {
+		t.History.Promises().Sort(stored)
 	}
 	return stored, nil
+}
+
+func (t *Topic) scan(ctx context.Context, partition int, last string, read func(store.Record)) error {
+	if t.Scan != nil {
+		return t.Scan(ctx, partition, last, read)
+	}
+	records, err := t.Store.Read(ctx, partition, last)
+	for _, r := range records {
+		read(r)
+	}
+	return err
 }

@@ -1,0 +1,178 @@
+package history
+
+import (
+	"encoding/binary"
+	"iter"
+	"slices"
+	"time"
+)
+
+// blockSize is the number of events in a block, and so bounds the work to find one.
+const blockSize = 256
+
+// eventLog stores most events in about six bytes. A busy producer causes millions of events, which differ only in their
+// time and their record.
+type eventLog struct {
+	// blocks has three varints for each event: the index of its shape, and how much its time and its first record differ
+	// from those of the previous event of the block.
+	blocks [][]byte
+	length int
+	// at and first are those of the latest event.
+	at    time.Duration
+	first ID
+
+	shapes table[shape]
+}
+
+// shape is an event without its position, its time and its first record.
+type shape struct {
+	kind                Kind
+	actor, n, ref, asOf int
+	name, text          string
+	// lists is nil if the event has neither offsets nor partitions.
+	lists *lists
+}
+
+type lists struct {
+	offsets []int64
+	read    *packedRead
+}
+
+// table numbers distinct values from zero.
+type table[T comparable] struct {
+	values  []T
+	indexes map[T]int64
+}
+
+func (t *table[T]) indexOf(value T) int64 {
+	i, has := t.indexes[value]
+	if !has {
+		if t.indexes == nil {
+			t.indexes = map[T]int64{}
+		}
+		i = int64(len(t.values))
+		t.values, t.indexes[value] = append(t.values, value), i
+	}
+	return i
+}
+
+// varints is a sequence of signed integers, each in as few bytes as it needs.
+type varints []byte
+
+func (v varints) with(numbers ...int64) varints {
+	for _, n := range numbers {
+		v = binary.AppendVarint(v, n)
+	}
+	return v
+}
+
+func (v *varints) next() int64 {
+	n, size := binary.Varint(*v)
+	*v = (*v)[size:]
+	return n
+}
+
+func (l *eventLog) add(e Event) {
+	s := shape{kind: e.Kind, actor: e.Actor, n: e.N, ref: e.Ref, asOf: e.AsOf, name: e.Name, text: e.Text}
+	if e.Offsets != nil || e.Partitions != nil {
+		s.lists = &lists{e.Offsets, packRead(e.Partitions)}
+	}
+	if l.length%blockSize == 0 {
+		l.blocks = append(l.blocks, nil)
+		l.at, l.first = 0, 0
+	}
+	block := &l.blocks[len(l.blocks)-1]
+	*block = varints(*block).with(l.shapes.indexOf(s), int64(e.At-l.at), int64(e.First-l.first))
+	l.at, l.first = e.At, e.First
+	if l.length++; l.length%blockSize == 0 {
+		*block = slices.Clone(*block) // This frees the spare capacity.
+	}
+}
+
+// events yields the events of some blocks that wanted selects. The log may grow while the result is in use.
+func (l *eventLog) events(fromBlock, toBlock int, wanted func(seq int, kind Kind) bool) iter.Seq[Event] {
+	blocks, shapes := slices.Clone(l.blocks[fromBlock:toBlock]), l.shapes.values
+	return func(yield func(Event) bool) {
+		seq := fromBlock * blockSize
+		for _, block := range blocks {
+			var at time.Duration
+			var first ID
+			for numbers := varints(block); len(numbers) > 0; {
+				s := &shapes[numbers.next()]
+				at += time.Duration(numbers.next())
+				first += ID(numbers.next())
+				if seq++; wanted(seq, s.kind) && !yield(s.event(seq, at, first)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (s *shape) event(seq int, at time.Duration, first ID) Event {
+	e := Event{Seq: seq, At: at, Kind: s.kind, Actor: s.actor, Span: Span{first, s.n}, Name: s.name, Text: s.text, Ref: s.ref, AsOf: s.asOf}
+	if s.lists != nil {
+		e.Offsets, e.Partitions = s.lists.offsets, s.lists.read.unpack()
+	}
+	return e
+}
+
+// packedRead stores most records of a [Read] in three bytes.
+type packedRead struct {
+	partitions []packedPartition
+	// texts has the distinct texts of the records.
+	texts []*Texts
+}
+
+type packedPartition struct {
+	// length is -1 for a nil slice, which a saved history distinguishes from an empty one.
+	length int
+	// records has three varints for each record: the index of its texts, and how much its offset and its ID differ from
+	// those of the previous record.
+	records varints
+}
+
+func packRead(partitions [][]Stored) *packedRead {
+	if partitions == nil {
+		return nil
+	}
+	read := &packedRead{partitions: make([]packedPartition, len(partitions))}
+	var texts table[Texts]
+	for p, records := range partitions {
+		packed := packedPartition{length: len(records), records: make(varints, 0, 3*len(records))}
+		if records == nil {
+			packed.length = -1
+		}
+		var previous Stored
+		for _, r := range records {
+			packed.records = packed.records.with(texts.indexOf(r.Texts()), r.Offset-previous.Offset, int64(r.ID-previous.ID))
+			previous = r
+		}
+		read.partitions[p] = packed
+	}
+	for _, t := range texts.values {
+		read.texts = append(read.texts, Stored{}.With(t).texts)
+	}
+	return read
+}
+
+func (r *packedRead) unpack() [][]Stored {
+	if r == nil {
+		return nil
+	}
+	partitions := make([][]Stored, len(r.partitions))
+	for p, packed := range r.partitions {
+		if packed.length < 0 {
+			continue
+		}
+		partitions[p] = make([]Stored, packed.length)
+		var previous Stored
+		for i := range partitions[p] {
+			record := Stored{texts: r.texts[packed.records.next()]}
+			record.Offset = previous.Offset + packed.records.next()
+			record.ID = previous.ID + ID(packed.records.next())
+			partitions[p][i], previous = record, record
+		}
+	}
+	return partitions
+}

@@ -1,0 +1,69 @@
+package numbered
+
+import (
+	"bytes"
+	"runtime"
+	"strconv"
+	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+const (
+	// maxMessages bounds the memory of a topic. It leaves room below the size of the histories that faultgate judge reads.
+	maxMessages = 2_000_000
+	// excessBase precedes the numbers of the messages beyond the limit, so that they differ from all recorded ones.
+	excessBase = 1_000_000_000
+)
+
+// limit counts the messages that a producer has asked for after its topic was full. It is safe for concurrent use.
+//
+// Only the test's goroutine can end the case. Until it does, a producer on another goroutine still gets messages, so that
+// no wait fails because of the limit. Those messages are not recorded, and so cost no memory.
+type limit struct {
+	messages int
+	// tester identifies the test's goroutine.
+	tester string
+	excess atomic.Int64
+}
+
+func newLimit() *limit { return &limit{messages: maxMessages, tester: currentGoroutine()} }
+
+// currentGoroutine returns the beginning of a stack trace, such as "goroutine 17".
+func currentGoroutine() string {
+	trace := make([]byte, 40)
+	name, _, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte(" ["))
+	return string(name)
+}
+
+func (l *limit) isExceeded() bool { return l.excess.Load() > 0 }
+
+// findExcess returns the number of a message beyond the limit, or zero if the text is no such number.
+func (l *limit) findExcess(number string) int {
+	if !l.isExceeded() {
+		return 0
+	}
+	n, err := strconv.Atoi(number)
+	if err != nil || n <= excessBase || int64(n-excessBase) > l.excess.Load() {
+		return 0
+	}
+	return n
+}
+
+// issueExcess returns the value of a message beyond the limit. On the test's goroutine, it ends the case.
+func (t *Topic) issueExcess() []byte {
+	n := excessBase + t.limit.excess.Add(1)
+	if currentGoroutine() == t.limit.tester {
+		t.rejectExcess()
+	}
+	return t.form.Stored(strconv.FormatInt(n, 10))
+}
+
+// rejectExcess ends the case if the producer has exceeded the limit.
+func (t *Topic) rejectExcess() {
+	if t.limit.isExceeded() {
+		t.report.T.Helper()
+		hooks.Of(t.env).Reject("the producer has exceeded the limit of %d messages for the numbered topic %q: slow it down, "+
+			"for example by waiting for a time.Ticker of one millisecond before each call of Send or Next", t.limit.messages, t.Name)
+	}
+}
