@@ -153,7 +153,8 @@ func (t *Topic) Append(n int) {
 	}
 	t.rejectExcess()
 	if total := t.history.Len() + n*t.messages.Partitions(); total > t.limit.messages {
-		hooks.Of(t.env).Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer", n, t.Name, total, t.limit.messages)
+		hooks.Of(t.env).Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
+			n, t.Name, total, t.limit.messages)
 	}
 	t.appended = true
 	t.withReference(func(ctx context.Context) error {
