@@ -3,6 +3,7 @@
 package lifecycle_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"testing"
@@ -144,6 +145,7 @@ func TestPulsarBlameRestsOnTheRequests(t *testing.T) {
 		row{"a consumer seeks back after a pause", seeksBackAfter((*testenv.Broker).Pause), "client", seeks,
 			says("is not checked: the fault")},
 		row{"a consumer seeks back after a kill", seeksBackAfter((*testenv.Broker).Kill), "client", seeks, nil},
+		row{"a case checks where its own seek leads", seeksOnPurpose, "unknown", says("the case may intend that seek"), nil},
 	)
 }
 
@@ -174,6 +176,27 @@ func seeksBackAfter(fault func(*testenv.Broker) testenv.Fault) func(testing.TB) 
 		env.Inject(fault(p.Broker).For(5 * time.Second))
 		orders.RequireHandled(time.Minute)
 	}
+}
+
+// seeksOnPurpose fails as a case would if the broker had moved to an earlier position than its seek asked for.
+func seeksOnPurpose(t testing.TB) {
+	env := testenv.Incident(t, "", pulsar.NewClient, testenv.Case{Shares: true, NoFault: true})
+	p := env.StartPulsar(testenv.PulsarSpec{})
+	orders := numbered.NewTopic(env, p, numbered.Spec{})
+	consumer := subscribe(t, env, pulsar.ClientOptions{URL: p.ServiceURL()}, orders)
+	orders.Append(1)
+	env.Within("the consumer acknowledges the message", 10*time.Second, func(ctx context.Context) error {
+		m, err := consumer.Receive(ctx)
+		if err != nil {
+			return err
+		}
+		return consumer.Ack(m)
+	})
+	require.NoError(t, consumer.SeekByTime(time.Now().Add(-time.Hour)))
+	env.Named("consumer/seeks").Within("the seek repeats nothing", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+		_, err := consumer.Receive(ctx)
+		return cmp.Or(err, testenv.WithSymptom(testenv.Duplicates, errors.New("the message has arrived again")))
+	}))
 }
 
 func subscribe(t testing.TB, env *testenv.Env, options pulsar.ClientOptions, orders *numbered.Topic) pulsar.Consumer {
