@@ -1,0 +1,70 @@
+package dist
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+const (
+	defaultLimit = 10 * time.Minute
+	defaultEvery = 5 * time.Second
+)
+
+// runMaven runs Maven once within the limit. It returns Maven's output too.
+func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir string) ([]byte, error) {
+	log, limit := c.logFile(b), cmp.Or(c.Limit, defaultLimit)
+	// Truncate the log, because a Runner may append.
+	if err := os.WriteFile(log, nil, 0o644); err != nil {
+		return nil, c.writing(err)
+	}
+	c.progress("Maven gets the jars of %s", b)
+	start := time.Now()
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	stop := c.watch(b, dir, log, start)
+	err := c.Run(limited, args, dir, log)
+	stop()
+	out, _ := os.ReadFile(log)
+	switch {
+	case err == nil:
+		c.progress("Maven has copied the jars of %s after %s", b, since(start))
+		return out, nil
+	case ctx.Err() != nil:
+		return out, fmt.Errorf("get the jars of %s: stopped after %s: %w; log: %s", b, since(start), context.Cause(ctx), log)
+	case limited.Err() != nil:
+		return out, fmt.Errorf("get the jars of %s: Maven did not finish within %s; its last lines: %s; log: %s", b, limit, lastLines(out), log)
+	}
+	return out, c.mavenError(b, out, err, log)
+}
+
+// mavenError returns Maven's own error message and what the user can do.
+func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) error {
+	words := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
+	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, c.advice(words), log)
+}
+
+// watch reports Maven's progress until stop is called. stop waits for the last report to end, so
+// Progress is never called after Jars has returned.
+func (c *Cache) watch(b Distribution, dir, log string, start time.Time) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var reporting sync.WaitGroup
+	reporting.Go(func() {
+		for poll.Sleep(ctx, cmp.Or(c.every, defaultEvery)) {
+			out, _ := os.ReadFile(log)
+			copied, _ := jarsIn(dir)
+			c.progress("Maven gets the jars of %s: %d files downloaded, %d jars copied, %s so far",
+				b, bytes.Count(out, []byte("Downloaded from ")), len(copied), since(start))
+		}
+	})
+	return func() {
+		cancel()
+		reporting.Wait()
+	}
+}
