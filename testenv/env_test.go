@@ -336,7 +336,7 @@ func TestVersionThatDoesNotExistComesWithMavensWords(t *testing.T) {
 	out := badInput(t, 2*time.Minute, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_PULSAR=2.99.99", "BROKERFAULT_CACHE="+t.TempDir())
 	require.Contains(t, out, "get the jars of ")
 	require.Contains(t, out, "2.99.99")
-	require.Contains(t, out, "do not have this version")
+	require.Contains(t, out, "this version does not exist")
 }
 
 func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {

@@ -113,7 +113,7 @@ func TestRealMavenSaysWhichVersionIsNotThere(t *testing.T) {
 		require.Error(t, err)
 		t.Log(err)
 		require.Regexp(t, `org\.apache\.(kafka:kafka_2\.13:jar|pulsar:pulsar:pom):9\.9\.9`, err.Error())
-		require.ErrorContains(t, err, "ask for another one")
+		require.ErrorContains(t, err, "this version does not exist")
 	}
 }
 

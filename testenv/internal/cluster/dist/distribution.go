@@ -14,6 +14,9 @@ type Coordinate struct {
 	Version  string `xml:"version"`
 }
 
+// String returns the coordinate as Maven writes it: "org.apache.kafka:kafka_2.13:3.9.2".
+func (c Coordinate) String() string { return c.Group + ":" + c.Artifact + ":" + c.Version }
+
 // Distribution describes the jars that a broker consists of, as the dependencies of a
 // POM. Maven resolves the transitive dependencies.
 type Distribution struct {
@@ -27,7 +30,7 @@ type Distribution struct {
 	Imports []Coordinate
 	// Pins are versions fixed in dependencyManagement.
 	Pins []Coordinate
-	// Artifacts are the direct dependencies.
+	// Artifacts are the direct dependencies. The broker's own artifact comes first.
 	Artifacts []Coordinate
 	// Without are groups to exclude from the dependencies of all artifacts.
 	Without []string
@@ -35,6 +38,16 @@ type Distribution struct {
 	Java int
 	// Image is an image that already contains the jars. The zero value means that Maven downloads them.
 	Image Image
+	// Fallback is offered if the repositories have only a part of the distribution. The zero value offers nothing.
+	Fallback Fallback
+}
+
+// Fallback is a way to run a broker without some of its artifacts.
+type Fallback struct {
+	// Without are the artifacts that the fallback does not need.
+	Without []Coordinate
+	// Advice tells the user how to select the fallback.
+	Advice string
 }
 
 // OldestJava is the oldest release of Java that brokers are started with.

@@ -21,10 +21,10 @@ func fails(context.Context, string) error { return errExit }
 
 func TestMavensOwnWordsAreInTheError(t *testing.T) {
 	for name, test := range map[string]struct{ log, words, advice string }{
-		"no such version": {
+		"a missing artifact": {
 			"[INFO] BUILD FAILURE\n[ERROR] Failed to execute goal on project jars: Could not find artifact g:a:jar:9.9.9 in central -> [Help 1]\n" +
 				"[ERROR] \n[ERROR] To see the full stack trace of the errors, re-run Maven with the -e switch.\n[ERROR] [Help 1] x\n",
-			"Failed to execute goal on project jars: Could not find artifact g:a:jar:9.9.9 in central; ", "ask for another one",
+			"Failed to execute goal on project jars: Could not find artifact g:a:jar:9.9.9 in central; ", "ask for another version",
 		},
 		"nobody answers": {"[ERROR] Could not transfer artifact g:a:pom:1: Connection refused\n", "Connection refused", "check the network"},
 		"full disk":      {"[ERROR] write: No space left on device\n", "No space left", "BROKERFAULT_CACHE"},
@@ -38,7 +38,7 @@ func TestMavensOwnWordsAreInTheError(t *testing.T) {
 			fake.before, fake.says = fails, func([]string) string { return test.log }
 			_, err := cache.Jars(t.Context(), pulsar302)
 			require.ErrorIs(t, err, errExit)
-			require.ErrorContains(t, err, "get the jars of pulsar 3.0.2: maven: ")
+			require.Regexp(t, `^get the jars of pulsar 3\.0\.2: (.*; )?maven: `, err.Error())
 			require.ErrorContains(t, err, test.words)
 			require.ErrorContains(t, err, test.advice)
 			require.NotContains(t, err.Error(), "[Help")

@@ -47,7 +47,11 @@ func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir
 // mavenError returns Maven's own error message and what the user can do.
 func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) error {
 	words := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
-	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, c.advice(words), log)
+	if missing := missingError(b, out); missing != nil {
+		return fmt.Errorf("get the jars of %s: %w; maven: %w: %s; log: %s", b, missing, err, words, log)
+	}
+	// words may have been cut before the cause, which Maven gives last.
+	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, c.advice(words+errorText(out)), log)
 }
 
 // watch reports Maven's progress until stop is called. stop waits for the last report to end, so

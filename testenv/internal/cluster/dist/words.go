@@ -88,9 +88,6 @@ func lacksChecksum(out []byte) bool {
 var errWrongChecksum = errors.New("a download does not match its checksum: run again, " +
 	"and check the mirror or proxy in Maven's settings.xml if the error persists")
 
-// ErrNotThere means that a version does not exist, so a retry is useless.
-var ErrNotThere = errors.New("the repositories of Maven's settings.xml do not have this version, or not all of it: ask for another one")
-
 // advice returns what the user can do about an error message of Maven.
 func (c *Cache) advice(words string) error {
 	has := func(parts ...string) bool {
@@ -103,8 +100,6 @@ func (c *Cache) advice(words string) error {
 		return errWrongChecksum
 	case has("Connection refused", "Connect to ", "Connection reset", "timed out", "Unknown host", "UnknownHost", "Network is unreachable", "No route to host", "name resolution", "offline mode"):
 		return errors.New("check the network, and proxy and mirrors in Maven's settings.xml: Maven needs its repository")
-	case has("Could not find artifact", "was not found in", "Could not find "):
-		return ErrNotThere
 	case has("Could not transfer"):
 		return errors.New("the download from the repository in Maven's settings.xml failed: check the repository, and run again")
 	case has("JAVA_HOME"):

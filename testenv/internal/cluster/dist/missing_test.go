@@ -1,0 +1,111 @@
+package dist
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	rocketMQProxy = Coordinate{"org.apache.rocketmq", "rocketmq-proxy", "5.3.1"}
+	rocketMQNames = Coordinate{"org.apache.rocketmq", "rocketmq-namesrv", "5.3.1"}
+	rocketMQ531   = Distribution{
+		Broker:    "rocketmq",
+		Version:   "5.3.1",
+		Artifacts: []Coordinate{{"org.apache.rocketmq", "rocketmq-broker", "5.3.1"}, rocketMQNames, rocketMQProxy},
+		Fallback:  Fallback{Without: []Coordinate{rocketMQNames, rocketMQProxy}, Advice: "take another proxy"},
+	}
+)
+
+// unresolvedModules returns Maven's error for several missing modules of RocketMQ. Maven 3.9 adds a state to each.
+func unresolvedModules(state string, modules ...string) string {
+	for i, module := range modules {
+		modules[i] = "org.apache.rocketmq:rocketmq-" + module + ":jar:5.3.1"
+	}
+	return "[ERROR] Failed to execute goal on project rocketmq: Could not resolve dependencies for project brokerfault:rocketmq:pom:5.3.1: " +
+		"The following artifacts could not be resolved: " + strings.Join(modules, state+", ") + state +
+		": Could not find artifact " + modules[0] + " in central (https://example.com/maven2) -> [Help 1]\n"
+}
+
+// failedTransfer returns Maven's output for a POM that it requested from these repositories, of which the last has failed.
+func failedTransfer(repositories ...string) (out string) {
+	for _, id := range repositories {
+		out += "[INFO] Downloading from " + id + ": https://example.com/org/apache/pulsar/managed-ledger/3.0.2/managed-ledger-3.0.2.pom\n"
+	}
+	return out + "[ERROR] Failed to collect dependencies at " + strings.Repeat("org.apache.pulsar:pulsar-broker:jar:3.0.2 -> ", 12) +
+		"Could not transfer artifact org.apache.pulsar:managed-ledger:pom:3.0.2 from/to " + repositories[len(repositories)-1] +
+		" (https://example.com/): Unknown host example.com\n"
+}
+
+const doesNotExist, isIncomplete = "this version does not exist", "a part of this version is missing"
+
+var failuresOfMaven = map[string]struct {
+	distribution Distribution
+	log          string
+	says         []string
+	notThere     bool
+}{
+	"no broker": {
+		kafka440, "[ERROR] Could not find artifact org.apache.kafka:kafka_2.13:jar:4.4.0 in central\n",
+		[]string{doesNotExist, "no org.apache.kafka:kafka_2.13:4.4.0: "}, true,
+	},
+	"no broker, cached": {
+		kafka440, "[ERROR] org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in https://example.com during a previous attempt\n",
+		[]string{doesNotExist}, true,
+	},
+	"no parent POM": {
+		pulsar302, "[ERROR] Non-resolvable import POM: Could not find artifact org.apache.pulsar:pulsar:pom:3.0.2 in central @ line 10\n",
+		[]string{doesNotExist}, true,
+	},
+	"no module at all": {rocketMQ531, unresolvedModules("", "namesrv", "broker", "proxy"), []string{doesNotExist}, true},
+	"only the parent POM": {
+		pulsar302, "[ERROR] Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.0.2 in central\n",
+		[]string{isIncomplete, "(org.apache.pulsar:pulsar-broker:3.0.2): ask for another version"}, true,
+	},
+	"no native library": {
+		kafka440, "[WARNING] The POM for org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in x\n" +
+			"[ERROR] Could not find artifact io.netty:epoll:jar:linux-x86_64:4.1.9.Final in central\n",
+		[]string{isIncomplete, "(io.netty:epoll:4.1.9.Final)"}, true,
+	},
+	"no proxy": {
+		rocketMQ531, unresolvedModules("", "namesrv", "proxy"),
+		[]string{isIncomplete, "rocketmq-namesrv:5.3.1, org.apache.rocketmq:rocketmq-proxy:5.3.1): take another proxy"}, true,
+	},
+	"no proxy, Maven 3.9": {rocketMQ531, unresolvedModules(" (absent)", "namesrv", "proxy"), []string{"proxy:5.3.1): take another proxy"}, true},
+	"no proxy and no store": {
+		rocketMQ531, unresolvedModules("", "proxy", "store"), []string{isIncomplete, "store:5.3.1): ask for another version"}, true,
+	},
+	"the first repository is unreachable": {pulsar302, failedTransfer("central"), []string{"check the network, and proxy"}, false},
+	"a further repository is unreachable": {
+		pulsar302, failedTransfer("central", "other"),
+		[]string{`"central" does not have org.apache.pulsar:managed-ledger:3.0.2`, `"other", failed`}, false,
+	},
+}
+
+func TestErrorSaysWhetherAVersionIsMissingIncompleteOrUnreachable(t *testing.T) {
+	for name, tt := range failuresOfMaven {
+		t.Run(name, func(t *testing.T) {
+			cache, fake, _ := newCache(t)
+			fake.before, fake.says = fails, func([]string) string { return tt.log }
+			_, err := cache.Jars(t.Context(), tt.distribution)
+			for _, text := range tt.says {
+				require.ErrorContains(t, err, text)
+			}
+			require.Equal(t, tt.notThere, errors.Is(err, ErrNotThere), err)
+		})
+	}
+}
+
+func FuzzMissingError(f *testing.F) {
+	for _, tt := range failuresOfMaven {
+		f.Add([]byte(tt.log))
+	}
+	f.Fuzz(func(t *testing.T, out []byte) {
+		if err := missingError(rocketMQ531, out); err != nil {
+			require.Contains(t, string(out), "[ERROR]")
+			require.NotContains(t, err.Error(), "\n")
+		}
+	})
+}
