@@ -119,6 +119,7 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	topology := rocketmq.Topology{
 		Distribution: distribution, Brokers: spec.Brokers, Proxies: spec.Proxies, Replicated: spec.Replicated,
 		Config: spec.Config, ProxyConfig: spec.ProxyConfig, Users: r.users,
+		ProxyDistribution: rocketmq.ProxyJars(distribution, spec.Version, spec.BrokerVersion),
 	}
 	nodes, err := lease.LimitData(topology.Nodes(), spec.DataLimit, spec.Config, "storePathRootDir", "storePathCommitLog")
 	if err != nil {

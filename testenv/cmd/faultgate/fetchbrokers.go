@@ -37,21 +37,25 @@ func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (ve
 		return nil, exitEnvironment(c, err)
 	}
 	for _, b := range brokers {
-		distribution, err := distributions.Jars(b.Name, b.Version)
+		all, err := distributions.All(b.Name, b.Version)
 		if err != nil {
 			return nil, err
 		}
-		made, err := rt.Prepare(c.Context(), distribution,
-			func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) })
-		switch {
-		case errors.Is(err, dist.ErrNotThere):
-			return nil, fmt.Errorf("%s %s is not available: %w", b.Name, b.Version, err)
-		case errors.Is(err, dist.ErrImageNeedsContainers):
-			return nil, err
-		case err != nil:
-			return nil, exitEnvironment(c, err)
+		for i, distribution := range all {
+			made, err := rt.Prepare(c.Context(), distribution,
+				func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) })
+			switch {
+			case errors.Is(err, dist.ErrNotThere):
+				return nil, fmt.Errorf("%s %s is not available: %w", b.Name, b.Version, err)
+			case errors.Is(err, dist.ErrImageNeedsContainers):
+				return nil, err
+			case err != nil:
+				return nil, exitEnvironment(c, err)
+			}
+			if i == 0 {
+				versions = append(versions, cmp.Or(distribution.Version, made.Version))
+			}
 		}
-		versions = append(versions, cmp.Or(distribution.Version, made.Version))
 	}
 	return versions, nil
 }

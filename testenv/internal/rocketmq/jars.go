@@ -4,14 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
-// Jars returns the distribution of name server, broker, gRPC proxy and admin tools. If
-// brokerVersion differs from version, the broker's own modules have brokerVersion, as half-way
-// through a rolling upgrade; empty means version. The oldest version is 5.1.
+// Jars returns the distribution of the brokers. version is that of the name server and the proxy, and brokerVersion that
+// of the brokers; empty means version. The oldest version is 5.1.
+//
+// If the versions differ, as half-way through a rolling upgrade, the name server and the proxy run from [ProxyJars].
+// Two releases cannot share a class path in general, because classes move between modules: rocketmq-auth exists from
+// 5.3.0 on, and rocketmq-acl only up to 5.3.2.
 func Jars(version, brokerVersion string) (dist.Distribution, error) {
 	brokerVersion = cmp.Or(brokerVersion, version)
 	for _, v := range []string{version, brokerVersion} {
@@ -23,34 +27,80 @@ func Jars(version, brokerVersion string) (dist.Distribution, error) {
 				"version 4 has no gRPC proxy, and the broker of 5.0 opens ports other than the configured ones", v)
 		}
 	}
+	switch {
+	case version == brokerVersion:
+		return wholeRelease(version, brokerVersion), nil
+	case restOf[brokerVersion] != "":
+		return patchedRelease(restOf[brokerVersion], brokerVersion), nil
+	}
+	return release(brokerVersion, "broker"), nil
+}
+
+// ProxyJars returns the distribution of the name server and the proxy. brokers is the result of [Jars] for the same
+// versions, and is returned if it has that proxy.
+func ProxyJars(brokers dist.Distribution, version, brokerVersion string) dist.Distribution {
+	if slices.Contains(brokers.Artifacts, module("proxy", version)) {
+		return brokers
+	}
+	return wholeRelease(version, brokerVersion)
+}
+
+// release returns the distribution of some modules of one release.
+func release(version string, modules ...string) dist.Distribution {
 	// RocketMQ does not need Bouncy Castle. If it is present, Netty uses it to read a key, which slows the proxy's start
 	// by 0.6 s: its jars are signed, so class archives cannot include them.
 	distribution := dist.Distribution{Broker: "rocketmq", Version: version, Without: []string{"org.bouncycastle"}}
-	if !dist.Before(brokerVersion, 5, 2) && dist.Before(brokerVersion, 5, 5) {
+	if !dist.Before(version, 5, 2) && dist.Before(version, 5, 5) {
 		// These releases depend on 1.0.2, which has no library for linux/arm64.
 		distribution.Pins = append(distribution.Pins, module("rocksdb", "1.0.6"))
 	}
-	if version == brokerVersion {
-		for _, name := range []string{"broker", "namesrv", "proxy", "tools"} {
-			distribution.Artifacts = append(distribution.Artifacts, module(name, version))
-		}
-		return distribution, nil
+	for _, name := range modules {
+		distribution.Artifacts = append(distribution.Artifacts, module(name, version))
 	}
+	return distribution
+}
+
+// besideBroker are the modules that only the name server and the proxy need.
+var besideBroker = []string{"namesrv", "proxy", "tools"}
+
+// wholeRelease returns the distribution of all nodes of one release. If a repository has only the broker's modules, the
+// error offers another name server and proxy for brokers of brokerVersion.
+func wholeRelease(version, brokerVersion string) dist.Distribution {
+	distribution := release(version, append([]string{"broker"}, besideBroker...)...)
+	for _, name := range besideBroker {
+		distribution.Fallback.Without = append(distribution.Fallback.Without, module(name, version))
+	}
+	other := otherProxy(version)
+	distribution.Fallback.Advice = fmt.Sprintf("to run the broker %s with the name server and proxy of %s, ask for the version %s",
+		brokerVersion, other, Setting(other, brokerVersion))
+	return distribution
+}
+
+// otherProxy returns a tested release of the name server and the proxy that is close to a missing one.
+func otherProxy(missing string) string {
+	switch {
+	case missing == "5.3.3" || missing == "5.5.0":
+		return "5.4.0"
+	case dist.Before(missing, 5, 4):
+		return "5.3.3"
+	}
+	return "5.5.0"
+}
+
+// patchedRelease returns the distribution of all nodes for an entry of restOf. Only the broker's own modules have
+// brokerVersion.
+func patchedRelease(version, brokerVersion string) dist.Distribution {
+	distribution := release(brokerVersion, "broker", "store", "remoting", "common", "controller", "tiered-store")
 	distribution.Version = version + mixed + brokerVersion
-	for _, name := range []string{"broker", "store", "remoting", "common", "controller", "tiered-store"} {
-		c := module(name, brokerVersion)
-		distribution.Pins = append(distribution.Pins, c)
-		distribution.Artifacts = append(distribution.Artifacts, c)
-	}
-	// The newer broker depends on its own release of every other module. A repository may not
-	// have that release yet, and it would not be the old half of the upgrade.
+	distribution.Pins = append(distribution.Pins, distribution.Artifacts...)
+	// The broker depends on its own release of every other module, which a repository may not have.
 	for _, name := range []string{"acl", "auth", "client", "filter", "namesrv", "proxy", "srvutil", "tools"} {
 		distribution.Pins = append(distribution.Pins, module(name, version))
 	}
-	for _, name := range []string{"namesrv", "proxy", "tools"} {
+	for _, name := range besideBroker {
 		distribution.Artifacts = append(distribution.Artifacts, module(name, version))
 	}
-	return distribution, nil
+	return distribution
 }
 
 func module(name, version string) dist.Coordinate {

@@ -72,7 +72,10 @@ func BrokerName(id int) string { return "broker-" + string(rune('a'+id-1)) }
 
 // Topology has the parameters of a cluster's nodes.
 type Topology struct {
+	// Distribution has the jars of the brokers.
 	Distribution dist.Distribution
+	// ProxyDistribution has the jars of the name server and the proxies. The zero value means Distribution.
+	ProxyDistribution dist.Distribution
 	// Brokers is the number of brokers. Each is the master of its own queues.
 	Brokers int
 	// Proxies is the number of proxies. Zero means one.
@@ -95,11 +98,14 @@ type Topology struct {
 // The proxy's ports and the brokers' replication ports listen on every interface, because RocketMQ has no setting for
 // them.
 func (c Topology) Nodes() []broker.Node {
+	if c.ProxyDistribution.Broker == "" {
+		c.ProxyDistribution = c.Distribution
+	}
 	nodes := []broker.Node{{
 		Name:         NameServer,
-		Distribution: c.Distribution,
+		Distribution: c.ProxyDistribution,
 		Ports:        []broker.Port{{Name: NamesPort, Inside: 9876, Client: true}},
-		Launch:       forRelease(c.Distribution, launchNameServer),
+		Launch:       forRelease(c.ProxyDistribution, launchNameServer),
 	}}
 	for id := 1; id <= c.Brokers; id++ {
 		nodes = append(nodes, c.brokerNode(NodeName(id), id))
@@ -116,12 +122,12 @@ func (c Topology) Nodes() []broker.Node {
 func (c Topology) proxyNode(name string) broker.Node {
 	return broker.Node{
 		Name:         name,
-		Distribution: c.Distribution,
+		Distribution: c.ProxyDistribution,
 		Ports: []broker.Port{
 			{Name: GRPCPort, Inside: 8081, Client: true, Everywhere: true},
 			{Name: proxyRemotingPort, Inside: 8080, Everywhere: true},
 		},
-		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch { return launchProxy(at, c.Users, c.ProxyConfig) }),
+		Launch: forRelease(c.ProxyDistribution, func(at broker.Site) broker.Launch { return launchProxy(at, c.Users, c.ProxyConfig) }),
 		// The proxy exits if the name server does not respond to its first request, including the connection, within
 		// three seconds. No setting changes that (DefaultAdminService).
 		GivesUp: "create system broadcast topic",

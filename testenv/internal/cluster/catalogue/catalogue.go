@@ -28,6 +28,23 @@ func Jars(broker, version string) (dist.Distribution, error) {
 	return dist.Distribution{}, unknown(broker)
 }
 
+// All returns every distribution that a cluster of a version needs. The first is that of [Jars]. A second one has
+// RocketMQ's name server and proxy, if their version differs from the broker's.
+func All(broker, version string) ([]dist.Distribution, error) {
+	brokers, err := Jars(broker, version)
+	if err != nil {
+		return nil, err
+	}
+	all := []dist.Distribution{brokers}
+	if broker == "rocketmq" && !settings.IsImage(version) {
+		rest, brokerVersion := rocketmq.Versions(version, "")
+		if proxy := rocketmq.ProxyJars(brokers, rest, brokerVersion); proxy.Key() != brokers.Key() {
+			all = append(all, proxy)
+		}
+	}
+	return all, nil
+}
+
 // InImage returns the distribution of a broker in an image. Its version is not known yet.
 func InImage(broker, ref string) (dist.Distribution, error) {
 	if err := dist.CheckImage(ref); err != nil {

@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -71,15 +72,15 @@ func TestKeysTellDistributionsApartAndFitAnImageTag(t *testing.T) {
 
 func TestBrokersAreNamedAsTheirSettingsNameThem(t *testing.T) {
 	for _, tt := range []struct{ broker, version, want string }{
-		{"kafka", "3.9.2", "kafka 3.9.2"},
-		{"pulsar", "3.0.2", "pulsar 3.0.2"},
-		{"rocketmq", "5.5.0", "rocketmq 5.5.0"},
-		{"rocketmq", "5.5.1", "rocketmq 5.5.0-broker-5.5.1"},
-		{"rocketmq", "5.4.0-broker-5.5.0", "rocketmq 5.4.0-broker-5.5.0"},
+		{"kafka", "3.9.2", "[kafka 3.9.2]"},
+		{"pulsar", "3.0.2", "[pulsar 3.0.2]"},
+		{"rocketmq", "5.5.0", "[rocketmq 5.5.0]"},
+		{"rocketmq", "5.5.1", "[rocketmq 5.5.0-broker-5.5.1]"},
+		{"rocketmq", "5.4.0-broker-5.5.0", "[rocketmq 5.5.0 rocketmq 5.4.0]"},
 	} {
-		b, err := Jars(tt.broker, tt.version)
+		all, err := All(tt.broker, tt.version)
 		require.NoError(t, err)
-		require.Equal(t, tt.want, b.Broker+" "+b.Version)
+		require.Equal(t, tt.want, fmt.Sprint(all))
 	}
 	_, err := Jars("redis", "7")
 	require.ErrorContains(t, err, `no broker "redis"`)

@@ -184,8 +184,8 @@ func (m *machine) judgeMaven(r *Report) {
 func (m *machine) allCached() bool {
 	cache := dist.Cache{Dir: m.settings.Cache}
 	for _, version := range m.settings.Brokers() {
-		distribution, err := catalogue.Jars(version.Broker, version.Version)
-		if err != nil || !cache.Has(distribution) {
+		all, err := catalogue.All(version.Broker, version.Version)
+		if err != nil || slices.ContainsFunc(all, func(d dist.Distribution) bool { return !cache.Has(d) }) {
 			return false
 		}
 	}

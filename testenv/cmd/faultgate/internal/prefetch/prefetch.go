@@ -3,6 +3,7 @@
 package prefetch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -81,13 +82,19 @@ func (f Fetcher) Brokers(ctx context.Context, w Wanted) []Item {
 		}
 		f.Progress("%s of %s %s (%d of %d)", what, b.Name, b.Version, i+1, len(brokers))
 		all = append(all, timed(Item{What: what, Of: b.Name + " " + b.Version}, func(item *Item) error {
-			distribution, err := catalogue.Jars(b.Name, b.Version)
+			distributions, err := catalogue.All(b.Name, b.Version)
 			if err != nil {
 				return err
 			}
-			made, err := rt.Prepare(ctx, distribution, f.Progress)
-			item.Where, item.Bytes = made.Name, made.Bytes
-			return err
+			for _, distribution := range distributions {
+				made, err := rt.Prepare(ctx, distribution, f.Progress)
+				if err != nil {
+					return err
+				}
+				item.Where = cmp.Or(item.Where, made.Name)
+				item.Bytes += made.Bytes
+			}
+			return nil
 		}))
 	}
 	return all
