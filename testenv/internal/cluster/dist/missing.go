@@ -63,7 +63,7 @@ func missingError(b Distribution, out []byte) error {
 func errorText(out []byte) string {
 	var text strings.Builder
 	for line := range bytes.Lines(out) {
-		if bytes.HasPrefix(line, []byte("[ERROR]")) {
+		if bytes.HasPrefix(bytes.TrimSpace(line), []byte("[ERROR]")) {
 			text.Write(line)
 		}
 	}
