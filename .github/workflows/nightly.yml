@@ -113,6 +113,35 @@ jobs:
           BROKERFAULT_PROFILE: full
           BROKERFAULT_BACKEND: ${{ matrix.runtime }}
 
+  # Busy, numbered and a kill on one release of each minor line: the table in docs/reference/brokers.md.
+  # RocketMQ runs in containers, because the name server of 5.2 would connect to the runner's outward address.
+  releases:
+    name: releases (${{ matrix.broker }})
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {broker: kafka, runtime: process}
+          - {broker: pulsar, runtime: process}
+          - {broker: rocketmq, runtime: container}
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - uses: actions/setup-java@v6
+        with:
+          distribution: temurin
+          java-version: "17"
+      - run: go test -tags harness -count=1 -timeout 50m -v -run EachRelease/${{ matrix.broker }} ./testenv/internal/releases
+        env:
+          BROKERFAULT_PROFILE: full
+          BROKERFAULT_BACKEND: ${{ matrix.runtime }}
+          BROKERFAULT_REQUIRE: "1"
+
   flaky:
     name: unit tests, 50 times on busy CPUs
     runs-on: ubuntu-latest
