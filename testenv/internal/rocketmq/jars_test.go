@@ -55,7 +55,8 @@ func TestEachNodeRunsFromTheJarsOfItsOwnRelease(t *testing.T) {
 			version, brokerVersion := Versions(tt.setting, "")
 			brokers, err := Jars(version, brokerVersion)
 			require.NoError(t, err)
-			topology := Topology{Distribution: brokers, ProxyDistribution: ProxyJars(brokers, version, brokerVersion), Brokers: 1, Replicated: true}
+			others := ProxyJars(brokers, version, brokerVersion)
+			topology := Topology{Distribution: brokers, ProxyDistribution: others, Brokers: 1, Replicated: true}
 			for _, node := range topology.Nodes() {
 				want, main := tt.others, module("proxy", version)
 				switch {

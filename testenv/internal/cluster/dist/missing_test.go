@@ -24,7 +24,8 @@ func unresolvedModules(state string, modules ...string) string {
 	for i, module := range modules {
 		modules[i] = "org.apache.rocketmq:rocketmq-" + module + ":jar:5.3.1"
 	}
-	return "[ERROR] Failed to execute goal on project rocketmq: Could not resolve dependencies for project brokerfault:rocketmq:pom:5.3.1: " +
+	return "[ERROR] Failed to execute goal on project rocketmq: " +
+		"Could not resolve dependencies for project brokerfault:rocketmq:pom:5.3.1: " +
 		"The following artifacts could not be resolved: " + strings.Join(modules, state+", ") + state +
 		": Could not find artifact " + modules[0] + " in central (https://example.com/maven2) -> [Help 1]\n"
 }
@@ -73,7 +74,9 @@ var failuresOfMaven = map[string]struct {
 		rocketMQ531, unresolvedModules("", "namesrv", "proxy"),
 		[]string{isIncomplete, "rocketmq-namesrv:5.3.1, org.apache.rocketmq:rocketmq-proxy:5.3.1): take another proxy"}, true,
 	},
-	"no proxy, Maven 3.9": {rocketMQ531, unresolvedModules(" (absent)", "namesrv", "proxy"), []string{"proxy:5.3.1): take another proxy"}, true},
+	"no proxy, Maven 3.9": {
+		rocketMQ531, unresolvedModules(" (absent)", "namesrv", "proxy"), []string{"proxy:5.3.1): take another proxy"}, true,
+	},
 	"no proxy and no store": {
 		rocketMQ531, unresolvedModules("", "proxy", "store"), []string{isIncomplete, "store:5.3.1): ask for another version"}, true,
 	},

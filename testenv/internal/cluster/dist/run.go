@@ -39,7 +39,8 @@ func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir
 	case ctx.Err() != nil:
 		return out, fmt.Errorf("get the jars of %s: stopped after %s: %w; log: %s", b, since(start), context.Cause(ctx), log)
 	case limited.Err() != nil:
-		return out, fmt.Errorf("get the jars of %s: Maven did not finish within %s; its last lines: %s; log: %s", b, limit, lastLines(out), log)
+		return out, fmt.Errorf("get the jars of %s: Maven did not finish within %s; its last lines: %s; log: %s",
+			b, limit, lastLines(out), log)
 	}
 	return out, c.mavenError(b, out, err, log)
 }
