@@ -122,6 +122,9 @@ func affected(f *findings.Finding) string { return seq.Join(", with ", f.Range()
 // have other known bugs.
 func fix(p *findings.Product, f *findings.Finding) string {
 	switch {
+	case f.Fixed != "" && !f.FixedBy(p.Recommended):
+		const text = "In %s, according to the release notes. The recommended version, %s, lacks it."
+		return fmt.Sprintf(text, strings.Join(f.Fixes(), ", "), p.Recommended)
 	case f.Fixed != "":
 		return strings.TrimSpace(fmt.Sprintf("In %s. Upgrade to %s. %s", strings.Join(f.Fixes(), ", "), p.Recommended, f.AfterFix))
 	case f.Design:
