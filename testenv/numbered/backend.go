@@ -77,8 +77,12 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 	}
 	b.withholds = func(ctx context.Context) (string, error) {
 		g, err := client.Describe(ctx, spec.Group)
-		if g.ServerSide && g.Clients > 0 && g.Owned == 0 && slices.Contains(g.Topics, spec.Name) {
+		switch {
+		case !g.ServerSide || !slices.Contains(g.Topics, spec.Name):
+		case g.Clients > 0 && g.Owned == 0:
 			return "the consumer is a member of its group, and the broker has assigned it no partition", nil
+		case g.Clients > 1 && g.Stable && !g.Share:
+			return fmt.Sprintf("the broker divides the partitions among %d members, and no witness has joined their group", g.Clients), nil
 		}
 		return "", err
 	}

@@ -229,6 +229,8 @@ func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 		row{"a share consumer accepts without handling", shareConsumer(loses), "client", says("lost: the consumer skipped"), nil},
 		row{"a fenced member may not rejoin", memberIsFenced, "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting FENCED_MEMBER_EPOCH"), nil},
+		row{"the broker gives partitions to a member of another topic", patternIsKept, "unknown",
+			says("the broker divides the partitions among 2 members"), nil},
 	)
 }
 
@@ -294,6 +296,32 @@ func memberIsFenced(t testing.TB) {
 	}
 	lost.Heal()
 	orders.RequireHandled(20 * time.Second)
+}
+
+// patternIsKept meets KAFKA-19720: a classic member inherits the pattern of the static member that it replaces.
+func patternIsKept(t testing.TB) {
+	env := testenv.Incident(t, "", kgo.NewClient, testenv.Case{NoFault: true})
+	k := env.StartKafka(testenv.KafkaSpec{Version: "4.1.0"})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Partitions: 4})
+	require.NoError(t, k.CreateTopic(env.Context(), "other", 1))
+	orders.Append(10)
+	group, static := kgo.ConsumerGroup(orders.Group), kgo.InstanceID("billing-1")
+	former, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), group, static, kgo.ServerSideBalancer(), kgo.DisableAutoCommit(),
+		kgo.ConsumeRegex(), kgo.ConsumeTopics(orders.Name+".*"))
+	require.NoError(t, err)
+	env.CloseAtEnd("the former instance", former.Close)
+	env.Within("the former instance reads", 30*time.Second, func(ctx context.Context) error { return former.PollFetches(ctx).Err() })
+	former.Close()
+	consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) { orders.Handled(r.Value) },
+		group, kgo.ConsumeTopics(orders.Name), kgo.ServerSideBalancer())
+	env.Within("the consumer has joined", 10*time.Second, func(ctx context.Context) error {
+		if n, err := k.Members(ctx, orders.Group); err != nil || n != 2 {
+			return errors.Join(err, fmt.Errorf("the group has %d members", n))
+		}
+		return nil
+	})
+	consume(t, env, k, func(*kgo.Client, *kgo.Record) {}, group, static, kgo.ConsumeTopics("other"))
+	orders.RequireHandled(15 * time.Second)
 }
 
 func TestPulsarVerdictsFollowItsResponses(t *testing.T) {
