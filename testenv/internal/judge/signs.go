@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
@@ -74,18 +73,18 @@ func (j *Judge) signsOfData(f failure, r tally.Reading, w tally.Window) verdict.
 	switch {
 	case f.isOfProducer():
 	case f.Symptom == evidence.Duplicates:
-		return OfBroker(r.Replay(w), j.faults.MayForget() || !j.faults.AreKnown()).Or(ofSeek(r.Seek(w), f.Check, j.c.OfSuite))
+		return OfBroker(r.Replay(w), j.faults.MayForget() || !j.faults.AreKnown()).Or(j.signsOfSeek(r.Seek(w)))
 	case f.Symptom == evidence.Order && r.Overtaken > 0 && r.Rewound.IsZero():
 		return verdict.Signs{Unexplained: "the broker has delivered messages after later ones of their partition"}
 	}
 	return verdict.Signs{}
 }
 
-// ofSeek returns the signs for a seek, given as a clause that begins with "it", that explains the duplicates of a check.
-// The built-in checks forbid such a seek. A case's own check may be about a deliberate one, and the links cannot tell
-// whether the broker has moved to the requested position.
-func ofSeek(seek, checkID string, ofSuite bool) verdict.Signs {
-	if _, isBuiltIn := check.Find(checkID); isBuiltIn || ofSuite || seek == "" {
+// signsOfSeek returns the signs for a seek that explains duplicates, given as a clause that begins with "it". A case may
+// seek deliberately, and the links cannot tell whether the broker has moved to the requested position. Outside a suite,
+// a check that forbids the seek therefore has to say so with [WithSigns].
+func (j *Judge) signsOfSeek(seek string) verdict.Signs {
+	if j.c.OfSuite || seek == "" {
 		return verdict.Signs{ClientAct: seek}
 	}
 	return verdict.Signs{Unexplained: "the client" + strings.TrimPrefix(seek, "it") + ", and the case may intend that seek"}

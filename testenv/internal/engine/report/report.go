@@ -142,8 +142,8 @@ func (r Reporter) explain(c check.Check, err error) error {
 	if c.Hint != "" {
 		err = &evidence.HintedError{Err: err, Hint: c.Hint}
 	}
-	if c.Act != "" {
-		err = judge.WithSigns(verdict.Signs{ClientAct: c.Act}, err)
+	if act := r.actOf(c); act != "" {
+		err = judge.WithSigns(verdict.Signs{ClientAct: act}, err)
 	}
 	if c.Symptom != "" {
 		err = testenv.WithSymptom(c.Symptom, err)

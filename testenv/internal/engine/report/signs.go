@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
@@ -29,6 +30,16 @@ func (r Reporter) compareWithSends(c check.Check, result *check.Result, err erro
 		return judge.Unexplained(fmt.Sprintf("the producer has retried %d messages with their sequence numbers", sends.Resent), err)
 	}
 	return err
+}
+
+// actOf returns the action of the client that a failure of the check shows, or "". The checks of a consumer's duplicates
+// forbid a seek to acknowledged messages.
+func (r Reporter) actOf(c check.Check) string {
+	if c.Act != "" || c.Symptom != evidence.Duplicates || c.ID == check.TopicNoDuplicates.ID {
+		return c.Act
+	}
+	requests, window := hooks.Of(r.Env).Judge.Requests()
+	return requests.Seek(window)
 }
 
 // countAcknowledged returns how many messages the client under test has reported as sent.
