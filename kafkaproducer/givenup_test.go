@@ -21,8 +21,9 @@ func TestRecordsAfterAGivenUpOneAreStored(t *testing.T) {
 		lost   = "the first record after the outage is acknowledged with the offset of the given up one, and is not stored"
 	)
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md", underTest, testenv.Case{
-		Name:  "kafkaproducer/given-up",
-		Claim: "acknowledged records are stored, even after a caller canceled a record that the killed leader had stored without responding",
+		Name: "kafkaproducer/given-up",
+		Claim: "acknowledged records are stored, even after a caller canceled a record " +
+			"that the killed leader had stored without responding",
 		KnownBad: []testenv.Combination{
 			{Client: "v1.20.6", Fails: stored, Evidence: lost, Symptom: testenv.Loss, Versions: ">=v1.20.6 <v1.22.2"},
 			{Client: "v1.20.7", Fails: stored, Evidence: lost, Symptom: testenv.Loss},

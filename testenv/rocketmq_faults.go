@@ -41,12 +41,10 @@ func (r *RocketMQ) ChangeSecret() Fault {
 // RocketMQFrames selects requests or responses of gRPC or the remoting protocol. They are counted over all nodes and
 // connections of the test, from the fault's injection on.
 type RocketMQFrames struct {
-	// Request is a name in [RequestCode.java] for the remoting protocol: "PULL_MESSAGE". "SEND_MESSAGE"
+	// Request is a name in RocketMQ's RequestCode.java for the remoting protocol: "PULL_MESSAGE". "SEND_MESSAGE"
 	// includes SEND_MESSAGE_V2 and SEND_BATCH_MESSAGE.
 	//
 	// For gRPC it is a method of the proxy, such as "ReceiveMessage", and needs [RocketMQ.Intercept].
-	//
-	// [RequestCode.java]: https://github.com/apache/rocketmq/blob/develop/remoting/src/main/java/org/apache/rocketmq/remoting/protocol/RequestCode.java
 	Request string
 	// Responses selects the responses instead of the requests. For gRPC, only successful responses are selected, which
 	// excludes empty polls.

@@ -43,7 +43,7 @@ func testCopy(t *testing.T, image string) {
 		details, err := original.Inspect(t.Context())
 		require.NoError(t, err)
 		result := make(chan *outcome, 1)
-		go func() { result <- survive(t, original, kill) }()
+		go func() { result <- survive(t, original, kill) }() //nolint:testifylint // runCase uses a goroutine of its own anyway.
 
 		var copies []container.Summary
 		onNetwork := make(client.Filters).Add("network", shared.Name).Add("label", supervisor.Label).Add("status", "running")

@@ -27,7 +27,8 @@ func (c *Cache) findMaven() (string, error) {
 func findMaven(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fmt.Errorf("%w (%w): install Maven 3.6 or newer, or let Docker do it with BROKERFAULT_BACKEND=container", ErrNoMaven, err)
+		return "", fmt.Errorf("%w (%w): install Maven 3.6 or newer, or let Docker do it with BROKERFAULT_BACKEND=container",
+			ErrNoMaven, err)
 	}
 	return filepath.Abs(path)
 }

@@ -35,7 +35,8 @@ func (r *Runtime) pullThirdParty(ctx context.Context, distribution dist.Distribu
 	ref := distribution.Image.Ref
 	id, err := r.pull(ctx, ref, report)
 	if err != nil {
-		return image{}, fmt.Errorf("get the image %q: %w; check its name, log in to its registry (docker login), or load it into the engine", ref, err)
+		return image{}, fmt.Errorf("get the image %q: %w; check its name, log in to its registry (docker login), "+
+			"or load it into the engine", ref, err)
 	}
 	found, err := r.inspectImageOnce(ctx, id, distribution)
 	if err != nil {
@@ -134,7 +135,8 @@ func (l inspection) validate(distribution dist.Distribution) (*thirdPartyImage, 
 	case len(l.jars) == 0:
 		return nil, fmt.Errorf("it has no jars in %s; it has to be laid out as %s", layout.Libs, layout.Official)
 	case len(l.libs) > 1:
-		return nil, fmt.Errorf("it has several directories of jars, %s; it has to be laid out as %s, with one", strings.Join(l.libs, " and "), layout.Official)
+		return nil, fmt.Errorf("it has several directories of jars, %s; it has to be laid out as %s, with one",
+			strings.Join(l.libs, " and "), layout.Official)
 	}
 	version, err := layout.VersionAmong(l.jars)
 	return &thirdPartyImage{java: java, major: major, libs: l.libs[0], version: version}, err
