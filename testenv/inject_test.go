@@ -143,9 +143,14 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 
 func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 	for name, tt := range map[string]struct {
-		met   Probe
-		warns bool
-	}{"without Met": {nil, true}, "Met fails": {ToDo("meet it"), true}, "Met succeeds": {isReady, false}} {
+		met     Probe
+		verdict string
+		warns   bool
+	}{
+		"without Met":  {nil, "recovered", true},
+		"Met fails":    {ToDo("meet it"), "environment", false},
+		"Met succeeds": {isReady, "recovered", false},
+	} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
 			e.faults.Strict = true
@@ -153,7 +158,7 @@ func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 			e.Inject(Fault{Name: "a partition is added", Apply: isReady, Bites: isReady, Met: tt.met})
 			e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 		})
-		d.requireVerdict(t, "recovered")
+		d.requireVerdict(t, tt.verdict)
 		assert.Equal(t, tt.warns, d.attrs["warnings"] != "", name)
 	}
 }

@@ -138,8 +138,12 @@ func (i *Injection) Meeting() Meeting {
 		o.Effect = i.Effect()
 	}
 	m := o.Meeting()
-	if len(m.Effects) == 0 && i.Met != nil && i.Met() {
+	switch {
+	case len(m.Effects) > 0 || i.Met == nil:
+	case i.Met():
 		m.Met, m.Effects = true, []string{"met it, as Fault.Met reports"}
+	case !m.Visible:
+		m.Visible, m.Advice = true, "Fault.Met has not succeeded either, so make the client use what the fault is about"
 	}
 	return m
 }

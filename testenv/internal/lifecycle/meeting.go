@@ -14,7 +14,7 @@ type Meeting struct {
 	Met bool
 	// Effects are what has happened to the client. Each text continues "the client ...".
 	Effects []string
-	// Visible says that the links would have seen the client meet the fault.
+	// Visible says that the links or the case's own probe would have seen the client meet the fault.
 	Visible bool
 	// Advice says what to change in the case if the client has not met it.
 	Advice string
