@@ -18,16 +18,18 @@ import (
 // batch's other keys are lost.
 func TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey(t *testing.T) {
 	t.Parallel()
+	const skipsBatch = "the compactor skips the whole first batch, so a reader gets only the key that was sent after it"
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/20980", pulsar.NewClient, testenv.Case{
 		Name:       "pulsarconsumer/compacted-batch",
 		Claim:      "compaction keeps the other keys of a batch in which one key is deleted",
 		About:      testenv.AboutBroker,
 		NoFault:    true,
 		Concurrent: true,
-		KnownBad: []testenv.Combination{{
-			Broker: "3.0.0", Check: "topic/latest-values", Symptom: testenv.Loss,
-			Evidence: "the compactor skips the whole first batch, so a reader gets only the key that was sent after it",
-		}},
+		KnownBad: []testenv.Combination{
+			{Broker: "2.11.0", Check: "topic/latest-values", Symptom: testenv.Loss, Evidence: skipsBatch},
+			{Broker: "3.0.0", Check: "topic/latest-values", Symptom: testenv.Loss, Evidence: skipsBatch},
+			{Broker: "3.1.0", Check: "topic/latest-values", Symptom: testenv.Loss, Evidence: skipsBatch},
+		},
 		KnownGood: []testenv.Combination{{Broker: "3.0.2"}, {Broker: "4.2.4"}},
 	})
 	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("prices")}

@@ -45,7 +45,8 @@
       cases: [kafkaconsumer/share-partition-added]
       formerly: [kafka/KAFKA-20742]
       impact: loss
-      introduced: 4.1.0
+      feature: 4.1.0
+      since: 4.2.0
       fixed: 4.4.0
       description: >-
         Partitions are added to a topic that a share group reads. The group starts them as `share.auto.offset.reset` says,
