@@ -107,7 +107,7 @@ func options(at kafkatest.Cluster, more ...kgo.Opt) []kgo.Opt {
 		kgo.SeedBrokers(at.Addresses...),
 		kgo.WithLogger(kgo.BasicLogger(at.Log, kgo.LogLevelInfo, func() string { return time.Now().Format("15:04:05.000 ") })),
 	}
-	switch { // brokers before 0.10 do not know the request that asks for versions
+	switch { // brokers before 0.10 do not support ApiVersions
 	case at.Before(0, 9):
 		all = append(all, kgo.MaxVersions(kversion.V0_8_2()))
 	case at.Before(0, 10):
@@ -138,7 +138,7 @@ func produce(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}
 	return func(ctx context.Context, topic string, values ...string) error {
 		err := sendWith(c)(ctx, topic, values...)
-		if errors.Is(err, kerr.UnknownTopicID) { // a recreated topic fails until it is purged
+		if errors.Is(err, kerr.UnknownTopicID) { // sends to a recreated topic fail until it is purged from the client
 			c.PurgeTopicsFromClient(topic)
 		}
 		return err

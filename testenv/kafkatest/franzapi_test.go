@@ -52,7 +52,7 @@ func franzTimers(s episode.Setup, opts ...kgo.Opt) []kgo.Opt {
 		return backoff
 	}
 	if episode.Pick(s, "protocol", "newest", "newest", "old") == "old" {
-		opts = append(opts, kgo.MaxVersions(kversion.V2_6_0())) // It has no topic IDs, batched lookups or leader hints.
+		opts = append(opts, kgo.MaxVersions(kversion.V2_6_0())) // Kafka 2.6 has no topic IDs, batched lookups or leader hints.
 	}
 	timeout := episode.Pick(s, "timeouts", time.Second, time.Minute)
 	maxAge := franzRefresh(s)
@@ -267,7 +267,7 @@ func franzByDesign(err error) bool {
 	typed := []error{context.Canceled, kgo.ErrAborting, kerr.UnknownMemberID, kerr.IllegalGeneration}
 	// Old releases have no types for these errors.
 	texts := []string{
-		"broker closed the connection immediately", // The client takes that for a sign of wrong settings.
+		"broker closed the connection immediately", // The client treats this as a sign of misconfiguration.
 		"unable to dial",
 		"UNRELEASED_INSTANCE_ID", // The client's former membership has not expired yet.
 	}

@@ -25,7 +25,8 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 		"cooperative": kgo.CooperativeStickyBalancer, "sticky": kgo.StickyBalancer, "range": kgo.RangeBalancer, "round-robin": kgo.RoundRobinBalancer,
 	}
 	all := []kgo.Opt{kgo.ConsumerGroup(s.Group), kgo.Balancers(balancers[episode.Pick(s, "balancer", "cooperative", "sticky", "range", "round-robin")]())}
-	if option, _ := newerOption("serverSideBalancer", true); franzServerSide(s) { // older brokers and other balancers fall back
+	// With older brokers and other balancers, the client falls back to the classic protocol.
+	if option, _ := newerOption("serverSideBalancer", true); franzServerSide(s) {
 		all = append(all, option)
 	}
 	if !s.Defaults {
@@ -35,7 +36,7 @@ func franzGroup(at kafkatest.Cluster, s episode.Setup) []kgo.Opt {
 		}
 		all = append(all, kgo.SessionTimeout(session), kgo.RebalanceTimeout(2*time.Second), kgo.AutoCommitInterval(100*time.Millisecond), kgo.HeartbeatInterval(heartbeat))
 	}
-	if franzStatic(at, s) { // each member has its own addresses
+	if franzStatic(at, s) { // each member has its own broker addresses, so its instance ID is unique
 		all = append(all, kgo.InstanceID(strings.ReplaceAll(at.Addresses[0], ":", "-")))
 	}
 	if episode.Pick(s, "block-rebalance", false, true) {
@@ -64,12 +65,12 @@ func franzDiscovers(at kafkatest.Cluster, s episode.Setup, inGroup bool) bool {
 
 func franzFetching(s episode.Setup) []kgo.Opt {
 	fetches, wait := episode.Pick(s, "fetches", 100, 100, 1), episode.Pick(s, "fetch-wait", 800*time.Millisecond, 100*time.Millisecond, 800*time.Millisecond)
-	if fetches == 1 { // each fetch of an idle broker delays the other one
+	if fetches == 1 { // a fetch that waits at an idle broker delays the fetch from the other broker
 		wait = 100 * time.Millisecond
 	}
 	all := append(franzTimers(s, kgo.FetchMaxWait(wait)), kgo.FetchMaxPartitionBytes(episode.Pick[int32](s, "fetch-bytes", 1<<20, 100)), kgo.MaxConcurrentFetches(fetches))
 	switch episode.Pick(s, "start", "earliest", "exact", "time") {
-	case "exact": // the client checks it against both ends of the partition
+	case "exact": // the client checks an exact offset against the partition's start and end
 		all = append(all, kgo.ConsumeResetOffset(kgo.NewOffset().At(0)))
 	case "time":
 		all = append(all, kgo.ConsumeResetOffset(kgo.NewOffset().AfterMilli(1)))
@@ -80,7 +81,7 @@ func franzFetching(s episode.Setup) []kgo.Opt {
 	if episode.Pick(s, "read-committed", false, true) {
 		all = append(all, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
-	if franzRefresh(s) < time.Second && episode.Pick(s, "regex", false, true) { // only a refresh finds a topic that was missing
+	if franzRefresh(s) < time.Second && episode.Pick(s, "regex", false, true) { // only a metadata refresh finds a topic that was missing
 		return append(all, kgo.ConsumeRegex(), kgo.ConsumeTopics("^"+regexp.QuoteMeta(s.Topic)+"$"))
 	}
 	if topics := episode.Pick(s, "topics", "one", "two", "differing"); topics == "two" || topics == "differing" && mrand.N(2) == 0 {
@@ -114,7 +115,7 @@ func franzSession(at kafkatest.Cluster, s episode.Setup, app episode.Application
 			}
 			if session.Client().AllowRebalance(); err != nil && franzByDesign(err) {
 				app.ByDesign(err)
-				return nil // the service starts again
+				return nil // the service restarts the consumer
 			} else if err != nil {
 				return err
 			}
@@ -156,7 +157,8 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 		Others: franzNeighbors(c, s), StaysPaused: true,
 	}
 	consumer.Others["rebalance"] = func(context.Context) { c.ForceRebalance() }
-	if !consumer.Reader && !franzStatic(at, s) { // a reader would begin again, and a static member could return to its empty assignment
+	// After resubscribing, a reader would start from the beginning, and a static member could get its empty assignment back.
+	if !consumer.Reader && !franzStatic(at, s) {
 		consumer.Others["resubscribe"] = func(context.Context) {
 			owner.purged.Store(true)
 			c.PurgeTopicsFromClient(s.Topic)
@@ -187,7 +189,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 			fetches.EachError(func(_ string, _ int32, err error) {
 				switch {
 				case errors.Is(err, context.DeadlineExceeded):
-				case franzByDesign(err) && !errors.Is(err, context.Canceled): // the application has cancelled nothing
+				case franzByDesign(err) && !errors.Is(err, context.Canceled): // the application has not canceled the fetch
 					app.ByDesign(err)
 				default:
 					app.Error(err)
@@ -199,12 +201,12 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 				records = records[:len(records)/2]
 			}
 			for _, r := range records {
-				for app.Handle(string(r.Value)) != nil { // The handler takes its time.
+				for app.Handle(string(r.Value)) != nil { // No backoff is needed, because Handle itself takes time.
 				}
 				c.MarkCommitRecords(r)
 			}
 			if commits == "manual" && len(records) > 0 {
-				app.ByDesign(c.CommitRecords(ctx, records...)) // the next one makes up for an error
+				app.ByDesign(c.CommitRecords(ctx, records...)) // if this commit fails, the next one covers its records
 			}
 			owner.polled.Store(false)
 			c.AllowRebalance()
@@ -252,7 +254,7 @@ func (o *franzOwner) revoke(ctx context.Context, c *kgo.Client, revoked map[stri
 	if o.polled.Load() {
 		o.app.Error(errors.New("partitions are revoked between a poll and AllowRebalance"))
 	}
-	_ = c.CommitMarkedOffsets(ctx) // the next owner repeats the records
+	_ = c.CommitMarkedOffsets(ctx) // if the commit fails, the partition's next owner handles the records again
 	o.lose(ctx, c, revoked)
 }
 

@@ -72,7 +72,7 @@ func franzSubscription(o feature.Options) []kgo.Opt {
 				o.Assigned(numbers(added))
 			}),
 			kgo.OnPartitionsRevoked(func(ctx context.Context, c *kgo.Client, revoked map[string][]int32) {
-				_ = c.CommitUncommittedOffsets(ctx) // the claim reads the offsets
+				_ = c.CommitUncommittedOffsets(ctx) // the claim checks the committed offsets itself
 				o.Revoked(numbers(revoked))
 			}))
 	}

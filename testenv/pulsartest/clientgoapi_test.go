@@ -37,7 +37,7 @@ func clientGoSet(options any, name string, value any) {
 		for name, value := range nested {
 			clientGoSet(field.Interface(), name, value)
 		}
-	case field.Kind() == reflect.Func: // its result has a type that old releases lack
+	case field.Kind() == reflect.Func: // old releases lack the function's result type
 		result := reflect.ValueOf(value).Convert(field.Type().Out(0))
 		field.Set(reflect.MakeFunc(field.Type(), func([]reflect.Value) []reflect.Value { return []reflect.Value{result} }))
 	default:
@@ -171,7 +171,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		CompressionType:         map[string]pulsar.CompressionType{"lz4": pulsar.LZ4, "zlib": pulsar.ZLib}[episode.Pick(s, "compression", "none", "none", "lz4", "zlib")],
 	}
 	api, limit := episode.Pick(s, "api", "anytime", "orderly", "async"), "full-queue"
-	if api != "async" { // there, no call may block
+	if api != "async" { // with the async API, no call may block
 		limit = episode.Pick(s, "limit", "none", "timeout", "timeout", "full-queue")
 	}
 	if !s.Defaults {
@@ -231,7 +231,8 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		Close:      stop,
 		Others:     c.withNeighbors(s, episode.Calls{"last-sequence": func(context.Context) { p.LastSequenceID() }}),
 		Concurrent: true, Once: true, Retries: limit == "none", RetriesFor: o.SendTimeout, Timeout: o.SendTimeout,
-		Ordered:  keys < 2 || o.BatcherBuilderType != pulsar.KeyBasedBatchBuilder, // such batches keep only the order of each key
+		// Key-based batches preserve order only within a key.
+		Ordered:  keys < 2 || o.BatcherBuilderType != pulsar.KeyBasedBatchBuilder,
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
 		Promises: clientGoPromises(s),
 	}
@@ -250,7 +251,8 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	case "async": // Close has to fail the sends that are not acknowledged
 		made.CloseAnytime, made.Send, made.Flush = false, nil, nil
 		made.Close = func() {
-			for range 10 { // the last batches are sent meanwhile; one long pause could pass while the process stands still
+			// Give the last batches time to be sent. One long sleep could elapse while the process is stalled.
+			for range 10 {
 				<-time.After(15 * time.Millisecond)
 			}
 			stop()
@@ -264,7 +266,7 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		return clientGoReader(at, s, app)
 	}
 	types := map[string]pulsar.SubscriptionType{"exclusive": pulsar.Exclusive, "failover": pulsar.Failover, "shared": pulsar.Shared, "key-shared": pulsar.KeyShared}
-	if at.Version < "4" { // Pulsar 3.0.2 stops dispatching to such a subscription when its members change; 4.2.4 does not
+	if at.Version < "4" { // Pulsar 3.0.2 stops dispatching to Key_Shared subscriptions when their consumers change; 4.2.4 does not
 		types["key-shared"] = pulsar.Shared
 	}
 	o := pulsar.ConsumerOptions{
@@ -323,7 +325,7 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 		case o.RetryEnable && clientGoPostpones(m):
 			consumer.ReconsumeLater(m, 0)
 		case app.Handle(string(m.Payload())) == nil:
-			app.ByDesign(clientGoAck(consumer, m, ack)) // the message comes again
+			app.ByDesign(clientGoAck(consumer, m, ack)) // if the acknowledgement fails, the message is redelivered
 		case nack == "id":
 			consumer.NackID(m.ID())
 		default:
@@ -333,7 +335,8 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 	promises := clientGoPromises(s)
 	promises.ClosesInOutage = promises.ClosesInOutage && !o.RetryEnable // ReconsumeLater waits for a producer, and takes no context
 	others := episode.Calls{}
-	if lastIDs := reflect.ValueOf(consumer).MethodByName("GetLastMessageIDs"); lastIDs.IsValid() { // old releases lack its result's type
+	// Reflection is needed because old releases lack the method's result type.
+	if lastIDs := reflect.ValueOf(consumer).MethodByName("GetLastMessageIDs"); lastIDs.IsValid() {
 		others["last-ids"] = func(context.Context) { lastIDs.Call(nil) }
 	}
 	return episode.Consumer{
@@ -343,7 +346,7 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 				return err
 			}
 			app.ByDesign(err)
-			return nil // it may give up, and the service starts again
+			return nil // with a reconnect limit, the consumer may give up, and the service restarts it
 		},
 		Close: c.closer(consumer), Others: c.withNeighbors(s, others),
 		Redelivers: ack != "cumulative", Ordered: o.Type == pulsar.Exclusive && !o.RetryEnable, Discovers: !s.Defaults && o.Topics == nil,
@@ -354,7 +357,8 @@ func clientGoConsumer(at pulsartest.Cluster, s episode.Setup, app episode.Applic
 // clientGoRetries makes the retry topic the dead-letter topic too, so that every message comes back.
 func clientGoRetries(o *pulsar.ConsumerOptions, s episode.Setup) {
 	o.RetryEnable, o.DLQ = true, &pulsar.DLQPolicy{MaxDeliveries: 1, DeadLetterTopic: s.OutputTopic, RetryLetterTopic: s.OutputTopic}
-	clientGoSet(o, "EnableAutoScaledReceiverQueueSize", false) // its messages would take the memory for which their retries wait
+	// The messages in an auto-scaled queue would take the memory that their retries are waiting for.
+	clientGoSet(o, "EnableAutoScaledReceiverQueueSize", false)
 	if !s.Defaults {
 		clientGoSet(o.DLQ, "ProducerOptions", pulsar.ProducerOptions{SendTimeout: 300 * time.Millisecond})
 	}
@@ -363,7 +367,7 @@ func clientGoRetries(o *pulsar.ConsumerOptions, s episode.Setup) {
 // clientGoPostpones sends a third of the messages through the retry topic, and a third through the dead-letter topic after that.
 func clientGoPostpones(m pulsar.Message) bool {
 	n, _ := strconv.Atoi(string(m.Payload()))
-	postponed, _ := strconv.Atoi(m.Properties()[pulsar.SysPropertyReconsumeTimes]) // a new message has none
+	postponed, _ := strconv.Atoi(m.Properties()[pulsar.SysPropertyReconsumeTimes]) // a new message lacks this property
 	return postponed < n%3
 }
 
@@ -424,7 +428,8 @@ func clientGoReader(at pulsartest.Cluster, s episode.Setup, app episode.Applicat
 		return reader.Next(ctx)
 	}
 	return episode.Consumer{
-		Run:     clientGoLoop(next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }), // it fails only with Redelivers
+		// Handle returns an error only if Consumer.Redelivers is set.
+		Run:     clientGoLoop(next, func(m pulsar.Message) { _ = app.Handle(string(m.Payload())) }),
 		Others:  c.withNeighbors(s, episode.Calls{"has-next": func(context.Context) { reader.HasNext() }}),
 		Close:   stop,
 		Ordered: true, Reader: true, Promises: clientGoPromises(s),

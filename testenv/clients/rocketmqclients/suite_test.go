@@ -16,7 +16,7 @@ import (
 func clientGo() rocketmqtest.Client {
 	return rocketmqtest.Client{
 		Client:    underTest,
-		Remoting:  true, // it connects to the name server and the brokers, not to a proxy
+		Remoting:  true, // the client connects to the name server and the brokers, not to a proxy
 		Instances: true,
 		Produce:   produce,
 		Consume:   consume,

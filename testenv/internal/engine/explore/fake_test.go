@@ -334,7 +334,7 @@ func (b *fakeBroker) reader(s episode.Setup, app episode.Application) episode.Co
 			fresh := t.log[at:]
 			t.mu.Unlock()
 			for _, r := range fresh {
-				_ = app.Handle(r.Value) // it fails only with Redelivers
+				_ = app.Handle(r.Value) // Handle returns an error only if Consumer.Redelivers is set
 			}
 			if at += len(fresh); b.has("rereads") {
 				at--
