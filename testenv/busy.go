@@ -16,7 +16,7 @@ import (
 const (
 	// startLimit is the budget of a busy client's start. Before the first fault, a wait gets three times as much.
 	startLimit = 15 * time.Second
-	// usualOutage is how long Survives leaves a fault active after the client has met it.
+	// usualOutage is how long Survives leaves a fault active after it has affected the client.
 	usualOutage = 2 * time.Second
 	// idleFor is how long the client is idle before the fault of an idle round.
 	idleFor = 500 * time.Millisecond
@@ -26,7 +26,7 @@ const (
 type BusyClient struct {
 	env    *Env
 	client *busy.Client
-	// rounds is zero for the default.
+	// rounds is how often Survives injects its faults. Zero means the default.
 	rounds int
 }
 
@@ -48,9 +48,9 @@ func (f closerFunc) Close() error { return f() }
 // function that makes one call, such as a send, and a closer, which may be nil. open is retried if it returns an error.
 //
 // The harness makes one call after another, 20 ms apart, and Busy returns once they succeed steadily. A call's context
-// has no deadline, so a call that blocks forever is a stall: add the timeout that your service has. After a failure,
-// the harness closes the client and calls open again. That fresh client is the witness: if it works, the first client
-// is to blame. [BusyClient.Witness] or a later [Env.Witness] replaces the witness.
+// has no deadline, so a call that blocks forever is a stall: add the timeout that your service has. After a failure, the
+// harness closes the client and calls open again. That fresh client is the witness: if it works, the first client is to
+// blame. [BusyClient.Witness] or a later [Env.Witness] replaces that witness.
 //
 // From then on, the client has to be affected by each fault, as in an [Incident]. It also has to work again after the
 // last fault, even if the case never calls Survives or Recovers.
@@ -82,7 +82,7 @@ func (c *BusyClient) Witness(claim string, open func() (call Probe, client io.Cl
 // takeWitness offers this client's witness to the next wait, unless the case has registered another.
 func (c *BusyClient) takeWitness() { c.env.judge.OfferWitness(c.client.Witness()) }
 
-// Rounds returns the same client, for which [BusyClient.Survives] injects its faults n times. The client is busy
+// Rounds returns a handle to the same client whose [BusyClient.Survives] injects its faults n times. The client is busy
 // in the odd rounds and idle in the even ones. Use many rounds for a race, and one for a fault that takes long.
 func (c *BusyClient) Rounds(n int) *BusyClient {
 	c.env.t.Helper()
@@ -99,7 +99,7 @@ func (c *BusyClient) Rounds(n int) *BusyClient {
 // [Fault.Lasting] or has a duration from [Fault.For].
 //
 // Some bugs need a call in progress, and others an idle connection. So if there are only network, frame and process
-// faults, a second round follows, in which the calls pause until the fault is over or its proof needs them.
+// faults, a second round follows, in which the calls pause until the fault is over or [Fault.Bites] needs them.
 // [BusyClient.Rounds] changes the number of rounds.
 func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 	e := c.env
@@ -135,7 +135,6 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 // hasFailed reports whether the witness has replaced the client. The case may continue after a listed failure.
 func (c *BusyClient) hasFailed() bool { return c.client.Witness().WasAsked() }
 
-// injectAndHeal injects a fault, and heals it if it needs that.
 func (c *BusyClient) injectAndHeal(f Fault, idle bool) {
 	e := c.env
 	e.t.Helper()
@@ -158,8 +157,8 @@ func (c *BusyClient) injectAndHeal(f Fault, idle bool) {
 	}
 }
 
-// resumingAfterFailure returns a proof that resumes the client's calls when it fails, because the proof may need a
-// request.
+// resumingAfterFailure wraps a fault's Bites probe so that an error resumes the client's calls, because the probe may
+// need a request.
 func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
 	if proof == nil {
 		return nil
@@ -189,9 +188,9 @@ const (
 	minUncheckedBudget = 45 * time.Second
 )
 
-// Recovers requires that the client works steadily again: a call succeeds within the budget, and so do all calls of the
-// next two seconds, none of them slowly. The budget is measured as in [Env.Recovers], and within it the links have to
-// see the client work with the broker. If the latest fault has not affected the client yet, Recovers first waits up to
+// Recovers requires that the client works steadily again: a call succeeds within the budget, and all calls of the next
+// two seconds succeed without being slow. The budget is measured as in [Env.Recovers], and within it the client also has
+// to exchange traffic with the broker. If the latest fault has not affected the client yet, Recovers first waits up to
 // ten seconds for that.
 func (c *BusyClient) Recovers(budget time.Duration) {
 	e := c.env
@@ -215,7 +214,7 @@ func (c *BusyClient) check() judge.Check {
 	return judge.Check{ID: recoversCheck, First: c.client.FirstError}
 }
 
-// confirm requires that the links see the recovery which the calls have reported.
+// confirm requires that traffic through the links confirms the recovery that the calls have reported.
 func (c *BusyClient) confirm(r *judge.Recovery, deadline time.Time) {
 	e := c.env
 	e.t.Helper()

@@ -10,16 +10,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 )
 
-// Incident begins the case of an incident. It is [New] with a [Case] that is derived from the test:
+// Incident begins a test that reproduces an incident. It calls [New] with a [Case] derived from the test:
 //
 //	env := testenv.Incident(t, "https://github.com/kedacore/keda/issues/4098", sarama.NewClient)
 //
 // issue is the URL of the report, or empty. client is any function of the client library or of your wrapper, or a
-// [Client] such as a [Program]. The case's name and claim come from the names of the package and the test, and its
-// broker from the library. One optional Case may set the other fields, such as KnownBad, or override the derived ones.
+// [Client] such as a [Program]. The case's name and claim come from the names of the package and the test, and its broker
+// from the client library. One optional Case may set the other fields, such as KnownBad, or override the derived ones.
 //
-// Each fault has to affect the client, and each recovery has to involve the broker. If the traffic at the links shows
-// otherwise, the test ends as an environment failure.
+// Each fault has to affect the client, and each recovery has to involve the broker. If the traffic through the links (the
+// proxies in front of the broker) shows otherwise, the test ends as an environment failure.
 func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	t.Helper()
 	var c Case
@@ -56,7 +56,7 @@ var wordStart = regexp.MustCompile(`([\p{Ll}\d])(\p{Lu})|(\p{Lu})(\p{Lu}\p{Ll}{2
 
 var word = regexp.MustCompile(`[\p{L}\d]+`)
 
-// wordsOf returns the words of a test's name in lower case, without "Test".
+// wordsOf splits a test's name into lower-case words, without "Test".
 func wordsOf(test string) []string {
 	name := cmp.Or(strings.TrimPrefix(test, "Test"), test)
 	for wordStart.MatchString(name) {

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// backend is a created topic, with what its broker guarantees.
+// backend gives access to a topic, and describes its broker's guarantees.
 type backend struct {
 	store interface {
 		workload.Store
@@ -29,23 +29,25 @@ type backend struct {
 	partitions int
 	// anyOrder says that the broker promises no order.
 	anyOrder bool
-	// deduplicates says that a producer can keep its retries from being stored twice without any setting of the broker.
+	// deduplicates says that the broker deduplicates an idempotent producer's retries by default.
 	deduplicates bool
 	// keepsCommits says that commits survive a fault of the broker's processes.
 	keepsCommits bool
 	// hidesDelivered reports whether the broker hides a delivered message, and delivers it again after a time unless it
 	// is acknowledged. The group's position then does not follow the acknowledgements.
 	hidesDelivered func() bool
-	// withholds returns how the broker keeps messages from a consumer that asks for them, or "". It is nil on RocketMQ.
+	// withholds describes how the broker is withholding messages from a consumer that asks for them, or returns "". It is
+	// nil on RocketMQ.
 	withholds func(context.Context) (string, error)
 	// acknowledged returns the offsets after the last committed messages, which may follow uncommitted ones.
 	// It is nil except on Pulsar.
 	acknowledged func(ctx context.Context, partitions int) ([]int64, error)
-	// members returns how many members of the case the group has, or zero after an error. It is nil except on Kafka.
+	// members returns how many of the case's consumers are in the group, or zero after an error. It is nil except on
+	// Kafka.
 	members func(context.Context) int
 	// failsOver says that another node can take over the writes to a partition.
 	failsOver bool
-	// subscriptionTypes is nil except on Pulsar.
+	// subscriptionTypes returns types such as "Key_Shared". It is nil except on Pulsar.
 	subscriptionTypes func(context.Context) ([]string, error)
 }
 
@@ -98,7 +100,8 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
 }
 
-// tryReference appends twice to a temporary topic. A case may not need the reference client until after its fault.
+// tryReference tests the reference client with two appends to a temporary topic, because a case might otherwise first use
+// that client after its fault.
 func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka, withKeys bool) error {
 	s.Topic, s.Keys = env.UniqueName(s.Topic+"-trial"), nil
 	if withKeys { // A broker that compacts its topics rejects records without keys.

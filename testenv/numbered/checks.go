@@ -22,7 +22,7 @@ import (
 const (
 	// lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
 	lingerLimit = 10 * time.Second
-	// lookLimit bounds a step of the reference client whose failure is no error.
+	// lookLimit is the timeout of the reference client's best-effort reads and appends.
 	lookLimit = 5 * time.Second
 	// settleFor is the wait for acknowledgements and duplicates that are in flight.
 	settleFor = 2 * time.Second
@@ -30,9 +30,9 @@ const (
 
 // RequireStored reads the topic back, and checks that each acknowledged message of [Topic.Send] and [Topic.Next] is
 // stored, in order, and no more often than the [Spec] allows. Without ExactlyOnce, a duplicate is only a warning on
-// Pulsar and RocketMQ, where a retry may store a message twice. A producer that is still sending must first get a new
-// acknowledgement, within 45 seconds. A message that is stored up to ten seconds after its acknowledgement causes a
-// warning.
+// Pulsar and RocketMQ, where a retry may store a message twice. Before the read, a producer that is still sending must
+// get a new acknowledgement within 45 seconds. A message that is stored up to ten seconds after its acknowledgement
+// causes a warning.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
@@ -101,8 +101,8 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 }
 
 // awaitLateMessages rereads the topic while acknowledged messages are missing, since they may be in the producer's
-// buffer. It returns the latest read, which requires the same messages as the first, and the messages that the first
-// read lacked.
+// buffer. It returns the latest read and the messages that the first read lacked. Messages acknowledged since the first
+// read are not required.
 func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Violation) {
 	t.report.T.Helper()
 	missing := first.Evaluate(check.TopicNoLoss).Violations
@@ -120,10 +120,10 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
-// fails if that takes longer than the budget. It repeats the wait a few seconds later, because one success is not a
-// recovery. Then it checks order and duplicates against the [Spec], and that the group's position has never moved back.
-// A group that committed before the fault must commit again. If the latest fault has not affected the client yet,
-// RequireHandled first waits up to ten seconds for that.
+// fails if that takes longer than the budget. It repeats the wait with new messages a few seconds later, because one
+// success is not a recovery. Then it checks order and duplicates against the [Spec], and that the group's position has
+// never moved back. A group that committed before the fault must commit again. If the latest fault has not affected the
+// client yet, RequireHandled first waits up to ten seconds for that.
 //
 // If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
 func (t *Topic) RequireHandled(budget time.Duration) {
@@ -219,8 +219,8 @@ func (t *Topic) unordered() string {
 	return ""
 }
 
-// noteSubscriptionTypes asks the broker, because TLS hides the types from the links. After reloading the topic, the
-// broker knows a type only once a consumer has reconnected.
+// noteSubscriptionTypes records the subscription types that Pulsar reports, because TLS hides them from the links. After
+// reloading the topic, the broker knows a type only once a consumer has reconnected.
 func (t *Topic) noteSubscriptionTypes() {
 	t.report.T.Helper()
 	if t.backend.subscriptionTypes == nil || t.isReadOnly() {
@@ -233,7 +233,7 @@ func (t *Topic) noteSubscriptionTypes() {
 	})
 }
 
-// awaitHandled reports whether all messages of a read, which may be nil, are handled within the budget.
+// awaitHandled checks that all messages of topic are handled within the budget. It returns false if topic is nil.
 func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took time.Duration, complete bool) {
 	t.report.T.Helper()
 	if topic == nil {
@@ -286,7 +286,6 @@ func (t *Topic) prepareForFault() {
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 }
 
-// noteFault runs before each fault.
 func (t *Topic) noteFault() {
 	owners := hooks.Of(t.env)
 	if history.Query(t.history, hasDeliveries) {
@@ -370,7 +369,7 @@ func (t *Topic) awaitCommits(offsets []int64) {
 	t.await(hooks.Of(t.env).Settings.Scaled(judge.CommitLimit)-settleFor, func() bool { return t.group.Reaches(offsets) })
 }
 
-// await returns when a condition holds or the limit has passed. The caller judges the state.
+// await returns when a condition holds or the limit has passed. A timeout is not a failure.
 func (t *Topic) await(limit time.Duration, holds func() bool) {
 	t.report.T.Helper()
 	isOver := poll.That("not yet", func() bool { return t.limit.isExceeded() || holds() })
@@ -378,7 +377,7 @@ func (t *Topic) await(limit time.Duration, holds func() bool) {
 	t.rejectExcess()
 }
 
-// readBack returns nil if the reference client has failed and the case continues.
+// readBack retries read until it succeeds. It returns nil if the reference client has failed and the case continues.
 func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *check.Topic {
 	t.report.T.Helper()
 	var topic atomic.Pointer[check.Topic]
@@ -391,7 +390,7 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 	return topic.Load()
 }
 
-// readWithoutAppending may miss the latest messages, so its result marks no message as required.
+// readWithoutAppending reads all partitions. It may miss the latest messages, so its result marks no message as required.
 func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
 	partitions := make([][]history.Stored, t.messages.Partitions())
 	for p := range partitions {
@@ -419,7 +418,8 @@ func (t *Topic) withReference(step func(context.Context) error) {
 	}
 }
 
-// takeWitness makes the reference client the witness, until restore is called.
+// takeWitness makes the reference client the witness, which shows that the broker works, until restore is called. While a
+// fault prevents writes, there is no witness.
 func (t *Topic) takeWitness() (restore func()) {
 	if t.isReadOnly() {
 		return hooks.Of(t.env).Judge.WithWitness("", nil)

@@ -29,14 +29,14 @@ type group struct {
 	commits.Timeline
 	// began is when the topic's history began.
 	began time.Time
-	// earlier is how often the latest handled message had been handled before, and repeats counts such messages.
+	// earlier is how often the latest handled message had been handled before, and repeats counts all redeliveries.
 	earlier atomic.Int64
 	repeats atomic.Int64
 	// unresponsive says that a handler's read of the position failed, and no read has succeeded since.
 	unresponsive atomic.Bool
-	// shared says that the group was seen with several members of the case.
+	// shared says that the group was seen with more than one of the case's consumers.
 	shared atomic.Bool
-	// judgedFaults and judgedRepeats are the counts at the latest check.
+	// judgedFaults and judgedRepeats count the faults and redeliveries that have been checked.
 	judgedFaults  int
 	judgedRepeats int64
 
@@ -45,7 +45,8 @@ type group struct {
 	unconfirmed []time.Time
 }
 
-// noteRedeliveries records whether the client had a successful response to its latest commit when redeliveries began.
+// noteRedeliveries records the time at which redeliveries begin, if the client's latest commit has no successful
+// response.
 func (g *group) noteRedeliveries(requests tally.Reading) {
 	if commit := requests.Of(tally.Acknowledge); commit.Asked.After(commit.Succeeded) {
 		g.mu.Lock()
@@ -75,8 +76,9 @@ func (t *Topic) watchPosition(ctx context.Context) {
 	}
 }
 
-// beforeHandled reads the group's position when a run of redeliveries begins, since one can follow a commit within
-// microseconds. A second read at the end of the run shows whether the consumer commits messages before handling them.
+// beforeHandled reads the group's position when a run of redeliveries begins, since a redelivery can follow a commit
+// within microseconds. A second read at the end of the run shows whether the consumer commits messages before handling
+// them.
 func (t *Topic) beforeHandled(id history.ID) {
 	g := &t.group
 	earlier := history.Query(t.history, func(s *history.State) int64 { return int64(len(s.Record(id).Deliveries)) })
@@ -208,7 +210,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	owners.EndIf(owners.Judge.RequireRequests(since, budget))
 }
 
-// signsOfDebt returns what the links show of a group whose position no longer advances.
+// signsOfDebt returns evidence against the client if the links show that it has stopped sending commits.
 func (t *Topic) signsOfDebt() verdict.Signs {
 	requests, window := hooks.Of(t.env).Judge.Requests()
 	if requests.Unreadable || window.Now.Sub(requests.Of(tally.Acknowledge).Asked) < judge.CommitLimit {

@@ -16,11 +16,11 @@
 //
 // The harness's reference client feeds and reads the topic. It bypasses the links (the proxies that inject network
 // faults), and shares only franz-go's message definitions (kmsg) with the client libraries, so the case needs no
-// witness. The checks have the same IDs as in the conformance suites. Message checks also use the same rules, but
-// commit checks do not.
+// [testenv.Env.Witness]. The checks have the same IDs as in the conformance suites. Message checks also use the same
+// rules, but commit checks do not.
 //
 // A topic takes at most 2,000,000 messages. It keeps their numbers and not their values, which takes a few hundred bytes
-// for each. A producer that exceeds the limit ends the case with the verdict environment: immediately if it runs on the
-// test's goroutine, and otherwise at the next fault or check. An asynchronous producer without a pause can reach the limit
-// in about a minute, so let it wait for a [time.Ticker].
+// per message. A producer that exceeds the limit ends the case with the verdict environment: immediately if it runs on
+// the test's goroutine, and otherwise at the next fault or check. An asynchronous producer without a pause can reach the
+// limit in about a minute, so let it wait for a [time.Ticker].
 package numbered

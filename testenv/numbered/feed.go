@@ -23,8 +23,8 @@ import (
 // feed stays about three seconds of work, or one batch, ahead of [Topic.Handled], and adds few messages during an
 // outage. For a large backlog, call [Topic.Append].
 //
-// Network faults do not affect the reference client. The first fault waits until Handled has seen a message of every
-// partition.
+// Network faults do not affect the reference client. Injecting the first fault blocks until Handled has seen a message of
+// every partition.
 func (t *Topic) Feed() {
 	if !t.feeding {
 		t.feeding = true
@@ -32,7 +32,6 @@ func (t *Topic) Feed() {
 	}
 }
 
-// feed returns when ctx has ended.
 func (t *Topic) feed(ctx context.Context) {
 	var feeders sync.WaitGroup
 	for p := range t.messages.Partitions() {
@@ -52,7 +51,7 @@ func (t *Topic) feed(ctx context.Context) {
 // maxEncoded is how many values of a partition are in memory during an append.
 const maxEncoded = 1000
 
-// pacedStore reports all messages of the reference client to the topic's pace.
+// pacedStore is a Store that reports each append to the topic's pace.
 type pacedStore struct {
 	workload.Store
 	topic *Topic
@@ -74,7 +73,8 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 	return err
 }
 
-// appendLog has the errors of the partitions to which the reference client has never appended. It is safe for concurrent use.
+// appendLog records, for each partition, the reference client's latest error and whether any append has succeeded. It is
+// safe for concurrent use.
 type appendLog struct {
 	mu        sync.Mutex
 	succeeded map[int]bool

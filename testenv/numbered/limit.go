@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// maxMessages bounds the memory of a topic. It leaves room below the size of the histories that faultgate judge reads.
+	// maxMessages bounds the memory of a topic. It is well below the largest history that faultgate judge accepts.
 	maxMessages = 2_000_000
-	// excessBase precedes the numbers of the messages beyond the limit, so that they differ from all recorded ones.
+	// Messages beyond the limit are numbered from excessBase+1, so that they differ from all recorded ones.
 	excessBase = 1_000_000_000
 )
 
@@ -59,7 +59,6 @@ func (t *Topic) issueExcess() []byte {
 	return t.form.Stored(strconv.FormatInt(n, 10))
 }
 
-// rejectExcess ends the case if the producer has exceeded the limit.
 func (t *Topic) rejectExcess() {
 	if t.limit.isExceeded() {
 		t.report.T.Helper()

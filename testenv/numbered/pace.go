@@ -31,10 +31,11 @@ type pace struct {
 	partitions []progress
 	// began is the time of the first call of wants.
 	began time.Time
-	// recent has the times at which messages were handled, within paceSpan of the latest. peak is its greatest length.
+	// recent holds the times of the messages handled within paceSpan of the latest one. peak is its greatest length.
 	recent []time.Time
 	peak   int
-	// batch is the smallest backlog that is known to make the consumer handle a message. keepsBatch says that it is final.
+	// batch is the smallest backlog that is known to make the consumer handle a message. keepsBatch says that batch is
+	// final.
 	batch      int
 	keepsBatch bool
 	// A round lasts until a message is handled that was appended in it. deepest is its greatest backlog after an append.
@@ -56,7 +57,7 @@ func newPace(partitions int) *pace {
 	return &pace{places: map[history.ID]place{}, partitions: make([]progress, partitions)}
 }
 
-// wants reports whether a partition is due for a message.
+// wants reports whether a partition needs a message.
 func (p *pace) wants(partition int, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,8 +88,8 @@ func (p *pace) mayAwaitBatch(now time.Time) bool {
 	return silence > longPause || p.keepsBatch && silence > paceSpan
 }
 
-// opening returns the backlog for a consumer that has handled nothing yet. It is small during the seconds of a usual
-// start, and then fills any batch: 13 messages after 5 s, 100 after 10 s and 800 after 20 s.
+// opening returns the backlog limit for a consumer that has handled nothing yet. It is small during the seconds of a
+// usual start, and then fills any batch: 13 messages after 5 s, 100 after 10 s and 800 after 20 s.
 func (p *pace) opening(now time.Time) int {
 	if p.began.IsZero() {
 		return 0
@@ -96,7 +97,7 @@ func (p *pace) opening(now time.Time) int {
 	return 1 + int(math.Pow(now.Sub(p.began).Seconds(), 3)/10)
 }
 
-// window returns the backlog for a running consumer. It exceeds the peak, so that the peak can grow.
+// window returns the backlog limit for a running consumer. It exceeds the peak, so that the peak can grow.
 func (p *pace) window() int { return p.peak*3/2 + 1 }
 
 func (p *pace) backlog() (sum int) {
@@ -164,7 +165,7 @@ func (p *pace) keepBatch() {
 	p.keepsBatch = true
 }
 
-// isSettled reports whether the backlog from before the consumer's start no longer counts.
+// isSettled reports whether the backlog from before the consumer's start no longer inflates the estimated batch size.
 func (p *pace) isSettled() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -26,11 +26,11 @@ type sends struct {
 	// err is the latest failure, and failsAnyway says that a send failed before the first fault.
 	err         error
 	failsAnyway bool
-	// inBackground counts the first calls that have come neither from the test's goroutine nor from a probe.
+	// inBackground counts how many of the first loopSends calls came neither from the test's goroutine nor from a probe.
 	inBackground int
 }
 
-// isStuck reports whether messages are pending, and none was acknowledged after a time, as when a buffer stays full.
+// isStuck reports whether messages are pending, and none was acknowledged after since, as when a buffer stays full.
 func (s sends) isStuck(since time.Time) bool {
 	return s.results < s.queued && s.lastAcknowledged < s.queued && s.acknowledgedAt.Before(since)
 }
@@ -72,7 +72,7 @@ func (l *sendLog) update(change func(*sends)) sends {
 	return l.s
 }
 
-// begin returns the number of a new message.
+// begin numbers a new message.
 func (l *sendLog) begin() int64 {
 	return l.update(func(s *sends) {
 		if s.queued++; s.queued <= loopSends && isInBackground() {
@@ -107,7 +107,7 @@ func (t *Topic) prepareProducer() {
 	t.sends.update(func(s *sends) { s.failsAnyway = s.err != nil })
 }
 
-// requireNewAcknowledgement finds a producer that hangs, that has given up, or whose messages keep failing.
+// requireNewAcknowledgement checks that the producer does not hang, give up or keep failing.
 func (t *Topic) requireNewAcknowledgement() {
 	t.report.T.Helper()
 	owners := hooks.Of(t.env)

@@ -36,7 +36,7 @@ type Spec struct {
 	// FIFO creates a FIFO topic and an orderly group on RocketMQ, which otherwise promises no order.
 	FIFO bool
 	// AnyOrder allows any order, as for a pool of workers. It is implied for Kafka's share groups, for Pulsar's Shared
-	// subscriptions, and for Key_Shared ones without Keys.
+	// subscriptions, and for Key_Shared subscriptions if Keys is zero.
 	AnyOrder bool
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if it was not committed, or if the fault has undone its commit.
@@ -60,7 +60,7 @@ type Broker interface {
 // Topic is a topic of numbered messages. Any goroutine may call Handled, Send, Next, Key, Read and Committed. The other
 // methods are for the test's goroutine.
 type Topic struct {
-	// Name and Group are for the client under test.
+	// Name and Group are the topic and the consumer group that the client under test must use.
 	Name, Group string
 
 	env      *testenv.Env
@@ -80,7 +80,7 @@ type Topic struct {
 	feeding, appended, checked bool
 	// subscriptionTypes has the types that Pulsar has reported so far.
 	subscriptionTypes []string
-	// backlog is a read from before the active faults that had unhandled messages, or nil.
+	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
 	backlog *check.Topic
 	// backlogErr is why that read has failed, or nil.
 	backlogErr error
@@ -164,8 +164,8 @@ func (t *Topic) Append(n int) {
 }
 
 // Handled records that the handler under test has processed a message, and returns the message's number. value is the
-// message's value, or its number as text. For a value that was never sent, Handled returns zero. Such a value is a
-// mistake in the case before the first fault, and fails [Topic.RequireHandled] after it.
+// message's value, or its number as text. For a value that was never sent, Handled returns zero. Before the first fault,
+// such a value counts as a mistake in the case. Afterward, it fails [Topic.RequireHandled].
 func (t *Topic) Handled(value []byte) int {
 	t.used.Store(true)
 	number := t.form.Value(value)
@@ -224,7 +224,7 @@ func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 }
 
 // Read returns the current values of each partition, in order, decoded with Spec.Decode if that is set. To check a
-// service that forwards messages, pass the values of its output topic to Handled of its input topic.
+// service that forwards messages, Read its output topic and pass the values to the input topic's Handled.
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 	values := make([][]string, t.messages.Partitions())
 	for p := range values {
@@ -240,8 +240,8 @@ func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 }
 
 // Committed returns the group's position in each partition, below which all messages are committed. It is zero or less
-// where the group has no position. On Pulsar it is the ledger ID times a million plus the entry ID. For RocketMQ's gRPC
-// consumers it advances on delivery, not on acknowledgement.
+// for a partition without a committed position. On Pulsar it is the ledger ID times a million plus the entry ID. For
+// RocketMQ's gRPC consumers it advances on delivery, not on acknowledgement.
 func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
 	offsets, err := t.backend.store.Committed(ctx, t.messages.Partitions())
 	if err != nil {

@@ -54,7 +54,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	return c, err
 }
 
-// withholding returns how the broker keeps messages from the consumer for more than a moment, or "".
+// withholding describes how the broker has withheld messages from the consumer throughout settleFor, or returns "".
 func (t *Topic) withholding() string {
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()

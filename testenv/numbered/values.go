@@ -89,7 +89,8 @@ func (t *Topic) decodingAdvice() string {
 	return "correct Spec.Decode, which has to return the message's number"
 }
 
-// checkSentValues looks at what the producer has stored so far. It appends nothing, and does not delay the fault for long.
+// checkSentValues records what the producer has stored so far, and applies rejectUnknownStored. It appends nothing, and
+// does not delay the fault for long.
 func (t *Topic) checkSentValues() {
 	t.report.T.Helper()
 	if !history.Query(t.history, hasAcknowledgedSends) {

@@ -48,15 +48,15 @@ type Event struct {
 	// Seq is the position in the history, counted from 1. It is the only clock that rules may use, so that
 	// load does not change a verdict. [History.Append] sets it.
 	Seq int `json:"seq"`
-	// At is the time since the history began, for readers. [History.Append] sets it.
+	// At is the time since the history began, for display. [History.Append] sets it.
 	At   time.Duration `json:"ns"`
 	Kind Kind          `json:"kind"`
 	// Actor is the number of a caller or a member, or [Reference].
 	Actor int `json:"actor,omitempty"`
 	Span
-	// Name is that of a fault, a call or a check.
+	// Name names a fault, a call or a check.
 	Name string `json:"name,omitempty"`
-	// Text is an error, a remark or a foreign value. It is cut to [MaxText] bytes.
+	// Text is an error, a remark or a foreign value (one that nobody sent). It is truncated to [MaxText] bytes.
 	Text string `json:"text,omitempty"`
 	// Offsets has, for each partition, the offset below which all records are committed.
 	Offsets []int64 `json:"offsets,omitempty"`
@@ -67,7 +67,7 @@ type Event struct {
 	AsOf int `json:"as_of,omitempty"`
 }
 
-// MaxText bounds the cost of an event.
+// MaxText is the maximum length of [Event.Text] in bytes.
 const MaxText = 400
 
 // Kind is the type of an event.
@@ -81,7 +81,7 @@ const (
 	Acknowledged
 	// Failed says that the send of Span returned the error Text. The records may be stored or not.
 	Failed
-	// Aborted says that the transaction of Span is aborted on purpose, so they must never be visible.
+	// Aborted says that the transaction of Span is aborted on purpose, so its records must never be visible.
 	Aborted
 	// Abandoned says that the send of Span failed in a transaction, which is then aborted.
 	Abandoned
@@ -106,9 +106,9 @@ const (
 	// records.
 	CommittedElsewhere
 
-	// Read has the Partitions of the topic. What was acknowledged up to the event AsOf must be among them.
+	// Read holds the topic's records in Partitions. They must include every record acknowledged up to the event AsOf.
 	Read
-	// PartitionsAdded says that the topic has grown, which moves keys.
+	// PartitionsAdded says that the topic has grown, which moves keys to other partitions.
 	PartitionsAdded
 	// TopicDeleted says that the records so far may be gone with their topic.
 	TopicDeleted
@@ -118,7 +118,7 @@ const (
 	Truncated
 	// Discarded says that the broker has skipped Span and delivered later records, although no handler rejected it.
 	Discarded
-	// Excused says that the check Name has judged Span, so later checks count them as handled.
+	// Excused says that the check Name has dealt with Span, so later checks count its records as handled.
 	Excused
 	// OffsetsReset says that the offsets that were observed so far say nothing about later reads.
 	OffsetsReset
@@ -197,7 +197,7 @@ type Promises struct {
 	Ledgers bool `json:"ledgers,omitempty"`
 }
 
-// LedgerSize is what a ledger of Pulsar adds to an offset.
+// LedgerSize converts a Pulsar position to an offset: ledger ID * LedgerSize + entry ID.
 const LedgerSize = 1_000_000
 
 // Position returns an offset as the broker's own tools show it.

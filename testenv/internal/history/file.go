@@ -13,7 +13,7 @@ import (
 // FileName is the name of a history in a test's evidence.
 const FileName = "history.jsonl"
 
-// format is raised when a reader of the previous one would misjudge a history.
+// format is the file format's version. Raise it if older releases would misjudge a new history.
 const format = 1
 
 // The limits of [Load]. The largest claim has about 100,000 records.

@@ -1,8 +1,8 @@
 // Package history records what clients, brokers and faults did, as events that are only ever appended.
 //
-// Workloads append events and never judge. The rules of package check read the [State] that follows from the
-// events, and never act. An exception, such as a deleted topic, is an event too. A saved history therefore has
-// all that its verdict depends on:
+// Workloads append events and never check them. The rules of package check read the [State] that follows from the events,
+// and never act. An exception, such as a deleted topic, is an event too. A saved history therefore has all that its
+// verdict depends on:
 //
 //	h := history.New(history.Promises{})
 //	call := h.Send(caller, 2) // sends "1" and "2"
@@ -30,7 +30,7 @@ type History struct {
 // New returns an empty history.
 func New(p Promises) *History { return &History{began: time.Now(), state: State{Promises: p}} }
 
-// Clone returns a history with the events so far, to which others can be appended independently.
+// Clone returns a history with the events so far, to which events can be appended independently.
 func (h *History) Clone() *History {
 	clone := New(h.Promises())
 	clone.began = h.began

@@ -17,7 +17,7 @@ type State struct {
 	Resumed map[int][]int64
 	// Foreign are the delivered values that nobody sent.
 	Foreign []string
-	// Grown and Truncated say that there was such an event.
+	// Grown and Truncated say that a [PartitionsAdded] or a [Truncated] event has occurred.
 	Grown, Truncated bool
 	// Waived has the IDs of the checks that do not apply.
 	Waived map[string]bool
@@ -44,9 +44,9 @@ type Record struct {
 	Handled int
 	// Rejected says that a handler has returned an error for it.
 	Rejected bool
-	// Excused says that Handled is when a check reported the record.
+	// Excused says that Handled was set by an [Excused] event, and not by a handler.
 	Excused bool
-	// Discarded says that there was such an event.
+	// Discarded says that the broker has skipped the record.
 	Discarded bool
 	// Elsewhere says that a member of the harness has committed it before the client could fetch it.
 	Elsewhere bool
@@ -67,7 +67,7 @@ func (s *State) Len() int { return len(s.records) }
 // All returns the records that were sent.
 func (s *State) All() Span { return Span{1, len(s.records)} }
 
-// Record returns a record that was sent.
+// Record returns the state of a record, which must have been sent.
 func (s *State) Record(id ID) *Record { return s.records[id-1] }
 
 // Find returns the record of a value, or zero if nobody sent it.
@@ -148,7 +148,6 @@ func (s *State) Apply(e Event) {
 	}
 }
 
-// update changes records, and keeps the backlog current.
 func (s *State) update(span Span, change func(*Record)) {
 	for id := range span.IDs() {
 		s.backlog -= s.waiting(id)
@@ -164,7 +163,6 @@ func (s *State) waiting(id ID) int {
 	return 0
 }
 
-// validate returns an error unless an event can be the next one.
 func (s *State) validate(e Event) error {
 	sent := len(s.records)
 	switch {

@@ -33,7 +33,7 @@ func (s Stored) Texts() Texts {
 	return *s.texts
 }
 
-// With returns the record with other strings.
+// With returns a copy of the record with the given texts.
 func (s Stored) With(texts Texts) Stored {
 	if s.texts = nil; texts != (Texts{}) {
 		s.texts = new(texts)
@@ -52,7 +52,7 @@ func (p Promises) Sort(records []Stored) {
 // SharedTexts lets records with equal strings share their memory.
 type SharedTexts map[Texts]*Texts
 
-// Add is like [Stored.With].
+// Add is like [Stored.With], but reuses equal texts.
 func (shared SharedTexts) Add(s Stored, texts Texts) Stored {
 	if _, has := shared[texts]; !has {
 		shared[texts] = s.With(texts).texts
@@ -61,7 +61,6 @@ func (shared SharedTexts) Add(s Stored, texts Texts) Stored {
 	return s
 }
 
-// savedRecord is the form of a [Stored] record in a saved history.
 type savedRecord struct {
 	Offset int64 `json:"o"`
 	ID     ID    `json:"id,omitempty"`

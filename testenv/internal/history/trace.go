@@ -11,8 +11,8 @@ import (
 // maxSteps bounds a trace, whose record may have been delivered thousands of times.
 const maxSteps = 40
 
-// Trace returns what happened to a record, and the faults meanwhile. read is the Seq of the [Read] that
-// tells where the record is stored. Each step has the name of its event's kind, or "stored" or "not stored".
+// Trace returns what happened to a record, and the faults meanwhile. read is the Seq of the [Read] that shows where the
+// record is stored. Each step has the name of its event's kind, or "stored" or "not stored".
 func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
 	partition, offset, where := locate(h.Promises(), id, h.Event(read).Partitions)
 	var steps []evidence.TraceEvent
@@ -47,7 +47,7 @@ func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
 	return shorten(steps)
 }
 
-// locate returns the first copy of a record, and describes its first few.
+// locate returns the position of a record's first copy, and describes up to four copies.
 func locate(of Promises, id ID, partitions [][]Stored) (partition int, offset int64, where string) {
 	copies := 0
 	for p, records := range partitions {

@@ -26,11 +26,13 @@ type Conditions struct {
 	Faults []string `json:"faults,omitempty"`
 	// Clients lists the keys of clientKinds that must all take part.
 	Clients []string `json:"clients,omitempty"`
-	// Versions restricts the library's versions, if another bug hides this one in the rest. Empty means all.
+	// Versions restricts the match to some library versions, if another bug hides this one in the other versions. Empty
+	// means all.
 	Versions string `json:"versions,omitempty"`
 }
 
-// faultKinds recognizes each kind by the names of faults, because the name is all that a custom fault says about itself.
+// faultKinds maps each kind of fault to a pattern for fault names, because the name is all that a custom fault says about
+// itself.
 var faultKinds = map[string]*regexp.Regexp{
 	"node-down":       regexp.MustCompile(` is (killed|powered off|stopped|restarted)`),
 	"proxy-down":      regexp.MustCompile(`\bproxy\S* (of \S+ )?is (killed|powered off|stopped|restarted)`),

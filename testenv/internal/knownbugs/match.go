@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Finding is a finding of faultgate audit, with the data needed to match failures.
+// Finding is a known bug as faultgate audit lists it, with the data needed to match failures.
 type Finding struct {
 	ID string `json:"finding"`
 	// Product is a library's module, or "kafka", "pulsar" or "rocketmq".
@@ -30,17 +30,17 @@ type Finding struct {
 
 	// Reports are the URLs of its public reports.
 	Reports []string `json:"reports,omitempty"`
-	// Signature is a regular expression for what the failure has observed, or empty.
+	// Signature is a regular expression for a failure's Observed text, or empty.
 	Signature string `json:"signature,omitempty"`
 	// Sighting is the [Sighting] of the bug in a claim of a suite, or empty.
 	Sighting string `json:"sighting,omitempty"`
-	// Episodes is zero unless the bug was seen in episodes.
+	// Episodes describes the bug's failures in episodes. It is zero if none was seen.
 	Episodes Episodes `json:"episodes,omitzero"`
-	// Conditions is zero unless the bug can be recognized in a case of an incident.
+	// Conditions identify the bug in an incident's case. They are zero if it cannot be identified there.
 	Conditions Conditions `json:"conditions,omitzero"`
 }
 
-// Side returns whether the client or the broker has the bug.
+// Side returns who has the bug: the client or the broker.
 func (b Finding) Side() evidence.Blame {
 	if strings.Contains(b.Product, "/") {
 		return evidence.Client
@@ -53,7 +53,7 @@ func (b Finding) String() string {
 	return fmt.Sprintf("%s of %s: %q; %s", b.ID, evidence.LibraryName(b.Product), b.Title, b.Remedy)
 }
 
-// Sighting identifies a failed check of a claim.
+// Sighting returns a key that identifies a failed check of a claim.
 func Sighting(claim, check string, s evidence.Symptom) string {
 	return fmt.Sprintf("%s: %s in %s", claim, s, check)
 }
@@ -90,7 +90,7 @@ func Match(f Failure) (Finding, bool) {
 	return Finding{}, false
 }
 
-// OfCase returns the finding of the bug that one of brokerfault's cases lists.
+// OfCase returns the finding that the named case of brokerfault lists in its KnownBad.
 func OfCase(name string) (Finding, bool) {
 	return first(func(b Finding) bool { return slices.Contains(b.Cases, name) })
 }

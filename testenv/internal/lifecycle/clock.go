@@ -8,9 +8,9 @@ import (
 
 // Clock times the recoveries of a test.
 type Clock struct {
-	// Start is the latest healing, or the injection of a fault that needs none. It is zero before that.
+	// Start is when the latest fault was healed, or when it was injected if it needs no healing. It is zero before that.
 	Start time.Time
-	// Event names what has happened then, such as "healing" or "fault".
+	// Event names what happened at Start, such as "healing" or "fault".
 	Event string
 	// Hidden is how long the latest injection has waited for the client, until a recovery has passed.
 	Hidden time.Duration

@@ -2,5 +2,5 @@
 // affected), healed, and recovered from.
 //
 // An [Injection] tracks one fault, and [Faults] has a test's injections in order. The rules are pure functions of an
-// [Observation]. Package judge turns the results into a verdict, and faultgate up into responses.
+// [Observation]. Package judge turns the results into a verdict, and the command faultgate up turns them into responses.
 package lifecycle

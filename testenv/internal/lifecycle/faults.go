@@ -7,8 +7,8 @@ import (
 
 // Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
 type Faults struct {
-	// Strict says that a case which breaks a rule gets no verdict. Otherwise it gets a warning. Other packages
-	// set it with [Faults.MakeStrict].
+	// Strict says that a case which breaks a rule, such as that each fault must affect the client, ends with the verdict
+	// environment instead of a warning. Other packages set it with [Faults.MakeStrict].
 	Strict bool
 	// Clock times the recovery from the latest fault.
 	Clock Clock
@@ -16,7 +16,7 @@ type Faults struct {
 	all []*Injection
 	// recovering is the injection that last started the clock.
 	recovering *Injection
-	// proven also counts the faults that a workload has injected itself.
+	// proven counts the faults that have taken effect, including those that a workload has injected itself.
 	proven int
 	// waited says that a wait has passed since the latest fault. unprepared says that no wait passed before the first
 	// fault.
@@ -86,7 +86,7 @@ func (fs *Faults) Latest() *Injection {
 // Proven returns how many faults have taken effect.
 func (fs *Faults) Proven() int { return fs.proven }
 
-// IsInjecting reports whether the latest fault is not proven yet.
+// IsInjecting reports whether the latest fault has not been seen to take effect yet.
 func (fs *Faults) IsInjecting() bool { return len(fs.all) > 0 && !fs.Latest().proven }
 
 // Waited reports whether a wait has passed since the latest fault, or without a fault since the start.
@@ -109,14 +109,13 @@ func (fs *Faults) AwaitsHealing() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && !i.Lasting })
 }
 
-// MayDelayCalls reports whether a client cannot avoid an active fault. It can avoid a node that is down.
+// MayDelayCalls reports whether a fault is active that a client cannot avoid. A client can avoid a node that is down.
 func (fs *Faults) MayDelayCalls() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && (i.Slows || !i.HitsNodes) })
 }
 
-// SettleEarlier finalizes the meetings of the faults that are over, before the next fault begins, and returns those
-// faults. A fault that no wait has followed shares its effects with the next, as a certificate renewal does with a
-// reset.
+// SettleEarlier finalizes the [Meeting] of each fault that is over, before the next fault begins, and returns those
+// faults. A fault that no wait has followed shares its effects with the next, as a certificate renewal does with a reset.
 func (fs *Faults) SettleEarlier() []*Injection {
 	return fs.settle(func(i *Injection) bool { return i.healed && fs.waited })
 }

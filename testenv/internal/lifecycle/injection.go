@@ -14,15 +14,16 @@ const healInterval = 200 * time.Millisecond
 type Fault struct {
 	Name string
 	Traits
-	// Apply runs once. Proof and Heal are retried until they succeed. Heal is nil for a one-shot fault.
+	// Apply runs once. Proof, which checks that the fault has taken effect, and Heal are retried until they succeed. Heal
+	// is nil for a one-shot fault.
 	Apply, Proof, Heal poll.Probe
 	// Each limit bounds one of these steps.
 	ApplyLimit, ProofLimit, HealLimit time.Duration
-	// Read returns the state of the clients now. It is nil if no client is judged.
+	// Read returns the clients' current counters. It is nil if no client is checked.
 	Read func() Reading
 	// Effect returns the effect on the client that the fault itself has recorded, or "". It may be nil.
 	Effect func() string
-	// Met reports whether the case's own probe has seen the client meet the fault. It may be nil.
+	// Met reports whether the case's own probe has seen the fault affect the client. It may be nil.
 	Met func() bool
 }
 
@@ -35,21 +36,22 @@ type Traits struct {
 	HitsNodes, SparesNodes bool
 	// Freezes says that those nodes stop responding, and Slows that they respond slowly.
 	Freezes, Slows bool
-	// MayForget says that a broker may lose what it had only in memory, because it ends or another one takes over.
+	// MayForget says that a broker may lose what it had only in memory, because its process exits or another broker takes
+	// over.
 	MayForget bool
 	// CausesErrors says that an affected client gets an error response that the links can read.
 	CausesErrors bool
 	// Avoidable says that a correct client can work during the fault, because a new connection or a retry succeeds.
 	Avoidable bool
-	// StartsCall says that applying it also starts a call of the client.
+	// StartsCall says that applying the fault also starts a call of the client.
 	StartsCall bool
-	// Lasting says that the client is judged while it is active.
+	// Lasting says that the client is checked while the fault is active.
 	Lasting bool
-	// EndsUnhealed says that the clean-up need not heal it.
+	// EndsUnhealed says that the clean-up need not heal the fault.
 	EndsUnhealed bool
 }
 
-// Injection is the life of one fault. It is not safe for concurrent use.
+// Injection tracks one fault from injection to recovery. It is not safe for concurrent use.
 type Injection struct {
 	Fault
 	// Ended is zero until the fault is over.
@@ -66,7 +68,7 @@ type Injection struct {
 	awaited bool
 }
 
-// Begin takes the reading from before a fault. It applies nothing.
+// Begin returns a new injection with the [Reading] from before the fault. It does not apply the fault.
 func Begin(f Fault) *Injection {
 	i := &Injection{Fault: f, Began: time.Now(), healed: f.Heal == nil}
 	if f.Read == nil {
@@ -83,8 +85,8 @@ type ProofError struct{ Err error }
 func (e ProofError) Error() string { return e.Err.Error() }
 func (e ProofError) Unwrap() error { return e.Err }
 
-// Inject applies the fault and waits for its proof. The context proving cancels only the proof, because an interrupted
-// restart would leave the broker down. After an error, the fault may be partly applied.
+// Inject applies the fault and waits until Proof succeeds. The context proving cancels only that wait, because an
+// interrupted restart would leave the broker down. After an error, the fault may be partly applied.
 func (i *Injection) Inject(ctx, proving context.Context) error {
 	if _, err := poll.Until(ctx, poll.Options{Budget: i.ApplyLimit}, poll.NoRetry(i.Apply)); err != nil {
 		return err
@@ -107,7 +109,7 @@ func (i *Injection) Undo(ctx context.Context) error {
 	return err
 }
 
-// NoteEnd is called before the fault is healed, or when a one-shot fault is over.
+// NoteEnd takes the [Reading] at the fault's end. Call it before the fault is healed, or when a one-shot fault is over.
 func (i *Injection) NoteEnd() {
 	if i.Read != nil {
 		i.end = new(i.Read())

@@ -14,9 +14,9 @@ type Meeting struct {
 	Met bool
 	// Effects are what has happened to the client. Each text continues "the client ...".
 	Effects []string
-	// Visible says that the links or the case's own probe would have seen the client meet the fault.
+	// Visible says that the links or the case's own probe would have seen an effect on the client.
 	Visible bool
-	// Advice says what to change in the case if the client has not met it.
+	// Advice says what to change in the case if the fault has not affected the client.
 	Advice string
 }
 
@@ -111,10 +111,10 @@ func Plural(n int64, noun string) string {
 // Reading is a snapshot of the counters that a fault can change.
 type Reading struct {
 	At time.Time
-	// Traffic is that of all links, and Published counts the requests with messages that they could read.
+	// Traffic covers all links. Published counts the requests that carried messages and that the links could decode.
 	Traffic   link.Traffic
 	Published int64
-	// Hit counts the links of the nodes that the fault is about, and All those of every broker of the test.
+	// Hit holds the counters of the links to the fault's target nodes, and All those of every broker of the test.
 	Hit, All link.Clients
 	// Open is the number of open connections on the links that Hit counts.
 	Open int
@@ -129,9 +129,9 @@ type Reading struct {
 // Observation is all that the rules know about one injection.
 type Observation struct {
 	Traits
-	// Start is from before the fault, and Proven from when it had taken effect.
+	// Start was read before the fault, and Proven when the fault had taken effect.
 	Start, Proven, Now Reading
-	// End is from before its healing, or from the end of a one-shot fault. It is nil while the fault is active.
+	// End was read before the healing, or at the end of a one-shot fault. It is nil while the fault is active.
 	End *Reading
 	// Effect is the effect on the client that the fault itself has recorded, or "".
 	Effect string
@@ -147,8 +147,8 @@ const (
 	Unproven
 )
 
-// ConsequenceOf returns the consequence of an apparently broken rule. certain says that the links would have seen the
-// rule hold.
+// ConsequenceOf returns the consequence of an apparently broken rule. certain says that, had the rule held, the links
+// would have shown it.
 func ConsequenceOf(strict, certain bool) Consequence {
 	switch {
 	case strict && certain:

@@ -11,7 +11,7 @@ type Claim struct {
 	Busy bool
 	// Publishes says that those calls made the client send messages before the fault.
 	Publishes bool
-	// Unlinked says that they worked without the links before the fault, as those of an HTTP admin client do.
+	// Unlinked says that the calls worked without the links before the fault, as those of an HTTP admin client do.
 	Unlinked bool
 }
 
@@ -54,7 +54,6 @@ func (o Observation) overAt(c Claim) time.Time {
 	return o.Start.At
 }
 
-// obstructs reports whether a fault can stop a correct client while it is active, and yet spare one that bypasses the links.
 func (t Traits) obstructs() bool { return !t.OfBroker && !t.Avoidable }
 
 // Obstructed reports whether an active fault may stop a correct client but spare a witness that bypasses the links.

@@ -1,8 +1,8 @@
 // Package attached provides the nodes of a broker that the user has started.
 //
-// Each node has two links. Clients use the first, where faults are injected. The harness uses the second, so that its
-// requests are neither affected by faults nor counted as a client's. Responses on a link advertise only links of the same
-// kind.
+// Each node has two links, which are proxies in front of it. Clients use the first, where faults are injected. The
+// harness uses the second, so that its requests are neither affected by faults nor counted as a client's. Responses on a
+// link advertise only links of the same kind.
 package attached
 
 import (
@@ -16,12 +16,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// Version replaces the version and the runtime in results, so no known bug of a broker release applies.
+// Version is reported as an attached broker's version and runtime, so no known bug of a broker release applies.
 const Version = "attached"
 
 // Protocol holds what differs between Kafka, Pulsar and RocketMQ.
 type Protocol struct {
-	// Port is the name of the client port. Handshake proves faults on it.
+	// Port is the name of the client port. Handshake probes that port to confirm that a fault has taken effect.
 	Port      string
 	Handshake func(net.Conn) error
 
@@ -38,7 +38,7 @@ type Protocol struct {
 	survey func(net.Conn) (listing, error)
 	// diagnose, if it is not nil, may return a better error when survey fails.
 	diagnose func(ctx context.Context, address string) error
-	// equip installs the layers of a new node's links.
+	// equip sets up inspection and address rewriting on a new node's links.
 	equip func(*Node) error
 }
 
@@ -125,7 +125,7 @@ func (c *Cluster) IDs() (ids []int) {
 	return ids
 }
 
-// route returns the node that a response names, which may be new. It returns nil if no link can be opened.
+// route returns the node that a response names, and adds it if it is new. It returns nil if no link can be opened.
 func (c *Cluster) route(id int, advertised string) *Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -39,7 +39,8 @@ type container struct {
 	engine   client.APIClient
 	// latest holds the ports and addresses of the latest start.
 	latest atomic.Pointer[api.InspectResponse]
-	// ports are the nodes' ports inside the container. first and age are its processes and age when it was attached.
+	// ports are the nodes' ports inside the container. first and age are the container's processes and age when it was
+	// attached.
 	ports []int
 	first processes
 	age   time.Duration
@@ -99,7 +100,8 @@ func (c *container) inspect(ctx context.Context, id string) (*api.InspectRespons
 	}
 }
 
-// lastLines may include lines of an earlier run, because the engine records the start time only after the first lines.
+// lastLines returns the end of the container's log. It may include lines of an earlier run, because the engine records
+// the start time only after the first lines.
 func (c *container) lastLines(ctx context.Context, id string) string {
 	logs, err := c.engine.ContainerLogs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: "20"})
 	if err != nil {
@@ -164,7 +166,6 @@ func (c *container) locate(address string) (follow func() string, innerPort int)
 	return nil, 0
 }
 
-// findBroker finds the processes of the nodes that the container runs.
 func (c *container) findBroker(ctx context.Context, nodes []endpoint) error {
 	for _, e := range nodes {
 		if follow, port := c.locate(e.address); follow != nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
-// createCopy creates a container with about the files that a kill would leave now. It shares no volume with the original.
+// createCopy creates a container with approximately the files that killing the original would leave. It shares no volume
+// with the original.
 func (c *container) createCopy(ctx context.Context, report func(string, ...any), networks []string) (id string, remove func(), err error) {
 	var image client.ContainerCommitResult
 	var made client.ContainerCreateResult
@@ -68,7 +69,8 @@ func (c *container) createCopy(ctx context.Context, report func(string, ...any),
 	return made.ID, remove, nil
 }
 
-// superviseCopies makes the supervisor remove what is left on an engine, and returns the session by which it finds that.
+// superviseCopies makes the supervisor remove leftover copies from an engine, and returns the session ID to label them
+// with.
 func superviseCopies(engine client.APIClient) (session string, err error) {
 	s, err := supervisor.Current()
 	if err != nil {

@@ -151,7 +151,7 @@ func (c *Cluster) survey(ctx context.Context, address string) (listing, error) {
 		address, c.Protocol.title, err, requirement)
 }
 
-// dial connects directly to a broker, and verifies its certificate.
+// dial bypasses the links, and verifies the broker's certificate.
 func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {

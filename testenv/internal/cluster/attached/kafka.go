@@ -16,7 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
 )
 
-// tlsHandshake proves faults for any broker with TLS. It sends no credentials, and accepts a link's certificate like a broker's.
+// tlsHandshake is the Protocol.Handshake of any broker with TLS. It sends no credentials, and accepts a link's
+// certificate like a broker's.
 var tlsHandshake = kafka.HandshakeOver("SSL")
 
 // Kafka returns the Protocol for Kafka. security holds the links' certificates, and faults returns the inspector of a

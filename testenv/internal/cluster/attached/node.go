@@ -108,7 +108,7 @@ func (n *Node) closeLinks() {
 	}
 }
 
-// inspect installs the layers of one of the node's links. With TLS, the link accepts clients with asBroker.
+// inspect installs an inspector on one of the node's links. With TLS, asBroker is the link's server configuration.
 func (n *Node) inspect(l *link.Link, layers link.Inspector, asBroker *tls.Config) {
 	if n.cluster.TLS == nil {
 		l.Inspect(layers)

@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// trials maps the ID of each container that this process has tried to the error of its copy, or to nil.
+// trials caches, by container ID, the result of starting a copy: an error, or nil.
 var trials sync.Map
 
 // errNoCopy marks a failure of the engine, which says nothing about the container's script.
@@ -60,7 +60,7 @@ func isInconclusive(ctx context.Context, err error) bool {
 	return err != nil && (errors.Is(err, errNoCopy) || ctx.Err() != nil)
 }
 
-// tryCopies returns nil if a copy starts, and otherwise the error of the last one.
+// tryCopies returns nil if a copy starts, and otherwise the last error.
 func (c *Cluster) tryCopies(ctx context.Context, limit time.Duration) error {
 	own := c.container
 	now := own.latest.Load()
@@ -97,8 +97,8 @@ func isOnTmpfs(of *api.InspectResponse, file string) bool {
 // rehearse starts a copy of the container, and waits until the copy listens on the nodes' ports. It gives up early if the
 // broker's executable has not run for the duration of patience.
 //
-// A script may continue after that, for example to create topics, and stop the container if it fails. The copy therefore
-// gets the same duration to settle at the original's number of processes.
+// A script may continue after that, for example to create topics, and stop the container if it fails. rehearse therefore
+// also waits, for up to patience, until the copy runs no more processes than the original.
 func (c *container) rehearse(ctx context.Context, report func(string, ...any), networks []string, patience, limit time.Duration) error {
 	copying, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -17,7 +17,7 @@ type Archive struct {
 	entries []entry
 }
 
-// entry is a file of an archive. Its content is that of the file at path, or text if path is empty.
+// entry is a file of an archive. Its content comes from path, or from text if path is empty.
 type entry struct {
 	name, path, text string
 	size             int64
@@ -47,8 +47,8 @@ func (a *Archive) addFile(name, path string) error {
 	return nil
 }
 
-// Open returns the archive's bytes, which can be read until ctx ends. A file that has shrunk is an error.
-// The reader has no Close, because testcontainers-go would call it while the engine may still be reading.
+// Open returns the archive's bytes, which can be read until ctx ends. Reading fails if a file has shrunk since it was
+// added. The reader has no Close, because testcontainers-go would call it while the engine may still be reading.
 func (a *Archive) Open(ctx context.Context) io.Reader {
 	r, w := io.Pipe()
 	stop := context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })

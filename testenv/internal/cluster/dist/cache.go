@@ -24,7 +24,7 @@ type Runner func(ctx context.Context, args []string, dir, log string) error
 // Cache keeps the jars of distributions below a directory. Any number of goroutines and processes
 // may use one directory at the same time: each distribution is resolved once.
 type Cache struct {
-	// Dir is the directory. It is created if it does not exist.
+	// Dir is the cache's root. It is created if it does not exist.
 	Dir string
 	// Maven is the mvn to run. Empty means the one in PATH.
 	Maven string
@@ -68,7 +68,7 @@ type Jars struct {
 	Dir string
 	// Names are the jars' file names, sorted.
 	Names []string
-	// Key is the key of the distribution.
+	// Key is the [Distribution.Key].
 	Key string
 }
 
@@ -215,7 +215,7 @@ func (c *Cache) lock(ctx context.Context, path, waitsFor string) (unlock func(),
 	return func() { _ = l.Close() }, nil
 }
 
-// writing returns an error that names the cache directory and what the user can do.
+// writing wraps a write error with the cache directory and advice.
 func (c *Cache) writing(err error) error {
 	advice := "name another directory with BROKERFAULT_CACHE"
 	if directory.IsFull(err) {
@@ -236,7 +236,6 @@ func (c *Cache) progress(format string, args ...any) {
 	}
 }
 
-// since returns the time since start, rounded for display.
 func since(start time.Time) time.Duration {
 	if d := time.Since(start); d > time.Second {
 		return d.Round(time.Second)
@@ -244,7 +243,7 @@ func since(start time.Time) time.Duration {
 	return time.Since(start).Round(time.Millisecond)
 }
 
-// Held is a distribution in a cache.
+// Held describes a cached distribution.
 type Held struct {
 	// Name is its broker and version: "kafka-3.9.2".
 	Name string `json:"name"`

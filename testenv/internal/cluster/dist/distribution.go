@@ -38,7 +38,8 @@ type Distribution struct {
 	Java int
 	// Image is an image that already contains the jars. The zero value means that Maven downloads them.
 	Image Image
-	// Fallback is offered if the repositories have only a part of the distribution. The zero value offers nothing.
+	// Fallback is suggested in the error if the repositories lack a part of the distribution. The zero value suggests
+	// nothing.
 	Fallback Fallback
 }
 
@@ -72,12 +73,12 @@ type Layout struct {
 
 // Image is a third-party broker image with the layout of the official image.
 type Image struct {
-	// Ref is the reference of the image, as for docker pull. Empty means no such image.
+	// Ref is the reference of the image, as for docker pull. Empty means that no image is used.
 	Ref string
 	Layout
 }
 
-// In returns the Image with this layout and ref, which may be empty.
+// In returns an Image with this layout. ref may be empty.
 func (l Layout) In(ref string) Image { return Image{ref, l} }
 
 // ErrImageNeedsContainers is returned when jars are requested for a distribution that is an image.
@@ -91,7 +92,7 @@ func CheckImage(ref string) error {
 	return nil
 }
 
-// VersionAmong returns the version of the broker that has these jars.
+// VersionAmong extracts the broker's version from the names of its jars.
 func (l Layout) VersionAmong(jars []string) (string, error) {
 	for _, jar := range jars {
 		if m := l.Version.FindStringSubmatch(jar); m != nil {

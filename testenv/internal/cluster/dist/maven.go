@@ -13,7 +13,6 @@ import (
 // strictChecksums makes Maven reject a download whose checksum is wrong or missing. Maven 3 otherwise only warns.
 const strictChecksums = "--strict-checksums"
 
-// goal holds Maven's arguments.
 var goal = []string{"-B", strictChecksums, "-Dstyle.color=never", "-f", pomFile, "dependency:copy-dependencies", "-DincludeScope=runtime"}
 
 // maven puts the jars of a distribution into dir, which must be empty.
@@ -55,8 +54,8 @@ func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 }
 
 // runWithoutSomeChecksums gets the jars from a repository that does not publish all checksums. Maven cannot accept a
-// missing checksum and reject a wrong one, so its warnings decide. Maven gets a temporary local repository, because it
-// would keep a corrupt download and never check it again.
+// missing checksum and reject a wrong one, so its output is searched for wrong ones. Maven gets a temporary local
+// repository, because it would keep a corrupt download and never check it again.
 func (c *Cache) runWithoutSomeChecksums(ctx context.Context, b Distribution, args []string, dir string) error {
 	c.progress("Maven's repository lacks checksums for %s; downloads without one are not verified", b)
 	const local = "repository" // Maven runs in dir.

@@ -12,7 +12,6 @@ import (
 // ErrNotThere matches the error of a version that Maven's repositories lack, wholly or in part, so a retry is useless.
 var ErrNotThere = errors.New("the version is not in Maven's repositories")
 
-// notThereError is an ErrNotThere that says what is missing.
 type notThereError string
 
 func (e notThereError) Error() string { return string(e) }
@@ -59,7 +58,6 @@ func missingError(b Distribution, out []byte) error {
 		shorten(strings.Join(names, ", ")), advice))
 }
 
-// errorText returns all [ERROR] lines of Maven's output, in full.
 func errorText(out []byte) string {
 	var text strings.Builder
 	for line := range bytes.Lines(out) {
@@ -91,9 +89,9 @@ func coordinateOf(match []string) Coordinate {
 	return Coordinate{Group: match[1], Artifact: match[2], Version: match[3]}
 }
 
-// missingFromFirstRepository explains a failed download from a repository that Maven asked only because the first one
-// did not have the artifact. Pulsar's POMs name such further repositories. It returns nil if the first repository has
-// failed. The error is no ErrNotThere, because the other repository may have the artifact.
+// missingFromFirstRepository explains a failed download from a repository that Maven asked only because the first one did
+// not have the artifact. Pulsar's POMs name such further repositories. It returns nil if the first repository has failed.
+// The error does not match ErrNotThere, because the other repository may have the artifact.
 func missingFromFirstRepository(out []byte, c Coordinate, failed string) error {
 	request := regexp.MustCompile(`Downloading from (\S+): \S*` + regexp.QuoteMeta("/"+c.Artifact+"/"+c.Version+"/"))
 	first := request.FindSubmatch(out)

@@ -62,7 +62,6 @@ func (b Distribution) POM() []byte {
 	return append([]byte(xml.Header), append(body, '\n')...)
 }
 
-// excluded returns the exclusion of every artifact of the groups.
 func excluded(groups []string) *pomExclusions {
 	if len(groups) == 0 {
 		return nil

@@ -17,7 +17,7 @@ const (
 	defaultEvery = 5 * time.Second
 )
 
-// runMaven runs Maven once within the limit. It returns Maven's output too.
+// runMaven runs Maven once, and returns its output.
 func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir string) ([]byte, error) {
 	log, limit := c.logFile(b), cmp.Or(c.Limit, defaultLimit)
 	// Truncate the log, because a Runner may append.
@@ -45,7 +45,6 @@ func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir
 	return out, c.mavenError(b, out, err, log)
 }
 
-// mavenError returns Maven's own error message and what the user can do.
 func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) error {
 	words := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
 	if missing := missingError(b, out); missing != nil {

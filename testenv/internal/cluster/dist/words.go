@@ -53,7 +53,6 @@ func isNoise(text string) bool {
 	return slices.ContainsFunc(noise, func(start string) bool { return strings.HasPrefix(text, start) })
 }
 
-// lastLines returns the end of Maven's output.
 func lastLines(out []byte) string {
 	var lines []string
 	for line := range bytes.Lines(out) {
@@ -88,7 +87,6 @@ func lacksChecksum(out []byte) bool {
 var errWrongChecksum = errors.New("a download does not match its checksum: run again, " +
 	"and check the mirror or proxy in Maven's settings.xml if the error persists")
 
-// advice returns what the user can do about an error message of Maven.
 func (c *Cache) advice(words string) error {
 	has := func(parts ...string) bool {
 		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(words, part) })

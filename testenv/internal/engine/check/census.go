@@ -2,9 +2,9 @@ package check
 
 import "github.com/brokerfault/brokerfault/testenv/internal/history"
 
-// Census has the number of copies of each record in one read of a topic. The zero value is that of an empty topic.
+// Census has the number of copies of each record in one read of a topic. The zero value describes an empty topic.
 type Census struct {
-	// dense is indexed by ID. sparse has the IDs beyond it, so that the size follows from that of the read.
+	// dense is indexed by ID. sparse has the IDs beyond it, so that memory is proportional to the size of the read.
 	dense  []int32
 	sparse map[history.ID]int
 }

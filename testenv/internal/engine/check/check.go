@@ -1,9 +1,9 @@
 // Package check is the registry of the checks that claims, trials and episodes apply to a client.
 //
-// A check is one row, made with define. If it is a property of the records, the row also has a rule: a pure
-// function of a [View], which is a history and one read of the topic. Rules never act and never look at
-// wall-clock time, so [Rejudge] reaches the same verdict from a saved history. Checks without a rule observe
-// something else, such as goroutines; the history then has only their result.
+// Each check is registered with define. A check of the records also has a rule: a pure function of a [View], which is a
+// history and one read of the topic. Rules never act and never look at wall-clock time, so [Rejudge] reaches the same
+// verdict from a saved history. Checks without a rule observe something else, such as goroutines; the history then has
+// only their result.
 package check
 
 import (
@@ -42,7 +42,8 @@ const (
 	Consumed
 )
 
-// Check is a row of the registry. A step may vary its copy with [Check.Saying], [Check.Within] and [Check.At].
+// Check is one property that a client must have. A step may vary its copy with [Check.Saying], [Check.Within] and
+// [Check.At].
 type Check struct {
 	// ID has the form "component/check". KnownBad entries and reports use it.
 	ID    string
@@ -53,7 +54,7 @@ type Check struct {
 	Doc string
 	// Limit is how long a wait may go without progress. It is zero for a check that does not wait.
 	Limit time.Duration
-	// Symptom is how the check fails. Empty is a stall for a wait, and a violation otherwise.
+	// Symptom is how the check fails. Empty means a stall for a wait, and a violation otherwise.
 	Symptom evidence.Symptom
 	// Needs lists the components and checks whose failure explains a failure of this one.
 	Needs []string
@@ -64,7 +65,7 @@ type Check struct {
 
 	// Rule returns the records that violate the check. For a wait, those are the records that it still waits for.
 	Rule func(*View) []Violation
-	// Finding introduces those records in the error. Empty is "it is not true of the records with these values".
+	// Finding introduces those records in the error. Empty means "it is not true of the records with these values".
 	Finding string
 	Stage   Stage
 	// When reports whether the rule applies at its stage. Nil means always.
@@ -73,7 +74,7 @@ type Check struct {
 
 var registry []Check
 
-// define adds a row to the registry. The rules of a stage are applied in the order of their definitions.
+// define registers a check. The rules of a stage are applied in the order of their definitions.
 func define(c Check) Check {
 	if _, taken := Find(c.ID); taken {
 		panic("check: " + c.ID + " is defined twice")

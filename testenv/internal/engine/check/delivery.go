@@ -107,17 +107,20 @@ func committedEarly(v *View) (found []Violation) {
 	return found
 }
 
-// dropped skips a record that is committed after its first error, which committedEarly reports.
+// dropped returns the committed records whose handler was retried and never succeeded. committedEarly reports a record
+// that is committed after its first error.
 func dropped(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
 		return p.Rejected && len(p.Deliveries) > 1 && p.Handled == 0 && v.CommittedAt(p) > 0
 	})
 }
 
-// unordered is also true after a truncation: a record that was delivered before it may be stored again after it.
+// unordered reports whether any delivery order is allowed. That includes a truncated log, where a delivered record may be
+// stored again.
 func (v *View) unordered() bool { return v.AnyOrder && !v.Reader || v.Truncated }
 
-// deliveredLate compares first deliveries only, since a group may go back to its committed offset.
+// deliveredLate returns the records delivered out of order. It compares first deliveries only, since a group may go back
+// to its committed offset.
 func deliveredLate(v *View) []Violation {
 	return v.inversions("delivered before", func(p Placed) (caller, rank int) {
 		if v.unordered() || len(p.Deliveries) == 0 || p.Discarded {
@@ -143,7 +146,8 @@ func overtookRetry(v *View) []Violation {
 	})
 }
 
-// phantoms skips foreign values that are also stored, which [TopicNoPhantoms] reports.
+// phantoms returns the delivered records that were aborted or never sent. It skips stored values that nobody sent, which
+// [TopicNoPhantoms] reports.
 func phantoms(v *View) []Violation {
 	found := v.WhereSent(func(id history.ID) bool { return v.is(id, history.Aborted) && len(v.Record(id).Deliveries) > 0 })
 	for i := range found {

@@ -2,8 +2,8 @@ package check
 
 import "github.com/brokerfault/brokerfault/testenv/internal/evidence"
 
-// The checks of a round trip with the protocol of another broker. They only warn, because a client need not support
-// that broker.
+// The checks of a round trip with the protocol of another Kafka release. They only warn, because a client need not
+// support that release.
 var (
 	ProtocolProduces = define(Check{
 		ID: "protocol/produces", Level: Advisory, Text: "records are acknowledged", Limit: UsualLimit,

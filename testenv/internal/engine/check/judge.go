@@ -70,8 +70,8 @@ func (t *Topic) Checks(stage Stage) []Check {
 	})
 }
 
-// Judge applies the safety rules of some stages, appends those that hold to the history, and returns the other
-// results. Those enter the history when a test reports them. The topic must come from [Record].
+// Judge applies the safety rules of some stages, appends the passed results to the history, and returns the failed ones.
+// A failure enters the history when a test reports it. The topic must come from [Record].
 func (t *Topic) Judge(stages ...Stage) (failed []Result) {
 	for _, stage := range stages {
 		for _, c := range t.Checks(stage) {

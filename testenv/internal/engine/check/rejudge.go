@@ -9,20 +9,20 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// Judgment is one result in a history, and the same check judged again.
+// Judgment pairs a check's recorded result with the result of applying its rule again.
 type Judgment struct {
 	// Recorded is the result in the history.
 	Recorded history.Event
-	// Again is nil for a check without a rule, whose result cannot be derived from the records.
+	// Again is the new result. It is nil for a check without a rule, whose result cannot be derived from the records.
 	Again *Result
 }
 
-// Changed reports whether the rule now fails where it has passed, or the reverse.
+// Changed reports whether the rule now fails although it passed in the history, or the reverse.
 func (j Judgment) Changed() bool {
 	return j.Again != nil && (len(j.Again.Violations) == 0) != (j.Recorded.Kind == history.CheckPassed)
 }
 
-// Current returns the result that counts now.
+// Current returns the new result if it has changed, and otherwise the recorded one.
 func (j Judgment) Current(p history.Promises) history.Event {
 	if j.Changed() {
 		return j.Again.Event(p)

@@ -81,7 +81,8 @@ func duplicated(v *View) []Violation {
 	})
 }
 
-// storedLate ignores duplicates and failed calls: an abandoned attempt may arrive at any time.
+// storedLate returns the records stored out of order. It ignores duplicates and failed calls: an abandoned attempt may
+// arrive at any time.
 func storedLate(v *View) []Violation {
 	return v.inversions("stored after", func(p Placed) (caller, rank int) {
 		switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// Topic is one read of a topic, with the history that it is judged against.
+// Topic is one read of a topic, with the history that it is checked against.
 type Topic struct {
 	// Read is the event with the records. Its Seq is zero if it is not part of the history.
 	Read    history.Event
@@ -15,15 +15,15 @@ type Topic struct {
 	Census
 }
 
-// Record appends a read of the topic to a history, and returns it for judging. asOf is [history.History.Now]
-// before the read began: only records that were acknowledged by then must be among those read.
+// Record appends a read of the topic to a history, and returns that read. asOf is [history.History.Now] before the read
+// began: only records that were acknowledged by then must be among those read.
 func Record(h *history.History, asOf int, partitions [][]history.Stored) *Topic {
 	t := Peek(h, asOf, partitions)
 	t.Read.Seq = h.Append(t.Read)
 	return t
 }
 
-// Peek is [Record] for a read that decides no check, and so need not be kept.
+// Peek is [Record] for a read that decides no check, and so is not appended to the history.
 func Peek(h *history.History, asOf int, partitions [][]history.Stored) *Topic {
 	return topicOf(h, history.Event{Kind: history.Read, AsOf: asOf, Partitions: partitions})
 }

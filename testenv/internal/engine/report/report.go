@@ -1,9 +1,9 @@
-// Package report is the one way from a check of the registry to a verdict. Claims, episodes and the service test
-// each have their own workload and clock, and then give their results to a [Reporter].
+// Package report is the only path from the result of a registered check to a verdict. Claims, episodes and the service
+// test each have their own workload and clock, and then give their results to a [Reporter].
 //
-// The reporter appends a result to the history and passes it to the test's Env, so a saved history has a failed
-// check only if its test has reported that failure. An exception is a promise or an event in the history, and
-// never a result that is dropped afterwards.
+// The reporter appends a result to the history and passes it to the test's Env, so a saved history has a failed check
+// only if its test has reported that failure. An exemption from a check is a promise or an event in the history, never a
+// result that is dropped afterwards.
 package report
 
 import (
@@ -26,14 +26,14 @@ import (
 // Reporter reports checks on the test's goroutine. Each method reports whether its check has passed. A failure
 // ends the test, unless it is a warning or the scenario continues, as it does after a known bug.
 //
-// A check's Level, Symptom, Hint and Needs apply to its failure. An error of the harness ([evidence.OfHarness])
-// judges nobody, and so stays out of the history.
+// A check's Level, Symptom, Hint and Needs apply to its failure. An error of the harness ([evidence.OfHarness]) blames
+// nobody, and so stays out of the history.
 type Reporter struct {
 	T   testing.TB
 	Env *testenv.Env
-	// History is nil for checks that are about no single workload.
+	// History receives the results. It is nil for checks that belong to no single workload.
 	History *history.History
-	// Claim returns the text by which KnownBad entries know a check. Nil means the check's Text.
+	// Claim returns the text by which KnownBad entries refer to a check. Nil means the check's Text.
 	Claim func(check.Check) string
 	// RecordName returns a record's name in messages. Nil means its number.
 	RecordName func(history.ID) string
@@ -77,7 +77,7 @@ func (r Reporter) Holds(c check.Check, d time.Duration, probe testenv.Probe) (pa
 	return r.named(c).Holds(r.claim(c), d, watched)
 }
 
-// Within checks that a probe succeeds within a limit. ruling is nil unless the probe calls its Goal.
+// Within checks that a probe succeeds within a limit. Pass a ruling if the probe calls [Ruling.Goal], and otherwise nil.
 func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, probe testenv.Probe) (passed bool) {
 	r.T.Helper()
 	watched, record := r.watch(c, ruling, probe)
@@ -85,8 +85,8 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 	return r.named(c).Within(r.claim(c), limit, watched)
 }
 
-// Faults reports the faults that a workload has injected and healed itself, under one name. Later checks count as
-// after a fault. If they have not taken effect, unproven says why, and the test ends with the verdict environment.
+// Faults reports the faults that a workload has injected and healed itself, under one name. Later checks count as after a
+// fault. If the faults have not taken effect, unproven says why, and the test ends with the verdict environment.
 func (r Reporter) Faults(name string, unproven error) {
 	r.T.Helper()
 	hooks.Of(r.Env).RecordFaults(name, unproven)
@@ -115,7 +115,6 @@ func (r Reporter) named(c check.Check) testenv.NamedCheck {
 	return named
 }
 
-// record appends the result of a check to the history.
 func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	if r.History == nil || evidence.IsOfHarness(err) {
 		return
@@ -131,7 +130,6 @@ func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	r.History.Append(e)
 }
 
-// explain gives an error the symptom, the evidence and the hint of its check.
 func (r Reporter) explain(c check.Check, err error) error {
 	if err == nil || evidence.IsOfHarness(err) {
 		return err
@@ -153,7 +151,8 @@ func (r Reporter) explain(c check.Check, err error) error {
 
 var errNoResult = errors.New("the probe did not return in time")
 
-// watch follows a wait of the Env. Such a wait does not return if it ends the test, so record must be deferred.
+// watch wraps the probe of an Env wait, and returns a function that records the result. Such a wait does not return if it
+// ends the test, so record must be deferred.
 func (r Reporter) watch(c check.Check, ruling *Ruling, probe testenv.Probe) (watched testenv.Probe, record func(passed bool)) {
 	var lastError atomic.Pointer[error]
 	watched = func(ctx context.Context) error {

@@ -51,7 +51,6 @@ func (r Reporter) Describe(result check.Result) error {
 	return result.Err()
 }
 
-// traced adds the events of the first violating record to an error.
 func (r Reporter) traced(result *check.Result, err error) error {
 	if err == nil || result == nil || len(result.Violations) == 0 || result.Violations[0].ID == 0 {
 		return err

@@ -1,5 +1,5 @@
-// Package store has one topic and one group of each broker, as its reference client writes and reads them. The
-// suites' drivers and package numbered share it. No connection passes through the links.
+// Package store accesses one topic and one group through each broker's reference client. The suites' drivers and package
+// numbered share it. No connection passes through the links.
 package store
 
 import (
@@ -14,8 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-// KafkaClient returns a reference client that is closed when the test ends. It is idempotent where the brokers
-// allow that, because its duplicate would hide that a consumer has skipped the other copy.
+// KafkaClient returns a reference client that is closed when the test ends. It is idempotent where the brokers allow
+// that, because a duplicate could hide that a consumer has skipped one of the copies.
 func KafkaClient(env *testenv.Env, k *testenv.Kafka) *reference.Client {
 	client := &reference.Client{Brokers: k.AdminAddresses, Legacy: k.Before(0, 10), Idempotent: !k.Before(0, 11)}
 	env.CloseAtEnd("the reference client", client.Close)

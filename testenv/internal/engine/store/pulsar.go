@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// TokenLife outlasts any test.
+// TokenLife is a token lifetime that outlasts any test.
 const TokenLife = 24 * time.Hour
 
 // PulsarClient returns a reference client that is disconnected when its holder, such as a *testenv.Env, ends.
@@ -38,7 +38,7 @@ func PulsarClient(holder interface{ CloseAtEnd(string, func()) }, p *testenv.Pul
 type Pulsar struct {
 	Broker *testenv.Pulsar
 	Client *reference.Client
-	// Topic is a whole name, such as "persistent://public/default/orders".
+	// Topic is a fully qualified name, such as "persistent://public/default/orders".
 	Topic, Subscription string
 	Partitioned         bool
 	Form                traffic.Form
@@ -120,8 +120,8 @@ func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([
 	return offsets, nil
 }
 
-// Withholds returns a clause if every consumer of the subscription has permits, and the broker has entries that it has not
-// read for them. That is usual for a moment.
+// Withholds returns a description if every consumer of the subscription has permits, and the broker has entries that it
+// has not read for them. Otherwise it returns "". That state is normal if it is brief.
 func (s Pulsar) Withholds(ctx context.Context, partitions int) (string, error) {
 	for p := range partitions {
 		switch withholds, err := s.withholds(ctx, p); {

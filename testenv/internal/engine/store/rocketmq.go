@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// RocketMQServer returns a client of the node behind a client address. A restart may change where that is.
+// RocketMQServer returns a client of the node behind a client address. A restart may change the node's own address.
 func RocketMQServer(r *testenv.RocketMQ, link string) rocketmq.Server {
 	s := rocketmq.Server{Limit: 20 * time.Second}
 	s.Address, _ = r.Bypass(link) // A node that is down has none, and the request fails.
@@ -40,7 +40,8 @@ func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
 	return s.Master(1 + partition/s.Queues), partition % s.Queues
 }
 
-// Append implements workload.Store. On a FIFO topic, a key is a message group, and so is a queue without keys.
+// Append implements workload.Store. On a FIFO topic, the key is the message group. A queue's messages without a key share
+// one group.
 func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
 	messages := make([]rocketmq.Message, len(values))
 	for i, v := range values {
