@@ -71,8 +71,8 @@ func (t *Topic) withholding() string {
 	}
 }
 
-// passing describes how far a consumer has moved past the missing messages.
-type passing struct {
+// overtaking describes how far a consumer has moved past the missing messages.
+type overtaking struct {
 	// messages are the missing ones.
 	messages []check.Placed
 	// isSkipped says that a later message of the same partition was handled, and isCaughtUp that the newest one was.
@@ -85,7 +85,7 @@ type passing struct {
 
 // lookAhead appends a further message to each partition, since a consumer may have skipped all earlier ones, and gives
 // the consumer a moment to handle it.
-func (t *Topic) lookAhead(missing map[history.ID]bool) (p passing) {
+func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	t.report.T.Helper()
 	limit := lookLimit
 	if !t.isReadOnly() {
@@ -101,7 +101,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p passing) {
 		t.env.Note("the reference client: %v", err)
 		return p
 	}
-	look := func(v *check.View) (p passing) {
+	look := func(v *check.View) (p overtaking) {
 		hasGap, handlesNewest := map[int]bool{}, map[int]bool{}
 		p.areRemoved = true
 		for m := range v.Deliverable() {
@@ -124,7 +124,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p passing) {
 
 // hasAcknowledged reports whether the consumer has acknowledged a missing message, on a broker that hides delivered
 // messages. A share group's position shows that. On RocketMQ, only the links do.
-func (t *Topic) hasAcknowledged(p passing) bool {
+func (t *Topic) hasAcknowledged(p overtaking) bool {
 	if t.backend.members != nil {
 		return p.isCommitted
 	}
@@ -140,7 +140,7 @@ func (t *Topic) hasAcknowledged(p passing) bool {
 
 // wasPassedOver reports whether Pulsar has skipped every missing message: it never delivered the message, or did so
 // only on a connection that the fault closed before the acknowledgement.
-func (t *Topic) wasPassedOver(p passing) bool {
+func (t *Topic) wasPassedOver(p overtaking) bool {
 	owners := hooks.Of(t.env)
 	requests, delivered := owners.Leases.Tally().Read(), owners.Leases.Tally().Messages(t.Group)
 	isComplete := len(delivered) > 0 && !requests.Unreadable && !requests.Forgets

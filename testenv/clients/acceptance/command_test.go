@@ -35,8 +35,8 @@ func command(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// says runs the command, requires the exit code, and returns stderr.
-func says(t *testing.T, code int, args ...string) string {
+// runAndRequireExit runs the command, requires the exit code, and returns stderr.
+func runAndRequireExit(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var stderr strings.Builder
 	cmd := command(t, args...)

@@ -48,7 +48,7 @@ func TestAttachRejectsAWrongCommandLine(t *testing.T) {
 		"pulsar -topic orders":          "FAULTGATE_ADMIN",
 		"rocketmq -- true {nameserver}": "unknown placeholder",
 	} {
-		stderr := says(t, exitUsage, strings.Fields(attach+line)...)
+		stderr := runAndRequireExit(t, exitUsage, strings.Fields(attach+line)...)
 		assert.Contains(t, stderr, want, line)
 	}
 }
@@ -64,12 +64,12 @@ func TestAttachDoesNotBlameAFaultForOtherCauses(t *testing.T) {
 		{"reject-reauthentication", "-auth", exitUsage},
 		{"cut", "no client connected to the links", exitOK},
 	} {
-		stderr := says(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
+		stderr := runAndRequireExit(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
 		assert.Contains(t, stderr, tt.says)
 	}
 	startUp(t, attach...)
 	fake.Close()
-	stderr := says(t, exitEnvironment, "heal")
+	stderr := runAndRequireExit(t, exitEnvironment, "heal")
 	assert.Contains(t, stderr, "the attached broker does not respond")
 }
 
@@ -83,7 +83,7 @@ func TestAttachInjectsFaultsInFrontOfASecuredBroker(t *testing.T) {
 	t.Setenv("FAULTGATE_USER", "team")
 	t.Setenv("FAULTGATE_PASSWORD", password)
 	args := []string{"-broker", "kafka", "-attach", fake.ListenAddrs()[0], "-tls", "-auth", "plain", "-topic", "orders"}
-	stderr := says(t, exitEnvironment, append([]string{"up"}, args...)...)
+	stderr := runAndRequireExit(t, exitEnvironment, append([]string{"up"}, args...)...)
 	assert.Contains(t, stderr, "unknown authority")
 
 	t.Setenv("FAULTGATE_CA", caFile)
@@ -105,10 +105,10 @@ func TestAttachInjectsFaultsInFrontOfASecuredBroker(t *testing.T) {
 	defer client.Close()
 	require.NoError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
 
-	says(t, exitOK, "inject", "reset", "-node", "9")
-	stderr = says(t, exitUsage, "inject", "cut", "-node", "3")
+	runAndRequireExit(t, exitOK, "inject", "reset", "-node", "9")
+	stderr = runAndRequireExit(t, exitUsage, "inject", "cut", "-node", "3")
 	assert.Contains(t, stderr, "the nodes are 0, 1, 2, 9")
-	stderr = says(t, exitUsage, "inject", "move-leaders", "orders")
+	stderr = runAndRequireExit(t, exitUsage, "inject", "move-leaders", "orders")
 	assert.Contains(t, stderr, "an attached broker")
 
 	require.NoError(t, process.Process.Signal(syscall.SIGTERM))

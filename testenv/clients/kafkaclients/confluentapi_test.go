@@ -100,7 +100,7 @@ func confluentConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applic
 	})
 	if episode.Pick(s, "group-protocol", "classic", "consumer") == "classic" {
 		set["partition.assignment.strategy"] = episode.Pick(s, "balancer", "range", "roundrobin", "cooperative-sticky")
-	} else if err := confluentServerSide(at); err != nil {
+	} else if err := requireKIP848(at); err != nil {
 		return episode.Consumer{}, err
 	} else {
 		set["group.protocol"], set["group.remote.assignor"] = "consumer", episode.Pick(s, "assignor", "uniform", "range")

@@ -21,9 +21,9 @@ var saramaFeatures = feature.API[kafkatest.Cluster]{
 	Admin: saramaAdmin,
 }
 
-// saramaUntouched returns a configuration with sarama's default protocol version, unless the test or the broker needs
-// another version.
-func saramaUntouched(at kafkatest.Cluster, o feature.Options) *sarama.Config {
+// saramaDefaultVersion returns a configuration with sarama's default protocol version, unless the test or the broker
+// needs another version.
+func saramaDefaultVersion(at kafkatest.Cluster, o feature.Options) *sarama.Config {
 	c := saramaConfig(at)
 	saramaSecure(c, at)
 	if usual := sarama.NewConfig().Version; usual.IsAtLeast(sarama.V0_11_0_0) && c.Version.IsAtLeast(usual) && at.Before(4) && o.Compression == "" {
@@ -84,7 +84,7 @@ var saramaCodecs = map[string]sarama.CompressionCodec{
 }
 
 func saramaProduceRecords(at kafkatest.Cluster, o feature.Options) (feature.Producer, error) {
-	c := saramaUntouched(at, o)
+	c := saramaDefaultVersion(at, o)
 	switch {
 	case o.Compression != "":
 		c.Producer.Compression = saramaCodecs[o.Compression]
@@ -135,7 +135,7 @@ func saramaRecord(m *sarama.ConsumerMessage) feature.Record {
 }
 
 func saramaConsumeRecords(at kafkatest.Cluster, o feature.Options, handle func(feature.Record)) (feature.Consumer, error) {
-	c := saramaUntouched(at, o)
+	c := saramaDefaultVersion(at, o)
 	if !o.DefaultStart {
 		c.Consumer.Offsets.Initial = sarama.OffsetOldest
 	}

@@ -15,19 +15,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// startWithLogin starts RocketMQ with an ACL and a producer in the named instance, and checks that the producer can
-// send.
-func startWithLogin(t *testing.T, env *testenv.Env, instance string) (broker *testenv.RocketMQ, topic string, p rocketmq.Producer) {
+// startWithACL starts RocketMQ with an ACL and a producer in the named instance, and checks that the producer can send.
+func startWithACL(t *testing.T, env *testenv.Env, instance string) (broker *testenv.RocketMQ, topic string, p rocketmq.Producer) {
 	t.Helper()
 	keepLog(env)
 	broker = env.StartRocketMQ(testenv.RocketMQSpec{ACL: true})
 	topic = env.UniqueName("orders")
 	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
-	p, err := startProducer(env, broker, producer.WithInstanceName(instance), login(broker))
+	p, err := startProducer(env, broker, producer.WithInstanceName(instance), withCredentials(broker))
 	require.NoError(t, err)
 	env.CloseAtEnd("the producer", func() { _ = p.Shutdown() })
 	env.Witness("a producer of an instance of its own sends", func(ctx context.Context) error {
-		p, err := startProducer(env, broker, login(broker))
+		p, err := startProducer(env, broker, withCredentials(broker))
 		if err != nil {
 			return err
 		}
@@ -38,9 +37,9 @@ func startWithLogin(t *testing.T, env *testenv.Env, instance string) (broker *te
 	return broker, topic, p
 }
 
-// login returns an option with the broker's current credentials. The client copies them, so a running producer cannot
-// change its credentials.
-func login(broker *testenv.RocketMQ) producer.Option {
+// withCredentials returns an option with the broker's current credentials. The client copies them, so a running producer
+// cannot change its credentials.
+func withCredentials(broker *testenv.RocketMQ) producer.Option {
 	accessKey, secretKey := broker.Credentials()
 	return producer.WithCredentials(primitive.Credentials{AccessKey: accessKey, SecretKey: secretKey})
 }
@@ -69,9 +68,9 @@ var secondProducer = testenv.Case{
 func TestProducerWithNewSecretSendsBesideFormerOne(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, secondProducer)
 	instance := env.UniqueName("instance") // By default, all producers in a process share one instance.
-	broker, topic, _ := startWithLogin(t, env, instance)
+	broker, topic, _ := startWithACL(t, env, instance)
 	env.Inject(broker.ChangeSecret().Lasting())
-	next, err := startProducer(env, broker, producer.WithInstanceName(instance), login(broker))
+	next, err := startProducer(env, broker, producer.WithInstanceName(instance), withCredentials(broker))
 	require.NoError(t, err)
 	env.CloseAtEnd("the next producer", func() { _ = next.Shutdown() })
 	env.Recovers(nextSends, 10*time.Second, sends(next, topic))
@@ -89,7 +88,7 @@ var formerSecret = testenv.Case{
 
 func TestProducerWithFormerSecretReturnsTypedError(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, formerSecret)
-	broker, topic, p := startWithLogin(t, env, env.UniqueName("instance"))
+	broker, topic, p := startWithACL(t, env, env.UniqueName("instance"))
 	env.Inject(broker.ChangeSecret().Lasting())
 	env.Check(typedError, func(ctx context.Context) error {
 		err := sends(p, topic)(ctx)
@@ -110,7 +109,7 @@ var secretRestored = testenv.Case{
 
 func TestProducerSendsAgainOnceItsSecretIsAccepted(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, secretRestored)
-	broker, topic, p := startWithLogin(t, env, env.UniqueName("instance"))
+	broker, topic, p := startWithACL(t, env, env.UniqueName("instance"))
 	changed := env.Inject(broker.ChangeSecret())
 	env.Holds("no send succeeds", 3*time.Second, func(context.Context) error {
 		if sends(p, topic)(env.Context()) == nil {

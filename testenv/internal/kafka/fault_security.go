@@ -27,11 +27,11 @@ func (c *Cluster) admitsClients(ctx context.Context) error {
 		}
 		c.Security.UserAdded.Store(true)
 	}
-	return c.eachLogin(ctx, c.Security.Login(), func(err error) error { return err })
+	return c.authenticateAtEach(ctx, c.Security.Login(), func(err error) error { return err })
 }
 
-// eachLogin authenticates at each running broker, passes the result to seen, and returns seen's first error.
-func (c *Cluster) eachLogin(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
+// authenticateAtEach authenticates at each running broker, passes the result to seen, and returns seen's first error.
+func (c *Cluster) authenticateAtEach(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
 	for _, id := range c.Running() {
 		if err := seen(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
 			return fmt.Errorf("authenticate at kafka-%d: %w", id, err)
@@ -69,7 +69,7 @@ func (c *Cluster) RevokeClientCertificate() fault.Steps {
 			if err := c.onEachThread(ctx, c.Security.Login()); err != nil {
 				return err
 			}
-			return c.eachLogin(ctx, former, func(err error) error {
+			return c.authenticateAtEach(ctx, former, func(err error) error {
 				if err == nil {
 					return errors.New("the former certificate was accepted")
 				}
@@ -117,7 +117,7 @@ func (c *Cluster) showsCertificates(ctx context.Context) error {
 // onEachThread requires a handshake to succeed with each network thread of each broker.
 func (c *Cluster) onEachThread(ctx context.Context, try func(net.Conn) error) error {
 	for range networkThreads {
-		if err := c.eachLogin(ctx, try, func(err error) error { return err }); err != nil {
+		if err := c.authenticateAtEach(ctx, try, func(err error) error { return err }); err != nil {
 			return err
 		}
 	}
@@ -140,10 +140,10 @@ func (c *Cluster) ChangePassword() fault.Steps {
 			return c.restartAll(ctx)
 		},
 		Proof: func(ctx context.Context) error {
-			if err := c.eachLogin(ctx, former, wasNotAdmitted); err != nil {
+			if err := c.authenticateAtEach(ctx, former, expectAuthFailure); err != nil {
 				return err
 			}
-			return c.eachLogin(ctx, c.Security.Login(), func(err error) error { return err })
+			return c.authenticateAtEach(ctx, c.Security.Login(), func(err error) error { return err })
 		},
 	}
 }
@@ -158,7 +158,7 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 			c.userRemoved.Store(true)
 			return c.askController(ctx, kerr.ResourceNotFound, c.Security.RemoveUser)
 		},
-		Proof: func(ctx context.Context) error { return c.eachLogin(ctx, c.Security.Login(), wasNotAdmitted) },
+		Proof: func(ctx context.Context) error { return c.authenticateAtEach(ctx, c.Security.Login(), expectAuthFailure) },
 		Heal: func(ctx context.Context) error {
 			if !c.userRemoved.Load() {
 				return nil
@@ -172,8 +172,8 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 	}
 }
 
-// wasNotAdmitted returns nil if authentication failed because of the credentials.
-func wasNotAdmitted(came error) error {
+// expectAuthFailure returns nil if authentication failed because of the credentials.
+func expectAuthFailure(came error) error {
 	if came == nil {
 		return errors.New("the broker accepted the credentials")
 	}

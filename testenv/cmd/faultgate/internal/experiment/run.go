@@ -62,7 +62,7 @@ func (e *experiment) countToday(db findings.Database, all *results.Report) {
 }
 
 func (e *experiment) countUpgrade(u Upgrade, a *results.Attempt, all *results.Report) {
-	if a.NotTested = u.missedBy(all); a.NotTested != "" {
+	if a.NotTested = u.whyNotApplied(all); a.NotTested != "" {
 		return
 	}
 	for _, r := range split(all) {

@@ -117,8 +117,8 @@ func (u Upgrade) applyTo(set suite.Set) suite.Set {
 	return set
 }
 
-// missedBy returns an explanation if the runs with a verdict did not use the upgraded version, or else "".
-func (u Upgrade) missedBy(r *results.Report) string {
+// whyNotApplied returns an explanation if the runs with a verdict did not use the upgraded version, or else "".
+func (u Upgrade) whyNotApplied(r *results.Report) string {
 	var versions []string
 	for _, c := range r.Cells {
 		version := brokerVersionOf(c)

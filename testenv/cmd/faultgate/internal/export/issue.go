@@ -91,7 +91,7 @@ func (f *Folder) issue(origin Origin) string {
 		fmt.Fprintf(&b, "\nThe stack:\n\n%s\n", escape.CodeBlock("text", strings.TrimSpace(f.stack)))
 	}
 	fmt.Fprintf(&b, "\n## Reproduce\n\n%s\n\n%s\n", f.preparation(origin), escape.CodeBlock("sh", f.command()))
-	fmt.Fprintf(&b, "\n%s\n%s\n\n## Try a fix\n\n%s\n", f.failure, f.calls(origin), f.fixing())
+	fmt.Fprintf(&b, "\n%s\n%s\n\n## Try a fix\n\n%s\n", f.failure, f.calls(origin), f.fixInstructions())
 	if f.finding != nil {
 		fmt.Fprintf(&b, "\nFound by [brokerfault](https://%s) as `%s`. The description and the range are model-labelled.\n",
 			Module, f.finding.ID())
@@ -115,8 +115,8 @@ func (f *Folder) calls(origin Origin) string {
 	return "The client's settings and calls are in " + strings.Join(links, ", ") + "."
 }
 
-// fixing returns instructions for testing a fix.
-func (f *Folder) fixing() string {
+// fixInstructions returns instructions for testing a fix.
+func (f *Folder) fixInstructions() string {
 	if f.finding != nil && f.finding.Product().Module == "" {
 		return "The bug is in the broker. In `bug_test.go`, replace the version after `-broker` with a release or a Docker image that has your fix.\n" +
 			"Then run the test again."

@@ -78,15 +78,15 @@ func (f *Finding) affectsByOrder(version string) Confidence {
 		return Inferred
 	case exact, !fails(i-1) && !fails(i):
 		return Unaffected
-	case inRange, inHistory, fails(i-1) && (fails(i) || f.lasts(tested[i-1], version)):
+	case inRange, inHistory, fails(i-1) && (fails(i) || f.persistsUntil(tested[i-1], version)):
 		return Inferred
 	}
 	return Possible
 }
 
-// lasts reports whether the bug can be assumed to persist from the newest failing version to a later version before
-// Fixed.
-func (f *Finding) lasts(failing, version string) bool {
+// persistsUntil reports whether the bug can be assumed to persist from the newest failing version to a later version
+// before Fixed.
+func (f *Finding) persistsUntil(failing, version string) bool {
 	if f.product.Module == "" { // Brokers maintain several lines, and a fix can reach any of them.
 		return f.Fixed == "" || line(failing) == line(version)
 	}

@@ -40,8 +40,8 @@ type Sighting struct {
 	// Symptom is the reason that the test reported.
 	Symptom string `json:"symptom"`
 
-	// later holds the original JSON if it has unknown fields from a newer faultgate.
-	later json.RawMessage
+	// rawJSON holds the original JSON if it has unknown fields from a newer faultgate.
+	rawJSON json.RawMessage
 }
 
 // UnmarshalJSON keeps unknown fields.
@@ -52,22 +52,22 @@ func (s *Sighting) UnmarshalJSON(text []byte) error {
 	if known.Decode((*fields)(s)) == nil {
 		return nil
 	}
-	s.later = slices.Clone(text)
+	s.rawJSON = slices.Clone(text)
 	return json.Unmarshal(text, (*fields)(s))
 }
 
 // MarshalJSON writes unknown fields back.
 func (s Sighting) MarshalJSON() ([]byte, error) {
-	if s.later != nil {
-		return s.later, nil
+	if s.rawJSON != nil {
+		return s.rawJSON, nil
 	}
 	type fields Sighting
 	return json.Marshal(fields(s))
 }
 
-// place orders sightings by case, versions and runtime. The record keeps only the latest of the sightings that compare
-// equal.
-func place(a, b Sighting) int {
+// compareKeys orders sightings by case, versions and runtime. The record keeps only the latest of the sightings that
+// compare equal.
+func compareKeys(a, b Sighting) int {
 	return cmp.Or(strings.Compare(a.Case, b.Case), strings.Compare(a.ClientVersion, b.ClientVersion),
 		strings.Compare(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.Runtime, b.Runtime))
 }
@@ -94,10 +94,10 @@ func (r Record) With(controls results.Controls, day time.Time, commit string) Re
 	}
 	// Sort the latest sighting first. Within a day, the last one added counts as the latest.
 	slices.Reverse(all)
-	slices.SortStableFunc(all, func(a, b Sighting) int { return cmp.Or(place(a, b), strings.Compare(b.Date, a.Date)) })
+	slices.SortStableFunc(all, func(a, b Sighting) int { return cmp.Or(compareKeys(a, b), strings.Compare(b.Date, a.Date)) })
 	kept := Record{}
 	for i, s := range all {
-		if i == 0 || place(s, all[i-1]) != 0 || s.later != nil {
+		if i == 0 || compareKeys(s, all[i-1]) != 0 || s.rawJSON != nil {
 			kept = append(kept, s)
 		}
 	}
