@@ -15,7 +15,7 @@ func TestStandaloneTestHasTheWholeAdapterAndNoOtherCase(t *testing.T) {
 	}.Source()
 	require.NoError(t, err)
 	for _, want := range []string{
-		`Name: +"bus"`, `Module: "github.com/Shopify/sarama"`, `Transact:`, `KnownGood:`, `<-s.Context\(\).Done\(\)`, `// busPauses `,
+		`Name: +"bus"`, `Module: "github.com/Shopify/sarama"`, `Transact:`, `KnownGood:`, `<-s.Context\(\).Done\(\)`, `// busSetField `,
 		`// TestBus runs one trial .*\nfunc TestBus.*\n\tkafkatest.Trial\(t, busUnderTest\(\), "` + trial,
 	} {
 		assert.Regexp(t, want, string(text))
