@@ -158,7 +158,9 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 			c.userRemoved.Store(true)
 			return c.askController(ctx, kerr.ResourceNotFound, c.Security.RemoveUser)
 		},
-		Proof: func(ctx context.Context) error { return c.authenticateAtEach(ctx, c.Security.Login(), expectAuthFailure) },
+		Proof: func(ctx context.Context) error {
+			return c.authenticateAtEach(ctx, c.Security.Login(), expectAuthFailure)
+		},
 		Heal: func(ctx context.Context) error {
 			if !c.userRemoved.Load() {
 				return nil
