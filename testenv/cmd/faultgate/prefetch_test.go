@@ -117,7 +117,7 @@ func TestPrefetchGoesOnAfterAFailureAndGivesMavensWords(t *testing.T) {
 
 	var out, progress bytes.Buffer
 	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=3.9.9"}, &out, &progress))
-	require.Contains(t, out.String(), "jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: maven: ")
+	require.Regexp(t, "jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: .*maven: .*Could not find artifact", out.String())
 	require.Contains(t, out.String(), "1 of 2 are ready")
 	require.Equal(t, exitUsage, Main([]string{"prefetch", "-broker", "redis=7"}, &out, &progress))
 	t.Setenv("BROKERFAULT_SCALE", "fast")
