@@ -78,7 +78,7 @@ func (c Client) Validate() error {
 	return nil
 }
 
-// Source returns the source of the client's module, or zero if it is unknown.
+// Source returns the release, fork or directory that the client is built from, or zero if unknown.
 func (c Client) Source() pins.Source {
 	if c.Path == "" || c.Validate() != nil {
 		return pins.Source{}
@@ -103,7 +103,7 @@ func (c Client) cachedVersion() string {
 	return version
 }
 
-// Under returns the broker's client modules that a wrapper imports, directly or not. An empty broker means any.
+// Under returns the client modules for a broker that the wrapper c imports, directly or not. An empty broker means any.
 func (c Client) Under(broker string) []pins.Dependency {
 	if _, isLibrary := library.Of(c.Path); c.Path == "" || isLibrary {
 		return nil
@@ -154,8 +154,7 @@ func (c Client) build(broker string) (pins.Build, error) {
 	return b, err
 }
 
-// Library returns the client library for a broker that the client wraps, if there is exactly one. Otherwise it returns
-// the client itself.
+// Library returns the library that c wraps for this broker, if there is exactly one. Otherwise it returns c itself.
 func (c Client) Library(broker string) pins.Dependency {
 	if under := withoutHelpers(c.Under(broker)); len(under) == 1 {
 		return under[0]

@@ -93,7 +93,6 @@ func withoutVariant(path string) string {
 	return path
 }
 
-// moduleOf returns the module that contains a package or module path, or "".
 func (g graph) moduleOf(path string) string {
 	found := ""
 	for module := range g.sources {
@@ -111,8 +110,8 @@ func (g graph) below(path string) []string {
 	})
 }
 
-// reach returns the modules of the packages and of their transitive imports, sorted. It does not follow imports of
-// brokerfault.
+// reach returns the modules of the packages and of their transitive imports, sorted. It does not enter brokerfault's
+// packages.
 func (g graph) reach(packages []string) []string {
 	seen, modules := map[string]bool{}, map[string]bool{}
 	for next := slices.Clone(packages); len(next) > 0; next = next[1:] {

@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// origin holds the test's module, and the services and the baseline that its versions are compared with.
+// origin holds the test's module and what its versions are compared with: the services and the last commit.
 type origin struct {
 	// module is nil if there is nothing to compare.
 	module   *pins.Module

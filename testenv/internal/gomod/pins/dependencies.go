@@ -25,7 +25,7 @@ func DropDependencies(f *modfile.File) {
 	f.Cleanup()
 }
 
-// PinDependencies replaces the pins of the modules that the clients import. It returns the directives, as "OLD => NEW".
+// PinDependencies rewrites the replace directives for the clients' imported modules. It returns them as "OLD => NEW".
 func (m *Module) PinDependencies(all []Dependency) (written []string, err error) {
 	DropDependencies(m.file)
 	for _, d := range all {

@@ -1,5 +1,5 @@
-// Package pins finds the service that a tests module belongs to, and the client versions that the service
-// is built with. A tests module requires brokerfault, which raises those versions unless they are pinned.
+// Package pins finds the service that a tests module (a separate module for its cases) belongs to, and the service's
+// client versions. A tests module requires brokerfault, which raises those versions unless replace directives pin them.
 package pins
 
 import (

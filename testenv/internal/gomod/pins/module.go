@@ -37,8 +37,7 @@ func (m *Module) File() *modfile.File { return m.file }
 // The zero value means that the module is not used.
 type Source struct{ Version, Fork, Dir string }
 
-// Release returns the source of a module that is built from the given version of from, which is the module itself or a
-// fork.
+// Release returns the Source for a version of from, which is either module itself or a fork.
 func Release(module, from, version string) Source {
 	if from == module {
 		return Source{Version: version}
@@ -133,8 +132,8 @@ func (m *Module) requirements() []string {
 
 func (m *Module) dependsOn(other *Module) bool { return m.required(other.Path) != "" }
 
-// PartOf reports whether a module or package is the given client, one of its carriers, or a module below its
-// path, as kadm is for franz-go.
+// PartOf reports whether a module or package is the given client, one of its [library.Library.Carriers], or a module
+// below its path, as kadm is for franz-go.
 func PartOf(path, client string) bool {
 	l, _ := library.Of(client)
 	return Within(path, client) || slices.Contains(l.Carriers, path)

@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
-// Dependency is a module with its source.
+// Dependency is a module and the release, fork or directory that it is built from.
 type Dependency struct {
 	Module string
 	Source Source
@@ -53,7 +53,6 @@ func (m *Module) RequireHarness(from Source) error {
 	return m.save()
 }
 
-// replace adds a replace directive, and returns it as "OLD => NEW".
 func (m *Module) replace(d Dependency) string {
 	to := m.target(d)
 	_ = m.file.AddReplace(d.Module, "", to.Path, to.Version) // It never fails.

@@ -89,7 +89,6 @@ func (b Build) selectedByGo(chosen []string) []string {
 	})
 }
 
-// libraryName returns the name of the build's library for faultgate new, or a placeholder.
 func (b Build) libraryName() string {
 	for _, client := range b.Clients {
 		if _, ok := library.Of(client); ok {

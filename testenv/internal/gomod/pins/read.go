@@ -28,7 +28,7 @@ func Load(dir string) (*Module, error) {
 	return reader{tests: dir}.load(dir)
 }
 
-// reader reads module files on behalf of the tests module in a directory.
+// reader reads go.mod and go.work files for the tests module, whose directory is tests.
 type reader struct {
 	tests string
 	// committed, if it is not nil, reads the last commit in place of the working tree.
@@ -113,7 +113,6 @@ func (r reader) gowork(dir string) (*modfile.WorkFile, error) {
 	}
 }
 
-// resolve returns the absolute form of a directory named in a go.mod or go.work.
 func resolve(in *modfile.FileSyntax, dir string) string {
 	if filepath.IsAbs(dir) {
 		return filepath.Clean(dir)

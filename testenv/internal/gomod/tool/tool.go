@@ -31,8 +31,8 @@ func command(ctx context.Context, name string, env, args []string) *exec.Cmd {
 	return cmd
 }
 
-// Output runs a command of this package, and returns its standard output without the last newline. The error names the
-// subcommand, and includes its standard error.
+// Output runs a command from [Go] or [Git], and returns its standard output without the last newline. The error
+// includes the subcommand and its standard error.
 func Output(cmd *exec.Cmd) (string, error) {
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

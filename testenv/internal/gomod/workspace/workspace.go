@@ -112,8 +112,8 @@ type Directory struct {
 	Path string
 }
 
-// Relocate returns the text of the go.work or go.mod at path with its directories replaced by
-// those that to returns. If to returns an empty string, the line is removed.
+// Relocate returns the text of the go.work or go.mod at path, with each directory d replaced by to(d). If that is
+// empty, the line is removed.
 func Relocate(path string, text []byte, to func(Directory) (string, error)) ([]byte, error) {
 	// Parse leniently, because a newer go command may support more directives. The syntax tree still contains all
 	// lines.

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Step names the versions of a run.
+// Step says which versions a run uses: the current ones, an upgraded client or an upgraded broker.
 type Step string
 
 // The steps of an experiment.
@@ -94,8 +94,8 @@ func isReproduced(today results.Attempt) bool {
 	return today.Failed >= flakyFailures || today.Passed == 0 && today.Failed >= steadyFailures
 }
 
-// PassesNeeded returns how many consecutive runs an upgrade must pass. The attempt today must have reproduced the
-// failure.
+// PassesNeeded returns how many consecutive runs an upgrade must pass. The argument counts the runs with the current
+// versions, which must have reproduced the failure.
 func PassesNeeded(today results.Attempt) int {
 	if today.Passed == 0 {
 		return steadyPasses

@@ -87,7 +87,7 @@ func identify(f evidence.FailedCheck) string {
 	return f.Check
 }
 
-// count adds a run to an attempt. f is the zero value until a run has failed.
+// count adds a run to an attempt's counts, by comparing it with f. f is zero until a run has failed.
 func (f failure) count(a *results.Attempt, r *results.Report) {
 	var checks []string
 	for _, c := range seq.Filter(r.Cells, hasFailed) {

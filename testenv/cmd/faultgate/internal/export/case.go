@@ -98,7 +98,7 @@ func client(t *testing.T) string {
 {{- end}}
 `))
 
-// caseRun is a run of faultgate that shows a bug.
+// caseRun is the faultgate command that the generated test runs.
 type caseRun struct {
 	// Command is "run" or "explore". Its Arguments do not name the client.
 	Command   string

@@ -45,7 +45,7 @@ func (c *choices) value(name string) string {
 	return seq.Find(c.plan.Settings, func(s schedule.Setting) bool { return s.Name == name }).Value
 }
 
-// Is reports whether a setting has a value.
+// Is reports whether the named setting equals value.
 func (c *choices) Is(name, value string) bool { return c.Choice(name, value, "true") != "" }
 
 // Choice takes pairs of a value and its Go code. It returns the code for the setting's value, or "".
@@ -94,5 +94,6 @@ func (c *choices) Has(call string) bool {
 	return c.plan.Has(call)
 }
 
-// Checks reports whether the bug fails a check, in which case the test must declare the promise that enables it.
+// Checks reports whether the bug fails the check with this ID. The test must then declare the client guarantee that
+// enables the check.
 func (c *choices) Checks(id string) bool { return slices.Contains(c.checks, id) }

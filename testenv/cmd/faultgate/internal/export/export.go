@@ -33,7 +33,7 @@ import (
 // Module is the path of brokerfault's module.
 const Module = "github.com/brokerfault/brokerfault"
 
-// Form is the kind of a folder's test.
+// Form says how a folder's test reproduces the bug.
 type Form string
 
 // The forms, the smallest first.
@@ -43,7 +43,7 @@ const (
 	Case       Form = "case"
 )
 
-// Folder is a bug that is ready to be written. Its texts are Markdown.
+// Folder holds a bug's test and issue text before they are written. Its texts are Markdown.
 type Folder struct {
 	Form Form
 	// Name is the default name of its directory.
@@ -62,11 +62,10 @@ type Folder struct {
 	client module.Version
 	// broker is "Kafka", "Pulsar" or "RocketMQ".
 	broker, brokerVersion string
-	// shownBy is the case that the form Case runs.
+	// shownBy is the case that the test runs if Form is Case.
 	shownBy findings.Case
 	// rare means that a single run of a Program may pass.
-	rare bool
-	// source is the text of bug_test.go.
+	rare   bool
 	source string
 }
 
@@ -75,7 +74,7 @@ const (
 	loopFailure = "Nothing can stop the loop, so brokerfault ends the test with a panic that shows the loop's stack."
 )
 
-// OfFinding returns the folder of a known bug, with the newest version that has shown it.
+// OfFinding returns the folder of a known bug, for the newest version that reproduces it.
 func OfFinding(f *findings.Finding) (*Folder, error) {
 	if !f.Reproduced() {
 		return nil, fmt.Errorf("%s was not reproduced, so it has no test; it is reported at %s", f.ID(), f.Reports[0])
@@ -206,7 +205,7 @@ func (f *Folder) describeLoop(failure Failure) {
 	}
 }
 
-// explaining returns the finding of an episode's failure, or nil.
+// explaining returns the known bug that explains a failed episode, or nil.
 func explaining(p *findings.Product, f Failure) *findings.Finding {
 	return seq.Find(p.Findings, func(known *findings.Finding) bool {
 		explains := func(failed evidence.FailedCheck) bool { return known.Episode.Explains(failed, f.Trial()) }

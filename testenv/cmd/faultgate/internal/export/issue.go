@@ -115,7 +115,6 @@ func (f *Folder) calls(origin Origin) string {
 	return "The client's settings and calls are in " + strings.Join(links, ", ") + "."
 }
 
-// fixInstructions returns instructions for testing a fix.
 func (f *Folder) fixInstructions() string {
 	if f.finding != nil && f.finding.Product().Module == "" {
 		return "The bug is in the broker. In `bug_test.go`, replace the version after `-broker` with a release or a Docker image that has your fix.\n" +

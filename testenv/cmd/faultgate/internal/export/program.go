@@ -25,14 +25,14 @@ import (
 //go:embed programs/*.tmpl
 var programs embed.FS
 
-// constructors maps each kind of schedule to its episode.API field and signature.
 var constructors = map[schedule.Kind]struct{ field, signature string }{
 	schedule.Producer:     {"Producer", "s episode.Setup) (episode.Producer, error)"},
 	schedule.Transactions: {"Transactor", "s episode.Setup) (episode.Producer, error)"},
 	schedule.Consumer:     {"Consumer", "s episode.Setup, app episode.Application) (episode.Consumer, error)"},
 }
 
-// replayTest takes the steps, suite, module, symbol, field, schedule, signature, body and name.
+// replayTest is the format of a test. Its arguments are the steps, suite, module, symbol, field, schedule, signature,
+// body and name.
 const replayTest = `
 // TestBug creates the client many times, and makes these calls and faults with each:
 //

@@ -23,8 +23,8 @@ const (
 	Inferred Confidence = "inferred"
 	// Reported means that the product's history shows the bug in this version. It was not reproduced.
 	Reported Confidence = "reported"
-	// Possible means that the version lies beyond an uncertain end of the bug's range, or is a commit near which the
-	// bug was introduced or fixed.
+	// Possible means that the version lies beyond an uncertain end of the bug's range, or is a commit close to the one
+	// that introduced or fixed the bug.
 	Possible Confidence = "possible"
 )
 
@@ -110,8 +110,8 @@ func (f *Finding) FixFor(version string) string {
 	return cmp.Or(seq.Find(f.Backports, func(backport string) bool { return line(backport) == line(version) }), f.Fixed)
 }
 
-// On returns a client bug as it applies on one broker version, or nil if it does not occur there. An empty version
-// means any broker.
+// On returns the finding of a client bug, narrowed to one broker version, or nil if the bug does not occur there. An
+// empty version means any broker.
 func (f *Finding) On(broker string) *Finding {
 	if broker != "" && !f.Brokers.contains(broker) {
 		return nil
@@ -139,7 +139,7 @@ func before(version, bound string) bool { return bound != "" && results.ByVersio
 // SameLine reports whether two releases of a broker differ only in their last number.
 func SameLine(a, b string) bool { return line(a) == line(b) }
 
-// line returns "3.0." for 3.0.2.
+// line returns a version's release line: "3.0." for 3.0.2.
 func line(version string) string { return version[:strings.LastIndex(version, ".")+1] }
 
 // firstFixed returns the oldest passing release that is newer than all failing versions, if any.

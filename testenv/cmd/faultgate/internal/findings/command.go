@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Command returns the shell command that reproduces the bug with the newest failing version. It is empty
-// for a reported bug.
+// Command returns the shell command that reproduces the bug with the newest failing version, or "" for an unreproduced
+// bug.
 func (f *Finding) Command() string {
 	if !f.Reproduced() {
 		return ""

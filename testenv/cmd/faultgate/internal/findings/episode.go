@@ -16,12 +16,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// Episode describes how a client bug appears in episodes.
+// Episode describes how a client bug appears in episodes, which are generated sequences of calls and faults.
 type Episode struct {
 	// Schedule reproduces the bug with the library's adapter, and faultgate controls replays it. It is empty if only
 	// random episodes have shown the bug.
 	Schedule string
-	// Broker is the broker's version, unless it is the default.
+	// Broker is the broker's version. Empty means the default version.
 	Broker string
 	// Fails lists the client versions that showed the bug, and Passes the versions that passed the schedule.
 	Fails, Passes []string
@@ -37,11 +37,11 @@ type Episode struct {
 	Rate string
 }
 
-// Failure describes failures of episodes.
+// Failure is a pattern that matches failed episodes.
 type Failure struct {
 	// Checks lists the IDs of the checks that may fail.
 	Checks []string
-	// Crash replaces Checks for a bug that ends the process. Such a failure is never tolerated.
+	// Crash is set, and Checks is empty, if the bug ends the process. Such a failure is never tolerated.
 	Crash bool
 	// Cause and Schedule are regular expressions that match part of the failure's printed cause and schedule. A leading
 	// ^ anchors the whole expression. An empty expression matches anything.
@@ -83,7 +83,7 @@ func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
 	})
 }
 
-// Exploration returns the case that runs the episodes of a client's adapter.
+// Exploration returns the name of the case that runs the client's episodes.
 func (p *Product) Exploration() string {
 	l, _ := library.Of(p.Module)
 	if l.Package == "" {
@@ -92,7 +92,6 @@ func (p *Product) Exploration() string {
 	return path.Join(l.Package, sweep.Explore, p.Name)
 }
 
-// asCase returns the episode's tested versions as a Case.
 func (e *Episode) asCase(p *Product) Case {
 	c := Case{Name: path.Join(p.Exploration(), e.Schedule), Client: p.Module}
 	for _, v := range e.Fails {

@@ -52,7 +52,7 @@ type Finding struct {
 	// Cases names the cases that list the bug in KnownBad. The first name is the finding's ID, and that case determines
 	// which versions pass.
 	Cases []string
-	// Seen is a run in which a conformance claim showed the bug, whether or not the claim lists it.
+	// Seen is a run in which a conformance case showed the bug, whether or not the case lists it.
 	Seen *Sighting
 	// Episode is how the bug shows in episodes, or nil.
 	Episode *Episode
@@ -115,7 +115,7 @@ func (f *Finding) ShownBy() []string {
 	return append(slices.Clip(f.Cases), f.Seen.Case)
 }
 
-// Stalls filters [Finding.ShownBy]. It keeps the cases written for the bug, and the conformance claims that the bug
+// Stalls returns a subset of [Finding.ShownBy]: the cases written for the bug, and the conformance cases that the bug
 // usually stalls until a deadline. It returns nil if the bug depends on the broker's version.
 func (f *Finding) Stalls() []string {
 	if f.Brokers != (Span{}) {
@@ -132,7 +132,7 @@ func (f *Finding) Stalls() []string {
 type Sighting struct {
 	// Case has the form PACKAGE/CLAIM/CLIENT.
 	Case string
-	// With is the client's version, and Broker the broker's, unless it is the default.
+	// With is the client's version. Broker is the broker's version, or empty for the default.
 	With, Broker string
 	Check        string
 	Symptom      evidence.Symptom

@@ -50,7 +50,7 @@ func Load() (Database, error) {
 	return With(cases)
 }
 
-// With returns the embedded findings, linked to the given cases.
+// With is like [Load], with the given cases instead of cases.json.
 func With(cases []Case) (Database, error) {
 	reproduced, err := reproducedText()
 	if err != nil {

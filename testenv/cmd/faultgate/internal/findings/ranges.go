@@ -22,7 +22,6 @@ func (s Span) contains(version string) bool {
 	return !before(version, s.From) && (s.Before == "" || before(version, s.Before))
 }
 
-// isOneRelease reports whether Before is the patch release that follows From.
 func (s Span) isOneRelease() bool {
 	patch, err := strconv.Atoi(strings.TrimPrefix(s.From, line(s.From)))
 	return err == nil && s.Before == line(s.From)+strconv.Itoa(patch+1)
@@ -149,7 +148,7 @@ func (f *Finding) brokerEdges() []string {
 	return slices.SortedFunc(slices.Values(slices.DeleteFunc(edges, func(v string) bool { return v == "" })), results.ByVersion)
 }
 
-// isEdge reports whether runs confirm that the release at inside fails and the one at outside passes.
+// isEdge reports whether runs confirm that the release at index inside fails and the one at index outside passes.
 func (f *Finding) isEdge(inside, outside int) bool {
 	releases := f.product.releases
 	passes := outside < 0 || outside >= len(releases) || slices.Contains(f.passing(), releases[outside])

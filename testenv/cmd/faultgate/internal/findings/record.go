@@ -26,7 +26,7 @@ type Case struct {
 	KnownGood []results.Combination `json:"known_good,omitempty"`
 }
 
-// Record returns the cases of a catalogue that list any version.
+// Record returns a catalogue's cases that list known-bad or known-good versions.
 func Record(catalogue results.Catalogue) []Case {
 	var cases []Case
 	for _, e := range catalogue {

@@ -25,11 +25,11 @@ type CheckCount struct {
 	// baseAsBad counts the base runs that have this failure or a worse one in the same check. It also counts the base
 	// runs that ended with another failure after fewer replays of a schedule than the head needed to show this one.
 	baseAsBad int
-	// sometimes reports whether the base is listed as failing this check intermittently.
+	// sometimes reports whether the base is known to fail this check intermittently.
 	sometimes bool
-	// predicted reports whether the failure is listed only for the head, and occurs in every run of the head.
+	// predicted reports whether the failure is known-bad only for the head, and occurs in every head run.
 	predicted bool
-	// shared reports whether a [SharedBug] can explain the failure.
+	// shared reports whether a known intermittent bug of both versions, a [SharedBug], can explain the failure.
 	shared bool
 	// followsShared reports whether the failure is a consequence of a failure that the base also has, and adds no new
 	// symptom.
@@ -41,7 +41,7 @@ func (n CheckCount) String() string {
 	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.example.Label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
 }
 
-// listsSometimes reports whether the run's versions are listed as having this failure intermittently.
+// listsSometimes reports whether the run's versions are known to have this failure intermittently.
 func listsSometimes(c *results.Cell, f evidence.FailedCheck) bool {
 	return c.Sometimes != "" && (c.Sometimes == f.Check || evidence.FailsAt(c.Sometimes, f.Claim, f.Reason)) ||
 		c.Has(func(own evidence.FailedCheck) bool { return own.Sometimes && sameFailure(own, f) })
@@ -56,7 +56,6 @@ func sameFailure(a, b evidence.FailedCheck) bool {
 	return a.Check == b.Check && a.Symptom == b.Symptom
 }
 
-// countChecks returns a count for each distinct failure of either side.
 func countChecks(base, head []*results.Cell) []CheckCount {
 	var distinct []evidence.FailedCheck
 	for run, c := range slices.Concat(head, base) {

@@ -19,7 +19,7 @@ const (
 	Slower      Kind = "slower"
 	Unchanged   Kind = "unchanged"
 	Environment Kind = "environment"
-	// NotRun is a case that neither side can run here, such as a full disk without containers.
+	// NotRun is a case that neither base nor head can run here, such as a full-disk case without containers.
 	NotRun Kind = "not run"
 	// NotTested is a case that fails before its fault in the same way on both sides, although its broker is healthy.
 	NotTested Kind = "not tested"
@@ -59,7 +59,7 @@ type Change struct {
 	// BaseRuns and HeadRuns count the runs on each side.
 	BaseRuns Runs `json:"base_runs"`
 	HeadRuns Runs `json:"head_runs"`
-	// Checks are the failures of both sides, counted.
+	// Checks counts each distinct failure on both sides.
 	Checks []CheckCount `json:"checks,omitempty"`
 	// FailsOnBoth marks an unchanged case that failed on both sides, and Flaky one that failed on one side, too rarely
 	// to count.
@@ -70,12 +70,9 @@ type Change struct {
 	Optional bool `json:"optional,omitempty"`
 
 	// showsKnownBug reports whether the case reproduces a known bug that only the head has.
-	showsKnownBug bool
-	// listedForBoth reports whether the case is one of [Policy.ListedForBoth].
-	listedForBoth bool
-	// forked is [Policy.Forked].
-	forked bool
-	// uncompiledOnBase reports whether the package of the case does not compile on base.
+	showsKnownBug    bool
+	listedForBoth    bool
+	forked           bool
 	uncompiledOnBase bool
 }
 
@@ -111,7 +108,7 @@ type Comparison struct {
 	Needs Needs `json:"-"`
 
 	interrupted, own bool
-	// tentative are the cases with a trait that seems to differ, and needs repeats.
+	// tentative names the cases to repeat because a trait (an observed behavior) seems to differ.
 	tentative []string
 }
 
@@ -266,7 +263,8 @@ func (ch *Change) baseAlwaysPanics() bool {
 	})
 }
 
-// failsInOwnCode reports whether both sides failed outside any wait, which says nothing about the client.
+// failsInOwnCode reports whether both sides failed in the test's own code, outside any wait, which says nothing about
+// the client.
 func (ch *Change) failsInOwnCode() bool {
 	return seq.All([]*results.Cell{ch.Base, ch.Head}, func(c *results.Cell) bool {
 		return len(c.FailedChecks) == 0 && (c.ReasonKind == evidence.Asserted || c.ReasonKind == evidence.Panicked)
@@ -333,7 +331,7 @@ func (c *Comparison) has(kind Kind) bool {
 	return slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == kind })
 }
 
-// Undecided reports whether the change prevents the decision "allow" without causing the decision "block".
+// Undecided reports whether this result is inconclusive, so that it prevents "allow" but does not cause "block".
 func (ch Change) Undecided() bool {
 	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost() && !ch.Optional
 }

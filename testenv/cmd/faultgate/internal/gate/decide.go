@@ -1,4 +1,5 @@
-// Package gate has the rules that compare the results of a base and a head. They are pure functions.
+// Package gate compares the test results of two sides: the versions before a change (the base) and after it (the head).
+// Its rules are pure functions.
 package gate
 
 import (
@@ -8,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Results is what a comparison has run so far.
+// Results holds a comparison's results up to now.
 type Results struct {
 	Base, Head *results.Report
 	// Ended reports whether there will be no further runs. Stopped reports whether that is because of a regression,
@@ -28,17 +29,17 @@ type Policy struct {
 	Base, Head, Subject string
 	// Quick lets a case pass without a run on the base, unless [results.Cell.NeedsBase] requires one.
 	Quick bool
-	// Own reports whether the cases are the user's.
+	// Own reports whether the user wrote the cases.
 	Own bool
 	// Strict and Known are copied to the [Comparison].
 	Strict bool
 	Known  Known
-	// Shared are the intermittent data bugs of both sides.
+	// Shared lists the known intermittent data bugs that both sides have.
 	Shared []SharedBug
-	// ListedForBoth holds the cases whose failures are listed for both sides. These failures need no repeats, and no
-	// run on the base if the bug is open.
+	// ListedForBoth holds the cases that are known to fail on both sides. These failures need no repeats, and no run on
+	// the base if the bug is open.
 	ListedForBoth map[string]bool
-	// ListedForHead has the cases that are listed as always failing with the head, and not with the base.
+	// ListedForHead holds the cases known to fail always with the head, and not with the base.
 	ListedForHead map[string]bool
 	// AddedBugs holds the cases that reproduce the known bugs that only the head has.
 	AddedBugs []string

@@ -52,13 +52,13 @@ func (c *Comparison) hasDifference(ch Change, name string) bool {
 	return slices.ContainsFunc(c.Differences, func(d Difference) bool { return d.Client == ch.Head.Client && d.Name == name })
 }
 
-// bound returns the limit that the trial's schedule sets, or the zero value if the trial is not a schedule.
+// bound returns the cost limit in the trial's schedule, or zero if the trial is not a schedule.
 func (ch Change) bound() schedule.Bound {
 	plan, _ := schedule.Parse(ch.Trial())
 	return plan.Bound
 }
 
-// boundsCost reports whether the change's schedule limits something other than the failures of a check.
+// boundsCost reports whether the trial's schedule limits a cost other than a check's failure count.
 func (ch Change) boundsCost() bool {
 	cost := ch.bound().Cost
 	return cost != "" && !strings.HasSuffix(cost, costs.Failures)
@@ -118,14 +118,14 @@ func (c *Comparison) excuseOtherReleases(brokers []string) {
 // long.
 const slowerBy = 1000
 
-// Slowdown is a wait that recovers more slowly on head.
+// Slowdown is a wait for recovery that takes longer on the head.
 type Slowdown struct {
 	// Wait is the label of the wait, or empty if the test did not report it.
 	Wait       string
 	Base, Head evidence.Recovery
 }
 
-// Slowdown returns the wait that slowed down most, or nil. The slowest run of each side counts.
+// Slowdown returns the wait that slowed down most, or nil. It compares each side's slowest run.
 func (ch Change) Slowdown() *Slowdown {
 	named := seq.All(slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()), func(c *results.Cell) bool {
 		return c.Recoveries != nil

@@ -31,8 +31,8 @@ func (ch *Change) failNewHangs() {
 	}
 }
 
-// endBetterThan reports whether every run is clearly free of a call's hang or panic. A call that takes more than half
-// as long as the hang may only have been lucky.
+// endBetterThan reports whether every run is clearly free of the hang or panic that bad describes. A call that takes
+// more than half as long as the hang may only have been lucky.
 func (r Runs) endBetterThan(bad evidence.Trait) bool {
 	client, _, _ := strings.Cut(bad.Name, evidence.CallSeparator)
 	isBetter := func(t evidence.Trait) bool {

@@ -16,8 +16,8 @@ func (c *Comparison) Title() string {
 	return c.Decision() + ": " + cmp.Or(c.Subject, c.Base+" → "+c.Head)
 }
 
-// Remarks returns a line for what a time limit left out, for the changed functions that were run, for each untested
-// client, package and case, and for the libraries under each wrapper.
+// Remarks returns a report's notes, one per line: what a time limit left out, which changed functions ran, each
+// untested client, package and case, and the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
 	if c.Limit != nil {
@@ -54,12 +54,12 @@ func (c *Comparison) Remarks() []string {
 	return lines
 }
 
-// Notable reports whether reports explain the change in full.
+// Notable reports whether the change deserves a full explanation in reports.
 func (ch Change) Notable() bool {
 	return ch.Urgent() || ch.Flaky || ch.FailsOnBoth && !ch.headFailsAsListed()
 }
 
-// Urgent reports whether even the shortest report explains the change.
+// Urgent reports whether even the shortest report must explain the change.
 func (ch Change) Urgent() bool {
 	return ch.Kind == Regressed || ch.Kind == SeenOnce || ch.Optional || ch.Undecided()
 }
@@ -77,8 +77,7 @@ func (ch Change) Label() Kind {
 	return ch.Kind
 }
 
-// Reason returns the head's reason, or else the base's. If one side has no verdict, that side's reason takes
-// precedence.
+// Reason explains the outcome with the head's reason, or else the base's. A side without a verdict takes precedence.
 func (ch Change) Reason() string {
 	switch n := ch.heaviest(); {
 	case (ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == SeenOnce) && n.example.Reason != "":

@@ -30,7 +30,7 @@ const (
 	maxRepeatedFaults = 3
 )
 
-// suspect is a trait of a family that is worse in all runs of one case so far.
+// suspect is a trait (an observed behavior) that has been worse in every head run of one case.
 type suspect struct {
 	Change
 	// trait identifies the trait across cases, and name is its display name.
@@ -41,7 +41,7 @@ type suspect struct {
 	isCertain bool
 }
 
-// compareFamilies lists at most one difference for each client and family of traits.
+// compareFamilies adds at most one difference for each client and family of related traits.
 func (c *Comparison) compareFamilies(paired []Change) {
 	for _, client := range seq.Set(seq.Map(paired, func(ch Change) string { return ch.Head.Client })) {
 		own := seq.Filter(paired, func(ch Change) bool { return ch.Head.Client == client && ch.Base.Holds() && ch.Head.Holds() })
@@ -86,13 +86,13 @@ func (ch Change) runs() int { return min(len(ch.BaseRuns.verdicts()), len(ch.Hea
 
 func (ch Change) hasFault() bool { return !ch.Head.IsFaultless() }
 
-// family returns the first run's traits that belong to the given families. Any trait that is worse in every run is
-// among them.
+// family returns the first run's traits in the given families. One run suffices, because only traits that are worse in
+// every run matter.
 func (r Runs) family(families ...evidence.Family) []evidence.Trait {
 	return seq.Filter(r.verdicts()[0].Traits, func(t evidence.Trait) bool { return slices.Contains(families, t.Family) })
 }
 
-// haveCounts reports whether the runs recorded counts. Earlier releases of brokerfault record none.
+// haveCounts reports whether the runs counted requests and log lines. Earlier releases of brokerfault do not.
 func (r Runs) haveCounts() bool { return len(r.verdicts()) > 0 && len(r.family(evidence.Duration)) > 0 }
 
 // counts returns a trait's count in each run, and its rate per second.

@@ -46,7 +46,8 @@ func (b KnownBug) String() string {
 // single failure of its kind says nothing about the upgrade.
 type SharedBug struct{ Client, Check string }
 
-// markShared marks the failures of data checks that have the same component as a shared bug, such as "topic".
+// markShared marks the data failures that a shared bug may explain: their check IDs have the same prefix, such as
+// "topic".
 func (ch *Change) markShared(bugs []SharedBug) {
 	for i, n := range ch.Checks {
 		ch.Checks[i].shared = ch.Head != nil && n.Symptom.Conclusive() && n.Symptom != evidence.Panic &&

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Limit is a time limit, and the cases that it is spent on.
+// Limit is a comparison's time limit, with the cases to run within it.
 type Limit struct {
 	Within time.Duration
 	Groups []Group

@@ -16,7 +16,7 @@ const (
 	// minEarlyFailures is how often each side must fail before the fault for a case to count as not tested. A busy machine
 	// can cause a single failure.
 	minEarlyFailures = 2
-	// reasonWords is how many words of two reasons are compared.
+	// reasonWords is how many words of two failure messages are compared.
 	reasonWords = 100
 )
 
@@ -81,7 +81,7 @@ type Uncompiled struct {
 	// Base and Head have the compiler's errors on that side. They are empty if there are none.
 	Base string `json:"base,omitempty"`
 	Head string `json:"head,omitempty"`
-	// Required means that the comparison cannot allow without the package.
+	// Required means that the decision cannot be "allow" without the package.
 	Required bool `json:"required,omitempty"`
 }
 
@@ -93,7 +93,7 @@ func (u Uncompiled) Summary() string {
 	return "not tested: " + u.Package
 }
 
-// Reason names the sides and the first error.
+// Reason says which sides do not compile, and gives the first error.
 func (u Uncompiled) Reason() string {
 	sides := "either side"
 	switch {

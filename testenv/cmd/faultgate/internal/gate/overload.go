@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// overloaded is the kind of reason of a run whose failure a comparison disregards.
+// overloaded marks a failed run that is disregarded because the machine was busy.
 const overloaded evidence.ReasonKind = "overloaded"
 
 // A fault is overlong if it takes this many times as long as in the fastest run of its case, plus the slack.
@@ -25,14 +25,15 @@ func mayBeOverloaded(c *results.Cell) bool {
 	return c.Verdict == evidence.Environment && slices.Contains(kinds, c.ReasonKind)
 }
 
-// needsRetry reports whether a busy machine may explain all runs of a side, and they are too few to give up.
+// needsRetry reports whether a busy machine may explain why no run of a side has a verdict, and there are too few runs
+// to give up.
 func (r Runs) needsRetry() bool {
 	return r.All > 0 && r.All < confirmations && seq.All(r.cells, mayBeOverloaded)
 }
 
-// discardOverloaded discards the verdicts of failed runs with an overlong fault, because these runs did not follow the
-// scenario that the checks assume. If a side keeps failing that way, or the other side fails in the same way, the
-// client is the cause, and the verdicts are kept.
+// discardOverloaded discards the verdicts of failed runs whose fault lasted far too long, because these runs did not
+// follow the scenario that the checks assume. If a side keeps failing that way, or the other side fails in the same
+// way, the client is the cause, and the verdicts are kept.
 func (ch *Change) discardOverloaded() {
 	fastest := map[string]time.Duration{}
 	for _, c := range slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()) {
@@ -83,7 +84,8 @@ func overlongFault(c *results.Cell, fastest map[string]time.Duration) string {
 	return ""
 }
 
-// failsLike reports whether one of the other runs has each failure of a run, apart from its consequences.
+// failsLike reports whether each failure of c also occurs in some other run. It ignores failures that follow from
+// another.
 func failsLike(c *results.Cell, others []*results.Cell) bool {
 	return seq.All(c.Checks(), func(f evidence.FailedCheck) bool {
 		return f.Follows != "" || slices.ContainsFunc(others, func(other *results.Cell) bool {

@@ -18,7 +18,6 @@ type Runs struct {
 	cells []*results.Cell
 }
 
-// verdicts returns the runs that have a verdict.
 func (r Runs) verdicts() []*results.Cell {
 	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() })
 }

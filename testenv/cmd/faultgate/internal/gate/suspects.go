@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Suspect is a case that has failed in every run of the head so far, and in no run of the base.
+// Suspect is a case that has failed in all its head runs, and in no base run.
 type Suspect struct {
 	Case string
 	// BaseRuns and HeadRuns are the numbers of additional runs after which the case can block. Both are zero if one
@@ -19,7 +19,6 @@ type Suspect struct {
 // Takes returns how long a run on both sides takes.
 func (s Suspect) Takes() time.Duration { return max(s.BaseTakes, s.HeadTakes) }
 
-// suspects returns the suspects, the fastest first.
 func (c *Comparison) suspects() (all []Suspect) {
 	isDecided := c.has(Regressed)
 	for _, ch := range c.Changes {

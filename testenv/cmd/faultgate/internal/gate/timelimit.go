@@ -37,7 +37,7 @@ type Stage struct {
 // Missed reports whether there was a limit, and it was too short for a decision.
 func (l *TimeLimit) Missed() bool { return l != nil && l.NeedsMS > 0 }
 
-// Advice names the time that a decision needs.
+// Advice returns a message with the time limit that a decision needs.
 func (l *TimeLimit) Advice() string {
 	return fmt.Sprintf("%s was too short: a decision needs about --within %s", shortDuration(l.WithinMS), shortDuration(l.NeedsMS))
 }

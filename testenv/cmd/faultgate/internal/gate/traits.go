@@ -65,7 +65,7 @@ func failTrait(c *results.Cell, symptom evidence.Symptom, name, was, is string) 
 
 type clientTrait struct{ client, name string }
 
-// compareTraits lists the traits that differ, and the cases to repeat for those that may.
+// compareTraits records the traits that differ between the sides, and requests repeats where a difference is uncertain.
 func (c *Comparison) compareTraits() {
 	paired := slices.DeleteFunc(slices.Clone(c.Changes), func(ch Change) bool { return !ch.Base.HasVerdict() || !ch.Head.HasVerdict() })
 	slices.SortStableFunc(paired, func(a, b Change) int { return cmp.Compare(a.Case, b.Case) })

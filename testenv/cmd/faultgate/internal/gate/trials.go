@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// fewestReplays returns the fewest replays of the runs that have a failure, or zero. It ignores the first run, because
-// an exploration's first run continues past other failures.
+// fewestReplays returns the lowest number of schedule replays among the runs that satisfy fails, or zero. It ignores
+// the first run, because an exploration's first run continues past other failures.
 func fewestReplays(runs []*results.Cell, fails func(*results.Cell) bool) (fewest int64) {
 	for _, c := range runs[min(1, len(runs)):] {
 		if n := c.Replays(); n > 0 && fails(c) {
@@ -41,7 +41,7 @@ func (ch Change) ShortName() string {
 	return ch.Case
 }
 
-// lackingTrials returns the sweeps that passed a fault-free run on head, where none of their trials has a verdict.
+// lackingTrials returns the sweeps whose fault-free run passed on the head, but whose trials have no verdict there.
 func (c *Comparison) lackingTrials() []Change {
 	return seq.Filter(c.Changes, func(ch Change) bool {
 		isTrial := func(other Change) bool { return path.Dir(other.Case) == ch.Case && other.Head.HasVerdict() }
@@ -61,8 +61,8 @@ const (
 	maxTrialRuns = 29
 	// trialAttempts is how often a trial runs before a problem of the environment leaves it undecided.
 	trialAttempts = 3
-	// roundSize limits the runs of one round on a side. One bug may fail a hundred trials, and one confirmed trial is
-	// enough for a decision.
+	// roundSize limits each side's runs in one round of repeats. One bug may fail a hundred trials, and one confirmed
+	// trial is enough for a decision.
 	roundSize = 24
 )
 

@@ -19,8 +19,8 @@ const (
 	confirmed               // blocks
 )
 
-// weight classifies the counts. It treats all symptoms alike, because both versions may have a rare bug that loses
-// data.
+// weight rates the failure as evidence of a regression. It treats all symptoms alike, because both versions may have a
+// rare bug that loses data.
 func (n CheckCount) weight() weight {
 	onlyHead := n.baseAsBad == 0
 	switch {
@@ -50,8 +50,8 @@ func (n CheckCount) runsToConfirm() int {
 	return confirmations
 }
 
-// varies reports whether both sides are expected to have the failure in some runs. That includes a consequence,
-// since how far a stalled client gets differs from run to run.
+// varies reports whether both sides are expected to have the failure in some runs. That includes a failure that follows
+// from another, since how far a stalled client gets differs from run to run.
 func (n CheckCount) varies() bool {
 	return n.example.Follows != "" || n.shared || n.sometimes && (n.example.Listed || !n.Symptom.Conclusive())
 }

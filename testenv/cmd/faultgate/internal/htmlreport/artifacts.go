@@ -19,7 +19,7 @@ const longestLine = 500
 
 // artifacts are the files that a test has left behind.
 type artifacts struct {
-	// Dir is where they were kept; empty if they were not.
+	// Dir is their directory, or empty if they were not kept.
 	Dir string
 	// Gone reports whether the directory no longer exists.
 	Gone bool
@@ -94,7 +94,6 @@ func look(dir, from string, lines int) artifacts {
 	return a
 }
 
-// link returns the relative URL of a file, as seen from the page's directory.
 func link(from, path string) string {
 	path, err := filepath.Abs(path)
 	if err != nil {

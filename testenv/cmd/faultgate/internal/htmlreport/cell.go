@@ -25,7 +25,7 @@ const (
 	none   cssClass = "none"
 )
 
-// Mood is the appearance of an outcome. It never relies on color alone.
+// Mood is an outcome's CSS class, symbol and label. It never relies on color alone.
 type Mood struct {
 	Class      cssClass
 	Mark, Word string
@@ -43,7 +43,7 @@ var moods = []Mood{
 // cell is a result together with the content of its artifacts.
 type cell struct {
 	results.Cell
-	// ID is empty for a trial that is only in the matrix.
+	// ID is the HTML anchor. It is empty for a trial shown only in its sweep's matrix.
 	ID          string
 	Explanation *evidence.Explanation
 	Chart       []panel
@@ -96,7 +96,6 @@ func (c *cell) RecoveryTime() string {
 	return duration(*c.RecoveryMS) + " of " + duration(*c.BudgetMS)
 }
 
-// claim returns the claim that the case logged in its timeline, or "".
 func (c *cell) claim() string {
 	if c.Timeline == nil {
 		return ""

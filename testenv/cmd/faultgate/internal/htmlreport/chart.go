@@ -20,7 +20,7 @@ type panel struct {
 	Top int
 }
 
-// curve has its points in a box of 1000 by 100.
+// curve is a line whose points lie in a 1000 by 100 box.
 type curve struct {
 	Points string
 	Total  int
@@ -28,7 +28,6 @@ type curve struct {
 
 type shade struct{ Name, X, Width string }
 
-// plotted is a run with the prefix of its title.
 type plotted struct {
 	side string
 	*results.Cell
@@ -38,7 +37,7 @@ func chartOfChange(ch *gate.Change) []panel {
 	return chartOf(plotted{"base: ", ch.Base}, plotted{"head: ", ch.Head})
 }
 
-// chartOf returns a panel for each run that has a series. All have the same scales, and count time
+// chartOf returns a panel for each run that recorded message counts. All panels have the same scales, and count time
 // from their first message or fault.
 func chartOf(runs ...plotted) []panel {
 	runs = slices.DeleteFunc(runs, func(r plotted) bool { return r.Cell == nil || r.Details.Series == nil })

@@ -37,7 +37,7 @@ type row struct {
 	Cells       [][]*cell
 }
 
-// grids returns a grid for each broker, as far as they fit [render.MaxGridSize].
+// grids returns a grid for each broker, omitting those that would take the total over [render.MaxGridSize].
 func grids(cells []*cell) []grid {
 	byBroker := map[string][]*cell{}
 	for _, c := range cells {

@@ -15,7 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// matrix has the trials of one sweep by fault and request. A sequence counts under its last step.
+// matrix is a table of one sweep's trials, by fault and request. A trial with several steps appears under its last
+// step.
 type matrix struct {
 	Title    string
 	Requests []string
@@ -29,9 +30,9 @@ type matrixRow struct {
 	Squares []*square
 }
 
-// square has the trials of one request and fault, in all phases and extents.
+// square is a matrix cell: all trials of one request and fault.
 type square struct {
-	// Worst represents the square. It is a trial that was not reached only if no trial was reached.
+	// Worst is the trial to display. A trial that was not reached is chosen only if none was reached.
 	Worst  *cell
 	trials []*cell
 }

@@ -88,15 +88,13 @@ type tile struct {
 	Count int
 }
 
-// section is a case with its cells.
 type section struct {
 	ID, Name, Issue, Claim string
-	// Chart has base and head in a comparison.
+	// Chart plots the base and the head. Only a comparison has it.
 	Chart []panel
 	Cells []*cell
 }
 
-// conclusions maps the exit code of a run to its headline.
 var conclusions = map[int]struct {
 	text string
 	mood cssClass

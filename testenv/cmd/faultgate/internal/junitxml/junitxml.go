@@ -160,13 +160,11 @@ func beside(failures, environment []results.Failure) junit.Testsuite {
 	return s
 }
 
-// named sets the name of a test case from a test or a package. Both may be empty.
 func named(pkg, test string, t junit.Testcase) junit.Testcase {
 	t.Name, t.Classname, t.Time = cmp.Or(test, pkg, "faultgate"), cmp.Or(pkg, "faultgate"), seconds(0)
 	return t
 }
 
-// elapsed returns how long some runs took together, in milliseconds.
 func elapsed(cells []results.Cell) (ms int64) {
 	for _, c := range cells {
 		ms += c.ElapsedMS
@@ -189,7 +187,7 @@ func legal(s string) string {
 	}, s)
 }
 
-// ranAs is a case with the versions, runtime and request of its run.
+// ranAs identifies a case's run by its runtime and its actual and requested versions.
 type ranAs struct{ pkg, name, client, broker, runtime, with string }
 
 func ranAsOf(c results.Cell) ranAs {
@@ -233,8 +231,8 @@ func sameVersions(a, b ranAs) bool {
 	return a == b
 }
 
-// WriteControls writes which combinations behaved as listed, with a test case for each
-// combination, whose class is the case.
+// WriteControls writes a test case for each known-bad or known-good combination of versions, saying whether it behaved
+// as listed. The class name is the case.
 func WriteControls(w io.Writer, all results.Controls) error {
 	s := junit.Testsuite{Name: "controls"}
 	for _, c := range all {

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Write replaces the text of the file. A reader sees either the old text or the new one, even
-// after a full disk or a kill. Permissions and symbolic links stay. It writes directly to a
-// device or a pipe, and through stdout or stderr to the file that they write to.
+// Write replaces the text of the file. A reader sees either the old text or the new one, even after a full disk or a
+// kill. Permissions and symbolic links stay. A device or a pipe is written directly. If stdout or stderr is redirected
+// to the file, Write uses that stream.
 func Write(path string, text []byte) error { return Stream(path, Text(string(text))) }
 
 // Text returns a function that writes text, for [Stream] and [Buffered].
@@ -109,7 +109,7 @@ func mustWriteInPlace(err error) bool {
 	return slices.ContainsFunc(reasons, func(reason error) bool { return errors.Is(err, reason) })
 }
 
-// inPlace overwrites the file, and restores the old text if there is no room for the new one.
+// inPlace overwrites the file, and tries to restore the old text if that fails.
 func inPlace(path string, text []byte) error {
 	before, unread := os.ReadFile(path)
 	err := os.WriteFile(path, text, 0o644)

@@ -34,7 +34,7 @@ type Item struct {
 // Fetcher downloads the wanted items.
 type Fetcher struct {
 	Suite *suite.Suite
-	// Runtime returns the runtime. It is called only if a broker is wanted.
+	// Runtime returns the container or process runtime. Only broker downloads call it.
 	Runtime func(ctx context.Context) (runtime.Runtime, error)
 	// Progress receives messages about each step.
 	Progress func(format string, args ...any)
@@ -136,8 +136,8 @@ func (w *Wanted) AddClients(set []suite.Client) {
 	}
 }
 
-// AddListed adds the broker versions, the client versions, or both, that cases list.
-// Tests that name a broker version themselves list it.
+// AddListed adds the cases' known-bad and known-good versions of brokers, clients or both. These include any broker
+// version that a test hard-codes.
 func (w *Wanted) AddListed(cases results.Catalogue, brokers, clients bool) {
 	for _, e := range cases {
 		for _, at := range slices.Concat(e.KnownBad, e.KnownGood) {

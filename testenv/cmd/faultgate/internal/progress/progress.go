@@ -142,7 +142,7 @@ func (d *Display) printOnce(key, text string) {
 	}
 }
 
-// Report records an event.
+// Report updates the display with a test's event.
 func (d *Display) Report(p results.Progress) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
