@@ -45,7 +45,6 @@ func (b *Broker) part(names ...string) *Broker {
 
 func (b *Broker) isAttached() bool { return b.selection() != nil && b.nodes.IsAttached() }
 
-// requireOwn ends the test if the broker is attached.
 func (b *Broker) requireOwn(method string) {
 	if b.isAttached() {
 		b.holder.Helper()

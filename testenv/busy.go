@@ -79,7 +79,8 @@ func (c *BusyClient) Witness(claim string, open func() (call Probe, client io.Cl
 	c.client.SetWitness(claim, open)
 }
 
-// takeWitness offers this client's witness to the next wait, unless the case has registered another.
+// takeWitness makes the next failed wait use this client's witness (a probe with a fresh client) to assign blame,
+// unless the case has registered another.
 func (c *BusyClient) takeWitness() { c.env.judge.OfferWitness(c.client.Witness()) }
 
 // Rounds returns a handle to the same client whose [BusyClient.Survives] injects its faults n times. The client is busy
@@ -132,7 +133,8 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 	}
 }
 
-// hasFailed reports whether the witness has replaced the client. The case may continue after a listed failure.
+// hasFailed reports whether a fresh client was tried in place of this one. The case may continue after a failure that
+// is listed as known.
 func (c *BusyClient) hasFailed() bool { return c.client.Witness().WasAsked() }
 
 func (c *BusyClient) injectAndHeal(f Fault, idle bool) {

@@ -213,7 +213,8 @@ func (e *Env) Unsupported(format string, args ...any) {
 	e.t.Skipf("not run: %s", reason)
 }
 
-// cleanup ends everything in order. It never uses the test's context, which may have ended.
+// cleanup heals the faults, closes the clients and stops the brokers. It never uses the test's context, which may have
+// ended.
 func (e *Env) cleanup() {
 	e.t.Helper()
 	defer e.record.ReportTimings()

@@ -52,7 +52,8 @@ type Fault struct {
 	ofBroker bool
 	// ofLinks says that the fault hits only connections or frames, and so moves no leader.
 	ofLinks bool
-	// followUps are the functions passed to Then. In a cohort, the tests that do not apply the fault call them too.
+	// followUps are the functions passed to Then. If tests share a fault that only one of them applies, the others
+	// still call theirs.
 	followUps []func(ctx context.Context) error
 	// avoidable says that a new connection or a retry succeeds while the fault is active.
 	avoidable bool
@@ -83,7 +84,7 @@ func (f Fault) Then(start func(ctx context.Context) error) Fault {
 
 type followUpTimerKey struct{}
 
-// followUpTimer measures the functions of Then during one injection.
+// followUpTimer times the functions passed to Then during one injection.
 type followUpTimer struct{ running, total atomic.Int64 }
 
 func (t *followUpTimer) start() (stop func()) {
@@ -137,7 +138,6 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 	return steps
 }
 
-// with returns the fault with the functions that apply, verify and heal it.
 func (f Fault) with(s fault.Steps) Fault {
 	f.Apply, f.Bites, f.Heal, f.effect = s.Apply, s.Proof, s.Heal, s.Effect
 	return f
@@ -164,7 +164,6 @@ func frameName(frames fmt.Stringer, nth int, become string) string {
 	return frames.String() + " are " + become
 }
 
-// failedWith describes, for a fault's name, requests or responses that fail with an error code.
 func failedWith(code string, responses bool) string {
 	if responses {
 		return "replaced with " + code

@@ -77,7 +77,7 @@ func (h *holder) endUnproven(kind evidence.ReasonKind, format string, args ...an
 	h.end(evidence.Unproven(kind, format, args...))
 }
 
-// observe records the settings that requests reveal, unless the test writes those requests itself.
+// observe records the client settings that requests reveal, unless the test writes those requests itself.
 func (h *holder) observe(watch func(*observed.Clients, *framing.Rules), rules *framing.Rules) {
 	if !h.Case.Client.IsNone {
 		watch(h.leases.Observed(), rules)

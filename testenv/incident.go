@@ -56,7 +56,6 @@ var wordStart = regexp.MustCompile(`([\p{Ll}\d])(\p{Lu})|(\p{Lu})(\p{Lu}\p{Ll}{2
 
 var word = regexp.MustCompile(`[\p{L}\d]+`)
 
-// wordsOf splits a test's name into lower-case words, without "Test".
 func wordsOf(test string) []string {
 	name := cmp.Or(strings.TrimPrefix(test, "Test"), test)
 	for wordStart.MatchString(name) {

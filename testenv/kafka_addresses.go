@@ -58,7 +58,7 @@ func (k *Kafka) MoveBrokers(ids ...int) Fault {
 	return f.with(k.control.MoveBrokers(ids, k.keepFormer))
 }
 
-// keepFormer holds an address that a broker has left until the test ends.
+// keepFormer keeps a broker's former address reserved until the test ends.
 func (k *Kafka) keepFormer(former *link.Link) {
 	k.holder.Scope.CloseAtEnd("a former address", func() { _ = former.Close() })
 	k.other.mu.Lock()

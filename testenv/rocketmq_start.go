@@ -60,7 +60,7 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 
 var printedWarnings sync.Map
 
-// warnOfExposure warns of what RocketMQ does beyond loopback when it runs as processes.
+// warnOfExposure warns if RocketMQ, run as local processes, uses the network beyond loopback.
 func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
 	exposures := rocketmq.Exposures(spec.Version)
 	if strings.EqualFold(spec.Config["enableDLegerCommitLog"], "true") {
@@ -79,7 +79,7 @@ func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
 	}
 }
 
-// pick sets both versions, and the image if there is one. All nodes of an image have the same version.
+// pick sets Version and BrokerVersion, and Image if there is one. All nodes of an image have the same version.
 func (s *RocketMQSpec) pick(h *holder) error {
 	version, image, err := h.leases.Pick("rocketmq", s.Version, s.Image, h.Settings.RocketMQ)
 	if err != nil {
@@ -98,7 +98,7 @@ func (s *RocketMQSpec) pick(h *holder) error {
 	return nil
 }
 
-// plan requires that both versions of the spec are set.
+// plan describes the cluster to start. spec.Version and spec.BrokerVersion must be set.
 func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 	distribution, err := rocketmq.Jars(spec.Version, spec.BrokerVersion)
 	if err == nil && (spec.Brokers < 0 || spec.Brokers > rocketmq.MaxBrokers) {

@@ -145,7 +145,6 @@ func checkWait(claim string, budget time.Duration, probe Probe) error {
 	return nil
 }
 
-// passed returns the result of a wait, unless the judge ends the test.
 func (e *Env) passed(passed bool, end error) bool {
 	e.t.Helper()
 	e.endIf(end)

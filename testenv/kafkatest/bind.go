@@ -51,7 +51,6 @@ func to(send Send, topic string) conformance.Send {
 	return func(ctx context.Context, values ...string) error { return send(ctx, topic, values...) }
 }
 
-// sendTo makes the client's producer send one record to another topic.
 func (d *driver) sendTo(ctx context.Context, topic string) error {
 	return traffic.Call("Send", func() error { return (*d.send.Load())(ctx, topic, "1") })
 }

@@ -41,7 +41,7 @@ func concurrent(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true}
 }
 
-// long is like concurrent, but the heavy claims do not wait for this claim, which is mostly idle.
+// long returns a concurrent claim that is mostly idle, so the heavy claims do not wait for it.
 func long(name, text string) claims.Claim {
 	return claims.Claim{Name: name, Text: text, Concurrent: true, Long: true}
 }

@@ -124,7 +124,8 @@ func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.kafka.Fail(testenv.KafkaRequests(key.Int16()), code.Code) }
 }
 
-// repeatErrors alternates two errors. A request times out only if it waits for the followers.
+// repeatErrors fails Produce requests with two alternating errors. The second is a timeout only if requests wait for
+// the followers.
 func (d *driver) repeatErrors(r *engine.Run) {
 	requests, responses := testenv.KafkaRequests(kmsg.Produce.Int16()), testenv.KafkaResponses(kmsg.Produce.Int16())
 	second, mayTimeOut := failOnce(responses, kerr.RequestTimedOut), d.countEligible(responses, kerr.RequestTimedOut.Code)
@@ -144,12 +145,10 @@ func (d *driver) countEligible(frames testenv.KafkaFrames, code int16) func() in
 	}
 }
 
-// failOnce fails one frame, and waits until the client has recovered.
 func failOnce(frames testenv.KafkaFrames, code *kerr.Error) engine.Step {
 	return engine.Repeat(1, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Fail(frames.Only(1), code.Code) }), engine.Heal, engine.Resume)
 }
 
-// rejectCommits rejects commits with code, or with inTransaction if the client commits in transactions.
 func rejectCommits(code, inTransaction *kerr.Error) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault {
 		if key := d.commitKey(); key == kmsg.TxnOffsetCommit {
@@ -182,8 +181,8 @@ func withObstacle(obstacle, f testenv.Fault) testenv.Fault {
 	return both
 }
 
-// isolateLeader moves the partitions between the two brokers that do not coordinate the group. The client
-// has to find the new leader in the metadata, since the old one cannot name it (KIP-951).
+// isolateLeader cuts the leader off, and moves its partitions to the other broker that does not coordinate the group.
+// The client has to find the new leader in the metadata, since the old one cannot name it (KIP-951).
 func (d *driver) isolateLeader(r *engine.Run) {
 	r.Inject(d.kafka.Node(d.pinned[0]).Cut().Lasting())
 	r.Do(engine.Backlog)
@@ -234,8 +233,8 @@ func (d *driver) moveToLaggingLeaders() testenv.Fault {
 	return withObstacle(reject(kmsg.OffsetForLeaderEpoch, kerr.UnknownLeaderEpoch)(d), d.moveAll())
 }
 
-// growDuringSync holds the assignment back until the client has refreshed its metadata, and no longer: a
-// SyncGroup that times out leads to a new assignment.
+// growDuringSync adds partitions while SyncGroup is held back. It releases SyncGroup as soon as the client has
+// refreshed its metadata, because a timeout would lead to a new assignment.
 func (d *driver) growDuringSync(r *engine.Run) {
 	r.Do(classicGroup, engine.RestartUnder(hold(kmsg.SyncGroup)), engine.AddPartitions)
 	before := d.kafka.Answers(kmsg.Metadata.Int16())

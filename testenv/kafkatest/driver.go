@@ -119,7 +119,6 @@ func (d *driver) Lose(kind conformance.Frames) testenv.Fault {
 	}[kind])
 }
 
-// commitKey returns the request with which the client has committed so far.
 func (d *driver) commitKey() kmsg.Key {
 	if d.kafka.Requests(kmsg.TxnOffsetCommit.Int16()) > 0 {
 		return kmsg.TxnOffsetCommit

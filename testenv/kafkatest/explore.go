@@ -36,7 +36,7 @@ func (c Client) explorer() explore.Suite {
 	return explore.Suite{Broker: "kafka", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
 }
 
-// basicAPI adapts Produce, Transact and Consume to the constructors of episodes. tuning may be nil.
+// basicAPI adapts Produce, Transact and Consume to an [episode.API]. tuning may be nil.
 func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	promises := episode.Promises{Releases: true}
 	offer := func(at Cluster, s episode.Setup) Cluster {

@@ -65,7 +65,8 @@ func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 	}
 }
 
-// emptyMetadata imitates the start of a broker with ZooKeeper, so it has no effect from Kafka 4 on.
+// emptyMetadata returns the fault of empty Metadata responses. It imitates a starting broker with ZooKeeper, so it has
+// no effect from Kafka 4 on.
 func emptyMetadata() explore.Fault {
 	f := explore.OnFrames("empty", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitCluster)))
 	inject := f.Inject
@@ -78,7 +79,8 @@ func emptyMetadata() explore.Fault {
 	return f
 }
 
-// formerAddress always moves the same broker, so that a client can still ask the other one.
+// formerAddress makes Metadata responses give one broker a dead address. It is always the same broker, so that a client
+// can still ask the other one.
 func formerAddress(in explore.Injection) framing.Action {
 	return framing.Edit(frames.FormerAddress(episodeBrokers, portOf(in.Topic.(*episodeTopic).vacated.Address())))
 }

@@ -74,7 +74,7 @@ func (d *driver) imitate(r *engine.Run, p frames.Profile) {
 	}
 }
 
-// playSituations needs a broker that creates no topics.
+// playSituations runs [explore.Situations]. The broker must not create topics automatically.
 func (d *driver) playSituations(r *engine.Run) {
 	if d.client.hasFixedNames() {
 		d.env.Unsupported("each situation needs its own topic and group, but Client.Topic or Client.Group is set")

@@ -35,7 +35,6 @@ func (f *fixture) require(err error) {
 	}
 }
 
-// replicas returns the IDs of all brokers, starting with leader.
 func (f *fixture) replicas(leader int) []int {
 	all := []int{leader}
 	for id := range f.kafka.Addresses() {

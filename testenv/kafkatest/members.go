@@ -50,7 +50,6 @@ func (d *driver) commitForEmptyGroup(ctx context.Context, offsets []int64) (err 
 	return err
 }
 
-// newMember returns a reference member with the assignor of the client's group.
 func (d *driver) newMember() *reference.Member {
 	g, err := d.reference.Describe(d.env.Context(), d.group)
 	d.require(err)

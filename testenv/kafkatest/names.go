@@ -16,7 +16,8 @@ import (
 // fixedNames serializes the tests of clients that have a fixed topic or group.
 var fixedNames sync.Mutex
 
-// watchFor is longer than the usual pause between two requests for a missing topic.
+// watchFor is how long WrongTopic waits for a request for the right topic. It exceeds the usual pause between two
+// requests for a missing topic.
 const watchFor = 7 * time.Second
 
 func (c Client) hasFixedNames() bool { return c.Topic != "" || c.Group != "" }

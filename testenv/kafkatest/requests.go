@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// requestTable limits the sweep to some phases where the others would repeat the same trials. The weights are those
-// of episodes of producers, transactions and consumers.
+// requestTable lists the requests that get faults. It omits the phases of the sweep that would repeat the same trials.
+// The weights are for episodes of producers, transactions and consumers.
 func requestTable() requests.Table[kmsg.Key] {
 	const p, c = conformance.Producer, conformance.Consumer
 	w := explore.Weights

@@ -139,7 +139,6 @@ func (d *driver) awaitQuietCommits(ctx context.Context) error {
 // defaultUpgrade is the target of the claim rolling-upgrade, unless [testenv.Env.Upgrade] has one.
 var defaultUpgrade = settings.Newest["kafka"]
 
-// upgrade starts the clients and rolls the cluster to another version.
 var upgrade = engine.With(func(d *driver, r *engine.Run) {
 	_, to, asked := d.env.Upgrade("kafka")
 	if !asked {
@@ -177,7 +176,7 @@ func (d *driver) enforceQuota() testenv.Fault {
 	}.Lasting()
 }
 
-// setQuota sets the default if clientID is nil. A rate of zero removes the quota.
+// setQuota sets a client's byte rate, or the default if clientID is nil. A rate of zero removes the quota.
 func (d *driver) setQuota(ctx context.Context, clientID *string, rate float64) error {
 	request := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{{
 		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: clientID}},

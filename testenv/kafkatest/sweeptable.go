@@ -22,7 +22,8 @@ type (
 	variant = trial.Fault[*driver]
 )
 
-// sweptRequests begins with the group requests, because their trials may wait for a session timeout.
+// sweptRequests orders the requests of the sweep. Group requests come first, because their trials may wait for a
+// session timeout.
 func sweptRequests() []request {
 	return requests.Swept(requestTable(), addSweepFaults,
 		"join-group", "sync-group", "consumer-group-heartbeat", "heartbeat", "offset-fetch", "offset-commit", "leave-group",
@@ -124,7 +125,8 @@ var roles = []struct {
 	[]*kerr.Error{kerr.NotLeaderForPartition, kerr.KafkaStorageError, kerr.FencedLeaderEpoch}, kmsg.Metadata,
 }}
 
-// lostRole returns the fields Lookups and Others of a failure. They are nil unless another broker has taken over.
+// lostRole returns a count of the lookups for a broker's successor, and the faults that reject the other requests to
+// its role. Both are nil unless f means that another broker has taken over.
 func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver) []testenv.Fault) {
 	for _, role := range roles {
 		if f.Applied || !slices.Contains(role.keys, f.Key) || !slices.Contains(role.codes, kerr.TypedErrorForCode(f.Code)) {

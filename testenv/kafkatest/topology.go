@@ -105,7 +105,7 @@ func (d *driver) reuseLeaderAddress(r *engine.Run) {
 	r.Inject(d.kafka.Redirect(old, d.kafka.Node(d.pinned[1])).Lasting())
 }
 
-// electUnclean places the topic on the two brokers that do not coordinate the group.
+// electUnclean truncates the log by an unclean election, on the two brokers that do not coordinate the group.
 func (d *driver) electUnclean(r *engine.Run) {
 	leader := d.next(d.coordinator())
 	d.pinned = []int{leader, d.next(leader)}

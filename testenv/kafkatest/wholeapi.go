@@ -24,7 +24,7 @@ func (c Client) hasOwnAPI() bool {
 	return (c.API.Producer != nil || c.API.Consumer != nil || c.Features.Admin != nil) && !c.hasFixedNames()
 }
 
-// callWholeAPI runs on three brokers, so that a client has to divide its requests.
+// callWholeAPI exercises the client's whole API on three brokers, so that the client has to divide its requests.
 func (d *driver) callWholeAPI(r *engine.Run) {
 	at := func() Cluster { return d.at("client", 1) }
 	api, s := engine.BindWholeAPI(d.client.API, at), episode.Setup{Topic: d.topic, Group: d.group}

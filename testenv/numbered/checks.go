@@ -76,7 +76,6 @@ func (t *Topic) RequireStored() {
 	}
 }
 
-// noDuplicates returns the check for duplicates, with a hint that fits the producer.
 func (t *Topic) noDuplicates() check.Check {
 	c := check.TopicNoDuplicates
 	switch {
@@ -88,8 +87,8 @@ func (t *Topic) noDuplicates() check.Check {
 	return withHint(c, "look for code that sends a message again after an error or a timeout")
 }
 
-// judgeOrder checks the order. It suggests relaxing the Spec only if the order was already violated before the first
-// fault. Otherwise the fault has revealed a bug.
+// judgeOrder checks the order. Its hint is relax only if the order was already violated before the first fault.
+// Otherwise the fault has revealed a bug.
 func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	t.report.T.Helper()
 	c.Hint = ""

@@ -219,7 +219,8 @@ func (t *Topic) signsOfDebt() verdict.Signs {
 	return verdict.Signs{Omission: commits.Omission}
 }
 
-// debts returns the outstanding commits, or nil if the broker cannot be read.
+// debts returns the partitions in which no message first handled after since is committed, or nil if the broker cannot
+// be read.
 func (t *Topic) debts(since time.Time) []commits.Debt {
 	t.report.T.Helper()
 	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })
@@ -360,8 +361,8 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	return t.report.Conclude(replay, check.Listing("messages came again although the broker had confirmed their commit", repeated))
 }
 
-// excuseOfSetbacks returns how the faults could have moved the group's position back, or "". isUnasked says that the
-// client did not request the move.
+// excuseOfSetbacks explains how the faults could have moved the committed position back, or returns "". isUnasked says
+// that the client did not request the move.
 func (t *Topic) excuseOfSetbacks(setbacks []commits.Setback, isUnasked bool) string {
 	faults := hooks.Of(t.env).Faults
 	delays := func(i *lifecycle.Injection) bool { return i.OfLinks || i.Freezes }

@@ -29,7 +29,7 @@ type limit struct {
 
 func newLimit() *limit { return &limit{messages: maxMessages, tester: currentGoroutine()} }
 
-// currentGoroutine returns the beginning of a stack trace, such as "goroutine 17".
+// currentGoroutine identifies the calling goroutine, as in "goroutine 17".
 func currentGoroutine() string {
 	trace := make([]byte, 40)
 	name, _, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte(" ["))

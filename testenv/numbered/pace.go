@@ -107,7 +107,8 @@ func (p *pace) backlog() (sum int) {
 	return sum
 }
 
-// noteAppended is called before the broker gets the message, because the consumer may be faster than its response.
+// noteAppended records an append. Call it before the broker gets the message, because the consumer may be faster than
+// the broker's response.
 func (p *pace) noteAppended(id history.ID, partition int, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

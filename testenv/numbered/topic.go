@@ -81,8 +81,7 @@ type Topic struct {
 	// subscriptionTypes has the types that Pulsar has reported so far.
 	subscriptionTypes []string
 	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
-	backlog *check.Topic
-	// backlogErr is why that read has failed, or nil.
+	backlog    *check.Topic
 	backlogErr error
 	// preventsWrites is the fault under which the reference client could not append, or nil.
 	preventsWrites *lifecycle.Injection
@@ -206,7 +205,7 @@ func (t *Topic) Next() (value []byte, done func(error)) {
 	return t.issue(0, t.sends.begin())
 }
 
-// issue returns the n-th message of the producer.
+// issue returns the producer's n-th message, and the function that records the result of sending it.
 func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
 	t.used.Store(true)
 	if t.history.Len() >= t.limit.messages {
@@ -277,7 +276,6 @@ func (c *callers) release(n int) {
 	delete(c.inUse, n)
 }
 
-// hasCallUpTo reports whether one of the first count calls is still in progress.
 func (c *callers) hasCallUpTo(count int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -49,7 +49,8 @@ func (t *Topic) decode(value []byte) (string, error) {
 	return text, nil
 }
 
-// callDecode returns a panic as an error, since the decoder of a binary format need not expect a short text.
+// callDecode calls Spec.Decode and turns a panic into an error, since the decoder of a binary format need not expect a
+// short text.
 func (t *Topic) callDecode(value []byte) (number string, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {

@@ -113,7 +113,6 @@ func sharedClaims() []claim {
 	})
 }
 
-// running returns steps that begin once the client works.
 func running(steps ...conformance.Step) []conformance.Step {
 	return append([]conformance.Step{conformance.StartLight(1)}, steps...)
 }

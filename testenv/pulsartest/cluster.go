@@ -73,13 +73,15 @@ func (d *driver) roll(r *conformance.Run, restart func(*testenv.Broker) testenv.
 	}
 }
 
-// upgrade leaves the bookie and ZooKeeper alone: each is the only one, so its restart would be an outage.
+// upgrade restarts the brokers in turn with another version. It skips the only bookie and ZooKeeper node, whose restart
+// would be an outage.
 func (d *driver) upgrade(r *conformance.Run) {
 	_, to, _ := claims.Upgrade(d.env, "pulsar")
 	d.roll(r, func(b *testenv.Broker) testenv.Fault { return b.RestartWith(to) })
 }
 
-// killOwner makes the owner the first host of the URL, which exposes a client that ignores the others.
+// killOwner kills the topic's broker after making it the first host of the URL, which exposes a client that ignores the
+// other hosts.
 func (d *driver) killOwner(r *conformance.Run) {
 	if d.owner(r) != 1 {
 		r.Inject(d.move())
@@ -100,8 +102,8 @@ func (d *driver) freezeOwner(r *conformance.Run) {
 	d.env.Inject(d.broker.Node(id).Kill().Lasting())
 }
 
-// failStorage has a tighter limit on retries than the engine. The broker accepts each reconnect and then
-// fails the write, so a producer that resets its back-off on a reconnect never slows down.
+// failStorage kills the bookie, and limits retries more tightly than the engine. The broker accepts each reconnect and
+// then fails the write, so a producer that resets its back-off on a reconnect never slows down.
 func (d *driver) failStorage(r *conformance.Run) {
 	const (
 		// Writes hang until the bookie's session has expired, and fail from then on.

@@ -61,7 +61,7 @@ type driver struct {
 	earlier []string
 }
 
-// newDriver creates a namespace that retains acknowledged messages.
+// newDriver returns a driver in a new namespace that retains acknowledged messages.
 func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client, s setup) *driver {
 	t.Helper()
 	namespace := "public/" + env.UniqueName("pulsartest")
@@ -89,7 +89,6 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 	return d
 }
 
-// with returns a driver for another topic or subscription of the same namespace.
 func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
 	return &driver{
 		setup: d.setup, t: d.t, env: d.env, broker: d.broker, client: d.client,
@@ -100,7 +99,6 @@ func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
 	}
 }
 
-// admin calls the admin API at a path below the topic's.
 func (d *driver) admin(ctx context.Context, method, path string, body any) error {
 	return d.broker.Admin(ctx, method, "/admin/v2/"+strings.Replace(d.topic, "://", "/", 1)+path, body, nil)
 }

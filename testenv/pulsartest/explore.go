@@ -40,7 +40,7 @@ func (c Client) explorer() explore.Suite {
 	return explore.Suite{Broker: "pulsar", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
 }
 
-// basicAPI adapts Produce and Consume to the constructors of episodes. tuning may be nil.
+// basicAPI adapts Produce and Consume to an [episode.API]. tuning may be nil.
 func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	if c.Produce != nil {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {

@@ -27,7 +27,8 @@ func (d *driver) callWholeAPI(r *conformance.Run) {
 		episode.Setup{Topic: d.topic, Group: d.subscription, OutputTopic: d.outputOf(d.subscription)})
 }
 
-// playSituations puts the missing topic in another namespace, since a client may need further topics to be created.
+// playSituations runs [explore.Situations]. The missing topic is in another namespace, since a client may need further
+// topics to be created automatically.
 func (d *driver) playSituations(r *conformance.Run) {
 	missing := newDriver(d.t, d.env, d.broker, d.client, setup{late: true}).topic
 	withAPI := func(api episode.API[Cluster]) explore.Driver {

@@ -11,13 +11,12 @@ import (
 // command has the types of a request and of its response. Either may be empty.
 type command struct{ request, response string }
 
-// episodeWeights gives transactions the weight of a producer.
 func episodeWeights(producer, consumer int) map[schedule.Kind]int {
 	return explore.Weights(producer, producer, consumer)
 }
 
-// requestTable leaves out the phases in which timing decides whether a command is sent, and those that repeat
-// another: a consumer that restarts or joins finds its broker as the first one did.
+// requestTable lists the commands that get faults. It omits the phases in which timing decides whether a command is
+// sent, and those that repeat another: a consumer that restarts or joins finds its broker as the first one did.
 func requestTable() requests.Table[command] {
 	const p, c = conformance.Producer, conformance.Consumer
 	w := episodeWeights

@@ -39,7 +39,7 @@ var timerClaims = []claim{{
 	Steps: tuned(conformance.AddPartitionsUnder((*driver).rejectProducers), conformance.Last(time.Second)),
 }}
 
-// tuned is like running, for a claim that needs a setting of the client to be changed.
+// tuned is like running, but requires that the client has adopted the claim's setting.
 func tuned(steps ...conformance.Step) []conformance.Step {
 	return running(conformance.RequireTuning, conformance.Repeat(1, steps...))
 }
@@ -48,7 +48,8 @@ func dropFirst(response string) func(*driver) testenv.Fault {
 	return func(d *driver) testenv.Fault { return d.broker.Drop(testenv.PulsarFromBroker(response).Only(1)) }
 }
 
-// failWrites adds latency, which keeps a client that reconnects without a pause from loading the broker.
+// failWrites fails every SEND. It adds latency, which keeps a client that reconnects without a pause from loading the
+// broker.
 func (d *driver) failWrites(r *conformance.Run) {
 	r.Inject(d.broker.Latency(50 * time.Millisecond))
 	r.Inject(d.broker.Fail(testenv.PulsarFromClients("SEND"), "PersistenceError"))

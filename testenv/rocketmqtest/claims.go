@@ -37,8 +37,8 @@ const (
 	afterwards = "the same producer and consumer resume within 30 s; every acknowledged message is stored and consumed, in order if the client is ordered"
 )
 
-// start uses few callers. Each message takes a request, and clients resend after 3 s, so many callers in many claims
-// would overload a broker on a busy machine.
+// start starts the client with few concurrent senders. Each message takes a request, and clients resend after 3 s, so
+// many senders in many claims would overload a broker on a busy machine.
 var start = engine.Repeat(1, engine.Callers(2), engine.StartLight(1))
 
 // all has the claims in the order in which they start.
@@ -169,7 +169,6 @@ const (
 	consumed = "the same consumer gets all that was acknowledged"
 )
 
-// resumes checks that the same producer and consumer make progress.
 var resumes = engine.With(func(d *driver, r *engine.Run) {
 	patience := recovery
 	if d.client.Remoting {

@@ -25,7 +25,7 @@ type poison struct {
 // poisonDeliveries is how many deliveries count as progress: the first, one retry, and one for the lost request.
 const poisonDeliveries = 3
 
-// reject returns an error for each delivery of the first value that it sees once it is armed.
+// reject fails every delivery of one value: the first that it sees after p is armed.
 func (p *poison) reject(value string) error {
 	if !p.armed.Load() {
 		return nil

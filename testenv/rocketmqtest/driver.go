@@ -29,7 +29,7 @@ type driver struct {
 	pool    rocketmq.Pool
 	// viaProxy makes Append depend on the proxy, as the sends of a gRPC client do.
 	viaProxy atomic.Bool
-	// renews suspends withoutRenewal.
+	// renews lets the proxy renew invisible times despite withoutRenewal.
 	renews atomic.Bool
 
 	// acks is nil unless a relay shows the acknowledgements of a gRPC client.

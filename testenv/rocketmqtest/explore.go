@@ -46,7 +46,7 @@ func (c Client) explorer() explore.Suite {
 	return explore.Suite{Broker: "rocketmq", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: requests, Start: c.startEpisodes}
 }
 
-// basicAPI adapts Produce and Consume to the constructors of episodes.
+// basicAPI adapts Produce and Consume to an [episode.API].
 func (c Client) basicAPI() (api episode.API[Cluster]) {
 	if c.Produce != nil {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {

@@ -86,7 +86,7 @@ func (d *driver) storedOffset(ctx context.Context, queue int) (int64, error) {
 	return offset, err
 }
 
-// acknowledgements are those of a gRPC consumer. The broker's offset only shows what it has delivered.
+// acknowledgements records what a gRPC consumer has acknowledged. The broker's offset only shows what was delivered.
 type acknowledgements struct {
 	ids sync.Map
 	// offsets has the latest result of acknowledgedOffset for each queue.

@@ -162,7 +162,7 @@ func (c Client) subject() claims.Subject {
 // address and one member for each group, as those of rocketmq-client-go do by default.
 func (c Client) sharesInstance() bool { return c.Remoting && !c.Instances }
 
-// oneMember reports whether the client has not promised that Consume can run concurrently.
+// oneMember reports whether only one call of Consume may run at a time.
 func (c Client) oneMember() bool { return c.sharesInstance() || !c.Strict && !c.Instances }
 
 func (c Client) check(t testing.TB, env *testenv.Env) {

@@ -19,7 +19,7 @@ type Accepted struct {
 	Reason string
 }
 
-// acceptable are the checks that can fail after a fault.
+// acceptable lists the checks whose failure a user may accept: those that can fail after a fault.
 var acceptable = []string{
 	check.OutputNoLoss.ID, check.OutputTimely.ID, check.OutputNoDuplicates.ID, check.OutputOrder.ID, check.ServiceResumes.ID,
 	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID, check.ServiceState.ID,

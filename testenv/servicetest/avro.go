@@ -119,7 +119,8 @@ func (a *avroFiles) definitionOf(name string) string {
 	return ""
 }
 
-// encodeAvro converts JSON in which a union either has Avro's wrapper, or takes the first type that fits.
+// encodeAvro converts JSON to binary Avro. A union's value either has Avro's wrapper, or takes the first type that
+// fits.
 func encodeAvro(schema *avro.Schema, text string) ([]byte, error) {
 	if !json.Valid([]byte(text)) {
 		return nil, errors.New("it is not valid JSON")

@@ -14,7 +14,7 @@ const maxUnionSteps = 10_000
 // record.
 type unionWrapper struct{ steps int }
 
-// wrap leaves unchanged the parts of a value that do not fit their type. The library then reports them.
+// wrap wraps the unions in a value. It leaves the parts that do not fit their type for the library to report.
 func (w *unionWrapper) wrap(node *avro.SchemaNode, value json.RawMessage) json.RawMessage {
 	var fields map[string]json.RawMessage
 	var items []json.RawMessage

@@ -90,7 +90,7 @@ func writesCanFail(s *spec) bool { return s.out.shape == viaTopic || s.out.shape
 // acknowledgesInput is false for stdin: no program can save the lines that it has read when it is killed.
 func acknowledgesInput(s *spec) bool { return s.in.shape != viaStdio }
 
-// scalesOut is false if two instances would write to one file.
+// scalesOut reports whether two instances can share an input topic without writing to the same file.
 func scalesOut(s *spec) bool {
 	return s.in.shape == viaTopic && (s.out.shape != viaFile || slices.Contains(placeholdersIn(s.out.target), "instance"))
 }

@@ -193,7 +193,6 @@ func (f *feed) drained(context.Context) error {
 	return nil
 }
 
-// rejection returns the error of the latest call, or nil.
 func (f *feed) rejection() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -21,7 +21,6 @@ import (
 
 const pullLimit = 30 * time.Minute
 
-// imageName returns the last element of an image's name, without its tag or digest.
 func imageName(ref string) string {
 	name, _, _ := strings.Cut(ref, "@")
 	name, _, _ = strings.Cut(path.Base(name), ":")

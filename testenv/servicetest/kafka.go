@@ -191,7 +191,7 @@ const bystander, firstLeader, nextLeader = 1, 2, 3
 
 const offsetsTopic = "__consumer_offsets"
 
-// placeForFailover lets the service read and commit while the output's next leader hangs.
+// placeForFailover places the replicas so that the service can read and commit while the output's next leader hangs.
 func (k *kafkaBroker) placeForFailover(n names) {
 	failover := []int{firstLeader, nextLeader, bystander}
 	ofInputs := failover
@@ -207,7 +207,7 @@ func (k *kafkaBroker) placeForFailover(n names) {
 	}
 }
 
-// placeOffsets also undoes the placement of an earlier claim.
+// placeOffsets reassigns the replicas of the offsets topic, which also undoes an earlier claim's placement.
 func (k *kafkaBroker) placeOffsets(ctx context.Context) error {
 	replicas := k.replicas[offsetsTopic]
 	if replicas == nil {

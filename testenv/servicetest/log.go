@@ -134,7 +134,8 @@ func (t *tail) lastLines() string {
 	return cmp.Or(strings.Join(lines, "\n"), "(empty)")
 }
 
-// reportLog shows a part of the service's log with a failure. It is no part of the reason, which has one line.
+// reportLog adds a part of the service's log to a failure. It is separate from the failure's reason, which has one
+// line.
 func (r *run) reportLog() {
 	log := r.instances[0].log
 	if log.size() == 0 {

@@ -18,7 +18,6 @@ type message struct {
 	headers [][2]string
 }
 
-// messagePlaceholders returns the names that have a value in a message and its headers.
 func (s *spec) messagePlaceholders() []string {
 	names := []string{"id", "key", "group"}
 	for _, t := range s.topics() {

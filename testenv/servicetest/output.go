@@ -52,7 +52,6 @@ func (c *collector) lines(stream int) io.Writer {
 	})
 }
 
-// readFiles reads all files that match the patterns, each from its beginning.
 func readFiles(prefix idPrefix, patterns []string) reader {
 	return func(context.Context) (*sightings, error) {
 		var names []string

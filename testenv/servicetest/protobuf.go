@@ -143,7 +143,8 @@ func (s *schema) describe(file protoreflect.FileDescriptor, texts map[string]str
 	return described
 }
 
-// moveMapEntriesLast makes [messageIndexes] hold for clients that count the messages of a descriptor.
+// moveMapEntriesLast moves map entries after the other nested messages, so that [messageIndexes] also holds for clients
+// that count the messages of a descriptor.
 func moveMapEntriesLast(messages []*descriptorpb.DescriptorProto) {
 	for _, m := range messages {
 		var declared, entries []*descriptorpb.DescriptorProto

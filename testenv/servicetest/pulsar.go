@@ -39,7 +39,8 @@ func (p *pulsarBroker) credentials() values {
 
 func (p *pulsarBroker) changeSecret() testenv.Fault { return p.ChangeTokenKey() }
 
-// prepare keeps what an earlier claim has left under a fixed name. The service has consumed most of it, and its IDs differ.
+// prepare creates the missing topics. A topic with a fixed name keeps an earlier claim's messages: the service has
+// consumed most of them, and their IDs differ.
 func (p *pulsarBroker) prepare(ctx context.Context, n names) error {
 	for topic, partitions := range n.topics() {
 		if err := p.createTopic(ctx, wire.FullName(topic), partitions); err != nil {

@@ -16,7 +16,8 @@ import (
 // A service is in a crash loop after maxExits, and has settled once a process has run for settledAfter.
 const maxExits, settledAfter = 5, 15 * time.Second
 
-// crashLoop counts only the processes that were started after the fault: one that exits to be restarted is correct.
+// crashLoop returns an error after maxExits exits. It counts only processes that were started after the fault, because
+// exiting in order to be restarted is correct.
 func (r *run) crashLoop() error {
 	first := r.instances[0]
 	if exits := first.exitsSince(r.healed); len(exits) >= maxExits {

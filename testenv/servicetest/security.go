@@ -40,7 +40,8 @@ func (r *run) unexpectedSASL() error {
 
 func hasTLS(s *spec) bool { return s.TLS }
 
-// hasSecret is false for stdin, since the service is restarted while it cannot write.
+// hasSecret reports whether the service has a secret to rotate. It is false if the input is stdin, since the service is
+// restarted while it cannot write.
 func hasSecret(s *spec) bool {
 	return s.Auth != "" && s.Auth != placeholders.MutualTLS && acknowledgesInput(s)
 }
@@ -63,7 +64,7 @@ func renewCertificate(r *run) {
 	r.reconnect()
 }
 
-// rotateSecret leaves the service with the old secret for a while, as a late deployment does.
+// rotateSecret changes the broker's secret, and gives it to the service only after a while, as a late deployment does.
 func rotateSecret(r *run) {
 	first := r.instances[0]
 	rotated := r.inject(r.broker.changeSecret())

@@ -455,7 +455,6 @@ func (s *spec) checkTemplates() error {
 	return nil
 }
 
-// placeholders returns the names that have a value for this service.
 func (s *spec) placeholders() []string {
 	names := []string{"brokers"}
 	for _, p := range []struct {
@@ -479,7 +478,7 @@ func without(names []string, name string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == name })
 }
 
-// fixed returns what two claims would share if they ran concurrently, or "".
+// fixed names a resource, such as "the port", that concurrent claims would share, or returns "".
 func (s *spec) fixed() string {
 	switch {
 	case s.isFixed(s.inTopics):

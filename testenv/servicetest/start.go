@@ -51,7 +51,6 @@ func (r *run) startFeed() {
 	})
 }
 
-// holdFeed returns when no message is being sent any more.
 func (r *run) holdFeed() {
 	r.feed.hold()
 	_ = r.awaitOptional(r.scaled(r.limit), r.feed.drained)
@@ -218,7 +217,6 @@ func (s *startup) probe(ctx context.Context) error {
 	return s.diagnose(output, err)
 }
 
-// ready returns an error until the readiness URL, if there is one, has responded with 2xx.
 func (s *startup) ready(ctx context.Context) error {
 	if s.Ready == "" || s.isReady {
 		return nil
@@ -248,7 +246,8 @@ func (s *startup) starting(err error) error {
 	return err
 }
 
-// unstarted returns the error of a service that may still be starting, unless it has said that it is ready.
+// unstarted returns err for a service that is not working yet. It applies suspect if the service has reported that it
+// is ready, and starting otherwise.
 func (s *startup) unstarted(sign string, err error) error {
 	if s.isReady {
 		return s.suspect(sign, idleFor, err)
@@ -316,7 +315,6 @@ func (s *startup) address() string {
 	return s.broker.addresses()["nameserver"]
 }
 
-// otherTopics returns the topics that the service has asked for, and that the test does not know.
 func (r *run) otherTopics() []string {
 	requested, _ := r.broker.requested()
 	return slices.DeleteFunc(requested, func(t string) bool {

@@ -270,7 +270,7 @@ func (s *startup) awaitState() {
 	s.feed.sendNow(1)
 }
 
-// afterStart returns a probe that also detects configuration mistakes.
+// afterStart wraps a probe so that it also detects configuration mistakes.
 func (s *startup) afterStart(probe testenv.Probe) testenv.Probe {
 	return func(ctx context.Context) error {
 		if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
@@ -298,7 +298,6 @@ func (s *startup) consumes(ctx context.Context) error {
 	return errors.New("the service has not asked for messages")
 }
 
-// settlesAfter sends the given number of messages per key, and waits for the verify command.
 func (s *startup) settlesAfter(messages int) error {
 	s.feed.sendNow(messages)
 	_ = s.awaitOptional(s.scaled(s.limit), s.feed.drained)

@@ -17,7 +17,7 @@ import (
 const (
 	// fullLoadFor is how long a fault gets the whole rate of messages. More would only prolong the recovery.
 	fullLoadFor = 10 * time.Second
-	// commitInterval is longer than the 5 s after which clients commit by default.
+	// commitInterval is the usual wait for a commit. Clients commit every 5 s by default.
 	commitInterval = 7 * time.Second
 	// longestCommitWatch covers two commits at an interval of 30 s, or one at an interval of a minute.
 	longestCommitWatch = 65 * time.Second
@@ -98,7 +98,7 @@ func lasting(d time.Duration, f testenv.Fault) testenv.Fault {
 	return f
 }
 
-// briefOutage ends before the sessions of most consumers do.
+// briefOutage is shorter than most consumers' session timeout.
 const briefOutage = 10 * time.Second
 
 // outageLengths returns the durations for the claim "outage". In a long outage the session expires, and the broker
@@ -151,7 +151,8 @@ func shortOutages(r *run) {
 	r.connectionsBelow(usual+slack, usual)
 }
 
-// silenceConnections doubles the limit: clients notice after up to 90 s, or after 30 s for each of several connections.
+// silenceConnections silences the open connections, and doubles the time to resume: clients notice after up to 90 s, or
+// after 30 s for each of several connections.
 func silenceConnections(r *run) {
 	if r.openConnections() == 0 {
 		r.env.Unsupported("the service keeps no connection open")
@@ -160,8 +161,8 @@ func silenceConnections(r *run) {
 	r.inject(r.broker.links().SilenceConnections())
 }
 
-// killBroker differs from an outage of the network in that no session expires, so a consumer can still commit the
-// messages that it has given up.
+// killBroker keeps the broker down for Outage. Unlike in a network outage, no session expires, so a consumer can still
+// commit the messages that it has given up.
 func killBroker(r *run) {
 	slow := r.inject(r.broker.links().Latency(latency))
 	r.loadAndWait()
@@ -318,7 +319,6 @@ func terminateService(r *run) {
 	slow.Heal()
 }
 
-// cutUnderLoad starts an outage, and lets the service notice it.
 func (r *run) cutUnderLoad() fault {
 	r.loadAndWait()
 	cut := r.inject(r.underLoad(r.broker.links().Cut()))
@@ -333,7 +333,8 @@ func killDuringOutage(r *run) {
 	r.revive()
 }
 
-// terminateDuringOutage only warns of a service that waits for the broker, since it may be saving its messages.
+// terminateDuringOutage asks the service to exit during an outage. Waiting for the broker only causes a warning, since
+// the service may be saving its messages.
 func terminateDuringOutage(r *run) {
 	cut := r.cutUnderLoad()
 	r.inject(r.sigterm())

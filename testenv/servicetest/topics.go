@@ -72,7 +72,8 @@ func (s *spec) topicsOf(role string, first endpoint, more []string) ([]topic, er
 
 func (s *spec) topics() []topic { return slices.Concat(s.inTopics, s.outTopics, s.deadTopics) }
 
-// isFixed reports whether the service is not told one of the topic names. If so, none of them gets a unique suffix.
+// isFixed reports whether the service has one of these topic names hard-coded. If so, none of them gets a unique
+// suffix.
 func (s *spec) isFixed(topics []topic) bool {
 	inMessages := placeholdersIn(append([]string{s.Message}, s.Headers...)...)
 	return slices.ContainsFunc(topics, func(t topic) bool {
@@ -127,7 +128,8 @@ func (r *run) chooseNames() {
 	}
 }
 
-// deadLetterTopics includes the one to which RocketMQ itself moves a message that has failed too often.
+// deadLetterTopics returns the user's dead-letter topic, and the one to which RocketMQ itself moves a message that has
+// failed too often.
 func (r *run) deadLetterTopics() []string {
 	if r.Broker != "rocketmq" || r.names.group == "" {
 		return r.names.deadLetters

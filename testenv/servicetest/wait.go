@@ -61,7 +61,7 @@ type snapshot struct {
 	example   string
 }
 
-// all returns the streams in which a message is not lost.
+// all returns the output's streams and the dead letters, which do not count as lost.
 func (s snapshot) all() [][]history.Stored { return append(slices.Clip(s.streams), s.deadLetters) }
 
 // read returns the output. IDs that were never sent are left out: they are digits of something else.
@@ -106,7 +106,7 @@ func (r *run) mustRead() (output snapshot) {
 	return output
 }
 
-// gaps returns the result of the check for lost messages, for those that were accepted up to an event.
+// gaps checks the output for lost messages, among those accepted up to the event asOf.
 func (r *run) gaps(output snapshot, asOf int) check.Result {
 	return check.Peek(r.history, asOf, output.all()).Evaluate(check.OutputNoLoss)
 }
@@ -115,7 +115,6 @@ func (r *run) missing(output snapshot, asOf int) []history.ID {
 	return seq.Map(r.gaps(output, asOf).Violations, func(v check.Violation) history.ID { return v.ID })
 }
 
-// hasAll returns a probe that succeeds when the output has every message accepted up to the event asOf.
 func (r *run) hasAll(asOf int) testenv.Probe {
 	return func(ctx context.Context) error {
 		output, err := r.read(ctx)
@@ -142,7 +141,7 @@ func (r *run) awaitOutput(asOf int) snapshot {
 	}
 }
 
-// keysAfter returns how many callers have a message in the output that is newer than a mark.
+// keysAfter returns how many senders have a message in streams whose ID is greater than mark.
 func (r *run) keysAfter(mark int, streams [][]history.Stored) int {
 	return history.Query(r.history, func(s *history.State) int {
 		found := map[int]bool{}

@@ -43,7 +43,7 @@ type Timeline struct {
 	faults []Fault
 }
 
-// NoteFault is called immediately before a fault is injected.
+// NoteFault records a fault's start. Call it immediately before the injection.
 func (t *Timeline) NoteFault() {
 	faults := t.Faults()
 	if len(faults) > 0 && !t.Of.Waited() {

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// ownCommit is how long before a handler returns an auto-commit may have covered its message. With a slower
+	// ownCommit is how long before a handler's return an auto-commit may have covered its message. With a slower
 	// handler, commitsAhead detects the early commits.
 	ownCommit = time.Second
 	// resetDelay is how long after a fault a reading may be the first to show its effect.
@@ -23,7 +23,7 @@ type Setback struct {
 	ByFault bool
 }
 
-// Setbacks returns each time that the position went back. A position that is gone counts only if a fault explains that.
+// Setbacks returns each backward move of the committed position. A missing offset counts only if a fault explains it.
 func (o Observation) Setbacks() (found []Setback) {
 	latest := map[int]int64{}
 	for _, r := range o.Readings {

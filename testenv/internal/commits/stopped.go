@@ -28,7 +28,7 @@ const (
 	provokedCommits = 2
 )
 
-// Rhythm is a group's commit pattern. Commits may be triggered by time or by count, so one is overdue only if both are
+// Rhythm is a group's commit pattern. Time or message count may trigger a commit, so it is overdue only if both are
 // exceeded.
 type Rhythm struct {
 	Commits int
@@ -146,7 +146,6 @@ func RhythmOf(s tally.Stream, began time.Time, faults []Fault) Rhythm {
 	return r
 }
 
-// below returns how many messages a position covers.
 func below(messages []Message, position int64) int {
 	return sort.Search(len(messages), func(i int) bool { return messages[i].Offset >= position })
 }

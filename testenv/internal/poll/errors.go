@@ -109,7 +109,6 @@ func IsStopped(err error) bool { return errors.As(err, new(*stopped)) }
 func (e *stopped) Error() string { return e.err.Error() }
 func (e *stopped) Unwrap() error { return e.err }
 
-// after joins the error that ended a wait with the last error before it.
 func after(err, before error) error {
 	if before == nil {
 		return err

@@ -63,8 +63,8 @@ const (
 	ample = 10 * time.Second
 )
 
-// again decides with one more probe, which gets more time than the last one took. If the client seems to have stalled,
-// this probe must succeed.
+// again decides Holds with one more probe, which gets more time than the last one took. If stopped is set, the client
+// seems to have stalled, and this probe must succeed.
 func (w *wait) again(p Probe, took time.Duration, stopped bool) error {
 	given := took
 	if stopped {

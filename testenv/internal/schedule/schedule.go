@@ -263,7 +263,8 @@ var formerNames = map[string]string{
 // CurrentName returns the current name of an action, given its current or former name.
 func CurrentName(action string) string { return cmp.Or(formerNames[action], action) }
 
-// Spellings returns a text with the current names of faults, and with their former ones. A user's pattern may have either.
+// Spellings returns two versions of text: with the current fault names, and with the former ones. A user's pattern may
+// have either.
 func Spellings(text string) (current, former string) {
 	current, former = text, text
 	for was, is := range formerNames {

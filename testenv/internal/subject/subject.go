@@ -141,8 +141,8 @@ func (c *Case) BuiltOn() string {
 	return strings.Join(all, ", ")
 }
 
-// ChosenClients returns the sources that faultgate chose for the case's client, its underlying libraries, and their
-// submodules.
+// ChosenClients returns what faultgate chose to build, by module, for the case's client, its underlying libraries, and
+// their submodules.
 func (c *Case) ChosenClients() map[string]string {
 	client := c.Client.Built()
 	used := []string{client.Path}
