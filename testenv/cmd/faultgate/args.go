@@ -105,7 +105,8 @@ func explainFlagError(c *cobra.Command, err error) error {
 
 var brokerName = regexp.MustCompile(`(?i)^(` + strings.Join(suite.Brokers, "|") + `)(=|$)`)
 
-// lowerBrokerNames lets every command take a name such as RocketMQ. A version or an image keeps its letter case.
+// lowerBrokerNames lowercases the broker names in --broker and --base-broker, so that every command accepts a name such
+// as RocketMQ. A version or an image keeps its letter case.
 func lowerBrokerNames(c *cobra.Command) {
 	lower := func(value string) string { return brokerName.ReplaceAllStringFunc(value, strings.ToLower) }
 	for _, name := range []string{"broker", "base-broker"} {
@@ -139,7 +140,7 @@ func noArguments(c *cobra.Command, args []string) error {
 	return fmt.Errorf("%s takes only flags; did you mean -%s %s?", c.Name(), flag, shellescape.Quote(args[0]))
 }
 
-// flagFor returns the flag of a command whose value a stray argument probably is, or "".
+// flagFor guesses which flag the user forgot to write before a stray argument. It returns "" if it has no guess.
 func flagFor(c *cobra.Command, argument string) string {
 	name, _, hasVersion := strings.Cut(argument, "=")
 	candidates := []string{"base", "trial", "case"}

@@ -47,7 +47,7 @@ type found struct {
 	// Either Client or Broker names what was searched.
 	Client string `json:"client,omitempty"`
 	Broker string `json:"broker,omitempty"`
-	// First is the first release after Last that behaves like the newer end.
+	// First is the first release after Last that has the same verdict as the newest release searched.
 	First string `json:"first"`
 	Last  string `json:"last"`
 	// Heals is true if First fixes the case, and false if it breaks the case.
@@ -174,7 +174,7 @@ func firstChange(ctx context.Context, releases []string, good string, recovers f
 	}
 }
 
-// search is what bisect varies, and what it keeps fixed.
+// search names the client or broker whose releases bisect tries, and the versions that it keeps fixed.
 type search struct {
 	// One of client and broker is set.
 	client, broker string
@@ -183,7 +183,7 @@ type search struct {
 	releases []string
 }
 
-// newSearch reads --client and --broker. The one without a version is searched.
+// newSearch parses --client and --broker. The flag without a version names the client or broker to bisect.
 func (b *bisect) newSearch() (search, error) {
 	if b.pattern == "" || b.module == "" && b.broker == "" || b.good == "" || b.bad == "" {
 		return search{}, errors.New("--case, --good, --bad, and --client or --broker are all needed")

@@ -135,7 +135,8 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	return p.refused(c, sc, at, err)
 }
 
-// limitGrace is how long tests have to end at the time limit. The brokers then have to stop, within 15 s in all.
+// limitGrace is how long tests get to exit once the time limit has passed. The brokers then have to stop, within 15 s
+// in all.
 const limitGrace = 5 * time.Second
 
 // checkWithin validates --within, and uses it as the episode budget unless one is given.
@@ -170,7 +171,8 @@ func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err e
 	return nil
 }
 
-// openHead uses one module for both sides, which differ only in their brokers. An operator may have no module at all.
+// openHead opens the module of --head as both base and head, when only the brokers change. An operator may have no
+// module at all.
 func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
 	if _, err := os.Stat(p.head); errors.Is(err, fs.ErrNotExist) && !c.Flags().Changed("head") {
 		root, err := workspace.Root(".")
@@ -245,7 +247,7 @@ func (p *compare) printComparison(c *cobra.Command, at about, result *gate.Compa
 	return p.print(c, ofComparison(result, both, at), result.ExitCode())
 }
 
-// ofComparison returns a comparison in every format. both has the runs of both sides.
+// ofComparison returns a comparison in every output format. The report named both has the runs of base and head.
 func ofComparison(result *gate.Comparison, both *results.Report, at about) shown {
 	return shown{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result),
@@ -275,7 +277,6 @@ func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) er
 	return p.print(c, all, results.ExitOK)
 }
 
-// runPlan runs a comparison as the flags specify, and returns the decision with all results.
 func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
 	plan.Parallel, plan.InCore, plan.Covers = p.parallel, p.isRequired, true
 	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
@@ -340,7 +341,7 @@ type compared struct {
 	about
 }
 
-// about says what was compared.
+// about holds the commits that were compared, and notes for the reader of the result.
 type about struct {
 	// BaseCommit and HeadCommit are the commits from which compare read the versions. A side that is a file has none.
 	BaseCommit string `json:"base_commit,omitempty"`

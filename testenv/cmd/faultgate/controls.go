@@ -99,7 +99,8 @@ func newControls() *cobra.Command {
 	return c
 }
 
-// group holds the controls (see [results.Control]) that have the same versions, and so can share one run.
+// group holds the controls that have the same versions, and so can share one run. A control checks that a case fails
+// with its known-bad versions, or passes with its known-good ones.
 type group struct {
 	set      suite.Set
 	cases    results.Catalogue
@@ -170,7 +171,7 @@ func (all *grouping) add(e results.Entry, control results.Control) *group {
 	return g
 }
 
-// grouped returns the controls that the cases list.
+// grouped returns a control for each KnownBad and KnownGood entry of the cases, grouped by versions.
 func grouped(cases results.Catalogue) (groups grouping) {
 	for _, e := range cases {
 		for i, at := range slices.Concat(e.KnownBad, e.KnownGood) {
@@ -180,8 +181,8 @@ func grouped(cases results.Catalogue) (groups grouping) {
 	return groups
 }
 
-// replayGroups returns the controls that replay the schedules of findings. It covers only the libraries whose
-// exploration is among the cases. One process replays all schedules that have the same versions.
+// replayGroups returns the controls that replay the recorded schedules of known bugs. It covers only the libraries
+// whose exploration test is among the cases. One process replays all schedules that have the same versions.
 func replayGroups(db findings.Database, cases results.Catalogue) (groups []*group) {
 	for _, e := range cases.Explorations() {
 		p := db.Client(e.Client)
@@ -216,8 +217,8 @@ func replayControls(exploration string, f *findings.Finding) (controls results.C
 	return controls
 }
 
-// judgeReplay sets the outcome of a finding's replay from a report. Only the finding's own failures and warnings count,
-// because a schedule can trigger other bugs too.
+// judgeReplay sets the outcome of a control that replays a known bug's schedule. Only the failures and warnings that
+// this bug explains count, because a schedule can trigger other bugs too.
 func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 	isOwn := func(f evidence.FailedCheck) bool { return e.Explains(f, e.Schedule) }
 	played := false
@@ -249,8 +250,8 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 	}
 }
 
-// runStallControls runs each case normally to find its last fault. It then reruns the passing cases with the broker
-// unreachable after that fault. It adds both runs to the report.
+// runStallControls verifies that each case detects a stall. It runs each case normally to find its last fault, and then
+// reruns the passing cases with the broker unreachable after that fault. It adds both runs to the report.
 func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalogue, report *results.Report) (results.Controls, error) {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return e.Kind == evidence.PlainCase && e.ClaimID == "" })
 	if len(cases) == 0 {

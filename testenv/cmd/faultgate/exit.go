@@ -27,7 +27,7 @@ func code(n int) error {
 	return exit(n)
 }
 
-// explained is an exit code whose reason was printed.
+// explained is an error that carries an exit code, and whose reason has already been printed.
 type explained struct {
 	exit
 	reason error
@@ -47,7 +47,7 @@ func exitNothing(c *cobra.Command, err error) error {
 	return explained{exit(results.ExitNothingRan), err}
 }
 
-// endAtSignal exits on an interrupt, for commands that need no cleanup. The caller calls done when it returns.
+// endAtSignal makes the process exit on an interrupt, for commands that need no cleanup. The caller defers done.
 func endAtSignal(c *cobra.Command) (done func() bool) {
 	return context.AfterFunc(c.Context(), func() {
 		complain(c.ErrOrStderr(), errors.New("interrupted"))

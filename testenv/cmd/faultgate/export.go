@@ -92,7 +92,7 @@ func listExports(c *cobra.Command, db findings.Database) error {
 	return err
 }
 
-// folder returns the folder of a finding, or of the selected failure of a report.
+// folder returns the files to export. name identifies a known bug, or a report from which --case selects one failure.
 func (p *exporter) folder(db findings.Database, name string) (*export.Folder, error) {
 	if f := db.Finding(name); f != nil {
 		return export.OfFinding(f)
@@ -139,7 +139,8 @@ func labelsOf(failures []export.Failure) (text string) {
 	return text
 }
 
-// ownOrigin returns the checkout that the command takes its cases from, or else its published version.
+// ownOrigin returns where an exported test gets brokerfault: the checkout that has this command's cases, or else the
+// published version.
 func ownOrigin(c *cobra.Command) (export.Origin, error) {
 	var s suite.Suite
 	if err := s.Locate(c.Context()); err != nil {

@@ -19,7 +19,7 @@ First steps, in your service's directory:
 
 Flags take one dash or two.`
 
-// setupTask is the title of the task that also has cobra's own commands.
+// setupTask is the title of the help group that also lists cobra's help and completion commands.
 const setupTask = "Prepare a machine or a CI job"
 
 // task is a group of commands in the help.

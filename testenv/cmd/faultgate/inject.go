@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// faultCommand is inject or heal.
 type faultCommand struct {
 	request up.Request
 	port    int

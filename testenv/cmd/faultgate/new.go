@@ -156,11 +156,11 @@ func newTrialTest(c *cobra.Command, t scaffold.ClientTest) error {
 	return err
 }
 
-// testsDirectory is where new creates the tests module of a service.
+// testsDirectory is where new creates a service's tests module, the separate Go module for its brokerfault tests.
 const testsDirectory = "brokertests"
 
-// newClientTest writes the test and says what to run next. In a service, it writes into the tests module, and creates
-// that if necessary.
+// newClientTest writes a test of a client library, and prints what to run next. In a service, it writes into the tests
+// module, which it creates if necessary.
 func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 	module, err := moduleOfPackage(c, t.Dir)
 	if err != nil {
@@ -344,7 +344,8 @@ func requireHarness(c *cobra.Command, tests *pins.Module) (clone string, err err
 	return source.Dir, runInModule(c, tests, "go mod tidy")
 }
 
-// printNextSteps prints the commands that run a new test in the module in dir. incomplete is why its pins may be missing.
+// printNextSteps prints the commands that run a new test in the module in dir. incomplete is the error from completing
+// that module's go.mod, or nil.
 func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenTest, dir string, incomplete error) error {
 	tests, services, err := loadTestsModule(dir)
 	if err != nil {
@@ -404,7 +405,7 @@ func serviceOfNewTest(services []*pins.Module, t scaffold.ClientTest) (*pins.Mod
 	return nil, client, nil
 }
 
-// pinService pins the service's versions in the tests module, and warns where the test will not have them.
+// pinService pins the versions of owner, the service, in the tests module. It warns if the test will not get them.
 func pinService(c *cobra.Command, tests, owner *pins.Module, client string) error {
 	if owner == nil {
 		if !pins.IsBrokerfault(tests.Path) && tests.HasProductionCode() {

@@ -134,8 +134,8 @@ func (o *options) check() error {
 	return o.output.check()
 }
 
-// settingsWith returns the variables that the flags set for the tests, and the validated settings that result. broker is the
-// value of a flag, and sets a variable if it has the form NAME=VERSION.
+// settingsWith returns the environment variables that the flags set for the tests, and the validated settings that
+// result. broker also sets a variable if it has the form NAME=VERSION. flag names its flag in errors.
 func (o *options) settingsWith(flag, broker string) (env []string, in settings.Settings, err error) {
 	name, release, isChosen := strings.Cut(broker, "=")
 	switch {

@@ -59,7 +59,7 @@ func (o *output) addFiles(c *cobra.Command) {
 	f.StringVar(&o.junit, "junit", "", "write the verdicts to this file, as JUnit XML; - is stdout")
 }
 
-// hasTable reports whether stdout gets the table, and no other format in its place.
+// hasTable reports whether stdout gets the text table, because no flag sends another format there.
 func (o *output) hasTable() bool {
 	return !o.json && !slices.Contains([]string{o.markdown, o.html, o.junit}, toStdout)
 }
@@ -69,8 +69,9 @@ func (o *output) check(read ...string) error {
 	return checkReports(o.json, read, [][2]string{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}})
 }
 
-// checkReports takes flags with their files. It returns an error if one cannot be written, if it would overwrite another
-// or an input, or if two formats would go to stdout, where no program could parse them.
+// checkReports validates the report files, given as pairs of flag and path. It returns an error if one cannot be
+// written, if it would overwrite another or an input, or if two formats would go to stdout, where no program could
+// parse them.
 func checkReports(printsJSON bool, read []string, reports [][2]string) (err error) {
 	var printed []string
 	if printsJSON {
@@ -114,7 +115,7 @@ func isReportIn(dir, path string) bool {
 	return err == nil && info.IsDir() && filepath.Ext(path) == ".json" && isBelow(dir, path)
 }
 
-// isBelow reports whether a path is there, and is the directory or below it.
+// isBelow reports whether path exists, and is dir or inside dir.
 func isBelow(dir, path string) bool {
 	dir, errDir := filepath.EvalSymlinks(dir)
 	path, errPath := filepath.EvalSymlinks(path)
@@ -124,7 +125,8 @@ func isBelow(dir, path string) bool {
 	return errors.Join(errDir, errPath, errFrom, errTo, err) == nil && filepath.IsLocal(below)
 }
 
-// same reports whether two paths name one file, which need not exist. A device may be written to twice.
+// same reports whether two paths name one file, which need not exist. It returns false for a device, which may be
+// written to twice.
 func same(a, b string) bool {
 	x, errA := os.Stat(a)
 	y, errB := os.Stat(b)
@@ -158,8 +160,8 @@ func withoutText(r *results.Report) shown {
 	}
 }
 
-// print writes the result and returns its exit code. A failed write never hides a failing verdict, and turns success
-// into a problem of the environment.
+// print writes the result and returns exit code n as an error. If a write fails, a nonzero n is kept, and zero becomes
+// [results.ExitEnvironment].
 func (o *output) print(c *cobra.Command, s shown, n int) error {
 	if err := o.write(c, s); err != nil {
 		complain(c.ErrOrStderr(), err)
@@ -210,7 +212,7 @@ func printJSON(w io.Writer, result any) error {
 	return e.Encode(result)
 }
 
-// writePage writes the page of a report, whose links are relative to it.
+// writePage writes a report as an HTML page, with links relative to the page's directory.
 func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 	p.Dir, p.Made = filepath.Dir(path), time.Now()
 	return written(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })

@@ -78,8 +78,8 @@ func printPins(c *cobra.Command, tests *pins.Module, written []string) error {
 	return err
 }
 
-// followServices pins the clients that are pinned already, and then those that the tests import. The imports may not
-// resolve while a pin is out of date.
+// followServices pins the tests module to the services' versions. It updates the existing client pins first, and then
+// pins the clients that the tests import, because the imports may not resolve while a pin is out of date.
 func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Module) ([]string, error) {
 	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
 	ctx, clients := c.Context(), tests.PinnedClients()
@@ -101,7 +101,6 @@ func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Modul
 	return append(written, ofDependencies...), runInModule(c, tests, tests.UpdateCommands("./...")...)
 }
 
-// runInModule runs go commands in a tests module.
 func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error {
 	for _, command := range commands {
 		cmd := tool.Go(c.Context(), tests.Dir, nil, strings.Fields(command)[1:]...)

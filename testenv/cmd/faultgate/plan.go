@@ -137,7 +137,8 @@ func (p *plan) durations(c *cobra.Command) (results.Durations, error) {
 	return d, nil
 }
 
-// takes returns how long a case took with a set. Without durations it is zero, so that all runs weigh the same.
+// takes returns how long a case took with a set of versions. Without durations it is zero, so that all runs weigh the
+// same.
 func takes(d results.Durations, name string, set suite.Set) int64 {
 	if set.IsZero() {
 		return d.Of(name, "")

@@ -101,8 +101,8 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 	return p.print(c, shown{result: result, text: result.Text()}, n)
 }
 
-// addListed adds the brokers that the settings and the cases name, unless --broker is set. With --all, it adds the
-// cases' client versions.
+// addListed adds to want the brokers that the settings and the cases name, unless --broker is set. With --all, it adds
+// the cases' client versions.
 func (p *fetch) addListed(c *cobra.Command, s *suite.Suite, in settings.Settings, want *prefetch.Wanted) error {
 	if len(p.brokers) == 0 {
 		for _, b := range in.Brokers() {

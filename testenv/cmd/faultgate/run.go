@@ -66,7 +66,6 @@ func (r *run) addFlags(c *cobra.Command) {
 		"find out whether the recommended version of the client or of the broker ends the failure of one case")
 }
 
-// addVersions adds the flags that select a grid's versions.
 func (r *run) addVersions(c *cobra.Command) {
 	f := c.Flags()
 	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; "+
@@ -180,7 +179,8 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	return r.print(c, all, report.ExitCode())
 }
 
-// runCases runs the grid of versions, or the experiment. cases is nil if the tests were not listed.
+// runCases runs each combination of versions, or the experiment of --try-upgrades. cases is nil if the tests were not
+// listed.
 func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases results.Catalogue) (*results.Report, error) {
 	if !r.tryUpgrades {
 		return s.Grid(c.Context(), sets, r.parallel), nil
@@ -191,7 +191,8 @@ func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases
 	return r.runExperiment(c, s, sets[0], cases[0])
 }
 
-// deployed returns the service's clients, with whose versions brokerfault's cases run unless --client names others.
+// deployed returns the client versions of the user's service. brokerfault's cases run with these unless --client names
+// others.
 func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (comparison.Deployed, error) {
 	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
 	if r.own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
@@ -305,7 +306,7 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 	}
 }
 
-// givenFlags returns the flags of the command line that keep accepts, with their values.
+// givenFlags returns the flags that the user set, with their values. keep selects them by name.
 func givenFlags(c *cobra.Command, keep func(name string) bool) (words []string) {
 	c.Flags().Visit(func(f *pflag.Flag) {
 		if !keep(f.Name) || f.Value.String() == "false" {

@@ -175,7 +175,7 @@ func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 	return err
 }
 
-// spareFile rejects a report that would overwrite the service's file.
+// spareFile rejects a report path that would overwrite the configuration file of --file.
 func (s *serviceCommand) spareFile() error {
 	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit}, func(report string) bool { return same(report, s.file) }) {
 		return fmt.Errorf("a report would overwrite %s; name another file", s.file)

@@ -13,7 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
-// printReading shows how a valid service was read. It omits the values of variables.
+// printReading prints the parsed configuration of a valid service, for --check. It omits the values of environment
+// variables.
 func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) error {
 	claims, fixed, _ := v.Plan() // newRun has checked it
 	var variables []string

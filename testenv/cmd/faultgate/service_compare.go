@@ -84,10 +84,9 @@ func (s *serviceCommand) baseOf(head deployment) deployment {
 	return deployment{command: strings.Fields(s.base)}
 }
 
-// words returns the image, if there is one, and the command.
 func (d deployment) words() []string { return append(strings.Fields(d.image), d.command...) }
 
-// runSide runs some claims once on the side with this name.
+// runSide runs the claims in cases once on the base or the head, and labels the results with name.
 func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
 	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
 	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {

@@ -71,7 +71,7 @@ func quoteVariable(variable string) string {
 	return shellescape.Quote(name+"=") + fromShell(name)
 }
 
-// quoteWithoutSecrets quotes a word that may repeat the value of a variable.
+// quoteWithoutSecrets shell-quotes a word, and replaces the secret values of env in it with shell variables.
 func quoteWithoutSecrets(word string, env []string) string {
 	redacted := servicetest.Service{Env: env}.Redact(word)
 	if redacted == word {

@@ -32,7 +32,6 @@ func (r *run) checkExperiment(sets []suite.Set, goTestFlags []string) error {
 	return nil
 }
 
-// checkCaseOfExperiment returns an error unless the selection is one case.
 func (r *run) checkCaseOfExperiment(cases results.Catalogue) error {
 	switch {
 	case len(cases) > 1:
@@ -66,7 +65,8 @@ func (r *run) runExperiment(c *cobra.Command, s *suite.Suite, today suite.Set, e
 	return report, nil
 }
 
-// bisectCommand returns the command that searches the releases of an upgrade, with the other side as it is today.
+// bisectCommand returns the faultgate bisect command that searches the releases of an upgrade. The client or broker
+// that is not upgraded keeps its current version.
 func (r *run) bisectCommand(c *cobra.Command, e results.Entry, u experiment.Upgrade, goTestFlags []string, today results.Attempt) string {
 	var words []string
 	for _, setting := range settings.InForce(os.Environ()) {

@@ -165,7 +165,7 @@ func (u *upCommand) parseCommand(c *cobra.Command) error {
 	return nil
 }
 
-// withBroker starts a broker, prints its addresses, and stops it after use.
+// withBroker starts a broker, prints its addresses, calls use, and stops the broker.
 func (u *upCommand) withBroker(c *cobra.Command, out io.Writer, use func(*up.Broker) error) error {
 	b, err := up.Start(c.Context(), u.spec, func(line string) { tell(c, "%s", line) })
 	if err != nil && c.Context().Err() != nil {
@@ -215,7 +215,8 @@ func printValues(out io.Writer, values map[string]string, more ...[2]string) {
 	_ = table.Flush()
 }
 
-// runCommand gives each run a new broker, so that the first run's topics and offsets cannot fail the second.
+// runCommand runs the user's command without faults and then, with --fault, again with faults. Unless --attach is set,
+// each run gets a new broker, so that the first run's topics and offsets cannot fail the second.
 func (u *upCommand) runCommand(c *cobra.Command) error {
 	ctx, hasFaults := c.Context(), len(u.faults) > 0
 	var exitCode int
@@ -265,7 +266,7 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	return code(exitCode)
 }
 
-// startFlags are the flags of up that say how a broker is started.
+// startFlags configure a broker that up starts, so --attach rejects them.
 var startFlags = []string{"nodes", "proxies", "set", "acls", "disk", "runtime", "admin-port", "nameserver-port"}
 
 // parseAttached is parseSpec for --attach.

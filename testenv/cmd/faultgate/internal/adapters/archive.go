@@ -23,7 +23,7 @@ import (
 
 //go:generate go test -vet=off -run TestArchiveIsCurrent -update
 
-// archive names its files by their paths below testenv.
+// archive is a txtar archive whose file names are paths below testenv.
 //
 //go:embed sources.txtar
 var archive string
@@ -39,8 +39,8 @@ func Directory(dir string) map[string][]byte {
 	return files
 }
 
-// sources returns the Go files of a directory that import the library or no library at all. They refer to the
-// library by the path module.
+// sources returns the archived Go files of a directory that import lib or no client library at all. It rewrites lib's
+// import path to module.
 func sources(dir string, lib library.Library, module string) (map[string][]byte, error) {
 	quoted := regexp.MustCompile(`"` + regexp.QuoteMeta(lib.Module) + `(["/])`)
 	files := map[string][]byte{}

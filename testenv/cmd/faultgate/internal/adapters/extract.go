@@ -98,7 +98,7 @@ func importName(spec *ast.ImportSpec) string {
 	return strings.TrimSuffix(path.Base(withoutVersion), "-go")
 }
 
-// references returns the identifiers in a node, in source order, except selected names and method names.
+// references returns the identifiers in a node, in source order, except the y of x.y and method names.
 func references(node ast.Node) []*ast.Ident {
 	var all []*ast.Ident
 	members := map[*ast.Ident]bool{}

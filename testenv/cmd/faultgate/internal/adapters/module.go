@@ -69,8 +69,9 @@ require %s %s
 replace github.com/brokerfault/brokerfault => ../..
 `
 
-// requirements returns the go.mod and go.sum of testenv/clients. They are not archived, because a dependency bot
-// cannot regenerate the archive. A published module lacks them, and gets the release that the findings recommend.
+// requirements returns the go.mod and go.sum of testenv/clients. They are not archived, because a dependency bot cannot
+// regenerate the archive. A published brokerfault lacks them, so its go.mod is generated with lib's recommended
+// release.
 func requirements(lib library.Library, source fs.FS) (gomod, gosum []byte, err error) {
 	dir := path.Join("testenv", nested)
 	gomod, err = fs.ReadFile(source, path.Join(dir, "go.mod"))
@@ -87,7 +88,7 @@ func requirements(lib library.Library, source fs.FS) (gomod, gosum []byte, err e
 	return gomod, gosum, err
 }
 
-// requireOnly returns a go.mod without tools, and with module as the only library that the root module lacks.
+// requireOnly removes from a go.mod the tools, and all client libraries except module and those of the root module.
 func requireOnly(gomod []byte, module string) ([]byte, error) {
 	f, err := modfile.Parse("go.mod", gomod, nil)
 	if err != nil {

@@ -17,15 +17,15 @@ import (
 type location struct {
 	// dir is the directory in the archive.
 	dir string
-	// declaration contains the adapter: a literal of its suite's Client that uses no local variables.
+	// declaration names the declaration that contains the adapter: a literal of its suite's Client that uses no local
+	// variables.
 	declaration string
 	// prefix is the start of the names that belong to this adapter alone, or empty.
 	prefix string
-	// episodes is like declaration, for the adapter with the library's own API.
+	// episodes is like declaration, for the adapter that runs episodes with the library's own API.
 	episodes string
 }
 
-// locations has each adapter, by the name of its library.
 var locations = map[string]location{
 	"franz-go":           {"kafkatest", "adapter", "franzGo", "franzWithAPI"},
 	"sarama":             {"clients/kafkaclients", "saramaAdapter", "sarama", "saramaWithAPI"},
@@ -131,7 +131,6 @@ func Paths(module string, episodes bool) ([]string, error) {
 	return paths, nil
 }
 
-// adapterSource is the literal of an adapter, with an extractor for its package.
 type adapterSource struct {
 	library, suite, dir string
 	literal             *ast.CompositeLit
@@ -164,8 +163,8 @@ func (s Standalone) find(episodes bool) (*adapterSource, error) {
 	return &adapterSource{library: name, suite: suite, dir: at.dir, literal: literal, extractor: e}, nil
 }
 
-// withoutKnownBugs returns an adapter that excuses no failure of a trial, so that the test fails for as long as the
-// bug exists.
+// withoutKnownBugs returns the source of an adapter with no known bugs listed, so that the trial fails for as long as
+// its bug exists.
 func withoutKnownBugs(e *extractor, adapter *ast.CompositeLit, trial string) string {
 	var b strings.Builder
 	b.WriteString(e.extract(adapter.Type) + "{\n")

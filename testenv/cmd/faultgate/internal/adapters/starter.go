@@ -11,13 +11,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// starters has a short client for each library, under the library's name. The adapters cover every release, broker
-// version and feature, which makes them too long to be somebody's first test.
+// starters has a short example client for each library, under the library's name. The full adapters cover every
+// release, broker version and feature, which makes them too long to be somebody's first test.
 //
 //go:embed starters
 var starters embed.FS
 
-// starterPrefix starts the names that a starter declares.
 const starterPrefix = "ordersBus"
 
 var starterName = regexp.MustCompile(`\t+Name: +"orders-bus",\n`)

@@ -66,7 +66,7 @@ type Client struct {
 	Coverage     Coverage `json:"coverage"`
 	OldestTested string   `json:"oldest_tested,omitempty"`
 	NewestTested string   `json:"newest_tested,omitempty"`
-	// Reviewed is the newest release whose history the data covers.
+	// Reviewed is the newest release whose upstream history the bug data covers.
 	Reviewed string `json:"reviewed,omitempty"`
 	// Searched describes the sources that were searched for reported bugs.
 	Searched string `json:"searched,omitempty"`
@@ -116,8 +116,8 @@ type Finding struct {
 	source *findings.Finding
 }
 
-// Run audits the dependencies and brokers, which maps names to versions. Results and their findings are sorted worst
-// first.
+// Run audits the dependencies and the brokers. brokers maps names to versions. Results and their findings are sorted
+// worst first.
 func Run(db findings.Database, dependencies []Dependency, brokers map[string]string, policy Policy) *Report {
 	r := &Report{Clients: []Client{}}
 	for _, d := range dependencies {
@@ -183,7 +183,8 @@ func examine(p *findings.Product, d Dependency, brokers map[string]string) Clien
 	return c
 }
 
-// inherited returns the known bugs of a fork's base. All are only possible, because the fork may have fixed them.
+// inherited returns the known bugs of the release that a fork is based on. It marks all as possible, because the fork
+// may have fixed them.
 func inherited(p *findings.Product, fork Dependency, broker string) []Finding {
 	all := []Finding{}
 	for _, f := range p.Findings {

@@ -112,7 +112,6 @@ func (c *Client) notes() (notes []string) {
 	return notes
 }
 
-// pairs prints the clients that have bugs specific to this broker version.
 func (p *printer) pairs(r *Report, broker Client) {
 	for _, c := range r.Clients {
 		if n := c.count(func(f Finding) bool { return f.known() && f.Pair == broker.name() }); n > 0 {

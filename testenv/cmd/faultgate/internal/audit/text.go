@@ -18,8 +18,8 @@ const (
 	findingsURL = "https://github.com/brokerfault/brokerfault/blob/main/docs/reference/findings.md"
 
 	labelWidth = 16
-	// screenRows is the number of rows after which the list omits reported bugs. It still shows up to minReported for
-	// each client.
+	// screenRows is the number of rows after which the list omits unreproduced bugs. It still shows up to minReported
+	// of them for each client.
 	screenRows, minReported = 36, 3
 )
 

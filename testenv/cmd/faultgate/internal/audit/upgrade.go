@@ -21,8 +21,8 @@ type Upgrade struct {
 	Introduces []Finding `json:"introduces,omitempty"`
 }
 
-// upgradeTo compares a version with the audited version. For a client, broker is the version of its audited broker, if
-// any.
+// upgradeTo returns the bugs that an upgrade to version fixes and introduces. For a client, broker is the version of
+// its audited broker, if any.
 func (c *Client) upgradeTo(version, broker string) *Upgrade {
 	p := c.product
 	u := &Upgrade{Module: cmp.Or(p.Module, c.Module), Version: version}
@@ -83,7 +83,6 @@ func (p *printer) clientUpgrade(c Client) {
 	p.introduced(c.Upgrade.Introduces)
 }
 
-// brokerUpgrades prints the upgrade within the broker's line, and then the recommended release if it fixes more.
 func (p *printer) brokerUpgrades(c Client) {
 	label, fixedInLine := "Upgrade:", 0
 	if u := c.LineUpgrade; u != nil {

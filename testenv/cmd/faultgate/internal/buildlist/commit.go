@@ -94,7 +94,7 @@ func (c *commit) read(ctx context.Context, path string) ([]byte, error) {
 	return nil, fmt.Errorf("read %s of commit %s: too many symbolic links", path, c.hash)
 }
 
-// rel returns the path of a file in git, if it is in the repository.
+// rel returns a file's path relative to the repository, and reports whether the file is inside it.
 func (c *commit) rel(path string) (string, bool) {
 	rel, err := filepath.Rel(c.top, path)
 	return filepath.ToSlash(rel), err == nil && filepath.IsLocal(rel)
@@ -125,7 +125,7 @@ func find(all map[string]entry, rel string) (at string, e entry) {
 	return "", entry{}
 }
 
-// readSubmodule reads a file of the commit that a submodule had.
+// readSubmodule reads a file as of commit hash from the submodule in the directory at.
 func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]byte, error) {
 	dir := filepath.Join(c.top, filepath.FromSlash(at))
 	if top, err := git(ctx, dir, "rev-parse", "--show-toplevel"); err != nil || top != dir {
@@ -142,7 +142,6 @@ func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]by
 	return sub.read(ctx, path)
 }
 
-// holds reports whether a path is in the commit.
 func (c *commit) holds(path string) bool {
 	rel, inside := c.rel(throughLinks(path))
 	at, _ := find(c.files, rel)

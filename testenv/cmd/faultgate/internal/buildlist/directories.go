@@ -34,8 +34,8 @@ func (m *Module) Label() string {
 	return "commit " + m.Commit[:12]
 }
 
-// Counterpart maps a directory of the other side to this side. The paths differ if the module moved, or between two
-// checkouts.
+// Counterpart returns the directory on m's side of the comparison that corresponds to dir on other's side. The paths
+// differ if the module moved, or between two checkouts.
 func (m *Module) Counterpart(other *Module, dir string) string {
 	dir = throughLinks(dir)
 	rel, err := filepath.Rel(other.Dir(), dir)

@@ -67,8 +67,8 @@ func (m *Module) copyCommit(ctx context.Context) error {
 	return nil
 }
 
-// relocate copies a go.mod or go.work so that its directories inside the commit lead into the copy, and relative
-// ones outside of it still resolve.
+// relocate copies a go.mod or go.work, and rewrites its directory paths. Paths inside the commit then point into the
+// temporary copy, and relative paths outside it still resolve.
 func (m *Module) relocate(ctx context.Context, from, to string) error {
 	text, err := m.commit.read(ctx, from)
 	if err != nil {

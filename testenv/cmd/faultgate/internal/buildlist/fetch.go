@@ -89,7 +89,6 @@ func (c *Checkout) resolve(ctx context.Context, revision string) (string, error)
 	return "", fmt.Errorf("%q is not a branch, a tag or a commit of the checkout, and cannot be fetched: %w", revision, notFetched)
 }
 
-// branchPoint returns the merge base of HEAD and tip.
 func (c *Checkout) branchPoint(ctx context.Context, tip string) (string, error) {
 	head, err := c.Head(ctx)
 	if err != nil {
@@ -112,7 +111,7 @@ func (c *Checkout) branchPoint(ctx context.Context, tip string) (string, error) 
 	return base, nil
 }
 
-// maxDeepening is the largest number of commits that is fetched in place of the whole history.
+// maxDeepening is the most commits that one git fetch --deepen requests before the whole history is fetched.
 const maxDeepening = 256
 
 func (c *Checkout) deepen(ctx context.Context, commits int) {
@@ -128,7 +127,8 @@ func (c *Checkout) unshallow(ctx context.Context) error {
 	return fetch(ctx, c.top, "+refs/heads/*:refs/remotes/"+remote+"/*", "--unshallow")
 }
 
-// fetchSubmodules gets the commits that the checked-out submodules have in a commit of the repository at top.
+// fetchSubmodules fetches, for each checked-out submodule, the commit that the repository at top records in commit
+// hash.
 func (c *Checkout) fetchSubmodules(ctx context.Context, top, hash string) error {
 	commit, err := openCommit(ctx, top, hash)
 	if err != nil {

@@ -76,7 +76,7 @@ func ofRemotes(ctx context.Context, dir, branch string) string {
 	return strings.Join(strings.Fields(there), " or ")
 }
 
-// notFetched returns why a revision may be unknown, or the remedy, to be added to the error.
+// notFetched returns a suffix for the error about an unknown revision: the likely cause, or the remedy.
 func notFetched(ctx context.Context, dir, revision string) string {
 	if _, err := git(ctx, dir, "rev-parse", "--git-dir"); err != nil {
 		return ": " + err.Error()
@@ -102,7 +102,7 @@ func isShallow(ctx context.Context, dir string) bool {
 }
 
 // ChangedFiles returns the absolute paths of the files and submodules that differ between two sides, of which at least
-// one is a git revision. It includes only untracked Go files, because other untracked files are mostly reports and
+// one is a git revision. Of the untracked files it includes only Go files, because the others are mostly reports and
 // logs.
 func ChangedFiles(ctx context.Context, base, head *Module) ([]string, error) {
 	if base.commit == nil {
@@ -129,7 +129,6 @@ func (m *Module) diff(ctx context.Context, other *Module, flags ...string) ([]st
 	return m.commit.paths(ctx, append(args, "--")...)
 }
 
-// paths returns the absolute paths of the files that a git command lists.
 func (c *commit) paths(ctx context.Context, args ...string) ([]string, error) {
 	names, err := git(ctx, c.top, args...)
 	if err != nil {

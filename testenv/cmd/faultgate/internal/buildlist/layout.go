@@ -20,10 +20,10 @@ import (
 type layout struct {
 	dir  string
 	read workspace.Read
-	// at are the directories of the copies, by original directory.
+	// at maps each original directory to its copy.
 	at map[string]string
-	// missing has errors of replaced directories without a go.mod. The go command may not need
-	// them.
+	// missing has an error for each replacement directory without a go.mod. The go command may not need those
+	// directories.
 	missing []error
 }
 
@@ -135,7 +135,7 @@ func (l *layout) relocated(d workspace.Directory) (string, error) {
 	return l.at[d.Path], write(filepath.Join(l.at[d.Path], "go.mod"), gomod)
 }
 
-// original returns the directory that a path is the copy of, and any other path as it is.
+// original maps a copied directory back to its original. It returns any other path unchanged.
 func (l *layout) original(path string) string {
 	for dir, copied := range l.at {
 		if copied == path {
@@ -147,7 +147,6 @@ func (l *layout) original(path string) string {
 
 func (l *layout) next() string { return filepath.Join(l.dir, strconv.Itoa(len(l.at))) }
 
-// copySum copies a file of checksums if it exists.
 func (l *layout) copySum(from, to string) error {
 	sum, err := l.read(from)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -26,7 +26,7 @@ type Unresolved struct{ error }
 
 func unresolved(format string, args ...any) error { return &Unresolved{fmt.Errorf(format, args...)} }
 
-// Module is one side of a comparison.
+// Module is a Go module as the base or the head of a comparison has it.
 type Module struct {
 	// Name is the argument that selected the module: a file, or a git revision.
 	Name string
@@ -86,12 +86,13 @@ func OpenOne(ctx context.Context, name string) (*Module, error) {
 	return m, m.read(ctx)
 }
 
-// SameFile reports whether two sides are one file.
+// SameFile reports whether both modules are read from the same go.mod on disk.
 func (m *Module) SameFile(other *Module) bool {
 	return m.Commit == "" && other.Commit == "" && workspace.Same(m.file, other.file)
 }
 
-// leave replaces a branch with its merge base, because later commits of the branch are not part of the head's change.
+// leave sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are not part
+// of the head's change.
 func (m *Module) leave(ctx context.Context, head *Module) error {
 	if m.Commit == "" {
 		return nil
@@ -143,7 +144,7 @@ func isPath(name string) bool {
 	return filepath.IsAbs(name) || first == "." || first == ".." || filepath.Base(name) == "go.mod"
 }
 
-// find decides whether the name is a file or a revision.
+// find resolves m.Name as a git revision or a file, and sets m.Commit and m.file.
 func (m *Module) find(ctx context.Context, place string) error {
 	if strings.TrimSpace(m.Name) == "" {
 		return errors.New("the value is empty, perhaps because a shell variable is unset; name a go.mod or a git revision")
@@ -190,7 +191,6 @@ func resolved(file string) (string, error) {
 
 var conflict = regexp.MustCompile(`(?m)^<<<<<<< `)
 
-// read reads the go.mod and finds its workspace.
 func (m *Module) read(ctx context.Context) error {
 	if m.Commit != "" && m.commit == nil {
 		top, err := git(ctx, filepath.Dir(m.file), "rev-parse", "--show-toplevel")
@@ -270,7 +270,8 @@ func (m *Module) UntrackedWorkspace() string {
 	return m.work
 }
 
-// follow searches the commit for a go.mod with head's module path, and reads it. If there is none, it sets IsNew.
+// follow finds a module that has moved: it searches the commit for a go.mod with head's module path, and reads it. If
+// there is none, it sets IsNew.
 func (m *Module) follow(ctx context.Context, head *Module) error {
 	var found []string
 	for file, e := range m.commit.files {

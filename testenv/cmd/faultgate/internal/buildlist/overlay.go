@@ -79,7 +79,8 @@ func (m *Module) WithTests(ctx context.Context, dir string, onlyTests bool) (str
 	return copied, errors.Join(err, errWork)
 }
 
-// relocateCurrent copies a go.mod or go.work of the working tree, so that its directories lead into the copy.
+// relocateCurrent copies a go.mod or go.work of the working tree, and points its directory paths into the revision's
+// copy.
 func (m *Module) relocateCurrent(ctx context.Context, from, to string) error {
 	text, err := os.ReadFile(from)
 	if err != nil {

@@ -24,7 +24,7 @@ type Version struct {
 	Release string
 	// Source is what is built instead of a release: FORK@VERSION, or an absolute directory of the working tree.
 	Source string
-	// Instead identifies the content of Source. It is empty if that is unknown.
+	// Instead identifies the content of Source, for example by its git tree hash. It is empty if that is unknown.
 	Instead string
 	// Err is the reason why the version is unknown, of type Unresolved.
 	Err error
@@ -154,7 +154,6 @@ func (m *Module) listsAll() bool {
 
 func (m *Module) lists(module string) bool { return m.Required(module) != "" }
 
-// list runs go list -m on the copies.
 func (m *Module) list(ctx context.Context, dir, work string, args ...string) (string, error) {
 	mod := "-mod=readonly" // the only value that is allowed in a workspace
 	if work == "" {
@@ -175,7 +174,6 @@ func MayDiffer(base, head *Module) []string {
 	})
 }
 
-// replaces reports whether go.mod has a replace directive that mentions a module.
 func (m *Module) replaces(module string) bool {
 	for line := range strings.Lines(string(m.text)) {
 		if old, _, is := strings.Cut(line, "=>"); is && strings.Contains(old, module) {

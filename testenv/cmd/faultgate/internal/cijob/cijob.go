@@ -18,7 +18,6 @@ var targetVariables = []string{
 	"BUILDKITE_PULL_REQUEST_BASE_BRANCH", "CHANGE_TARGET", "BITBUCKET_PR_DESTINATION_BRANCH", "SYSTEM_PULLREQUEST_TARGETBRANCH",
 }
 
-// event is what started a job.
 type event struct {
 	name string
 	// target is the branch or commit that a pull request or merge group goes into.
@@ -54,7 +53,7 @@ func Base(getenv func(string) string) (string, error) {
 	return "", nil
 }
 
-// Check returns an error for a job that has not checked out the change.
+// Check returns an error for GitHub's pull_request_target event, which does not check out the change.
 func Check(getenv func(string) string) error {
 	if getenv("GITHUB_EVENT_NAME") == "pull_request_target" {
 		return errors.New("pull_request_target checks out the target branch and not the pull request; run this on pull_request")

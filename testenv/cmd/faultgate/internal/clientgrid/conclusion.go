@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// advice is what a user of a client should change. best names the column with that change, and usual the column without
-// it, if any.
+// advice is the change of settings that a client's users should make. best names the column with that change, and usual
+// the column without it, if any.
 type advice struct{ client, usual, best, change string }
 
 var advices = []advice{

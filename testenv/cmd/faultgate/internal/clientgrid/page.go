@@ -11,7 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// Section returns the conclusion and the grids. Their rows are the claims of the cases, whatever was recorded.
+// Section returns the page's conclusion and each broker's grid. Every claim in cases gets a row, even without a
+// recorded result.
 func (r *Record) Section(cases results.Catalogue) docgen.Section {
 	var b strings.Builder
 	b.WriteString(r.conclusion(cases) + "\n")
@@ -56,7 +57,7 @@ func (r *Record) grid(broker string, claims []results.Entry) string {
 	return text + docgen.Table(columns) + "\n"
 }
 
-// current returns a result only if neither the claim nor the column's settings have changed since.
+// current returns the recorded result, or "not recorded" if the claim or the column's settings have changed since.
 func (r *Record) current(col Column, claim results.Entry) Result {
 	result := r.Results[col.Name][claim.ClaimID]
 	if result.Claim != claim.Claim || result.Settings != col.Settings {
@@ -69,7 +70,6 @@ func folded(summary string, rows [][]string) string {
 	return "<details><summary>" + summary + "</summary>\n\n" + docgen.Table(rows) + "\n</details>\n\n"
 }
 
-// brokerTable groups the broker's settings by the claims that ran with them.
 func (r *Record) brokerTable(broker string, claims []results.Entry) string {
 	users, recorded := map[string][]string{}, 0
 	for _, claim := range claims {

@@ -26,7 +26,7 @@ type Record struct {
 	Brokers map[string]map[string]string `json:"brokers"`
 }
 
-// Result is one run.
+// Result is the outcome of one claim in one column.
 type Result struct {
 	// Claim and Settings are the texts at the time of the run.
 	Claim    string `json:"claim"`

@@ -59,7 +59,6 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 	return p.Policy.Own || u.Base == ""
 }
 
-// buildRaced builds r.raced with the race detector, before the time limit starts.
 func (r *runner) buildRaced(ctx context.Context) {
 	for _, side := range []*Side{&r.Head, &r.Base} {
 		if report := r.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
@@ -98,8 +97,8 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 	return raced
 }
 
-// separateRaces gives each race detector run a separate job, and drops the jobs without cases. The detector reports a
-// race once per process, and fails all running tests.
+// separateRaces gives each race detector run a separate job, because the detector reports a race once per process, and
+// fails all running tests. It drops the jobs without cases.
 func (r *runner) separateRaces(jobs ...job) (separated []*job) {
 	for _, j := range jobs {
 		raced := seq.Filter(j.cases, func(e results.Entry) bool { return r.raced.Named(e.Case) })

@@ -18,13 +18,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// dependency is a module in the version that one side is built with.
 type dependency struct {
 	module string
 	buildlist.Version
 }
 
-// build is a client on one side, followed by its parts. It is empty if the side does not have the client.
+// build is a client module on the base or the head, followed by the submodules that it imports (see [suite.Parts]). It
+// is empty if that side does not have the client.
 type build []dependency
 
 func (b build) same(other build) bool {
@@ -35,14 +35,14 @@ func (b build) err() error {
 	return seq.Find(b, func(d dependency) bool { return d.Err != nil }).Err
 }
 
-// clients returns the build as the suite takes it, with directories as they are in the working tree.
+// clients converts the build to [suite.Client] values. Directories keep their paths in the working tree.
 func (b build) clients() []suite.Client {
 	return seq.Map(b, func(d dependency) suite.Client {
 		return suite.Client{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")}
 	})
 }
 
-// clientChange is a client on both sides, which may be the same.
+// clientChange pairs a client's build on the base with its build on the head. They may be equal.
 type clientChange struct{ base, head build }
 
 // module returns the client's path on the head, or on the base if the head does not have it.
@@ -65,7 +65,6 @@ func (ch clientChange) untested(reason string) gate.Untested {
 	return gate.Untested{Module: ch.module(), Base: shown(ch.base), Head: shown(ch.head), Reason: reason}
 }
 
-// note returns a sentence that says why the change is not compared.
 func (ch clientChange) note(reason string) string {
 	u := ch.untested(reason)
 	return fmt.Sprintf("%s is not compared (%s, %s): %s", u.Module, u.Base, u.Head, reason)
@@ -139,7 +138,6 @@ func (sc *Scope) releaseOf(ctx context.Context, side *buildlist.Module, d depend
 	return built.ReplacedRelease(cmp.Or(required, side.Required(d.module)), dir)
 }
 
-// forksOf returns [Side.Forks] for the builds of one side.
 func (sc *Scope) forksOf(ctx context.Context, side *buildlist.Module, of func(clientChange) build) map[string]string {
 	forks := map[string]string{}
 	for _, ch := range sc.changed {

@@ -13,11 +13,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// maxBounded limits how many schedules of a client become trials because of their costs.
+// maxBounded limits how many of a client's costly episodes are rerun as trials.
 const maxBounded = 6
 
-// comparesCosts reports whether the sides have episodes and the same brokers. With another broker, a client may
-// legitimately send different requests.
+// comparesCosts reports whether the plan compares the costs of episodes, such as times and requests. Both sides must
+// have the same brokers, because a client may legitimately send different requests to another broker.
 func (p *Plan) comparesCosts() bool {
 	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
 }
@@ -95,7 +95,7 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 	return jobs, err
 }
 
-// suspects returns a job on the head for each exploration that has suspects in dir.
+// suspects returns a job on the head for each exploration that has costly episodes recorded in dir.
 func (r *runner) suspects(dir string) (jobs []*job, err error) {
 	for _, e := range r.Cases.Explorations() {
 		suspects, err := costs.Read(dir, e.Case)

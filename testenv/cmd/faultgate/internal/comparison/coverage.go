@@ -18,8 +18,7 @@ import (
 type changedModule struct {
 	path      string
 	functions []changedcode.Function
-	// err says why they are not known.
-	err error
+	err       error
 }
 
 // coverChanges makes the head write the coverage of the clients' changed functions to dir, and returns the changed
@@ -43,7 +42,8 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 	return changed
 }
 
-// coverage returns which of the changed functions have run. Errors here do not affect the decision.
+// coverage returns, for each changed module, the changed functions that no test ran. Errors here do not affect the
+// decision.
 func (r *runner) coverage() (all []gate.Coverage) {
 	for _, m := range r.changed {
 		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}, m.err
@@ -89,7 +89,6 @@ func (sc *Scope) Untested(result *gate.Comparison) []gate.Untested {
 	return all
 }
 
-// withoutVerdict returns the changed clients of which no case got a verdict on the head.
 func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 	var all []gate.Untested
 	for _, ch := range slices.Concat(sc.changed, sc.importers()) {

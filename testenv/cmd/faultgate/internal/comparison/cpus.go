@@ -22,13 +22,12 @@ type cpuGauge struct {
 	// count is how many CPUs the comparison may use.
 	count int
 	// busy returns the total busy time of the machine's CPUs in seconds, or zero if it is unknown.
-	busy func() float64
-	// samples has the latest values of busy.
+	busy    func() float64
 	samples []float64
 }
 
-// newCPUGauge counts the load of the whole machine, which includes the brokers in containers. Under a CPU quota, the
-// load of other users therefore prevents jobs beyond runner.width.
+// newCPUGauge returns a gauge of the whole machine's load, which includes the brokers in containers. Under a CPU quota,
+// the load of other users therefore prevents jobs beyond runner.width.
 func newCPUGauge(ctx context.Context) *cpuGauge {
 	return &cpuGauge{count: runtime.GOMAXPROCS(0), busy: func() float64 {
 		times, err := cpu.TimesWithContext(ctx, false)

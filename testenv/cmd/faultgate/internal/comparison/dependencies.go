@@ -26,7 +26,7 @@ func (ch importChange) String() string {
 	return fmt.Sprintf("%s %s to %s, which %s imports", ch.head.module, versions[0].Version, versions[1].Version, strings.Join(ch.clients, " and "))
 }
 
-// service is one module on both sides.
+// service is a deployed module, as the base and the head have it.
 type service struct{ base, head *buildlist.Module }
 
 // findImports sets sc.imports to the changed modules that the clients under test import.
@@ -64,7 +64,7 @@ func (sc *Scope) services(ctx context.Context) ([]service, error) {
 	return seq.Filter(all, func(s service) bool { return s.base != nil }), err
 }
 
-// addImports adds those of the candidates that a client imports and that differ.
+// addImports adds to sc.imports the candidate modules that the client imports and whose versions differ.
 func (sc *Scope) addImports(ctx context.Context, s service, client clientChange, candidates []string) error {
 	candidates = slices.DeleteFunc(slices.Clone(candidates), func(m string) bool {
 		return slices.Contains(sc.tested, m) || slices.ContainsFunc(slices.Concat(client.base, client.head), func(d dependency) bool { return d.module == m })
@@ -115,8 +115,8 @@ func (sc *Scope) importers() []clientChange {
 	return slices.DeleteFunc(slices.Clone(sc.same), func(ch clientChange) bool { return !sc.importsChanged(ch.module()) })
 }
 
-// casesOfImporters returns the importers' fault-free claims and the user's incident cases. If a client has none of
-// these, it returns all its selected cases.
+// casesOfImporters returns the cases to run for [Scope.importers]: the fault-free claims and the user's incident cases.
+// If a client has none of these, it returns all its selected cases.
 func (sc *Scope) casesOfImporters() (cases results.Catalogue) {
 	for _, ch := range sc.importers() {
 		all := slices.DeleteFunc(sc.cases.Of(ch.module()), func(e results.Entry) bool { return !e.About.Client() })

@@ -17,7 +17,8 @@ const (
 	maxOverlapped = 2
 )
 
-// round holds the follow-up jobs that one decision requested.
+// round holds the follow-up jobs that one decision requested. A follow-up is an extra run that the gate needs after it
+// has seen results, such as a repeat of a failed case.
 type round struct {
 	jobs []*job
 	// immediate means that the jobs wait for no other job.
@@ -32,7 +33,7 @@ func (o *round) owes(name string) bool {
 	return slices.ContainsFunc(o.jobs, func(j *job) bool { return j.owes(name) })
 }
 
-// needed returns the cases for which the decision needs runs that are neither running nor waiting.
+// needed returns the cases that need more runs for a decision, unless such runs are already running or queued.
 func (r *runner) needed(result *gate.Comparison) results.Catalogue {
 	n := result.Needs
 	return seq.Filter(r.Cases, func(e results.Entry) bool {
@@ -69,7 +70,8 @@ func (r *runner) needsRepeat(n gate.Needs, e results.Entry) bool {
 	return slices.Contains(n.Repeats, e.Case) && r.repeats[e.Case] < maxRepeats
 }
 
-// needsSweep reports whether a sweep has not run its trials because its fault-free run failed by accident.
+// needsSweep reports whether a sweep must run again, because a flaky failure of its fault-free run kept its trials from
+// running.
 func (r *runner) needsSweep(n gate.Needs, e results.Entry) bool {
 	return slices.Contains(n.Sweeps, e.Case) && r.repeats[e.Case] > 0 && r.sweepsAgain[e.Case] < 2
 }

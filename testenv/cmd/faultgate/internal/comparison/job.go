@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// job is one run of some cases on one side.
+// job is one run of some cases on the base or the head.
 type job struct {
 	side  *Side
 	cases results.Catalogue
@@ -24,7 +24,7 @@ type job struct {
 	share float64
 	// times replaces -count, unless it is zero.
 	times int
-	// added means that the base lacks the cases.
+	// added means that the cases exist only on the head.
 	added bool
 	// paired means that the other side runs the same cases at the same time.
 	paired bool
@@ -35,7 +35,7 @@ type job struct {
 	// screens means that the job compares the costs of episodes, and reports no results.
 	screens bool
 
-	// runs is how often a started job runs each case, and cancel ends it.
+	// runs is how many times the job runs each case, and cancel stops the job. start sets both.
 	runs   int
 	cancel context.CancelCauseFunc
 	// ended holds the results so far. report replaces them when the job ends, and is nil until then.
@@ -50,11 +50,11 @@ func (j *job) isImmediate() bool { return j.isFollowUp() && j.round.immediate }
 func (j *job) isOptional() bool  { return j.share > 0 }
 func (j *job) isAlone() bool     { return j.group != nil && j.group.alone }
 
-// stragglers is the number of remaining cases that is too small to use all CPUs.
+// stragglers is the largest number of remaining cases that is too small to use all CPUs.
 const stragglers = 3
 
-// hasMuchRequiredWork reports whether a required job has more than a quarter of its cases left. Its CPUs are then idle
-// only briefly, so an optional job would compete with it.
+// hasMuchRequiredWork reports whether a required job has more than a quarter of its cases left, and more than
+// stragglers. Its CPUs are then idle only briefly, so an optional job would compete with it.
 func (j *job) hasMuchRequiredWork() bool {
 	return !j.isOptional() && len(j.cases)-len(j.ended) > max(stragglers, len(j.cases)/4)
 }
@@ -145,7 +145,6 @@ func (r *runner) suiteOf(j *job) *suite.Suite {
 	return s
 }
 
-// finish records the end of a job, and queues what follows from it.
 func (r *runner) finish(j *job, report *results.Report, cut bool) {
 	r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
 	j.report, j.cut = report, cut

@@ -15,7 +15,7 @@ import (
 // retractionLimit bounds the wait for the module proxy.
 const retractionLimit = 30 * time.Second
 
-// findKnown sets and announces what is known about the upgrade, without building anything.
+// findKnown sets and announces the upgrade's retractions and known bugs, without building anything.
 func (sc *Scope) findKnown(ctx context.Context) error {
 	if len(sc.changed)+len(sc.Brokers) == 0 {
 		return nil

@@ -32,8 +32,8 @@ func alwaysFails(e results.Entry, set suite.Set) bool {
 	return listedAsBad(e, set)
 }
 
-// isSuspect reports whether a case is listed as bad only for the head. An early run needs extra clusters, so
-// intermittent failures count only with FailFast.
+// isSuspect reports whether a case is known to fail with the head's versions only, and so should run early. An early
+// run needs extra clusters, so intermittent failures count only with FailFast.
 func (p *Plan) isSuspect(e results.Entry) bool {
 	if e.IsSweep() || p.Base.Cache != "" {
 		return false
@@ -78,8 +78,8 @@ func (p *Plan) stallsOnBothSides(e results.Entry) bool {
 	return p.Base.Code == p.Head.Code && (listed || slices.Contains(p.Findings.Shared, e.Case))
 }
 
-// sharedBugs returns the intermittent data bugs that the claims list for both sides. It is empty if the sides
-// also differ in their own code, which may be what loses the data.
+// sharedBugs returns the intermittent bugs, such as data loss, that the claims list for both sides' versions. It is
+// empty if the user's code differs too, because that code may be what loses the data.
 func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 	for _, e := range p.Cases {
 		for _, bad := range e.KnownBad {

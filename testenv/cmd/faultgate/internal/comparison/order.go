@@ -12,13 +12,13 @@ import (
 // tier is a priority class of cases in a comparison.
 type tier struct {
 	name string
-	// has selects the cases. A case belongs to the first matching tier.
+	// has reports whether a case belongs to the tier. The first matching tier wins.
 	has func(*runner, results.Entry) bool
 	// onBase selects the cases that the base runs regardless of the head's results. Nil selects none.
 	onBase func(*runner, results.Entry) bool
 	// share is the part of the remaining time that an optional tier may take. Zero marks a required tier.
 	share float64
-	// alone prevents the first runs of other tiers from running concurrently with this tier, or before its repeats.
+	// alone means that first runs of other tiers neither overlap with this tier nor run between it and its repeats.
 	alone bool
 }
 
@@ -37,8 +37,8 @@ var limitedOrder = []tier{
 	{name: "cases of bugs in both versions", has: always, share: 1},
 }
 
-// fullOrder is the order without a time limit. Explorations run only as many episodes as the machine has time for, and
-// sweeps get the most verdicts out of one broker.
+// fullOrder is the order of the tiers in a comparison without a time limit. Explorations run only as many episodes as
+// the machine has time for, and sweeps get the most verdicts out of one broker.
 var fullOrder = []tier{
 	{name: "first suspects", has: func(r *runner, e results.Entry) bool { return r.FailFast && r.isSuspect(e) }, onBase: (*runner).needsBaseSoon, alone: true},
 	{name: "features", has: (*runner).isFeature, onBase: always},
@@ -53,8 +53,8 @@ var fullOrder = []tier{
 // costsClaim is the claim whose measurements other tests would disturb.
 const costsClaim = "feature-costs"
 
-// situationsClaim times its calls, and mostly waits. It therefore runs separately from the other features, which keep
-// the CPUs busy.
+// situationsClaim is a claim that times the client's calls, and mostly waits. It therefore runs separately from the
+// other fault-free claims, which keep the CPUs busy.
 const situationsClaim = "feature-situations"
 
 func always(*runner, results.Entry) bool { return true }
@@ -73,8 +73,8 @@ func (r *runner) needsBaseSoon(e results.Entry) bool {
 	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.asReleases()))
 }
 
-// isCore reports whether a decision requires a case. If no selected case is in the core, all but sweeps are required,
-// so that "allow" has some evidence.
+// isCore reports whether a case must run before a time-limited decision. If InCore accepts no selected case with a
+// fault, all but sweeps are required, so that "allow" has some evidence.
 func (r *runner) isCore(e results.Entry) bool {
 	switch {
 	case e.IsSweep():

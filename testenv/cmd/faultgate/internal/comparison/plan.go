@@ -26,8 +26,8 @@ type Side struct {
 	Cache string
 }
 
-// withoutCoverage returns the set for the race detector. The counters of coverage would synchronize the goroutines,
-// and so hide races.
+// withoutCoverage returns the side's set with coverage off, for the race detector. Coverage counters would synchronize
+// the goroutines, and so hide races.
 func (s *Side) withoutCoverage() suite.Set {
 	set := s.Set
 	set.Coverage = nil
@@ -46,7 +46,7 @@ type Plan struct {
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
 	Cases, Added results.Catalogue
-	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero depends on CPUs and memory.
+	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero chooses by CPUs and memory.
 	Parallel int
 	// Quick runs on the base only the cases that fail on the head, or are listed as failing there. Sweeps always run
 	// that way.
@@ -56,9 +56,9 @@ type Plan struct {
 	// Within limits the time after the tests are built. The most valuable cases run first. It implies Quick. Zero means
 	// no limit.
 	Within time.Duration
-	// InCore reports whether a decision within a limit requires a case. Nil requires all but sweeps and episodes.
+	// InCore reports whether a case must run before a time-limited decision. Nil requires all but sweeps and episodes.
 	InCore func(results.Entry) bool
-	// Findings decide the order within a limit.
+	// Findings determine the order of the cases under a time limit.
 	Findings Findings
 	// Covers measures which of the clients' changed functions the head runs.
 	Covers bool
@@ -96,7 +96,6 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 	return result, both, both.Refused()
 }
 
-// useScratch has the head write its coverage and the costs of its episodes to a directory.
 func (r *runner) useScratch(ctx context.Context, dir string) {
 	if r.Covers && !r.Suite.MeasuresCoverage() {
 		r.changed = r.coverChanges(ctx, dir)

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// reserveShare is the part of the limit in which no optional test starts, so that a difference can be confirmed.
+	// reserveShare is the last part of the time limit, in which no optional test starts, so that a difference can be
+	// confirmed.
 	reserveShare = 0.25
 	// minWindow is the shortest time that justifies starting clusters. An optional tier gets at least fairWindow if
 	// that much is left, regardless of its share.
@@ -22,7 +23,8 @@ const (
 	// episodeShare is the part of an exploration's window that is spent on new episodes. Replays and cost comparisons
 	// use the rest.
 	episodeShare = 0.3
-	// extraFirstRuns and extraRepeats are how many jobs may run beyond the width. Each takes clusters and their memory.
+	// extraFirstRuns and extraRepeats are how many jobs may run beyond runner.width. Each takes clusters and their
+	// memory.
 	extraFirstRuns = 2
 	extraRepeats   = 3
 )
@@ -107,7 +109,7 @@ func (r *runner) react(result *gate.Comparison, stop func()) {
 	}
 }
 
-// isDecided reports whether a regression has ended a comparison with a time limit. Without one, all tests run.
+// isDecided reports whether a regression has ended a time-limited comparison. Without a time limit, all tests run.
 func (r *runner) isDecided() bool { return r.Within > 0 && len(r.announced) > 0 }
 
 // startNext starts the most valuable job if there is room for it. It reports whether the queue has advanced.
@@ -216,7 +218,6 @@ func (r *runner) window(j *job) time.Duration {
 	return max(scale(left, j.share), min(left, fairWindow))
 }
 
-// requeue appends to the queue the cases that a job had no time for.
 func (r *runner) requeue(j *job) {
 	lacking := r.results().Lacking(gate.Group{Cases: j.cases})
 	if len(j.cases.Sweeps()) > 0 || len(r.announced) > 0 {

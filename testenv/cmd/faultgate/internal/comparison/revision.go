@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// MoveToRevision makes the sets of a run use the current tests with the service's code and client versions of a git
-// revision. They run in a copy, which remove deletes. The working tree is only read.
+// MoveToRevision changes s and sets so that the current tests run against the service's code and client versions at a
+// git revision. The tests run in a copy, which remove deletes. The working tree is only read.
 func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revision string) (remove func(), err error) {
 	root, err := workspace.Root(".")
 	if err != nil {

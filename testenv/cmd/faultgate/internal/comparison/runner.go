@@ -19,12 +19,10 @@ type runner struct {
 	// width is how many jobs may run concurrently regardless of CPU load.
 	width int
 	cpus  *cpuGauge
-	// raced are the cases that run with the race detector.
 	raced results.Catalogue
 	// suspectDir is where the head's explorations write the costs of their episodes, or empty.
 	suspectDir string
-	// changed has the modules whose coverage the head measures.
-	changed []changedModule
+	changed    []changedModule
 
 	planned []*group
 	hasCore bool
@@ -67,7 +65,6 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	return r
 }
 
-// compare runs the loop, and returns the decision with the results of both sides.
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
 	r.planned = r.groups()
 	r.Policy.Limit = r.limit()
@@ -90,7 +87,6 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 	return r.conclude(all)
 }
 
-// conclude returns the final decision, and the results of both sides in one report.
 func (r *runner) conclude(all gate.Results) (*gate.Comparison, *results.Report) {
 	all.Ended = true
 	result := gate.Decide(all, r.Policy)

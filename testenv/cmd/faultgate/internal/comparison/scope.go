@@ -23,7 +23,7 @@ type Options struct {
 	Suite *suite.Suite
 	// Base and Head are nil for an upgrade of brokers outside any module.
 	Base, Head *buildlist.Module
-	// Brokers are those that change.
+	// Brokers are the broker upgrades.
 	Brokers upgrade.Upgrades
 	// Own runs the user's cases, and OwnCode also compares their source.
 	Own, OwnCode bool
@@ -32,8 +32,8 @@ type Options struct {
 	// Quick, FailFast and Within are copied to the [Plan].
 	Quick, FailFast bool
 	Within          time.Duration
-	// List returns the selected cases, preferably those of some clients. SelectsCases reports whether a pattern selects
-	// them.
+	// List returns the selected cases. It may keep only those of the preferred clients, if they have any. SelectsCases
+	// reports whether --case is set.
 	List         func(preferred []string) (results.Catalogue, error)
 	SelectsCases bool
 	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.
@@ -45,7 +45,7 @@ type Options struct {
 // Scope is what a comparison has to test.
 type Scope struct {
 	Options
-	// Known holds the facts that need no test.
+	// Known holds the upgrade's retractions and known bugs, which need no test.
 	Known    gate.Known
 	findings Findings
 	// brokerClients are the libraries whose cases run on the brokers that change. Nil means all libraries.
@@ -143,8 +143,9 @@ func (sc *Scope) Unchanged() (same suite.Set, err error) {
 	return same, err
 }
 
-// builtAnyway returns the base's client releases if the comparison will build all tests with them, and otherwise nil.
-// The head's build differs because it measures coverage, and --quick without --within builds the base only as needed.
+// builtAnyway returns the base's client releases if the comparison will build all tests with them, so that listing the
+// cases can share that build. Otherwise it returns nil. The head's build differs because it measures coverage, and
+// --quick without --within builds the base only as needed.
 func (sc *Scope) builtAnyway() (clients []suite.Client) {
 	for _, ch := range slices.Concat(sc.changed, sc.importers()) {
 		if sc.Quick && sc.Within == 0 || slices.ContainsFunc(ch.base, func(d dependency) bool { return d.Release == "" }) {
@@ -245,7 +246,6 @@ func (sc *Scope) setSecondPathsAside() {
 	})
 }
 
-// noCase explains what to do about a changed client that no selected case tests.
 func (sc *Scope) noCase(module string) string {
 	remedy := "write a test of it (docs/conformance.md) and run compare --own"
 	if _, known := library.Of(module); known {

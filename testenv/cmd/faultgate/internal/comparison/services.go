@@ -108,7 +108,7 @@ func indexOf(changes []clientChange, module string) int {
 	return slices.IndexFunc(changes, func(ch clientChange) bool { return ch.module() == module })
 }
 
-// Deployed has the clients of a service, each followed by its parts.
+// Deployed has one list for each client of a service: the client module, followed by its [suite.Parts].
 type Deployed [][]suite.Client
 
 // ServiceHere returns the clients of the service that the command runs in. It returns nil outside a module, or if the
@@ -140,7 +140,7 @@ func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deplo
 	return deployedIn(ctx, s, own, here, dirs, here)
 }
 
-// shippedBy returns a function that looks up one side's versions in the services in dirs.
+// shippedBy returns a function that looks up which module versions the services in dirs use on one side.
 func shippedBy(dirs []string, side *buildlist.Module) suite.ServiceVersions {
 	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
 		versions, unknown := map[string]string{}, map[string]error{}

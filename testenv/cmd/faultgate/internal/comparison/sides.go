@@ -86,7 +86,8 @@ func (sc *Scope) listBase(ctx context.Context, base *Side) (cases results.Catalo
 	return cases, err
 }
 
-// sideClients returns a build's clients, with directories exported from one side.
+// sideClients is like [build.clients], but replaces each directory with its version on side (see
+// [buildlist.Module.Export]).
 func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.Client, error) {
 	clients := b.clients()
 	for i, d := range b {

@@ -13,10 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// maxNamed is the most modules, brokers and files that a headline names.
 const maxNamed = 3
 
-// Subject names only what changed, from old to new: "franz-go v1.22.4 → v1.22.5, bus.go".
+// Subject returns a headline of what changed, from old to new: "franz-go v1.22.4 → v1.22.5, bus.go".
 func (sc *Scope) Subject() string {
 	var parts []string
 	for _, ch := range sc.changed {
@@ -43,7 +42,6 @@ func (sc *Scope) Subject() string {
 	return strings.Join(parts, ", ")
 }
 
-// changedModules returns a transition for each module that has another version on the head.
 func changedModules(base, head []suite.Client) (parts []string) {
 	versionIn := func(side []suite.Client, module string) string {
 		return seq.Find(side, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(module) }).Version

@@ -22,7 +22,8 @@ const (
 )
 
 // immediateRound returns the follow-ups that wait for no other job, because they are the shortest way to a decision:
-// the repeats of the cheapest suspect, or else the first run of failed cases on the base. It returns nil if there are none.
+// the repeats of the quickest [gate.Suspect], or else the first run of failed cases on the base. It returns nil if
+// there are none.
 func (r *runner) immediateRound(result *gate.Comparison) []*job {
 	isBusy := r.Parallel == 1 && (len(r.running) > 0 || slices.ContainsFunc(r.waiting, (*job).isFollowUp))
 	if isBusy || seq.Count(r.running, (*job).isFollowUp) >= maxFollowUps {

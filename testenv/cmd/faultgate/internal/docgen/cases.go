@@ -11,9 +11,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// CasesSection returns the part of docs/reference/cases.md for the cases of one module: "cases" or "clients".
-// It has a heading and a table for each package. A suite's case has a row only if it lists versions,
-// and leaves its text to the table of claims.
+// CasesSection returns the part of docs/reference/cases.md for the cases of one module: "cases" or "clients". It has a
+// heading and a table for each package. A conformance case has a row only if it lists versions, and links to claims.md
+// for its text.
 func CasesSection(module string, cases results.Catalogue, record trackrecord.Record) Section {
 	var b strings.Builder
 	for _, ofPackage := range seq.Group(cases, func(e results.Entry) string { return e.Package }) {

@@ -47,7 +47,6 @@ func pulsarCodes(command string, fromBroker bool) (names []string) {
 	return names
 }
 
-// rareMark marks a code that the sweep leaves out.
 func rareMark[T comparable](swept []T, code T) string {
 	if slices.Contains(swept, code) {
 		return ""

@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// exampleBug selects a row of the README's table of bugs.
 type exampleBug struct {
 	caseName string
 	// failsIf and fixedIf name a setting that the bug or its fix needs. The findings have those only as prose.

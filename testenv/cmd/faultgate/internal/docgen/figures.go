@@ -54,7 +54,6 @@ func auditSample(db findings.Database) string {
 	return "```console\n$ faultgate audit -broker kafka=" + broker + "\n" + text + "...\n```\n"
 }
 
-// auditRow matches the first column of a bug's row.
 var auditRow = regexp.MustCompile(`(?m)^(BLOCKS|note) `)
 
 func unseenRegressions(pairs rows) string {
@@ -63,7 +62,7 @@ func unseenRegressions(pairs rows) string {
 		pairs.count("first_try", "blocks"), len(pairs), pairs.count("first_try", "lists a change"), pairs.count("first_try", "missed"))
 }
 
-// pairsTable returns the first result of each pair.
+// pairsTable returns a table of the gate's first-try result for each benchmark upgrade.
 func pairsTable(pairs rows) string {
 	outcomes := map[string]string{"blocks": "caught", "lists a change": "listed as a change", "missed": "missed"}
 	table := [][]string{{"upgrade", "decision", "the regression was", "details"}}
@@ -98,7 +97,7 @@ func wilsonInterval(hits, total int) (low, high float64) {
 	return center - margin, center + margin
 }
 
-// rows are the rows of a table, each by the headings of its columns.
+// rows is a table. Each row maps column headings to values.
 type rows []map[string]string
 
 // readRows reads a file of tab-separated values with a header and at least one row.

@@ -138,7 +138,7 @@ func UpFaultsSection() Section {
 	return Marked("docs/reference/up.md", "faults", Table(rows))
 }
 
-// UpSettingsSection has the settings of up's brokers that differ from those of the distributions.
+// UpSettingsSection returns the table of broker settings that faultgate up changes from the distributions' defaults.
 func UpSettingsSection() Section {
 	rows := [][]string{{"broker", "setting", "stock", "one node", "three nodes", "can fail a test because"}}
 	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {

@@ -101,7 +101,7 @@ func (m *machine) judgeRuntime(r *Report) {
 	r.add("runtime", OK, m.ofAuto(), "")
 }
 
-// ofAuto returns the runtime that auto selects here.
+// ofAuto returns a sentence that says which runtime auto selects here, and why.
 func (m *machine) ofAuto() string {
 	chosen, err := m.choose()
 	switch {

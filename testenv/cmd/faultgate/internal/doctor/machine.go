@@ -27,7 +27,7 @@ type program struct {
 	err           error
 }
 
-// machine has the raw findings, before they are judged.
+// machine holds the raw facts about this machine, before they are judged.
 type machine struct {
 	settings    settings.Settings
 	badSettings error

@@ -22,7 +22,7 @@ const enoughForComparison = 4 << 30
 // leastMemory is the memory in bytes below which a broker or the linker is killed.
 const leastMemory = 512 << 20
 
-// judgeMemory checks this machine, the limit of the cgroup, and the engine's VM. engine is zero without one.
+// judgeMemory checks the memory of this machine, the cgroup, and the container engine's VM. engine is zero if unknown.
 func judgeMemory(r *Report, limit, engine uint64) {
 	v, err := mem.VirtualMemory()
 	if err != nil {
@@ -49,7 +49,6 @@ func judgeMemory(r *Report, limit, engine uint64) {
 	r.add("memory", OK, finding, "")
 }
 
-// judgeCPUs checks the machine, and the limit of the cgroup.
 func judgeCPUs(r *Report, limit float64) {
 	cpus := float64(runtime.NumCPU())
 	finding := fmt.Sprint(cpus)

@@ -61,8 +61,7 @@ func find(text []byte) File {
 	}
 }
 
-// parse reads the document with which the text begins, and returns its length: 0 if there is
-// none.
+// parse reads the document at the start of text, and returns its length, or 0 if there is none.
 func parse(text []byte, line int) (Document, int) {
 	value, err := firstValue(text)
 	if err == nil {
@@ -97,5 +96,5 @@ func firstValue(text []byte) (value json.RawMessage, err error) {
 	return value, err
 }
 
-// skipBlanks skips byte-order marks as well, which occur in the middle of concatenated files.
+// skipBlanks trims leading white space and byte-order marks, which occur in the middle of concatenated files.
 func skipBlanks(text []byte) []byte { return bytes.TrimLeft(text, " \t\r\n\ufeff") }

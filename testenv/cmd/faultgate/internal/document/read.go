@@ -78,7 +78,6 @@ func Read(path string) (File, error) {
 // maxObjects bounds the memory for decoding, in which an empty object grows a hundredfold.
 const maxObjects = 2_500_000
 
-// countObjects counts the opening braces outside strings.
 func countObjects(text []byte) (n int) {
 	quoted := false
 	for i := 0; i < len(text); i++ {
@@ -149,8 +148,7 @@ const (
 	Stream     Kind = "the stream of go test -json"
 )
 
-// distinctive are the fields that only one kind has, in a document or in the first element of a
-// list.
+// distinctive lists the JSON fields that identify a kind, in a document or in a list's first element.
 var distinctive = []struct {
 	field string
 	list  bool

@@ -40,15 +40,15 @@ type caseRun struct {
 	Flag string `json:"flag"`
 }
 
-// gate holds the inputs of a job that runs the GitHub Action. Each job compares one client, which thus gets the whole
-// time limit.
+// gate holds the inputs of a job that runs the GitHub Action. Each job compares one client, so that this client gets
+// the whole time limit.
 type gate struct {
 	Client    string `json:"client"`
 	Directory string `json:"directory"`
 	Ignore    string `json:"ignore"`
 }
 
-// data matches the files that the static checks cover: documents, findings, and what is generated from cases.
+// data matches the files that need only the static checks: documents, findings, and files generated from cases.
 var data = regexp.MustCompile(`\.md$|^docs/[^/]*\.png$|^LICENSE$` +
 	`|^testenv/cmd/faultgate/internal/(findings/.*\.(yaml|json)|adapters/sources\.txtar)$` +
 	`|^testenv/internal/(knownbugs/[^/]*\.json|engine/core/value\.tsv)$` +
@@ -88,7 +88,6 @@ func (c change) plan(packages []string) (plan, error) {
 	return p, nil
 }
 
-// need sets Checks to size, unless Checks is already all.
 func (p *plan) need(size string) {
 	if p.Checks != all {
 		p.Checks = size
@@ -124,8 +123,8 @@ func (p *plan) addVersions(dir string, files gomods) error {
 	return nil
 }
 
-// ownersOfChangedLines returns the client modules from whose repositories a requirement has changed. The set includes
-// "" if any other line has changed.
+// ownersOfChangedLines returns the client libraries that have a changed requirement in go.mod, counting all modules
+// below a library's path. The set includes "" if any other line has changed.
 func (g gomods) ownersOfChangedLines() map[string]bool {
 	count := map[string]int{}
 	for sign, text := range map[int]string{-1: g.base, 1: g.head} {
@@ -151,5 +150,4 @@ func (g gomods) ownersOfChangedLines() map[string]bool {
 	return owners
 }
 
-// nameOf returns the name of a library's repository.
 func nameOf(lib library.Library) string { return strings.Split(lib.Module, "/")[2] }

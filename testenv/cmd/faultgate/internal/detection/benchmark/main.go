@@ -35,7 +35,6 @@ func main() {
 	}
 }
 
-// run runs the whole gate for each selected pair of a set, and prints each decision.
 func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

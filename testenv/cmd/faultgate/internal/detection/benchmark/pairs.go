@@ -61,12 +61,13 @@ func readPairs(root, set string) (pairs []pair, err error) {
 type Gated struct {
 	Decision string
 	gate.Comparison
-	// Took is the time from the start of the limit to the exit, and Idle the share of it that the CPUs were idle.
+	// Took is the time from the start of the time limit until faultgate exits. Idle is the share of Took that the CPUs
+	// were idle.
 	Took time.Duration `json:"-"`
 	Idle float64       `json:"-"`
 }
 
-// String returns a line with the decision, and one for each result that a reader has to compare with the regression.
+// String returns a line with the decision, and one for each result that may show the known regression.
 func (g Gated) String() string {
 	lines := []string{fmt.Sprintf("%s in %.0f s, CPUs %.0f %% idle, %d changes", g.Decision, g.Took.Seconds(), 100*g.Idle,
 		len(g.Differences))}
@@ -133,7 +134,6 @@ func (p pair) writeService(ctx context.Context, dir, version string) (err error)
 	return err
 }
 
-// repository returns where the commits of the client come from.
 func (p pair) repository() string {
 	name, _, _ := module.SplitPathVersion(p.Module)
 	if p.Clones != "" {

@@ -28,7 +28,6 @@ type Inputs struct {
 	ignored   []string
 }
 
-// listedPackage has the fields of go list that [listedFields] asks for.
 type listedPackage struct {
 	ImportPath, Dir                                                            string
 	Deps                                                                       []string
@@ -76,7 +75,8 @@ func (in *Inputs) TestKey(pkg string) (string, error) {
 	return in.hash(binary, in.packages[binary].Deps, filepath.Join(in.packages[pkg].Dir, "testdata"))
 }
 
-// hash leaves out the location of the module, so that the checkouts of one machine share their keys.
+// hash hashes the toolchain, packages and testdata. It omits the module's location, so that the checkouts of one
+// machine share their keys.
 func (in *Inputs) hash(name string, packages []string, testdata string) (string, error) {
 	if _, found := in.packages[name]; !found {
 		return "", fmt.Errorf("go list does not know %s", name)

@@ -20,8 +20,8 @@ import (
 )
 
 // embedded are the generated files that the test binaries embed. They are made from the cases, so neither a listing nor
-// a page of [testPages] may depend on them, and they are not part of any key. The tests that compare the generated
-// files with the cases use no cache, and would fail if that rule were broken.
+// a page of [testPages] may depend on them, and no cache key covers them. The tests that compare the generated files
+// with the cases use no cache, and would fail if that rule were broken.
 var embedded = []string{casesFile, findingsFile, openBugsFile, "testenv/cmd/faultgate/internal/adapters/sources.txtar"}
 
 // testPages are the pages that a test writes when it runs with -update.
@@ -66,7 +66,8 @@ func loadBinaries(ctx context.Context, dir string) (*binaries, error) {
 	return &binaries{dir, inputs, store}, err
 }
 
-// list returns the cases of the module. lister is the key of the code that reads a listing.
+// list returns the cases of the module. lister is the hash of the code that parses a listing, and is part of each cache
+// key.
 func (b *binaries) list(ctx context.Context, lister string) (results.Catalogue, error) {
 	s := &suite.Suite{Dir: root + b.dir, Packages: []string{"./..."}, Stderr: os.Stderr}
 	packages, err := s.CasePackages(ctx)
@@ -125,7 +126,8 @@ func sorted(cases results.Catalogue) (results.Catalogue, error) {
 	return cases, nil
 }
 
-// writePage runs the test that writes a page, unless the page is still as a test with the same inputs has left it.
+// writePage runs the test that writes a page, unless neither the page nor the test's inputs have changed since a cached
+// run.
 func (b *binaries) writePage(ctx context.Context, page, dir, test string) error {
 	pkg := pins.Harness + "/" + dir
 	key, err := b.inputs.TestKey(pkg)

@@ -91,7 +91,7 @@ func generate(ctx context.Context) error {
 	return nil
 }
 
-// writeCases writes all that the two modules' cases and the code of this program determine.
+// writeCases writes every generated file except [testPages].
 func writeCases(cases, clientCases results.Catalogue) error {
 	record := findings.Record(slices.Concat(cases, clientCases))
 	db, err := findings.With(record)
@@ -125,7 +125,8 @@ func writeCases(cases, clientCases results.Catalogue) error {
 	return errors.Join(errs...)
 }
 
-// generateFindings needs no build, because it takes the versions of the cases from the embedded record.
+// generateFindings rewrites the files derived from the findings. It needs no build, because it takes the versions of
+// the cases from the embedded record.
 func generateFindings(context.Context) error {
 	record, err := findings.Recorded()
 	if err != nil {
@@ -169,8 +170,8 @@ func writeRecord(file string, record any) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// openBugs returns the open failures of each library's main adapter. The other adapters show settings
-// that a wrapper can change.
+// openBugs returns the unfixed bugs that each library's main adapter lists. The other adapters show settings that a
+// wrapper can change.
 func openBugs(cases results.Catalogue) (bugs []knownbugs.Bug) {
 	for _, e := range cases {
 		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, e.Subject
