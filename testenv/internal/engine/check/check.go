@@ -30,7 +30,7 @@ const (
 
 func (l Level) String() string { return [...]string{"required", "expected", "advisory"}[l] }
 
-// Stage is the point at which every run applies a safety rule.
+// Stage says when every run automatically applies a check's rule.
 type Stage int
 
 const (
@@ -48,7 +48,7 @@ type Check struct {
 	// ID has the form "component/check". KnownBad entries and reports use it.
 	ID    string
 	Level Level
-	// Text is the claim in messages. KnownBad entries may name it in Fails, so a released text must stay.
+	// Text states the property in messages. KnownBad entries may name it in Fails, so a released text must not change.
 	Text string
 	// Doc is the check's entry in docs/reference/checks.md, in Markdown.
 	Doc string
@@ -60,12 +60,14 @@ type Check struct {
 	Needs []string
 	// Hint names the setting that may explain a failure, or is empty.
 	Hint string
-	// Act is the evidence against the client if the check fails. It is empty if the broker contributes to the outcome.
+	// Act states the client's own misbehavior that a failure proves, such as a call that hangs. It is empty if the
+	// broker contributes to the outcome.
 	Act string
 
 	// Rule returns the records that violate the check. For a wait, those are the records that it still waits for.
 	Rule func(*View) []Violation
-	// Finding introduces those records in the error. Empty means "it is not true of the records with these values".
+	// Finding precedes the violating records in the error. Empty means "it is not true of the records with these
+	// values".
 	Finding string
 	Stage   Stage
 	// When reports whether the rule applies at its stage. Nil means always.
@@ -74,7 +76,7 @@ type Check struct {
 
 var registry []Check
 
-// define registers a check. The rules of a stage are applied in the order of their definitions.
+// define registers a check. A stage applies its rules in the order of definition.
 func define(c Check) Check {
 	if _, taken := Find(c.ID); taken {
 		panic("check: " + c.ID + " is defined twice")

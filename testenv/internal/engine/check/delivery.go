@@ -130,7 +130,7 @@ func deliveredLate(v *View) []Violation {
 	})
 }
 
-// overtookRetry returns the records that were last delivered before an earlier one, which had failed, was handled.
+// overtookRetry returns the records whose last delivery came before an earlier, failed record was finally handled.
 func overtookRetry(v *View) []Violation {
 	retried := map[lane]int{}
 	return v.Where(func(p Placed) bool {
@@ -179,7 +179,8 @@ func replayed(v *View) []Violation {
 	})
 }
 
-// rewound returns the records below the floor that were later delivered again, or seen to be uncommitted.
+// rewound returns the records that were committed before the fault and later delivered again, or seen to be
+// uncommitted.
 func rewound(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
 		again := len(p.Deliveries) > 1 && p.Deliveries[len(p.Deliveries)-1].At > v.Floor.At

@@ -14,7 +14,7 @@ import (
 type Result struct {
 	Check      Check
 	Violations []Violation
-	// Read is the event with the topic's records, and AsOf the latest event that the rule saw.
+	// Read and AsOf are event numbers: of the topic read, and of the latest event that the rule saw.
 	Read, AsOf int
 }
 

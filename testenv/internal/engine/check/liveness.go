@@ -16,7 +16,7 @@ const (
 	LingerLimit = 75 * time.Second
 )
 
-// These are values of Check.Act that several checks share.
+// Shared values of Check.Act.
 const (
 	hangs     = "the call hangs, which no fault excuses"
 	callsBack = "the calls of the application's functions are its own"

@@ -30,8 +30,8 @@ func (j Judgment) Current(p history.Promises) history.Event {
 	return j.Recorded
 }
 
-// Verdict returns the verdict of a saved history with its judgments. That is the test's own verdict, unless a rule's
-// result has changed. reason is empty unless something other than a check ended the test.
+// Verdict returns the verdict of a saved history: the test's own, unless the judgments change a rule's result. reason
+// is empty unless something other than a check ended the test.
 func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reason string, err error) {
 	var end history.Event
 	for e := range h.Events() {

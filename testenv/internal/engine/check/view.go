@@ -32,7 +32,7 @@ func topicOf(h *history.History, read history.Event) *Topic {
 	return &Topic{Read: read, history: h, Census: censusOf(read.Partitions)}
 }
 
-// Query calls a function with the current view. The history does not change meanwhile.
+// Query calls read with the current view. The history does not change meanwhile.
 func Query[T any](t *Topic, read func(*View) T) T {
 	return history.Query(t.history, func(s *history.State) T { return read(&View{s, t}) })
 }
@@ -59,7 +59,7 @@ type Placed struct {
 	Partition int
 }
 
-// Below reports whether the record is below its partition's offset, and so committed.
+// Below reports whether the record lies below its partition's entry in offsets, and so is committed.
 func (p Placed) Below(offsets []int64) bool {
 	return p.Partition < len(offsets) && p.Offset < offsets[p.Partition]
 }
@@ -81,7 +81,7 @@ func (v *View) Deliverable() iter.Seq[Placed] {
 	}
 }
 
-// Where returns the deliverable records that violate a rule.
+// Where returns the deliverable records for which violates is true.
 func (v *View) Where(violates func(Placed) bool) (found []Violation) {
 	for p := range v.Deliverable() {
 		if violates(p) {
@@ -91,7 +91,7 @@ func (v *View) Where(violates func(Placed) bool) (found []Violation) {
 	return found
 }
 
-// WhereSent returns the records that violate a rule, stored or not.
+// WhereSent returns the sent records, stored or not, for which violates is true.
 func (v *View) WhereSent(violates func(history.ID) bool) (found []Violation) {
 	for id := range v.All().IDs() {
 		if violates(id) {
@@ -112,7 +112,7 @@ func (v *View) IsDue(id history.ID) bool {
 	return outcome == history.Acknowledged && at <= v.Read.AsOf
 }
 
-// CommittedAt returns when a record was first seen to be committed, or zero.
+// CommittedAt returns the number of the first event that showed a record as committed, or zero.
 func (v *View) CommittedAt(p Placed) int {
 	for _, c := range v.Commits {
 		if p.Below(c.Offsets) {

@@ -30,7 +30,7 @@ import (
 
 // Subject is the client under test.
 type Subject struct {
-	// Client names the library whose version the verdicts have.
+	// Client names the library whose version is recorded with the verdicts.
 	Client testenv.Client
 	// Name is the last element of the case names. It defaults to the library's name.
 	Name string
@@ -53,9 +53,9 @@ type Claim struct {
 	// Concurrent says that the claim's faults affect only its own topics, groups and connections, so other claims can
 	// share the broker.
 	Concurrent bool
-	// Cohort is equal for claims that inject the same kills and restarts in the same order. Tests that wait for a
-	// cluster at the same time then share it and its faults. A pause does not qualify, because a slow
-	// test would prolong it for the others. Empty is a claim that shares no fault.
+	// Cohort is a name shared by claims that inject the same kills and restarts in the same order. Tests that wait for
+	// a cluster at the same time then share it and its faults. A pause does not qualify, because a slow test would
+	// prolong it for the others. Empty means no shared faults.
 	Cohort string
 	// Heavy says that the claim loads a shared broker, or leaves a dedicated one unfit for reuse. It starts after the
 	// lighter claims with the same value of Concurrent.
@@ -167,7 +167,6 @@ func (s Suite[T]) TestClaim(t testing.TB, subject Subject, claim string, with T)
 	s.test(t, path.Join(built.TestPackageName(), claim, name), s.Claims[i], subject, with)
 }
 
-// test is the test of a claim, as a case with this name.
 func (s Suite[T]) test(t testing.TB, name string, c Claim, subject Subject, with T) {
 	t.Helper()
 	t.Attr("claim_id", c.Name)
@@ -208,8 +207,8 @@ func (subject Subject) CheckedName() (string, error) {
 	return name, nil
 }
 
-// check returns the subject's name. A misspelled claim would go untested, or leave a known bug
-// unlisted, so it is an error.
+// check validates the subject and returns its name. A misspelled claim is an error, because it would go untested or
+// leave a known bug unlisted.
 func (s Suite[T]) check(subject Subject) (string, error) {
 	name, err := subject.CheckedName()
 	if err != nil {
@@ -234,7 +233,6 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	return name, nil
 }
 
-// cases counts the claims, trials and episodes of the process.
 var cases struct{ begun, ended atomic.Int64 }
 
 // Alone returns a function that reports whether the calling claim has been the only one in the process since Alone was
@@ -244,14 +242,15 @@ func Alone() func() bool {
 	return func() bool { return cases.begun.Load() == ended+1 }
 }
 
-// turnPatience is about as long as a suite keeps two CPUs busy. One that takes longer is mostly waiting.
+// turnPatience limits the wait for another suite. It is about as long as a suite keeps two CPUs busy; a longer one is
+// mostly waiting.
 const turnPatience = 4 * time.Minute
 
 var processTurn scheduler.SharedTurn
 
-// awaitTurn waits for the suites in other packages of the same go test, and returns the function that ends the
-// turn. A suite saturates two CPUs. Its brokers and clients use CPU time even while they wait, so two suites
-// on the same CPUs take longer than one after the other.
+// awaitTurn waits for the suites in other packages of the same go test, and returns the function that ends the turn. A
+// suite saturates two CPUs, and uses CPU time even while its brokers and clients wait, so two suites on the same CPUs
+// take longer than one after the other.
 func awaitTurn(t *testing.T) (leave func()) {
 	t.Helper()
 	// The claims report an invalid setting, or a system without a supervisor.

@@ -29,7 +29,7 @@ func (c Claim) StartsWith(env *testenv.Env, broker string) (version, image strin
 	return "", ""
 }
 
-// RequireUpgrade ends the test of a rolling upgrade as not run, unless there is one to test.
+// RequireUpgrade ends the rolling upgrade test as not run if no upgrade is configured.
 func (c Claim) RequireUpgrade(env *testenv.Env, broker string) {
 	if _, _, ok := Upgrade(env, broker); !ok && c.Name == RollingUpgrade {
 		env.Unsupported("it runs with faultgate compare -base-broker, with %s=%s=VERSION, or in the profile full", settings.UpgradeFrom, broker)

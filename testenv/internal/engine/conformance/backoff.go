@@ -10,11 +10,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Last returns the step that lets the latest fault last, and checks that the client backs off meanwhile.
+// Last returns the step that keeps the latest fault active for d, and checks that the client backs off meanwhile.
 func Last(d time.Duration) Step { return func(r *Run) { r.BacksOff(d, nil) } }
 
-// BacksOff lets the latest fault last, and checks the rate of connections and lookups. failing counts the
-// requests that the fault hits, if those are metered too. It may be nil.
+// BacksOff keeps the latest fault active for d, and checks the rate of connections and lookups. failing, unless nil,
+// counts the requests that the fault hits, whose rate is checked too.
 func (r *Run) BacksOff(d time.Duration, failing func() int) {
 	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
 	if w, ok := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note); ok && !r.Verify(check.RetriesBackOff, w.NoStorm) {
@@ -56,10 +56,9 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 // maxQuietEvents is the most events between two profiles for which the client counts as nearly idle.
 const maxQuietEvents = 600
 
-// busyLoops are the suspects among the client's goroutines.
 type busyLoops struct {
 	monitor.BusyLoops
-	// profiles counts those that were taken, whether or not they were sampled.
+	// profiles counts all goroutine profiles, sampled or not.
 	profiles atomic.Int64
 }
 
@@ -73,11 +72,10 @@ func (r *Run) watchBusyLoops(ctx context.Context) {
 	}
 }
 
-// observed returns the goal that enough profiles have been taken from now on to make a new loop a suspect.
+// observed returns the goal that enough further profiles have been taken to notice a new busy loop.
 func (b *busyLoops) observed() Goal {
 	enough := b.profiles.Load() + 2
 	return Until(func() bool { return b.profiles.Load() >= enough })
 }
 
-// awaitBusyLoops waits until a suspected busy loop is confirmed or cleared.
 func awaitBusyLoops(r *Run) { r.Allow(check.UsualLimit, Until(r.busy.Decided)) }

@@ -57,8 +57,8 @@ func (r *Run) noAcksFromNow() testenv.Probe {
 	})
 }
 
-// NoAcks returns the step that lets the active faults last, and checks that no call that begins
-// meanwhile is acknowledged ("producer/withholds-ack"). The faults must block the reference client too.
+// NoAcks returns the step that keeps the faults active, and checks that no call that begins meanwhile is acknowledged
+// ("producer/withholds-ack"). The faults must block the reference client too.
 func NoAcks(d time.Duration) Step {
 	return func(r *Run) {
 		defer r.ResetWitness()

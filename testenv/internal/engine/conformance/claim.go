@@ -12,7 +12,6 @@ import (
 
 // Claim is a sequence of steps, after which all checks run. S holds the suite's broker setup for the claim.
 type Claim[S any] struct {
-	// Claim has the name, the text and the scheduling.
 	claims.Claim
 	// Needs is the part of the client that is tested. The reference client stands in for a producer.
 	Needs Part
@@ -20,7 +19,7 @@ type Claim[S any] struct {
 	AboutConsumer bool
 	// Uses is what the suite must provide or verify before the claim runs.
 	Uses Feature
-	// Retries says that the claim does not apply to a consumer with a dead-letter queue.
+	// Retries says that the claim needs a consumer without a dead-letter queue.
 	Retries bool
 	// On reports whether a shared claim applies to a type of driver. Nil means every driver.
 	On    func(Driver) bool
@@ -37,7 +36,7 @@ type Plain = Claim[struct{}]
 // Part is a part of a client.
 type Part int
 
-// Either stands for the parts that the client has.
+// Either stands for whichever parts the client has.
 const (
 	Either Part = iota
 	Producer

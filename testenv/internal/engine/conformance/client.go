@@ -41,7 +41,7 @@ type Promises struct {
 	DeadLetters bool
 	// Drains allows the consumer to work off its queue after Consume has returned.
 	Drains bool
-	// Replays allows a restarted consumer to get committed records.
+	// Replays allows redelivery of committed records to a restarted consumer.
 	Replays bool
 	// AnyOrder allows any order of delivery. Otherwise it is per partition, or per Key if that is set.
 	AnyOrder bool
@@ -61,7 +61,6 @@ func (p Promises) closesDuringSends() bool { return p.Strict && !p.IgnoresContex
 // broker may still hold the old producer's name.
 func (p Promises) providesSuccessor() bool { return p.Strict }
 
-// ofRecords returns the promises that the rules of package check read.
 func (p Promises) ofRecords(transactional bool) history.Promises {
 	return history.Promises{
 		Strict: p.Strict, Repeats: p.Repeats, Transactional: transactional, AnyOrder: p.AnyOrder, Keyed: p.Key != nil,
@@ -75,7 +74,7 @@ type Quirks struct {
 	Limits map[string]time.Duration
 	// LeaksOnlyOnRestarts confines the goroutine check to the claim "repeated-restarts".
 	LeaksOnlyOnRestarts bool
-	// Lingers does the same for one entry function, by the end of its name, that ends with a timer.
+	// Lingers is the name suffix of an entry function whose goroutines end with a timer. Only that claim checks them.
 	Lingers string
 	// LeaksByChance matches the functions that one instance may leave running.
 	LeaksByChance *regexp.Regexp

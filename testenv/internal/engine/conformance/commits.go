@@ -73,7 +73,8 @@ func markFloor(r *Run) {
 	}))
 }
 
-// AwaitCommit gives the group time to commit something that a successor could replay.
+// AwaitCommit waits for the group's first commit, so that a successor has committed records to replay. A timeout is no
+// failure.
 func AwaitCommit(r *Run) {
 	r.Allow(check.UsualLimit, func(ctx context.Context) (int, error) {
 		offsets, err := r.committed(ctx)

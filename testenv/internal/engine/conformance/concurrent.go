@@ -13,8 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// callConcurrently is for the race detector, which misses races between goroutines that synchronize, as the usual
-// callers do through the history. These callers start together, and write to the history only after their last call.
+// callConcurrently calls Send concurrently for the race detector, which misses races between goroutines that
+// synchronize, as the usual callers do through the history. These callers start together, and write to the history only
+// after their last call.
 func callConcurrently(r *Run) {
 	if r.client.OneCaller && r.hasProducer() {
 		r.env.Unsupported("the client has not promised that Send may be called concurrently (Client.Strict)")

@@ -18,9 +18,8 @@ import (
 )
 
 const (
-	// costSamples is how often each cost is measured.
 	costSamples = 7
-	// slowRound is the duration of a round from which a client is too slow for further ones.
+	// After a round longer than slowRound, a client is too slow for further rounds.
 	slowRound  = 2 * time.Second
 	idleWindow = 500 * time.Millisecond
 )
@@ -35,7 +34,7 @@ type meter struct {
 	traits        []evidence.Trait
 }
 
-// measureCosts reports traits, and requires no more of the client than that it starts and closes.
+// measureCosts reports the client's time, CPU, memory and requests. The client only has to start and close.
 func measureCosts(r *Run) {
 	r.Do(CreateTopic, awaitProducer, stopProducer)
 	if !r.hasProducer() {
@@ -68,7 +67,7 @@ func measureCosts(r *Run) {
 	r.Await(check.ConsumerCloses, workload.Closed(stopped, "it is still running"))
 }
 
-// firstMeasured is above the numbers of the history's records.
+// firstMeasured is where the numbers of measured records start, above those of the history.
 const firstMeasured = 100_000_000
 
 func (m *meter) handle(value string) error {
@@ -86,7 +85,7 @@ func (m *meter) sendNew(ctx context.Context, n int) error {
 	return m.send(ctx, values...)
 }
 
-// start reports whether the producer works, and the consumer too unless it has stopped.
+// start sends one record, and reports whether the producer works, and the consumer too unless it has stopped.
 func (m *meter) start(ctx context.Context, stopped <-chan struct{}) bool {
 	if m.sendNew(ctx, 1) != nil {
 		return false
@@ -115,7 +114,7 @@ func (m *meter) round(ctx context.Context, records int) bool {
 	return err == nil && ctx.Err() == nil
 }
 
-// Latencies appends the trait of a call's duration, and reports whether every call has succeeded.
+// Latencies times repeated calls, appends the samples to traits, and reports whether every call succeeded.
 func Latencies(ctx context.Context, name string, call func() error, traits *[]evidence.Trait) bool {
 	t := evidence.Trait{Name: "latency of a " + name, Unit: "ms"}
 	for first := time.Now(); len(t.Samples) < 3 || len(t.Samples) < 3*costSamples && time.Since(first) < slowRound; {
@@ -129,7 +128,8 @@ func Latencies(ctx context.Context, name string, call func() error, traits *[]ev
 	return true
 }
 
-// measureLoad uses rounds of equal size, since each round has a fixed cost. A client that is too slow gets no traits.
+// measureLoad measures the cost per record, in rounds of equal size because each round has a fixed cost. A client that
+// is too slow gets no traits.
 func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore float64) {
 	_, burst := m.run.driver.Size()
 	records := burst / 4

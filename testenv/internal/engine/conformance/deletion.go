@@ -104,7 +104,7 @@ func TruncateLog[D Driver](limit time.Duration, fault func(d D, write testenv.Pr
 	}
 }
 
-// noteDeletion appends an event after which the records so far may be gone, and returns their number.
+// noteDeletion records that all earlier records may be gone, and returns their number.
 func (r *Run) noteDeletion(kind history.Kind) int {
 	r.history.Append(history.Event{Kind: kind})
 	return r.history.Len()

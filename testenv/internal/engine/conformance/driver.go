@@ -105,7 +105,7 @@ type (
 	Rebalancer interface {
 		KeepRebalancing() testenv.Fault
 	}
-	// Namer finds out whether the client ignores the names that it is given. Its errors have both names.
+	// Namer detects a client that ignores the given topic or group name. Its errors have both names.
 	Namer interface {
 		// WrongTopic is called repeatedly while the client fails to start.
 		WrongTopic() error
@@ -126,7 +126,7 @@ type (
 		// FailRefreshes returns the fault that fails those requests.
 		FailRefreshes() testenv.Fault
 	}
-	// Discarder has a broker that may discard a record although no handler has rejected it.
+	// Discarder is a driver whose broker may discard a record that no handler has rejected.
 	Discarder interface {
 		// Discarded returns the values of those records.
 		Discarded(ctx context.Context) ([]string, error)

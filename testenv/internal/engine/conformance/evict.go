@@ -65,7 +65,7 @@ func (r *Run) takeOver(topic *check.Topic) []int64 {
 	return next
 }
 
-// commitsBelow describes the first commit after an event that is below these offsets.
+// commitsBelow describes the first commit after event since that is below these offsets.
 func commitsBelow(s *history.State, offsets []int64, since int) (found []string) {
 	for _, c := range s.Commits {
 		for p, offset := range c.Offsets {

@@ -11,13 +11,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// faults are the active faults of a run.
 type faults struct {
 	active []*testenv.Injected
 	since  time.Time
 	// healable says that an active fault needs healing.
 	healable bool
-	// recovered has the checks whose recovery time is settled until the next fault begins or ends.
+	// recovered has the IDs of checks that record no further recovery time until the next fault begins or ends.
 	recovered []string
 }
 
@@ -72,9 +71,9 @@ func HealOldest(r *Run) { r.healOnly(r.faults.active[0]) }
 
 func healLatest(r *Run) { r.healOnly(r.LatestFault()) }
 
-// Reaches applies a fault that may never affect the client, and runs steps. It reports whether the fault takes effect
-// before the goal that over returns is reached and interval has passed. If so, the caller injects the result of
-// [Applied]; otherwise the fault is healed.
+// Reaches applies a fault that may never affect the client, runs steps, and reports whether the fault takes effect in
+// time. It waits for the goal that over returns, and then for interval plus [Period]. On true, the caller injects the
+// result of [Applied]; otherwise the fault is healed.
 func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, interval time.Duration) bool {
 	ctx, cancel := context.WithCancel(r.env.Context())
 	defer cancel()
@@ -124,7 +123,7 @@ func Applied(f testenv.Fault) testenv.Fault {
 	return f
 }
 
-// RecordsFlow returns the goal that the group, or else the producer, gets new records through.
+// RecordsFlow returns the goal that the group handles new records or, without members, that new sends are acknowledged.
 func RecordsFlow(r *Run) Goal {
 	if r.hasMembers() {
 		return r.group.Consumes()
@@ -143,7 +142,6 @@ func Cut(r *Run) { r.Inject(r.instruments.Cut()) }
 
 func resetConnections(r *Run) { r.Inject(r.instruments.ResetConnections()) }
 
-// lose returns the step that drops a kind of frame for a second.
 func lose(kind Frames) Step {
 	return func(r *Run) {
 		f := r.driver.Lose(kind)
@@ -162,8 +160,8 @@ func rebalanceWhileBusy(r *Run) {
 	r.Do(Last(4*time.Second), releaseHandler) // until the next heartbeat
 }
 
-// joinDuringRebalance starts a member whose rebalance cannot finish on any machine, since the member that
-// prolongs it leads the group.
+// joinDuringRebalance starts a member during a rebalance that cannot finish on any machine, because the group leader is
+// the member that prolongs it.
 func joinDuringRebalance(r *Run) {
 	r.Prepare("the reference client empties the group", r.driver.Evict)
 	r.Inject(r.driver.(Rebalancer).KeepRebalancing().Then(func(context.Context) error { Join(r); return nil }))

@@ -27,8 +27,8 @@ const RoundTripClaim = claims.FeaturePrefix + roundTripName
 
 const roundTripName = "round-trip"
 
-// Features returns the claims without a fault that need only the functions of every client, all with one setup.
-// moreCosts follow the measurements of those functions.
+// Features returns the fault-free claims that need only a client's basic functions, all with one setup. The steps
+// moreCosts run at the end of the claim "feature-costs".
 func Features[S any](setup S, moreCosts ...Step) []Claim[S] {
 	costs := FeatureClaim("costs",
 		"a producer and a consumer work through a load and then idle; their time, CPU, memory and requests are measured")
@@ -67,7 +67,7 @@ func (r *Run) RecordEndings(play func(ctx context.Context, scale float64) ([]evi
 	r.Report(endings...)
 }
 
-// Report records traits of the client.
+// Report records traits: observed properties of the client, for comparing versions.
 func (r *Run) Report(traits ...evidence.Trait) {
 	for _, t := range traits {
 		hooks.Of(r.env).Record.ReportTrait(t)

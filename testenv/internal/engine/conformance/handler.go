@@ -45,7 +45,7 @@ func failAtClose(r *Run) {
 	r.Do(FailHandlerAfter(stopMembers, Last(time.Second)), Heal, LeaveAll, Rejoin)
 }
 
-// slowHandler gives the consumer work for some seconds, and time to fetch it.
+// slowHandler slows the handler down, appends several seconds of work, and gives the consumer time to fetch it.
 func slowHandler(r *Run) {
 	const takes, perPartition = 25 * time.Millisecond, 100
 	r.injectIntoHandler(&workload.HandlerFault{Name: "the handler is slow", Takes: takes})
@@ -53,13 +53,14 @@ func slowHandler(r *Run) {
 	r.Do(Backlog, Last(time.Second))
 }
 
-// awaitRedelivery gives the client time to deliver the target more often than it fails.
+// awaitRedelivery gives the client time to redeliver the failing record until its handler succeeds.
 func awaitRedelivery(r *Run) {
 	f := r.group.HandlerFault()
 	r.Allow(2*Period, Until(func() bool { return f.Deliveries() > f.Fails }))
 }
 
-// keepFailing fails a record more often than the usual limits of attempts, and checks that it is not dropped.
+// keepFailing makes the handler fail on one record beyond the usual retry limits, and checks that the record is not
+// dropped.
 func keepFailing(r *Run) {
 	f := &workload.HandlerFault{Name: "the handler keeps failing on one record", Fails: 6}
 	r.injectIntoHandler(f)

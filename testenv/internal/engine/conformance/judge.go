@@ -28,7 +28,7 @@ func (a Aliases) listed(id string, entries []testenv.Combination) string {
 	return ""
 }
 
-// text returns the text by which the client's KnownBad entries know a check.
+// text returns a check's text, or the former text that a KnownBad entry names.
 func (r *Run) text(c check.Check) string {
 	return cmp.Or(r.aliases.listed(c.ID, r.knownBad), c.Text)
 }
@@ -66,7 +66,6 @@ func (r *Run) Prepare(text string, action testenv.Probe) bool {
 	return r.env.Named(c.ID).Within(r.text(c), c.Limit, func(ctx context.Context) error { return evidence.OfHarness(action(ctx)) })
 }
 
-// judge checks that no record violates a rule now.
 func (r *Run) judge(topic *check.Topic, c check.Check) bool {
 	r.t.Helper()
 	return r.reporter().Judge(topic, r.forClient(c))
@@ -94,8 +93,7 @@ func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(contex
 	return w.finish(false)
 }
 
-// excuse records that a check has already covered some records. Later checks ignore those records and the commits so
-// far.
+// excuse marks records that a check has already reported. Later checks ignore them, and all earlier commits.
 func (r *Run) excuse(by check.Check, records []check.Violation) {
 	for _, v := range records {
 		r.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(v.ID)})

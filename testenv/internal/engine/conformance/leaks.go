@@ -16,11 +16,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
-// leaks is what the checks of goroutines and connections need to know of a run.
 type leaks struct {
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
-	// firstUse is the latest instance before warmUp, or zero.
+	// firstUse is the number of the last producer or consumer before warmUp replaced it, or zero.
 	firstUse int64
 	// connections is the number of open connections that proves a leak at the end. Zero means unknown.
 	connections int
@@ -139,7 +138,6 @@ func warmUp(r *Run) {
 	r.Do(StartProducer, Resume)
 }
 
-// release closes what outlives producers and consumers.
 func release(r *Run) {
 	if r.client.Release == nil || r.leaks.unclosed {
 		return
@@ -186,7 +184,7 @@ func (r *Run) running() []monitor.Stack {
 	})
 }
 
-// nothingRunsAfter returns the goal that the instances after a label have no goroutines.
+// nothingRunsAfter returns the goal that the producers and consumers numbered above label have no goroutines.
 func (r *Run) nothingRunsAfter(label int64) Goal {
 	return Until(func() bool { return len(monitor.OriginsAfter(r.running(), label)) == 0 })
 }

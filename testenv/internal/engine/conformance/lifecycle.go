@@ -28,7 +28,6 @@ func closeProducer(r *Run) {
 	}
 }
 
-// stopProducer closes the producer after its pending calls have returned.
 func stopProducer(r *Run) {
 	r.producer.Drain()
 	if r.Await(check.ProducerReturns, r.callsReturn()) {
@@ -86,7 +85,7 @@ func CloseUnder(fault Step) Step {
 	return Repeat(1, Rush, fault, Last(time.Second), stopMembers, interruptProducer, LeaveAll, Heal, ReplaceProducer, Rejoin)
 }
 
-// closeUntilReset tells the clients to close while they get no responses, and resets their connections meanwhile.
+// closeUntilReset closes the clients while they get no responses, and resets their connections meanwhile.
 func closeUntilReset(r *Run) {
 	r.Inject(r.instruments.CutToClients())
 	r.Do(Last(time.Second), stopMembers)

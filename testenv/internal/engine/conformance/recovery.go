@@ -23,18 +23,18 @@ func producerResumes(r *Run) {
 }
 
 // Recovery builds the wait for a producer or consumer to resume within a claim's time limit. It returns nil if the run
-// lacks that part.
+// has no such producer or consumer.
 type Recovery func(*Run) *wait
 
-// Sending is the recovery that every caller gets new acknowledgements ("producer/resumes").
+// Sending waits until every caller gets new acknowledgements ("producer/resumes").
 func Sending(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		return &wait{run: r, check: check.ProducerResumes.Within(limit), goal: r.producer.Acknowledges(2), stated: true}
 	}
 }
 
-// Consuming is the recovery that a new record of every partition is handled ("consumer/resumes"). Unlike
-// [Resume], it also fails if Consume has returned.
+// Consuming waits until a new record of every partition is handled ("consumer/resumes"). Unlike [Resume], it also fails
+// if Consume has returned.
 func Consuming(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {
@@ -47,7 +47,7 @@ func Consuming(limit time.Duration) Recovery {
 	}
 }
 
-// Committing is the recovery that the committed offset of every partition advances ("consumer/commits").
+// Committing waits until the committed offset of every partition advances ("consumer/commits").
 func Committing(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {
@@ -122,7 +122,7 @@ func Discover(r *Run) {
 	r.restartStalled(known)
 }
 
-// Recovers checks a recovery that only one suite has.
+// Recovers checks that a suite-specific probe succeeds within the check's limit, and records the recovery time.
 func (r *Run) Recovers(c check.Check, probe testenv.Probe) {
 	r.t.Helper()
 	r.recover(&wait{run: r, check: c, goal: Succeeds(probe), stated: true})

@@ -14,7 +14,7 @@ func (r *Run) Append(ctx context.Context, n int) error {
 	return err
 }
 
-// Backlog fills the consumer's queues, also while the client's producer is cut off.
+// Backlog fills the consumer's queues through the reference client, so it works while the producer is cut off.
 func Backlog(r *Run) {
 	if r.group.Exists() {
 		r.Prepare("the reference client appends a backlog", func(ctx context.Context) error {
@@ -23,7 +23,7 @@ func Backlog(r *Run) {
 	}
 }
 
-// readTopic returns nil if the reference client fails.
+// readTopic reads the whole topic, or returns nil if the reference client fails.
 func (r *Run) readTopic() *check.Topic {
 	var topic *check.Topic
 	if !r.Prepare(check.ReferenceWorks.Text, func(ctx context.Context) (err error) {

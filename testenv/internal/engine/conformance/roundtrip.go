@@ -75,7 +75,8 @@ func (r *Run) transacts() Goal {
 	}
 }
 
-// reportKeys makes two producers send the same values in opposite orders, for a wrapper that derives keys from them.
+// reportKeys reports each key's partition, for a wrapper that derives keys from values. Two producers send the same
+// values in opposite orders.
 func reportKeys(r *Run) {
 	const first, count = 900_000_000, 12 // no record of the history has these numbers
 	var values []string

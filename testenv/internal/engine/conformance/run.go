@@ -43,14 +43,13 @@ type Run struct {
 	knownBad    []testenv.Combination
 	// eitherPart says that the claim needs only one of producer and consumer.
 	eitherPart bool
-	// noFault says that the claim is a feature.
-	noFault bool
+	noFault    bool
 
 	history   *history.History
 	shared    *workload.Shared
 	topic     *workload.Topic
 	producers *workload.Producers
-	// producer is the latest one, and transactor nil unless its calls are transactions.
+	// producer is the latest producer. transactor is nil unless its calls are transactions.
 	producer   *workload.Producer
 	transactor *workload.Transactor
 	group      *workload.Group
@@ -116,7 +115,7 @@ func (r *Run) Env() *testenv.Env { return r.env }
 // Network returns the links between client and broker.
 func (r *Run) Network() Network { return r.instruments.Network }
 
-// Producers returns the factory and the pace of the run's producers.
+// Producers returns the factory that creates and paces the run's producers.
 func (r *Run) Producers() *workload.Producers { return r.producers }
 
 // Producer returns the latest producer, or nil.

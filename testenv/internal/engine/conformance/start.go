@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// suspectAfter is how long a client may take to start before the driver looks for a wrong name.
+// suspectAfter is how long a client may take to start before the driver checks for a wrong topic name.
 const suspectAfter = 3 * time.Second
 
 var errElsewhere = errors.New("nothing has come to the address that Produce was given: Produce must create a new client each time")
@@ -70,7 +70,6 @@ func retireIfUnsupported(r *Run) {
 	}
 }
 
-// startSupportedProducer starts the client's producer, or the reference client's if that is unsupported.
 func startSupportedProducer(r *Run) {
 	StartProducer(r)
 	if r.lacks(workload.Closed(r.producer.Created, "Produce has not returned")) {
@@ -79,7 +78,6 @@ func startSupportedProducer(r *Run) {
 	}
 }
 
-// initial removes "before the fault" from a check's text if the claim has no fault.
 func (r *Run) initial(c check.Check) check.Check {
 	if r.noFault {
 		return c.Saying(strings.TrimSuffix(c.Text, " before the fault"))
@@ -168,8 +166,8 @@ func (r *Run) storedAsSent(ctx context.Context) error {
 	return fmt.Errorf("nothing is stored (%v): the client must send to the topic that it is given", r.driver)
 }
 
-// lacks reports whether the part of the client that is starting returns errors.ErrUnsupported, and the
-// claim can continue with the other part.
+// lacks reports whether the starting producer or consumer returns errors.ErrUnsupported, and the claim can continue
+// with the other one.
 func (r *Run) lacks(started Goal) bool {
 	if !r.eitherPart || !r.hasProducer() || !r.group.Exists() || r.Allow(2*time.Second, started) || !errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
 		return false

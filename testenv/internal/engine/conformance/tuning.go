@@ -63,7 +63,7 @@ func (t *Tuning) Timeout(usual time.Duration) time.Duration {
 	return tuned(t, Timeouts, usual, shortTimeout)
 }
 
-// RequireTuning ends the claim as not run unless the started client has adopted the claim's setting.
+// RequireTuning ends the claim as not run unless the client has read the claim's setting from [Tuning].
 func RequireTuning(r *Run) {
 	if t := r.client.Tuning; t != nil && !t.adopted.Load() {
 		r.env.Unsupported("the client does not take its %s", map[Feature]string{
@@ -75,10 +75,9 @@ func RequireTuning(r *Run) {
 	}
 }
 
-// overflow sizes calls and bursts so that they exceed small buffers several times.
+// overflow sizes calls and bursts to several times a small buffer.
 func overflow(r *Run) { r.producers.BurstSize.Store(12 * smallBuffer) }
 
-// fillQueue appends more records than a small queue holds, while the handler hangs.
 func fillQueue(r *Run) { r.Do(HangAllHandlers, Backlog, Last(time.Second)) }
 
 // raceCancellations makes all callers send concurrently, and cancels the others when the first call returns. Their

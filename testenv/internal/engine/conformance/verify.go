@@ -14,7 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// maxLateCalls allows each worker of a pool to have taken one record when Consume returns.
+// maxLateCalls is how many handler calls may follow the return of Consume: each worker of a pool may have taken one
+// record.
 const maxLateCalls = 2 * workload.MaxCallers
 
 // verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
@@ -68,7 +69,6 @@ func (r *Run) awaitConsumer(topic *check.Topic) bool {
 	return settled
 }
 
-// noteDiscarded appends an event for each record that the broker has newly discarded.
 func (r *Run) noteDiscarded(ctx context.Context) {
 	d, ok := r.driver.(Discarder)
 	if !ok {

@@ -28,8 +28,8 @@ type wait struct {
 	run   *Run
 	check check.Check
 	goal  Goal
-	// stated says that the limit is the one in the claim's text, which counts from the beginning of the wait.
-	// Otherwise it counts from the client's latest progress.
+	// stated says that the limit comes from the claim's text, and counts from the start of the wait. Otherwise it
+	// counts from the client's latest progress.
 	stated bool
 	// broken, if it is not nil, returns an error that fails the wait even if the goal was reached.
 	broken func() error
@@ -63,7 +63,6 @@ func (r *Run) Limit(c check.Check) time.Duration {
 	return r.Scaled(d)
 }
 
-// begin starts the clock, or starts it again.
 func (w *wait) begin() {
 	r, c := w.run, w.check
 	var ping func(context.Context)
@@ -74,7 +73,6 @@ func (w *wait) begin() {
 	w.clock, w.least, w.harnessErr = monitor.NewStopwatch(ping), math.MaxInt, nil
 }
 
-// look tries the goal once, and reports whether the wait is over.
 func (w *wait) look(ctx context.Context) (over bool, err error) {
 	left, err := w.goal(ctx)
 	if err == nil {
@@ -127,8 +125,8 @@ type outcome struct {
 	err  error
 }
 
-// runAhead looks in the background, so that the wait's clock is right although the test's goroutine is still busy
-// with another check. finish interrupts that.
+// runAhead polls the goal in the background, so that the wait's clock is right while the test's goroutine is busy with
+// another check. finish stops the polling.
 func (w *wait) runAhead() {
 	w.ahead = make(chan outcome, 1)
 	w.run.env.Go(func(ctx context.Context) {

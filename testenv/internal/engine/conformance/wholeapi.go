@@ -59,9 +59,8 @@ type Protocol struct {
 }
 
 const (
-	// callersEach is the number of goroutines that make each call.
 	callersEach = 2
-	// adminTries is how often each of them makes an admin call.
+	// adminTries is how often each goroutine makes an admin call.
 	adminTries = 3
 	// callPause is the pause between a goroutine's calls, and mixFor is how long all calls overlap.
 	callPause, mixFor = 40 * time.Millisecond, 400 * time.Millisecond
@@ -109,7 +108,6 @@ func (r *Run) CallWholeAPI(api WholeAPI, s episode.Setup, others ...Protocol) {
 	}
 }
 
-// failed is the result of an admin call that has never succeeded.
 const failed = "an error"
 
 // callAll returns the result of each admin call, and reports whether all calls have returned. It calls endProtocol when
@@ -167,7 +165,6 @@ type callers struct {
 	all *sync.WaitGroup
 }
 
-// guard turns a panic into a failure of the claim.
 func (c callers) guard(call func()) {
 	c.run.shared.NoteFatal(traffic.Call("the client", func() error { call(); return nil }), true)
 }
@@ -188,7 +185,6 @@ func (c callers) repeatEach(calls episode.Calls) {
 	}
 }
 
-// finish closes the client after all calls have returned.
 func (c callers) finish(closeClient func()) {
 	c.all.Wait()
 	if closeClient != nil {
@@ -265,7 +261,7 @@ func (c callers) callConsumer(consumer episode.Consumer) {
 	c.repeatEach(consumer.Others)
 }
 
-// administer returns the most frequent result of each call.
+// administer makes each admin call several times concurrently, and returns its most frequent result.
 func (c callers) administer(open func() (feature.Admin, error)) map[string]string {
 	admin, err := open()
 	if err != nil {
@@ -303,7 +299,7 @@ func (c callers) outcome(call func(context.Context) (int64, error)) string {
 	return fmt.Sprint(n)
 }
 
-// mostFrequent ignores empty texts.
+// mostFrequent returns the most frequent non-empty text.
 func mostFrequent(texts []string) (best string) {
 	counts := map[string]int{}
 	for _, text := range slices.Sorted(slices.Values(texts)) {

@@ -41,8 +41,8 @@ const (
 // reported a denial.
 const Excused = "excused"
 
-// Unreported is a denial that the client keeps retrying without an error for the application. Quiet is no cost: it shows that
-// an episode had no error, whether or not its denial took effect.
+// Unreported is a denial, such as a missing permission, that the client keeps retrying without telling the application.
+// Quiet is not a cost: it marks an episode without an error, whether or not its denial took effect.
 const (
 	Unreported = "error" + Omissions
 	Quiet      = "quiet"
@@ -56,7 +56,7 @@ type margin struct {
 
 func (m margin) bound(base int) int { return m.factor*base + m.slack }
 
-// margins begins with what matters most to an application.
+// margins is ordered by importance to an application.
 var margins = []margin{
 	{unit: Failures}, {unit: Errors}, {unit: Duplicates, factor: 3, slack: 3}, {unit: Time, factor: 2, slack: 500}, {unit: Omissions},
 	{unit: Retries, factor: 2, slack: 4}, {unit: Requests, factor: 3, slack: 20},
@@ -108,5 +108,5 @@ func (c Costs) in(unit string) Costs {
 	return c
 }
 
-// Notable reports whether c is far above zero costs, so that a comparison with the base is worthwhile.
+// Notable reports whether c is far above zero, and so worth comparing with the base.
 func (c Costs) Notable() bool { return len(c.Exceeded(nil)) > 0 }

@@ -27,7 +27,7 @@ const (
 // the expensive episodes of one budget, and some need several waves.
 const Budgets = 3
 
-// Suspect is an episode that may cost the head far more than the base.
+// Suspect is an episode that may cost far more on the new version (head) than the old (base).
 type Suspect struct {
 	Schedule string `json:"schedule"`
 	// Head has the costs of the episode that was drawn, and Base the highest of the base's replays. Base is nil before those.
@@ -96,7 +96,7 @@ func inTurns(suspects []Suspect) (ordered []Suspect) {
 	return ordered
 }
 
-// byImportance orders the names of costs. Those with an unknown unit come last.
+// byImportance orders cost names, with unknown units last.
 func byImportance(a, b string) int {
 	return cmp.Or(cmp.Compare(uint(rank(a)), uint(rank(b))), cmp.Compare(a, b))
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// After silentEpisodes without a request, a setting's value is assumed to disable it. After unsentEpisodes, the client
-// is assumed never to send it.
+// A setting's value is assumed to disable a request that silentEpisodes episodes with that value have not sent. After
+// unsentEpisodes without the request, the client is assumed never to send it.
 const silentEpisodes, unsentEpisodes = 4, 48
 
 // abilities is what the episodes of one kind have shown of a client: its settings, its calls and its requests.
@@ -27,7 +27,7 @@ type abilities struct {
 	traffic map[schedule.Setting]traffic
 }
 
-// traffic counts episodes, and those among them that have sent each request. Its map is never changed.
+// traffic counts episodes and, by request name, the episodes that sent the request. The map is never modified.
 type traffic struct {
 	episodes int
 	sending  map[string]int
@@ -44,7 +44,6 @@ func (t traffic) with(c costs.Costs) traffic {
 	return next
 }
 
-// share returns the fraction of episodes that have sent a request.
 func (t traffic) share(request string) float64 {
 	return float64(t.sending[request]) / float64(max(1, t.episodes))
 }
@@ -67,7 +66,7 @@ func (a *abilities) generator(requests []Request) generator {
 	return g
 }
 
-// hasRequest reports whether a kind of episode draws the faults of a request.
+// hasRequest reports whether episodes of this kind may get faults on request q.
 func (g generator) hasRequest(q Request, kind schedule.Kind) bool {
 	all := g.traffic[schedule.Setting{}]
 	return q.Weights[kind] > 0 && (q.Sent == nil || q.Name == connections.Name || all.episodes < unsentEpisodes || all.share(q.Name) > 0)
@@ -81,8 +80,8 @@ func (a *abilities) addSetting(name string, values []string) {
 
 var notLetters = regexp.MustCompile(`[^a-z]+`)
 
-// addCalls records a client's additional calls, and whether it has each optional call. It returns the additional calls
-// by action.
+// addCalls records a client's custom calls, and whether it has each optional call. It returns the custom calls by their
+// action name in schedules.
 func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) episode.Calls {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -97,7 +96,6 @@ func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) epis
 	return byAction
 }
 
-// addEpisode records which requests an episode sent with its settings.
 func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,7 +106,6 @@ func (a *abilities) addEpisode(chosen map[string]string, c costs.Costs) {
 	}
 }
 
-// Each round of a discovery plays this many episodes.
 const discoveryRounds, discoveryEpisodes = 6, 24
 
 // discover runs episodes to find the settings and calls that a schedule names, and returns what the client has. Some
@@ -129,7 +126,7 @@ func (s *session) discover(plan schedule.Schedule) generator {
 	}
 }
 
-// lacksOther reports whether a step is a further call that no episode has had.
+// lacksOther reports whether a step names a custom call ([episode.Calls]) that the client has never offered.
 func (g generator) lacksOther(step schedule.Step) bool {
 	return strings.HasPrefix(step.Action, otherCall) && !slices.Contains(g.others, step.Action)
 }

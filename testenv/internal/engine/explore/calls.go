@@ -70,7 +70,7 @@ func (r *run) call(name string, who int, f func() error) error {
 // cancelPatience is how long a call may outlast its context or its timeout. The longest faults last three times as long.
 const cancelPatience = 500 * time.Millisecond
 
-// callWith is call for a function that takes a context.
+// callWith is [run.call] for a function that takes a context. It also measures how long the call outlasts ctx.
 func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who int, f func(context.Context) error) error {
 	var ended atomic.Pointer[time.Duration]
 	defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
@@ -95,7 +95,8 @@ func (r *run) requirePrompt(cause string, due time.Duration) {
 	}
 }
 
-// invoke calls the client on a goroutine that is labeled as the episode's, as are all that the client starts.
+// invoke runs the client call f with the episode's pprof labels, which new goroutines inherit. A panic fails the
+// episode.
 func (r *run) invoke(name string, who int, f func() error) (err error) {
 	defer func() {
 		if value := recover(); value != nil {
@@ -122,8 +123,8 @@ func (r *run) callback(name string, who int, then func(error)) func(error) {
 	}
 }
 
-// stalled records that the client has made no progress. A call that has been pending all the while is the cause, if
-// there is one.
+// stalled fails the episode because the client has made no progress. A call that has long been pending, if any, is
+// reported as the cause instead.
 func (r *run) stalled(c check.Check, cause string) { r.stalledFor(r.limit(), c, cause) }
 
 func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
@@ -177,7 +178,7 @@ func (r *run) surfaced(name string, err error) {
 	}
 }
 
-// callOther makes one of the client's further calls, if it has it with these settings.
+// callOther makes the step's custom call, if the client offers it with the current settings.
 func (r *run) callOther(others episode.Calls, step schedule.Step) {
 	if call := others[step.Action]; call != nil {
 		defer r.countTime(otherTime, r.now())
@@ -194,7 +195,6 @@ func noError(f func()) func() error {
 	}
 }
 
-// pendingCalls has the calls of an episode that have not completed, the oldest first.
 type pendingCalls struct {
 	mu    sync.Mutex
 	calls []*call

@@ -21,7 +21,7 @@ import (
 const (
 	// handleTime spreads a backlog over the steps of an episode.
 	handleTime = time.Millisecond
-	// progressingDeliveries is how often the handling of a record counts as progress.
+	// Handling a record counts as progress only for its first progressingDeliveries deliveries.
 	progressingDeliveries = 5
 )
 
@@ -31,10 +31,9 @@ type consumerRun struct {
 	*run
 	members [schedule.Actors + 1]member
 	// promises is the first consumer, whose promises apply to all because they have the same settings.
-	promises  atomic.Pointer[episode.Consumer]
-	instances atomic.Int64
-	lastError atomic.Pointer[error]
-	// catchingUp orders the events that copy the topic's records to the history.
+	promises   atomic.Pointer[episode.Consumer]
+	instances  atomic.Int64
+	lastError  atomic.Pointer[error]
 	catchingUp sync.Mutex
 	// owed is the last record whose handling counts as progress. Other episodes keep appending later records.
 	owed atomic.Int64
@@ -47,7 +46,7 @@ type member struct {
 	stop    context.CancelFunc
 	stopped chan struct{}
 	current atomic.Pointer[instance]
-	// failures and blocks are what the next calls of its handler do.
+	// failures is how many of the next handler calls fail, and blocks is how long the next one blocks.
 	failures, blocks atomic.Int64
 	// calls has the context of its commits.
 	calls caller
@@ -196,7 +195,7 @@ func (c *consumerRun) join(who int) {
 	}()
 }
 
-// serve runs one consumer. It returns an error if the member needs another one.
+// serve creates, runs and closes one consumer. It returns an error if the member has to replace the consumer.
 func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	m, i, actor := &c.members[who], &instance{}, int(c.instances.Add(1))
 	c.history.Append(history.Event{Kind: history.Noted, Actor: actor, Text: "joins as " + schedule.Step{Who: who}.Actor()})
@@ -395,7 +394,8 @@ func (c *consumerRun) active() []int {
 	return slices.DeleteFunc([]int{1, 2, 3}, func(who int) bool { return c.members[who].stop == nil })
 }
 
-// handlesAll appends records, and returns the topic once the group has handled it. It returns nil if the group stalls.
+// handlesAll appends records, waits until the group has handled all stored records, and returns the topic. It returns
+// nil if the group stalls.
 func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	if !c.append(1) {
 		return nil
@@ -413,7 +413,6 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	return nil
 }
 
-// resume starts a member if none is running, and then calls handlesAll.
 func (c *consumerRun) resume() *check.Topic {
 	if len(c.active()) == 0 {
 		c.join(1)
@@ -421,8 +420,8 @@ func (c *consumerRun) resume() *check.Topic {
 	return c.handlesAll("records are never handled")
 }
 
-// takesOver reports whether one member handles new records after the others have left. Until then, they would have
-// hidden that it is stuck.
+// takesOver stops all members but one, and reports whether that member handles new records. The other members would
+// hide that it is stuck.
 func (c *consumerRun) takesOver() bool {
 	members := c.active()
 	if len(members) < 2 {

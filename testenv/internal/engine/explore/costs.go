@@ -24,7 +24,7 @@ const (
 	recoveryTime, settleTime = "recovery" + costs.Time, "settle" + costs.Time
 	// cancelTime is how long a call outlasts its context.
 	cancelTime = "cancel" + costs.Time
-	// otherTime is that of [episode.Calls].
+	// otherTime is the duration of a custom call ([episode.Calls]).
 	otherTime                   = "call" + costs.Time
 	deliveredTwice, storedTwice = "delivery" + costs.Duplicates, "send" + costs.Duplicates
 	// faultRetries counts the requests that a persistent fault fails: the first, and those in the last two thirds of its
@@ -86,7 +86,7 @@ func (r *run) count(cost string, n int) {
 	r.costs[cost] += n
 }
 
-// signsOff reports whether a client sends the request when it is closed.
+// signsOff reports whether a client sends the request while it closes.
 func (q Request) signsOff(kind schedule.Kind) bool {
 	return q.Sent != nil && q.Weights[kind] > 0 && slices.Contains(q.Causes, closeClient)
 }
@@ -144,8 +144,8 @@ func (r *run) allows(cost string) bool {
 	return false
 }
 
-// countStored counts the records that are stored again, and excuses the errors of transactions that are committed: a client
-// that cannot know the outcome is right to say so.
+// countStored counts stored duplicates, and excuses the errors of transactions that were committed after all: a client
+// that cannot know the outcome is right to return an error.
 func (p *producerRun) countStored(partitions [][]history.Stored) {
 	seen := map[history.ID]bool{}
 	for _, record := range slices.Concat(partitions...) {

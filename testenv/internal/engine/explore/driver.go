@@ -82,7 +82,7 @@ type Path struct {
 	Relay *rawgrpc.Relay
 	// CloseRest closes what has outlived the path's producer or consumers, and may be called again. It may be nil.
 	CloseRest func()
-	// links has the path's links by the cluster's address that each stands for.
+	// links maps each address of the cluster to its proxy.
 	links map[string]*link.Link
 }
 
@@ -96,7 +96,7 @@ func NewPath(broker hooks.PublicBroker, rules *framing.Rules, cache *framing.Cac
 	return &Path{Rules: rules, links: links}, err
 }
 
-// Link returns the link that stands for a client address of the cluster.
+// Link returns the proxy for a client address of the cluster.
 func (p *Path) Link(address string) *link.Link { return p.links[address] }
 
 // Addresses maps client addresses of the cluster to the addresses of their links.
@@ -143,7 +143,8 @@ func Bind[Cluster any](api episode.API[Cluster], at func() Cluster) Client {
 // Request is a kind of request with the ways in which it can fail.
 type Request struct {
 	Name string
-	// Weights says how often a kind of episode draws it. The faults of connections have 5 to 7.
+	// Weights is the relative frequency of this request's faults in each kind of episode. Connection faults have 5 to
+	// 7.
 	Weights map[schedule.Kind]int
 	// AtStart says that a client sends the request mostly when it connects.
 	AtStart bool
@@ -182,7 +183,7 @@ type Fault struct {
 	Inject func(ctx context.Context, in Injection) error
 }
 
-// Injection is where and for how long a fault applies.
+// Injection holds the target and the extent of a fault.
 type Injection struct {
 	*Path
 	Topic Topic

@@ -21,7 +21,7 @@ func OnFrames(name string, frameType int, d link.Direction, action func(Injectio
 	}}
 }
 
-// OnTopic returns the injection that changes the episode's topic, which is of type T.
+// OnTopic returns a [Fault.Inject] that calls change on the episode's topic, which must be of type T.
 func OnTopic[T Topic](change func(T, context.Context) error) func(context.Context, Injection) error {
 	return func(ctx context.Context, in Injection) error {
 		defer in.Hit()
@@ -29,7 +29,7 @@ func OnTopic[T Topic](change func(T, context.Context) error) func(context.Contex
 	}
 }
 
-// Always returns the argument of [OnFrames] for an action without state.
+// Always returns an action function for [OnFrames] that always returns a. The action must be stateless.
 func Always(a framing.Action) func(Injection) framing.Action {
 	return func(Injection) framing.Action { return a }
 }
@@ -105,7 +105,7 @@ func onLinks(name string, apply func(*link.Link) int, heal func(*link.Link)) Fau
 	}}
 }
 
-// onHosts returns a fault that decides the outcome of dials, for all links of a path or a random one.
+// onHosts returns a fault that makes dials fail, on all links of a path or, if one is true, on a random link.
 func onHosts(name string, set func(*link.Link, bool) error, one bool) Fault {
 	return Fault{Name: name, Timed: true, Inject: func(ctx context.Context, in Injection) (err error) {
 		links := in.allLinks()

@@ -2,10 +2,9 @@ package explore
 
 import "sync"
 
-// gate prevents calls from overlapping with Close, for a client that does not allow that.
+// gate keeps calls from overlapping with Close, if the client forbids that.
 type gate struct {
-	mu sync.Mutex
-	// anytime is [episode.Promises.CloseAnytime].
+	mu               sync.Mutex
 	anytime, closing bool
 	calls            sync.WaitGroup
 }

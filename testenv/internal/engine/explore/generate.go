@@ -25,7 +25,7 @@ const (
 	commitAsync, pause         = "commit-async", "pause"
 	blockHandler, failHandler  = "block-handler", "fail-handler"
 
-	// otherCall begins the action of each of [episode.Calls].
+	// otherCall is the prefix of the action names of custom calls ([episode.Calls]).
 	otherCall = "call-"
 )
 
@@ -68,18 +68,16 @@ var spans = map[schedule.Kind][]int{
 // denseOneIn is how rare the episodes with many more faults and calls are.
 const denseOneIn = 5
 
-// generator draws schedules.
 type generator struct {
 	requests []Request
 	// settings has the values of the settings that the client is known to have.
 	settings map[string][]string
-	// others has the actions of the further calls that it is known to have.
+	// others has the action names of the client's known custom calls.
 	others []string
-	// missing has the calls that it has had in no episode so far.
+	// missing has the optional calls that the client has never offered.
 	missing []string
-	// traffic is a copy of the field of [abilities].
 	traffic map[schedule.Setting]traffic
-	// decks is nil if the schedule is the only one.
+	// decks is shared by the schedules of an exploration. It is nil when a single schedule is drawn.
 	decks *decks
 }
 
@@ -170,13 +168,12 @@ func (d *draft) place(step schedule.Step) schedule.Step {
 	return step
 }
 
-// after returns a step that follows another one by a delay.
 func after(other schedule.Step, delay time.Duration, step schedule.Step) schedule.Step {
 	step.From, step.Request, step.At = max(other.From, schedule.Ready), other.Request, other.At+delay
 	return step
 }
 
-// addScatteredFault adds a fault that meets whatever the client happens to do.
+// addScatteredFault adds a fault at a random time, without provoking the affected request.
 func (d *draft) addScatteredFault() {
 	q, f := d.drawFault("scattered")
 	step := d.drawExtent(q, f)
@@ -234,8 +231,9 @@ func meetHandler(r *rand.Rand, handler schedule.Step) []schedule.Step {
 	return []schedule.Step{records, change}
 }
 
-// drawSettings gives each setting its own generator, so that discovering one does not change the others. It avoids
-// values that disable the requests targeted by the faults so far.
+// drawSettings chooses the non-default settings, each with probability 1/oneIn. Each setting has its own random source,
+// so that discovering one does not change the others. It avoids values that disable a request targeted by the draft's
+// faults.
 func (d *draft) drawSettings(seed uint64, oneIn int) (settings []schedule.Setting) {
 	for _, name := range slices.Sorted(maps.Keys(d.settings)) {
 		r, values := sourceOf(seed, name), d.settings[name]
@@ -255,7 +253,7 @@ func (d *draft) drawSettings(seed uint64, oneIn int) (settings []schedule.Settin
 	return settings
 }
 
-// drawFault deals a fault from the decks of one role in the schedule.
+// drawFault picks a request and one of its faults. Each role, such as "aimed", has separate decks.
 func (d *draft) drawFault(role string) (Request, Fault) {
 	for {
 		// This ends, since the faults of connections are never left out.
@@ -265,7 +263,7 @@ func (d *draft) drawFault(role string) (Request, Fault) {
 	}
 }
 
-// drawExtent returns the step of a fault, without its time.
+// drawExtent returns a step for the fault with a random count or duration, but no start time.
 func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
 	r, step := d.r, schedule.Step{Action: q.Name + "." + f.Name}
 	if d.Kind == schedule.Consumer {

@@ -42,7 +42,7 @@ type stack struct {
 	text      string
 }
 
-// inCall reports whether the goroutine is one on which the episode has called the client.
+// inCall reports whether the goroutine is inside a call from the episode to the client.
 func (s stack) inCall() bool { return strings.Contains(s.text, panicking.FunctionName((*run).invoke)) }
 
 // origin returns the goroutine's entry function. It skips panic-recovery wrappers, which all goroutines would share.
@@ -77,7 +77,7 @@ var profiler = monitor.Profiler[profile]{Pause: profilePause, Take: func() profi
 // advanced has the IDs of the episodes that have made progress since the latest profile.
 var advanced sync.Map
 
-// stacksOf returns the goroutines that an episode had at some time after the call began.
+// stacksOf returns an episode's goroutines from a profile that is taken after stacksOf is called.
 func stacksOf(episode int64) []stack { return profiler.Next().stacks[episode] }
 
 // moduleFrame matches a function whose package path begins with a domain, and captures it without the path.
@@ -109,8 +109,8 @@ func label(text, key string) string {
 	return value
 }
 
-// findBusyLoop returns a stack in text form of an episode that has been running in many profiles, or "" once ctx ends.
-// It scores episodes, not functions, because the goroutines of a loop may take turns.
+// findBusyLoop waits until an episode has been running in many profiles, and returns its stack, or "" once ctx ends. It
+// scores episodes, not functions, because the goroutines of a loop may take turns.
 func findBusyLoop(ctx context.Context) string {
 	var loops monitor.BusyLoops
 	for ctx.Err() == nil {

@@ -11,11 +11,10 @@ import (
 type pathSet struct {
 	mu      sync.Mutex
 	current [schedule.Actors + 1]*Path
-	// made also has the retired paths.
+	// made has all paths, including the retired ones.
 	made []*Path
 }
 
-// of returns a member's path, which connect makes on first use. connect may return nil.
 func (s *pathSet) of(who int, connect func() *Path) *Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,7 +33,6 @@ func (s *pathSet) retire(who int) {
 	s.current[who] = nil
 }
 
-// all includes the retired paths.
 func (s *pathSet) all() []*Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -50,7 +48,8 @@ func (s *pathSet) openConnections() (open int) {
 	return open
 }
 
-// path returns the path of a member. It makes none once the episode is over, and then returns nil.
+// path returns a member's path, creating it on first use. Once the episode is over, it returns nil instead of creating
+// one.
 func (r *run) path(who int) *Path { return r.paths.of(who, r.connect) }
 
 func (r *run) connect() *Path {

@@ -16,7 +16,6 @@ const (
 	pauseExtension = 500 * time.Millisecond
 )
 
-// pause pauses a consumer for the time of a step, unless it is paused.
 func (c *consumerRun) pause(i *instance, step schedule.Step) {
 	if !i.pausing.TryLock() {
 		return
@@ -31,8 +30,9 @@ func (c *consumerRun) pause(i *instance, step schedule.Step) {
 	_ = c.call("Resume", step.Who, noError(i.Resume))
 }
 
-// keepsFetching appends records whenever the previous ones have arrived, so that each arrival takes another fetch. It
-// counts those, since a fetch that was under way may return at any time.
+// keepsFetching reports whether a paused consumer exceeds pausedFetches. It appends records whenever the previous ones
+// have arrived, so that each arrival takes another fetch. It counts fetches because one that was in flight may return
+// at any time.
 func (c *consumerRun) keepsFetching(i *instance, until time.Time) bool {
 	for fetches := range pausedFetches*c.topic.Partitions() + 1 {
 		before := c.topic.issued.Load()

@@ -67,7 +67,7 @@ func (c *caller) context(parent context.Context) context.Context {
 	return c.ctx
 }
 
-// giveUp ends the context of the caller's calls so far.
+// giveUp cancels the caller's pending calls. Later calls get a new context.
 func (c *caller) giveUp() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -289,7 +289,6 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	}
 }
 
-// resolve records the outcome of a send, and returns it.
 func (p *producerRun) resolve(name string, records history.Span, err error) error {
 	switch early := p.busy.end(err, p.RetriesFor); {
 	case err != nil:
@@ -363,8 +362,8 @@ func (p *producerRun) transact(n int, commits bool) error {
 	return err
 }
 
-// judge reads the episode's records back. A broker makes some of them readable shortly after it has acknowledged
-// them, so missing ones are waited for, whatever the client's timers are.
+// judge reads the episode's records back and checks them. It waits for missing records, whatever the client's timers
+// are, because a broker makes some readable only shortly after acknowledging them.
 func (p *producerRun) judge() {
 	asOf, stored := p.history.Now(), [][]history.Stored(nil)
 	p.awaitFor(min(p.limit(), time.Duration(float64(shortPatience)*p.scale)), func() bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// sourceOf returns the random numbers of one choice, which no other choice affects.
+// sourceOf returns a random source for one named choice, independent of all other choices.
 func sourceOf(seed uint64, choice string) *rand.Rand {
 	hash := fnv.New64a()
 	hash.Write([]byte(choice))
@@ -32,8 +32,8 @@ func weighted[T any](r *rand.Rand, values []T, weight func(T) int) T {
 	panic("unreachable")
 }
 
-// decks has what is left of each choice in an exploration. A budget has only a few episodes for each of hundreds of
-// faults, so independent draws would repeat some and leave out many.
+// decks holds the values not yet drawn for each random choice of an exploration. A budget has only a few episodes for
+// each of hundreds of faults, so independent draws would repeat some and leave out many.
 type decks struct {
 	seed     uint64
 	byChoice map[string]*deck
@@ -66,7 +66,6 @@ func deal[T any](d *draft, choice string, values []T, weight func(T) int) T {
 	return dealt
 }
 
-// dealOne is deal for values of equal weight.
 func dealOne[T any](d *draft, choice string, values ...T) T {
 	return deal(d, choice, values, func(T) int { return 1 })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// replays are the sizes of the waves in which a schedule is played again, until it has failed three times.
+// replays has the number of episodes in each successive batch (wave) of a replay, which ends after three failures.
 var replays = map[schedule.Kind][]int{
 	schedule.Producer: {20, 60, 160}, schedule.Transactions: {12, 36, 48}, schedule.Consumer: {12, 24, 44},
 }
@@ -46,8 +46,9 @@ func excuseRareExcess(outcomes []*outcome) {
 	}
 }
 
-// playWaves starts later waves only until starting is done, and abandons all episodes when until is done. undecided
-// counts the abandoned episodes, unless enough others have failed.
+// playWaves replays a schedule in batches. Episodes after the first batch start only before the context starting ends,
+// and all are abandoned when the context until ends. undecided counts the abandoned episodes, unless enough others have
+// failed.
 func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
 	var mu sync.Mutex
 	owed, failed, others := 0, 0, 0

@@ -41,7 +41,7 @@ func (r reporter) failHarness(claim string, err error) {
 	r.Conclude(check.ReferenceWorks.Saying(claim), evidence.OfHarness(err))
 }
 
-// requireBroker is the last check of a case.
+// requireBroker checks that the broker still responds. It is a case's last check.
 func (r reporter) requireBroker(d Driver) {
 	r.Verify(check.ReferenceWorks.Saying("the broker has served all episodes"), func(ctx context.Context) error {
 		return evidence.OfHarness(d.Ping(ctx))
@@ -69,7 +69,6 @@ func (r reporter) keep(o *outcome) *history.History {
 	return r.kept[o]
 }
 
-// observation is a failure with the episodes that had it.
 type observation struct {
 	failure
 	example *outcome
@@ -79,7 +78,7 @@ type observation struct {
 	found *finding
 }
 
-// isAccident reports whether a busy machine explains the failure. It can cause one stall, but no loss.
+// isAccident reports whether the failure is a single stall or leak, which a busy machine can cause, unlike a loss.
 func (o *observation) isAccident() bool {
 	occurrences := o.count
 	if o.found != nil {
@@ -106,8 +105,8 @@ func (o *observation) describe(plan schedule.Schedule, replays int) string {
 	return observed + "; " + rate
 }
 
-// report reports the failures of a schedule. The first one that is neither a warning nor listed ends the test, so
-// those come last, the worst first.
+// report reports the failures of a schedule: warnings, then those in KnownBad, then the others, the worst first. The
+// others come last because the first of them ends the test.
 func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observation, replays int) {
 	const warning, known, unknown = 0, 1, 2
 	type ranked struct {

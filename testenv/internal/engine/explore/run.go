@@ -47,7 +47,6 @@ func (f failure) isLeak() bool {
 
 func (f failure) key() string { return f.check.ID + ": " + f.cause }
 
-// outcome is what is kept of an episode.
 type outcome struct {
 	// plan has only the settings that the client has asked for.
 	plan     schedule.Schedule
@@ -76,7 +75,6 @@ type run struct {
 	limits
 	id   int64
 	plan schedule.Schedule
-	// name is the plan as text.
 	name string
 	ctx  context.Context
 	end  context.CancelFunc
@@ -84,22 +82,20 @@ type run struct {
 	// than lingering.
 	releaseSlot func()
 	// began is the start on the responsiveTime clock.
-	began time.Duration
-	topic *sharedTopic
-	setup episode.Setup
-	// forgets and denies say that a fault has [Fault.Forgets] or [Fault.Denies].
+	began           time.Duration
+	topic           *sharedTopic
+	setup           episode.Setup
 	forgets, denies bool
 	history         *history.History
 	log             clientLog
-	// changed wakes the episode's goroutine, and progress is the time of the latest step forward.
+	// changed wakes the episode's goroutine, and progress is when the client last made progress.
 	changed  chan struct{}
 	progress atomic.Int64
 	triggers triggers
 	// denials counts the hits of faults with [Fault.Denies].
 	denials atomic.Int64
-	// steps counts the unfinished steps.
-	steps atomic.Int64
-	// closesInOutage holds [episode.Promises.ClosesInOutage] once a client has begun to close.
+	steps   atomic.Int64
+	// closesInOutage is set to [episode.Promises.ClosesInOutage] when a client begins to close.
 	closesInOutage atomic.Bool
 	// constructorFailed says that a constructor has returned an error, and so nothing that could be closed.
 	constructorFailed atomic.Bool
@@ -241,7 +237,7 @@ func (r *run) broken() bool {
 		slices.ContainsFunc(r.outcome.failures, func(f failure) bool { return f.symptom == evidence.Panic || f.symptom == evidence.Stall })
 }
 
-// retry calls try, with growing pauses, until it succeeds or ctx ends. It returns the last error.
+// retry calls try, with growing pauses, until it succeeds, is unsupported or ctx ends. It returns the last error.
 func retry(ctx context.Context, try func() error) error {
 	for pause := 5 * time.Millisecond; ; pause = min(2*pause, 500*time.Millisecond) {
 		if err := try(); err == nil || errors.Is(err, errors.ErrUnsupported) || !poll.Sleep(ctx, pause) {
@@ -268,7 +264,6 @@ func (r *run) create(ctx context.Context, name string, who int, construct func()
 	return err == nil
 }
 
-// applyRules records the violations of the safety rules of a stage.
 func (r *run) applyRules(topic *check.Topic, stage check.Stage) {
 	for _, result := range topic.Judge(stage) {
 		cause := "records violate " + result.Check.ID
@@ -276,14 +271,13 @@ func (r *run) applyRules(topic *check.Topic, stage check.Stage) {
 	}
 }
 
-// waive records that some checks do not apply to the episode.
 func (r *run) waive(reason string, checks ...check.Check) {
 	for _, c := range checks {
 		r.history.Append(history.Event{Kind: history.Waived, Name: c.ID, Text: reason})
 	}
 }
 
-// closeRest closes what the client has kept for the end of the episode, and reports whether that has returned.
+// closeRest calls [Path.CloseRest] on all paths, and reports whether the calls have returned.
 func (r *run) closeRest(c check.Check) bool {
 	for _, p := range r.paths.all() {
 		if p.CloseRest != nil {
@@ -303,7 +297,6 @@ func (r *run) keepStacks(stacks []stack) {
 
 const maxLog = 128 << 10
 
-// clientLog keeps only the beginning of a client's log.
 type clientLog struct {
 	testenv.Log
 	size atomic.Int64

@@ -11,18 +11,19 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// screenings are the sizes of the waves in which a suspect is replayed. The first wave clears most suspects.
+// screenings has the batch sizes for replaying a suspect, an episode that may cost more on the new version (head) than
+// on the old (base). The first batch clears most suspects.
 var screenings = []int{1, 3, 4}
 
 const (
-	// doubledReplays is the size of the base's last wave for a suspect with errors.
+	// doubledReplays is how often the base replays a suspect with errors under doubled faults.
 	doubledReplays = 3
 	// screenGrace is how long the episodes may continue after the last suspect has begun, or after the first budget.
 	screenGrace = 20 * time.Second
 )
 
-// suspect reports whether package costs must compare the episode, and returns it. A failed episode qualifies, because
-// the search reports only one of several similar failures, which may be a bug that the base has too.
+// suspect returns the episode as a suspect, and reports whether its costs need comparing. A failed episode qualifies,
+// because the search reports only one of several similar failures, which may be a bug that the base has too.
 func (o *outcome) suspect() (costs.Suspect, bool) {
 	return costs.Suspect{Schedule: o.plan.String(), Head: o.costs}, o.unsupported == nil && o.costs.Notable()
 }
@@ -62,7 +63,7 @@ func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep fu
 	return int(compared.Load())
 }
 
-// pursue plays further waves of a suspect until it is cleared.
+// pursue replays a suspect in batches, and reports whether it is still suspect afterwards.
 func (s *session) pursue(suspect costs.Suspect, plan schedule.Schedule, l limits, first *outcome) (next costs.Suspect, remains bool) {
 	var played []costs.Costs
 	for wave, n := range screenings {

@@ -18,7 +18,8 @@ const (
 	// variantsPerCause is how many unrelated schedules are reported for failures that look alike.
 	variantsPerCause = 3
 	maxFindings      = 30
-	// frequent is the number of stalls after which the search avoids a finding, since each leaves a client behind.
+	// frequent is how often a stall may recur before the search avoids similar schedules, since each stall leaves a
+	// client behind.
 	frequent = 10
 	// shrinkTime is how long shrinking may continue after the budget is spent.
 	shrinkTime = 30 * time.Second
@@ -54,10 +55,11 @@ type search struct {
 	announce func(*finding)
 	// keep is called with each episode whose costs are worth a comparison. It may be nil.
 	keep func(costs.Suspect)
-	// drawing ends with the budget. shrinking ends the shrinking, and shrinkers limits how much of the budget it takes.
+	// drawing ends with the budget, and shrinking ends when shrinking must stop. The semaphore shrinkers limits how
+	// much of the budget shrinking takes.
 	drawing, shrinking context.Context
 	shrinkers          chan struct{}
-	// shrinkAfter is how long a finding waits while episodes are drawn.
+	// shrinkAfter delays the shrinking of a finding while new episodes are still drawn.
 	shrinkAfter time.Duration
 	tasks       sync.WaitGroup
 
@@ -201,7 +203,7 @@ func acquire(ctx context.Context, room chan<- struct{}) bool {
 	}
 }
 
-// family is equal for steps that tend to reach the same bugs.
+// family returns the same name for steps that tend to reach the same bugs.
 func family(step schedule.Step) string {
 	switch step.Action {
 	case stream, sendSync, sendLarge:

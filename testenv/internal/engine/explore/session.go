@@ -21,7 +21,8 @@ const (
 	lagsPerPatience = 800
 	// maxLag keeps the steps of an episode near their times, however patient its client is.
 	maxLag = 25 * time.Millisecond
-	// lingering is when an episode releases its admission slot. By then it is waiting for a timer or a stall.
+	// lingering is the age at which an episode releases its admission slot. By then it is waiting for a timer or a
+	// stall.
 	lingering = 2500 * time.Millisecond
 	// maxParked is how many paths stay open for clients that may still be running.
 	maxParked = 256
@@ -33,13 +34,13 @@ type Subject struct {
 	Kinds []schedule.Kind
 	// Untuned are the kinds whose constructor has no settings, and keeps the timers that the client was given.
 	Untuned []schedule.Kind
-	// SmallRecords rules out padding, and SingleTransactions transactions of several records.
+	// SmallRecords disables padded records, and SingleTransactions limits each transaction to one record.
 	SmallRecords, SingleTransactions bool
 	// Strict turns most warnings into failures.
 	Strict bool
 	// Ledgers says that the offsets are Pulsar's positions.
 	Ledgers bool
-	// Patience replaces the time for which a client with short timers may make no progress, unless it is zero.
+	// Patience is how long a client with short timers may make no progress. Zero means shortPatience.
 	Patience time.Duration
 }
 
@@ -50,7 +51,7 @@ type session struct {
 	Subject
 	driver   Driver
 	requests []Request
-	// scale multiplies all limits.
+	// scale multiplies all time limits.
 	scale float64
 	ctx   context.Context
 	// abort ends the session because the harness has failed.
@@ -131,8 +132,8 @@ func (s *session) park(p *Path) {
 	}
 }
 
-// start waits for room, and then plays a schedule in the background. It starts nothing if ctx ends
-// first. The episode is abandoned when limits.until ends, and done is called unless it was.
+// start waits for a slot, and plays a schedule in the background. It starts nothing if ctx ends first. done gets the
+// outcome, unless l.until ends and so abandons the episode.
 func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome)) (started bool) {
 	leave := running.enter(ctx)
 	if leave == nil {

@@ -19,7 +19,7 @@ const (
 	staleRounds = 2
 )
 
-// size orders schedules: a step or a setting counts more than any number of records.
+// size ranks schedules for shrinking: a step or a setting counts more than any number of records.
 func size(s schedule.Schedule) int {
 	n := 1000 * (len(s.Steps) + len(s.Settings))
 	if s.Defaults {
@@ -64,7 +64,6 @@ func common(parts []schedule.Schedule) schedule.Schedule {
 	return s
 }
 
-// candidate is a schedule that has failed, with the results of playing it again.
 type candidate struct {
 	plan         schedule.Schedule
 	runs, failed int
@@ -72,9 +71,9 @@ type candidate struct {
 
 func (c candidate) rate() float64 { return float64(c.failed) / float64(max(1, c.runs)) }
 
-// shrink returns the smallest part of a failed schedule that fails about as often as any. fails plays schedules
-// and returns those that have failed in the same way, without the settings that the client has not asked for. It
-// returns nil to end the shrinking.
+// shrink returns the smallest part of a failed schedule that fails about as often as the most reliable one. fails plays
+// schedules and returns those that have failed in the same way, without the settings that the client has not asked for.
+// It returns nil to end the shrinking.
 func shrink(r *rand.Rand, failed schedule.Schedule, fails func([]schedule.Schedule) []*schedule.Schedule) schedule.Schedule {
 	// guess is what the failed parts of the latest round have in common.
 	chain, guess := []candidate{{plan: failed}}, failed

@@ -63,7 +63,8 @@ func (v *visit) callOthers(calls episode.Calls) {
 	}
 }
 
-// sendEachWay sends a record with each call that the producer has. which begins the names of these calls.
+// sendEachWay sends a record with each send method of the producer. The parameter which prefixes the reported call
+// names.
 func (v *visit) sendEachWay(p episode.Producer, which, padding string) {
 	value := func() string { return v.nextValue() + padding }
 	if v.kind == schedule.Transactions {
@@ -81,7 +82,7 @@ func (v *visit) sendEachWay(p episode.Producer, which, padding string) {
 	}
 }
 
-// sendAsync returns the first error once all callbacks have done their work.
+// sendAsync sends the values, waits until every callback has run work, and returns the first error.
 func (v *visit) sendAsync(p episode.Producer, work func(), values ...string) (first error) {
 	outcomes := make(chan error, 2*len(values)) // A faulty client may call back twice.
 	for _, value := range values {
@@ -152,8 +153,7 @@ type consumption struct {
 	// handled counts the records that the handler has accepted, and highest is their highest number.
 	handled, highest atomic.Int64
 	// failing is the number of the record for which the handler is to fail once, or zero.
-	failing atomic.Int64
-	// reported is the first error that the application has got.
+	failing  atomic.Int64
 	reported atomic.Pointer[error]
 	// stopped is closed when Run has returned runErr.
 	stopped chan struct{}
@@ -237,12 +237,12 @@ func (c *consumption) until(ctx context.Context, holds func() bool) error {
 	return nil
 }
 
-// awaitCount records the wait until the handler has accepted some records.
+// awaitCount waits until the handler has accepted n records, and records the wait as a call.
 func (v *visit) awaitCount(c *consumption, name string, n int64) bool {
 	return v.call(name, func() error { return c.until(v.ctx, func() bool { return c.handled.Load() >= n }) })
 }
 
-// awaitNew appends a record to a partition, and records the wait until the handler has accepted it.
+// awaitNew appends a record, waits until the handler has accepted it, and records the wait as a call.
 func (v *visit) awaitNew(c *consumption, name string, partition int) bool {
 	v.err = errors.Join(v.err, v.append(v.ctx, partition, 1))
 	n := v.issued.Load()

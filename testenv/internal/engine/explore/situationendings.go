@@ -25,9 +25,10 @@ const (
 	visitLimit = 17 * time.Second
 	// startPause separates the starts of two clients, so that they do not slow each other down.
 	startPause = 50 * time.Millisecond
-	// settleFor precedes Close, which would otherwise race with the effects of the last call. Episodes test such races.
+	// settleFor is the pause before Close, which would otherwise race with the effects of the last call. Episodes test
+	// such races.
 	settleFor = 300 * time.Millisecond
-	// errorWords is how many words distinguish the kinds of errors.
+	// errorWords is how many words of an error's text identify its kind.
 	errorWords = 32
 )
 
@@ -48,7 +49,7 @@ type visit struct {
 	// worked is when a slow application last finished one of the records that a call waits for, in Unix ms.
 	worked atomic.Int64
 
-	// ctx is that of the calls. It ends before Close.
+	// ctx is passed to the client's calls. It ends before Close.
 	ctx      context.Context
 	patience time.Duration
 	deadline time.Time
@@ -61,7 +62,6 @@ type visit struct {
 	err error
 }
 
-// play creates the client, makes the situation's calls, and closes it.
 func (v *visit) play(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	v.ctx = ctx
@@ -85,7 +85,6 @@ func (v *visit) play(ctx context.Context) {
 	})
 }
 
-// pause ends early at the deadline.
 func (v *visit) pause(d time.Duration) { poll.Sleep(v.ctx, min(d, time.Until(v.deadline))) }
 
 // call makes a call unless an earlier one has broken the client, and reports whether it has succeeded.
@@ -93,7 +92,7 @@ func (v *visit) call(name string, call func() error) bool {
 	return v.broken == "" && v.err == nil && v.record(name, &v.pending, call)
 }
 
-// record makes a call in a goroutine of a group, notes how and when it ends, and reports whether it has succeeded.
+// record runs a call in a goroutine of the wait group, notes how and when it ends, and reports whether it succeeded.
 func (v *visit) record(name string, group *sync.WaitGroup, call func() error) bool {
 	began := time.Now()
 	returned := make(chan error, 1)
@@ -140,7 +139,7 @@ func (v *visit) await(returned <-chan error) (ending string, err error) {
 	}
 }
 
-// endingOf returns the kind of an error, without the words that differ between runs.
+// endingOf describes how a call ended, without the words that differ between runs.
 func endingOf(err error) string {
 	if err == nil {
 		return evidence.Succeeds
@@ -151,7 +150,6 @@ func endingOf(err error) string {
 	return "an error: " + logkinds.Words(rootCause(err).Error(), errorWords)
 }
 
-// rootCause unwraps an error. Of several errors, it follows the first.
 func rootCause(err error) error {
 	if joined, is := err.(interface{ Unwrap() []error }); is && len(joined.Unwrap()) > 0 {
 		return rootCause(joined.Unwrap()[0])

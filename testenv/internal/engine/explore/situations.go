@@ -20,7 +20,7 @@ import (
 // calls in every run, and expects no result.
 type situation struct {
 	name string
-	// produce and consume make the calls between the constructor and Close. Nil leaves that part out.
+	// produce and consume make the calls between the constructor and Close. Nil skips the producer or the consumer.
 	produce func(*visit, episode.Producer)
 	consume func(*visit, *consumption)
 	// transacts also runs the situation with the transactional producer.
@@ -53,16 +53,17 @@ func (s situation) appliesTo(kind schedule.Kind) bool {
 
 // Situations is what a suite supplies for the ordinary situations. Its broker must not create topics by itself.
 type Situations struct {
-	// Basic has the client's functions for claims, and Own its API for episodes.
+	// Basic wraps the client's functions for conformance tests, and Own is its API for episodes.
 	Basic, Own BoundAPI
-	// Denials are the faults of Requests that stand for a missing permission: "produce.topic-authorization-failed".
+	// Denials names the faults in Requests that simulate a missing permission, such as
+	// "produce.topic-authorization-failed".
 	Requests []Request
 	Denials  []string
 	// Grow adds a partition to a topic, which a client uses through a path.
 	Grow func(context.Context, Topic, *Path) error
 	// ShortenPolls keeps a consumer on a path from waiting out a long poll when it closes. It may be nil.
 	ShortenPolls func(*Path)
-	// Oversized is a number of letters that exceeds the broker's limit for a record, also when they are compressed.
+	// Oversized is a payload length in letters that exceeds the broker's record size limit, even after compression.
 	Oversized int
 	// Backlog is the number of records in each partition that fills the buffers of a consumer.
 	Backlog int
@@ -119,7 +120,7 @@ func forAll(visits []*visit, do func(*visit)) {
 	running.Wait()
 }
 
-// visits crosses the situations with the parts of the client.
+// visits returns a visit for each situation and each producer or consumer that it applies to.
 func (s Situations) visits() (all []*visit) {
 	for _, one := range situations {
 		add := func(api BoundAPI, suffix string, setup episode.Setup) {
@@ -157,7 +158,6 @@ func smallLimits(_ string, values []string) (chosen int) {
 // rejectionLatency keeps a client that retries without a pause from taking the CPUs of the others.
 const rejectionLatency = 10 * time.Millisecond
 
-// prepare creates the topic, the group and the path of a visit.
 func (v *visit) prepare(ctx context.Context) (err error) {
 	if v.topic, err = v.driver.NewTopic(ctx, Use{Kind: v.kind, Fixed: true}); err != nil {
 		return err
@@ -209,7 +209,6 @@ func (v *visit) deny(ctx context.Context) (err error) {
 	return err
 }
 
-// append stores further numbered records in a partition.
 func (v *visit) append(ctx context.Context, partition, records int) error {
 	values := make([]string, records)
 	for i := range values {

@@ -24,7 +24,7 @@ type triggers struct {
 	fired atomic.Bool
 	// first and latest are the times at which faults took effect, on the responsiveTime clock.
 	first, latest atomic.Int64
-	// byRequest has a *trigger for each request, and under "" the one for all.
+	// byRequest has a *trigger for each request name. The one under "" fires for any request.
 	byRequest sync.Map
 }
 
@@ -84,7 +84,7 @@ func (r *run) inject(step schedule.Step) {
 }
 
 // playRounds plays the steps as often as the schedule says, and reports whether all have completed. The client has to
-// recover between two rounds. Only the last round has the final calls.
+// recover between two rounds. The actions named in final run only in the last round.
 func (r *run) playRounds(perform func(schedule.Step), recovers func() bool, final ...string) bool {
 	if i := slices.IndexFunc(r.plan.Steps, func(s schedule.Step) bool { return s.Action == rounds }); i >= 0 {
 		steps := slices.DeleteFunc(slices.Clone(r.plan.Steps), func(s schedule.Step) bool { return slices.Contains(final, s.Action) })

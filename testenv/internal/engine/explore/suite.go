@@ -31,7 +31,7 @@ import (
 
 const (
 	defaultBudget = 10 * time.Second
-	// warmUpPatience allows for a broker that has just started.
+	// warmUpPatience multiplies the warm-up's stall limit, because the broker may have just started.
 	warmUpPatience = 4
 )
 
@@ -43,7 +43,7 @@ type Suite struct {
 	Client claims.Subject
 	Subject
 	KnownBad []testenv.Combination
-	// Requests are the broker's. The faults of connections are added to them.
+	// Requests lists the broker's request types. Connection faults are added automatically.
 	Requests []Request
 	// Start starts the cluster, or shares one.
 	Start func(t testing.TB, env *testenv.Env) Driver
@@ -78,9 +78,8 @@ func Complete[Cluster any](api, basic episode.API[Cluster], strict bool) (episod
 type explorer struct {
 	Suite
 	settings settings.Settings
-	// client is the name that ends the names of the cases.
-	client string
-	// patterns has the Fails of each entry of KnownBad.
+	// client is the last element of the case names.
+	client    string
 	patterns  []*regexp.Regexp
 	knownGood []testenv.Combination
 }
@@ -299,7 +298,6 @@ func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combi
 	return found, listed
 }
 
-// isKnown reports whether KnownBad lists a failure for the client's version.
 func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
 	bad, listed := e.entry(f, plan)
 	return listed && evidence.Combination(bad).Covers(e.Client.Client.Version())
@@ -312,7 +310,7 @@ func listedClaim(bad testenv.Combination) string {
 	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
 }
 
-// replay plays a schedule as a case. found has what the search has seen of it.
+// replay replays a schedule as a test case. found has the search's findings for that schedule, if any.
 func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, found []*finding) {
 	t.Helper()
 	var known []testenv.Combination

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// backlog is the number of batches of two records with which each partition of a consumer's topic begins.
+// backlog is how many two-record batches each partition of a consumer's topic starts with.
 const backlog = 3
 
 // capacity returns how many episodes a topic serves concurrently, and in all. Creating one costs a broker as much as

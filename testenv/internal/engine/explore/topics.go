@@ -15,20 +15,19 @@ import (
 )
 
 const (
-	// readPause lets one read serve all episodes that end meanwhile.
+	// readPause separates two reads of a topic, so that one read serves all episodes that end meanwhile.
 	readPause = 50 * time.Millisecond
 	// idDigits is the length of the record's number, which follows that of the episode in a producer's value.
 	idDigits = 5
 )
 
-// sharedTopic is a topic with what has been read of it.
 type sharedTopic struct {
 	Topic
 	// initial is the number of partitions at its creation.
 	initial int
-	// issued is the latest value of the reference client, which numbers them from 1.
+	// issued is the number of the last record that the harness appended, counting from 1.
 	issued atomic.Int64
-	// users and served belong to the pool.
+	// users and served count the current and the total episodes. The pool guards them.
 	users, served int
 	// create creates the topic once, for all its users.
 	create func() error
@@ -55,7 +54,6 @@ func (t *sharedTopic) append(ctx context.Context, partitions, n int) error {
 	return nil
 }
 
-// openInbox makes the topic keep the records of an episode until closeInbox is called.
 func (t *sharedTopic) openInbox(episode int64) (closeInbox func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -22,7 +22,7 @@ func (g generator) find(action string) (Fault, bool) {
 	return Fault{}, false
 }
 
-// validate returns an error unless every step exists, and has the parts that its action takes.
+// validate returns an error unless every step names a known action, with the member, count and duration that it takes.
 func (g generator) validate(s schedule.Schedule) error {
 	ofCheck := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == s.Bound.Cost })
 	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !ofCheck && !slices.Contains(names, s.Bound.Cost) {
@@ -73,7 +73,6 @@ func (g generator) validateCauses() error {
 	return nil
 }
 
-// choices lists what an unknown step could have meant.
 func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	var names, requests []string
 	for _, q := range g.requests {

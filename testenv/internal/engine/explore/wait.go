@@ -15,7 +15,7 @@ const (
 	shortPatience = 10 * time.Second
 	// longPatience lets a group with default timers wait out two rebalance timeouts.
 	longPatience = 150 * time.Second
-	// lookPause lets one evaluation of a condition serve a burst of events.
+	// lookPause separates two evaluations of a condition, so that one evaluation serves a burst of events.
 	lookPause = 3 * time.Millisecond
 )
 
@@ -43,7 +43,6 @@ func (s *session) patienceFor(plan schedule.Schedule) time.Duration {
 	return time.Duration(float64(patience) * s.scale)
 }
 
-// limit returns the time for which the client may make no progress in this episode.
 func (r *run) limit() time.Duration {
 	var longest time.Duration // a delayed frame counts as a hit when it arrives, not when it is released
 	for _, step := range r.plan.Steps {

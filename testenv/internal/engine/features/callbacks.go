@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// owners is what the rebalance callbacks have told two members.
+// owners holds two members' partitions, as their rebalance callbacks reported them.
 type owners struct {
 	mu    sync.Mutex
 	owned [2]map[int]bool
@@ -36,8 +36,8 @@ func (o *owners) options(member int, topic string) feature.Options {
 	}
 }
 
-// divided returns the goal that exactly members members own partitions and, unless that is zero, each partition has one
-// owner.
+// divided returns the goal that the given number of members own partitions and, unless that is zero, each partition has
+// one owner.
 func (o *owners) divided(members int) func(context.Context) (int, error) {
 	return func(context.Context) (int, error) {
 		o.mu.Lock()

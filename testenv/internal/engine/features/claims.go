@@ -54,7 +54,7 @@ var (
 	Tags   = Feature{"tags", "a consumer gets the messages with its tag, and no others", tags}
 )
 
-// Connects returns a feature for a suite that sets up a special way to connect.
+// Connects returns a feature that sends and consumes records over a special connection that the suite sets up.
 func Connects(name, text string) Feature {
 	return Feature{name, text, func(s *session) {
 		topic := s.newTopic("orders", false)
@@ -225,8 +225,8 @@ func (s *session) produceKeys(topic string, o feature.Options) (stored []Stored)
 	return stored
 }
 
-// selects checks that a consumer gets only some records. add stores more of both kinds. The consumer gets them in
-// two rounds, so that the unwanted ones of the first round have had time to arrive.
+// selects checks that a consumer gets only the wanted records. add stores wanted and unwanted ones. There are two
+// rounds, so that the unwanted records of the first have had time to arrive.
 func (s *session) selects(o feature.Options, others string, add func(round string) (wanted, unwanted []Stored)) {
 	wanted, unwanted := add("early")
 	c := s.consume(o)

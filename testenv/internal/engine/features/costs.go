@@ -29,7 +29,7 @@ const (
 	// codecProducers share the callers. One producer compresses its batches for a broker one after another, so it
 	// would not show how a codec copes with concurrent use.
 	codecProducers = 4
-	// roundLimit is the duration of a round from which a client is too slow to be measured.
+	// A client whose round exceeds roundLimit is too slow to measure.
 	roundLimit = 3 * time.Second
 )
 

@@ -63,7 +63,6 @@ func (d Dialect) samples(topic, name string) []feature.Record {
 	return all
 }
 
-// numbered returns small records for each partition.
 func numbered(topic, name string, n int) (all []feature.Record) {
 	for i := range n * Partitions {
 		all = append(all, feature.Record{Topic: topic, Partition: i % Partitions, Value: fmt.Appendf(nil, "%s-%d", name, i)})
@@ -71,7 +70,7 @@ func numbered(topic, name string, n int) (all []feature.Record) {
 	return all
 }
 
-// id is unique among the records of a test.
+// id returns a name for a record that is unique within a test.
 func id(r feature.Record) string {
 	if len(r.Value) == 0 {
 		return fmt.Sprintf("with key %.60q", r.Key)
@@ -118,7 +117,7 @@ func differences(want, got feature.Record) error {
 
 func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05.000") }
 
-// ownHeaders returns those of the samples, sorted by name because some libraries keep them in a map.
+// ownHeaders returns the headers with headerPrefix, sorted by name because some libraries keep them in a map.
 func ownHeaders(r feature.Record) []feature.Header {
 	own := slices.DeleteFunc(slices.Clone(r.Headers),
 		func(h feature.Header) bool { return !strings.HasPrefix(h.Key, headerPrefix) })
@@ -126,7 +125,6 @@ func ownHeaders(r feature.Record) []feature.Header {
 	return own
 }
 
-// nullChanges lists how null and empty fields have changed.
 func nullChanges(want, got feature.Record) (changes []string) {
 	name := map[bool]string{true: "null", false: "empty"}
 	for field, pair := range map[string][2][]byte{"key": {want.Key, got.Key}, "value": {want.Value, got.Value}} {

@@ -26,11 +26,11 @@ type session struct {
 	// tested says that the client supported the options of a producer or a consumer. Otherwise, lacking says why not.
 	tested  bool
 	lacking error
-	// nulls has the changes between null and empty, by "stored" and "consumed".
+	// nulls lists the conversions between null and empty, under "stored" and "consumed".
 	nulls map[string][]string
 }
 
-// step returns the step that runs a claim. One whose options the client lacks is not run.
+// step wraps a claim as a step. The claim ends as not run if the client lacks its options.
 func step(claim func(*session)) conformance.Step {
 	return conformance.With(func(d Driver, r *conformance.Run) {
 		s := &session{Run: r, Target: d.Target(), nulls: map[string][]string{}}
@@ -86,7 +86,6 @@ func (s *session) supports(c check.Check, calls func(context.Context) error) boo
 	return completed
 }
 
-// withProducer runs calls with a new producer, and closes it.
 func (s *session) withProducer(what string, o feature.Options, calls func(context.Context, feature.Producer) error) bool {
 	return s.NewProducer != nil && s.supports(check.RecordsSent.Saying("records are acknowledged "+what), func(ctx context.Context) error {
 		p, err := s.NewProducer(o)
@@ -233,7 +232,6 @@ func (c *consumer) find(r Stored) (feature.Record, bool) {
 	return got, found
 }
 
-// filter returns the IDs of the records that the consumer has received, or has not.
 func (c *consumer) filter(records []Stored, received bool) (ids []string) {
 	for _, r := range records {
 		if _, found := c.find(r); found == received {

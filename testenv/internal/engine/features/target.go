@@ -60,8 +60,8 @@ func Bind[Cluster any](t Target, api feature.API[Cluster], at func(part string) 
 type Dialect struct {
 	// Nulls says that null differs from empty, and that header names may repeat.
 	Nulls bool
-	// Times, OrderingKeys, Delays and Tags are for the fields of [feature.Record]. With GroupsNeedFIFO, only the
-	// records of a keyed topic have an ordering key.
+	// Times, OrderingKeys, Delays and Tags say that the broker has those fields of [feature.Record]. With
+	// GroupsNeedFIFO, only the records of a keyed topic have an ordering key.
 	Times, OrderingKeys, GroupsNeedFIFO, Delays, Tags bool
 	// Offsets says that a consumer reports the partition and the offset.
 	Offsets bool

@@ -18,7 +18,7 @@ const busySamples = 8
 type BusyLoops struct {
 	mu     sync.Mutex
 	scores map[string]int
-	// found describes those that have reached busySamples.
+	// found describes the functions whose score reached busySamples.
 	found   map[string]string
 	excused bool
 }
@@ -31,8 +31,8 @@ func (b *BusyLoops) Excuse() {
 	b.scores, b.found, b.excused = nil, nil, true
 }
 
-// Sample takes the result of [Owner.RunningIn] or [Owner.RunningInstances]. It raises the score of running functions,
-// and lowers the others twice as fast. A loop may occasionally be parked.
+// Sample scores one result of [Owner.RunningIn] or [Owner.RunningInstances]. Running functions gain a point, and the
+// others lose two. A loop may occasionally be parked.
 func (b *BusyLoops) Sample(running map[string]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -56,7 +56,7 @@ func (b *BusyLoops) Sample(running map[string]string) {
 	}
 }
 
-// Has reports whether a key of the samples is in a busy loop.
+// Has reports whether a sampled function or instance is in a busy loop.
 func (b *BusyLoops) Has(key string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

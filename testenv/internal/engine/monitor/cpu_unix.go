@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// CPUTime returns what the process has used so far, including C code, or zero if that is unknown.
+// CPUTime returns the process's CPU time, including C code, or zero if that is unknown.
 func CPUTime() time.Duration {
 	var usage syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it fails only for invalid arguments

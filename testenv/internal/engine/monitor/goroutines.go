@@ -36,7 +36,7 @@ func (o Owner) NewInstance(ctx context.Context) func() {
 	return func() { pprof.SetGoroutineLabels(ctx) }
 }
 
-// Stack is a group of goroutines of one instance with the same calls.
+// Stack is a group of one producer's or consumer's goroutines with the same call stack.
 type Stack struct {
 	// Function is the entry function. origin adds the function that it calls, since many goroutines may share a helper.
 	Function, origin, text string
@@ -70,7 +70,6 @@ func (o Owner) Stacks(profile string) (all []Stack) {
 	return all
 }
 
-// outermost returns up to n functions of a stack in text form, the entry function first.
 func outermost(text string, n int) (functions []string) {
 	for ; len(functions) < n; text = text[:max(0, strings.LastIndexByte(text, '\n'))] {
 		frame := strings.Fields(text[strings.LastIndexByte(text, '\n')+1:]) // "#", address, function+offset, file
@@ -102,7 +101,7 @@ func (s Stack) location() string {
 	return s.Function
 }
 
-// RunningIn returns where the owner's goroutines that do not wait were interrupted, by entry function.
+// RunningIn maps the entry function of each of the owner's running goroutines to where it was interrupted.
 func (o Owner) RunningIn(profile string) map[string]string {
 	running := map[string]string{}
 	for _, s := range o.Stacks(profile) {
@@ -113,7 +112,7 @@ func (o Owner) RunningIn(profile string) map[string]string {
 	return running
 }
 
-// RunningInstances returns one stack in text form for each instance that has a goroutine which does not wait.
+// RunningInstances returns one stack in text form for each producer or consumer with a running goroutine.
 func (o Owner) RunningInstances(profile string) map[string]string {
 	running := map[string]string{}
 	for _, s := range o.Stacks(profile) {
@@ -133,7 +132,7 @@ func (o Owner) Census(profile string) map[string]int {
 	return counts
 }
 
-// OriginsAfter returns the origins of the goroutines whose instance is later than a label.
+// OriginsAfter returns the origins (outermost two functions) of the goroutines whose instance number exceeds label.
 func OriginsAfter(stacks []Stack, label int64) map[string]bool {
 	origins := map[string]bool{}
 	for _, s := range stacks {
@@ -146,8 +145,8 @@ func OriginsAfter(stacks []Stack, label int64) map[string]bool {
 
 // Usage distinguishes leaks from the process-wide goroutines that a library starts on first use.
 type Usage struct {
-	// FirstUse is the latest label that belongs to the first use, or zero if that is not known.
-	// Instances after LastUse are not judged.
+	// FirstUse is the last instance number of the library's first use, or zero if unknown. Instances after LastUse are
+	// not judged.
 	FirstUse, LastUse int64
 	// Ends has the origins of goroutines that have started and ended with another instance.
 	Ends map[string]bool

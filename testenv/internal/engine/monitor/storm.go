@@ -55,7 +55,8 @@ func (w Window) mayHideStorm() bool {
 	return !w.isStorm() && keepsUp && w.Requests >= MinLoop
 }
 
-// Conclusive returns the first window that shows whether the client backs off, or false if there is none.
+// Conclusive calls extend until a window shows whether the client backs off, and returns that window, or false if none
+// does.
 func Conclusive(w Window, extend func() Window, note func(format string, args ...any)) (Window, bool) {
 	for i := 0; w.mayHideStorm(); i++ {
 		if i == maxExtensions {
@@ -69,8 +70,8 @@ func Conclusive(w Window, extend func() Window, note func(format string, args ..
 	return w, true
 }
 
-// AttemptLimit returns how many attempts are allowed to some producers and consumers that send some records. It
-// adds a second for immediate first retries.
+// AttemptLimit returns how many requests and connections are allowed for a duration, a number of clients and their
+// records. It adds a second for immediate first retries.
 func AttemptLimit(took time.Duration, clients, records int) int {
 	return int((took.Seconds()+1)*attemptsPerSecond)*clients + records*attemptsPerRecord
 }

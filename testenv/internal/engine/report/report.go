@@ -85,8 +85,8 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 	return r.named(c).Within(r.claim(c), limit, watched)
 }
 
-// Faults reports the faults that a workload has injected and healed itself, under one name. Later checks count as after a
-// fault. If the faults have not taken effect, unproven says why, and the test ends with the verdict environment.
+// Faults records, under one name, the faults that a workload has injected and healed itself. Later checks count as
+// after a fault. If the faults had no effect, unproven says why, and the test ends with the verdict environment.
 func (r Reporter) Faults(name string, unproven error) {
 	r.T.Helper()
 	hooks.Of(r.Env).RecordFaults(name, unproven)

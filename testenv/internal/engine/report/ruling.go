@@ -19,7 +19,7 @@ type Ruling struct {
 	result   atomic.Pointer[check.Result]
 }
 
-// Ruling returns the argument of [Reporter.Within] for a wait until no record violates a rule.
+// Ruling returns a Ruling, with which [Reporter.Within] waits until no record violates a rule.
 func (r Reporter) Ruling(topic *check.Topic, c check.Check) *Ruling {
 	return &Ruling{reporter: r, topic: topic, check: c}
 }

@@ -32,8 +32,8 @@ func (r Reporter) compareWithSends(c check.Check, result *check.Result, err erro
 	return err
 }
 
-// actOf returns the action of the client that a failure of the check shows, or "". The checks of a consumer's duplicates
-// forbid a seek to acknowledged messages.
+// actOf returns the client's misbehavior that a failure of the check proves, or "". For a consumer's duplicates, that
+// is a seek to acknowledged messages, which those checks forbid.
 func (r Reporter) actOf(c check.Check) string {
 	if c.Act != "" || c.Symptom != evidence.Duplicates || c.ID == check.TopicNoDuplicates.ID {
 		return c.Act
@@ -42,7 +42,6 @@ func (r Reporter) actOf(c check.Check) string {
 	return requests.Seek(window)
 }
 
-// countAcknowledged returns how many messages the client under test has reported as sent.
 func countAcknowledged(s *history.State) (n int64) {
 	for id := range s.All().IDs() {
 		if outcome, _ := s.Outcome(id); outcome == history.Acknowledged && s.Record(id).Caller != history.Reference {

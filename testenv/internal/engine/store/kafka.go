@@ -22,7 +22,7 @@ func KafkaClient(env *testenv.Env, k *testenv.Kafka) *reference.Client {
 	return client
 }
 
-// Keys returns the key with which a value is appended. If it is nil, or returns "", the value has none.
+// Keys returns the key with which a value is appended. A nil Keys or an empty result means no key.
 type Keys func(value string) string
 
 func (k Keys) of(value string) string {

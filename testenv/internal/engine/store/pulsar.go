@@ -81,8 +81,8 @@ func (s Pulsar) Scan(ctx context.Context, partition int, _ string, read func(Rec
 	})
 }
 
-// Committed returns the positions after the subscription's mark-delete positions. It asks for each
-// partition, because a broker that is asked for all of them makes the same requests to itself.
+// Committed returns the positions after the subscription's mark-delete positions. It queries each partition separately,
+// because a broker queried for all of them makes the same requests to itself.
 func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) {
 	return s.positions(ctx, partitions, false)
 }
@@ -120,8 +120,8 @@ func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([
 	return offsets, nil
 }
 
-// Withholds returns a description if every consumer of the subscription has permits, and the broker has entries that it
-// has not read for them. Otherwise it returns "". That state is normal if it is brief.
+// Withholds describes a broker that does not dispatch: every consumer of the subscription has permits, yet entries
+// remain unread. Otherwise it returns "". That state is normal if it is brief.
 func (s Pulsar) Withholds(ctx context.Context, partitions int) (string, error) {
 	for p := range partitions {
 		switch withholds, err := s.withholds(ctx, p); {

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 
-// ErrNoSend is the mistake of an adapter whose Produce returns nothing.
+// ErrNoSend reports a Produce that returned neither a Send nor an error.
 var ErrNoSend = errors.New("Produce returned neither a Send nor an error")
 
 // makeLimit is how long a client may take to make a producer, before any fault.
@@ -32,7 +32,7 @@ func Call(function string, call func() error) (err error) {
 // OverdueError says that a function has not returned in time.
 type OverdueError struct {
 	function string
-	// Done is closed once it has returned, and what it has made is closed.
+	// Done is closed once the function has returned and its result is closed.
 	Done <-chan struct{}
 }
 
@@ -40,8 +40,8 @@ func (e *OverdueError) Error() string {
 	return fmt.Sprintf("%s has not returned within %v", e.function, makeLimit)
 }
 
-// Make calls a function of the client under test that makes something. After a minute it returns an
-// [OverdueError], and discard then gets a result that arrives later.
+// Make calls a constructor of the client under test. After a minute it returns an [OverdueError], and passes a late
+// result to discard.
 func Make[T any](function string, create func() (T, error), discard func(T)) (T, error) {
 	type made struct {
 		is  T
@@ -72,8 +72,7 @@ func Make[T any](function string, create func() (T, error), discard func(T)) (T,
 	}
 }
 
-// Produce calls the function Produce of the client under test. S is the function with which its producer
-// sends.
+// Produce calls the client's Produce function, guarded by [Make]. S is the type of the producer's send function.
 func Produce[S any](create func() (S, func(), error)) (send S, stop func(), err error) {
 	type producer struct {
 		send S
@@ -134,7 +133,7 @@ func Consuming[Cluster, Handler any](function string, consume Consume[Cluster, H
 	}
 }
 
-// Consumers returns a client's Consume and TryConsume with their guards. TryConsume stands in for a missing Consume.
+// Consumers wraps a client's Consume and TryConsume in [Call]. TryConsume stands in for a missing Consume.
 func Consumers[Cluster any](
 	consume Consume[Cluster, func(string)], try Consume[Cluster, func(string) error],
 ) (Consume[Cluster, func(string)], Consume[Cluster, func(string) error]) {

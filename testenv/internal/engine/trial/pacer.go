@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// busyPerCPU is how many trials one CPU keeps going.
+	// busyPerCPU is how many concurrent trials one CPU sustains.
 	busyPerCPU = 20
 	// maxTrials bounds memory and connections.
 	maxTrials = 120
-	// usualTime is that of a trial on an idle machine.
+	// usualTime is a trial's duration on an idle machine.
 	usualTime = 5 * time.Second
 )
 
@@ -36,7 +36,6 @@ func newPacer(limit int) *pacer {
 	}
 }
 
-// start waits for room, and runs a trial on a new goroutine.
 func (p *pacer) start(trial func()) {
 	p.open <- struct{}{}
 	p.busy <- struct{}{}

@@ -13,9 +13,9 @@ type steps = []engine.Step
 
 // phase holds the steps that make the client send the request that a fault is waiting for, such as by joining a group.
 type phase struct {
-	// prepare comes before the fault, and finish after it. begin does not wait for the client.
+	// prepare runs before the fault, and finish after it. begin triggers the request without waiting for the client.
 	prepare, begin, finish steps
-	// over returns the goal that the phase is complete. If it is nil, the goal is that records flow.
+	// over returns the condition that ends the phase. Nil means that records flow.
 	over func(*engine.Run) engine.Goal
 	// periodic says that the client's timers decide when its requests come.
 	periodic bool

@@ -77,7 +77,7 @@ type meter[D conformance.Driver] struct {
 	request Request[D]
 	fault   Fault[D]
 	count   func() int
-	// steady says that a running client makes them. It is then chance whether a short phase sees one.
+	// steady says that a running client sends these requests, so a short phase may miss them by chance.
 	steady bool
 }
 

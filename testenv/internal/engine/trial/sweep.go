@@ -28,11 +28,10 @@ type sweeper[D conformance.Driver] struct {
 	Sweep[D]
 	t       *testing.T
 	subject claims.Subject
-	// name is that of the sweep's case.
 	name    string
 	pacer   *pacer
 	listing bool
-	// failed has a func() bool for each trial's name, which runs the trial once.
+	// failed maps each trial's name to a func() bool that runs it at most once and reports whether it failed.
 	failed sync.Map
 }
 
@@ -83,7 +82,8 @@ func (s Sweep[D]) Trial(t testing.TB, subject claims.Subject, name string) {
 	s.test(t, path.Join(built.TestPackageName(), name, s.check(t, subject, []string{name})), subject, trial)
 }
 
-// check returns the client's name. A selector or a key that can match nothing fails the test.
+// check validates the selectors and the keys of KnownBad and KnownGood, and returns the client's name. One that can
+// match nothing fails the test.
 func (s Sweep[D]) check(t testing.TB, subject claims.Subject, selectors []string) string {
 	t.Helper()
 	name, err := subject.CheckedName()
@@ -159,7 +159,6 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 	return singles
 }
 
-// listKnown adds the known failures of trials to the listing of the sweep.
 func (w *sweeper[D]) listKnown(t *testing.T) {
 	known := maps.Clone(w.subject.KnownBad)
 	maps.DeleteFunc(known, func(key string, _ []testenv.Combination) bool { return !sweep.IsKey(key) })
@@ -185,13 +184,11 @@ func (w *sweeper[D]) runSequences(singles []sweep.Trial, budget time.Duration, s
 	}
 }
 
-// fails runs a trial unless it has been run, and reports whether it failed.
 func (w *sweeper[D]) fails(trial sweep.Trial) bool {
 	once, _ := w.failed.LoadOrStore(trial.String(), sync.OnceValue(func() bool { return !w.run(trial) }))
 	return once.(func() bool)()
 }
 
-// run reports whether a trial passed or was skipped.
 func (w *sweeper[D]) run(trial sweep.Trial) bool {
 	return w.t.Run(trial.String(), func(t *testing.T) {
 		t.Attr(evidence.KindAttr, string(evidence.TrialCase))
@@ -217,8 +214,8 @@ func (s Sweep[D]) test(t testing.TB, name string, subject claims.Subject, trial 
 	s.Try(t, env, trial, d, client)
 }
 
-// knownBadOf returns the entries under the trial's name. It adds those that match it by a pattern or
-// by some of its faults, which allow a failure but do not predict one.
+// knownBadOf returns the KnownBad entries under the trial's name. Entries that match by a pattern or by some of its
+// faults are added with Sometimes, which allows a failure but does not predict one.
 func knownBadOf(trial sweep.Trial, listed map[string][]testenv.Combination) []testenv.Combination {
 	entries := slices.Clone(listed[trial.String()])
 	for _, key := range slices.Sorted(maps.Keys(listed)) {
@@ -268,7 +265,6 @@ func (s Sweep[D]) randomStep(random *rand.Rand, wanted func(Request[D]) bool) sw
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }
 
-// reduce returns the shortest part of a failed sequence that also fails.
 func reduce(trial sweep.Trial, fails func(sweep.Trial) bool) sweep.Trial {
 	shorter := trial.Shorter()
 	if i := slices.IndexFunc(shorter, fails); i >= 0 {

@@ -58,7 +58,7 @@ type Fault[D conformance.Driver] struct {
 	Name string
 	// Extents lists the fault's extents. Nil means Once and Lasting.
 	Extents []sweep.Extent
-	// LongIn is the one phase in which it also has the extent Long, or empty.
+	// LongIn is the only phase in which the fault also has the extent Long, or empty.
 	LongIn sweep.Phase
 	// New returns a fault that hits the first request, or all of them if the extent lasts. Its Apply
 	// must not block, and its Bites is called every few milliseconds.
@@ -81,7 +81,7 @@ type Fault[D conformance.Driver] struct {
 	Exclusive bool
 }
 
-// Cluster is the request in the name of an event.
+// Cluster is the request name of a step that injects one of [Sweep.Events].
 const Cluster = "cluster"
 
 // phasesOf has the phases of each part in the order of the fault-free run.
@@ -123,7 +123,7 @@ func (s Sweep[D]) possible() (trials []sweep.Trial) {
 	return trials
 }
 
-// point is a step with its entries in the table.
+// point is a trial's step with the Request and Fault that it names.
 type point[D conformance.Driver] struct {
 	sweep.Step
 	request Request[D]
@@ -132,7 +132,7 @@ type point[D conformance.Driver] struct {
 	final bool
 }
 
-// resolve looks up the steps of a trial, and returns the part of the client that they are about.
+// resolve looks up the steps of a trial, and returns whether they test the producer or the consumer.
 func (s Sweep[D]) resolve(trial sweep.Trial) (points []point[D], part conformance.Part, err error) {
 	requests := append(slices.Clone(s.Requests), Request[D]{Name: Cluster, Faults: s.Events})
 	for _, step := range trial {

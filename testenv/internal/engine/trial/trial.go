@@ -41,7 +41,6 @@ func endPipeline(r *conformance.Run) {
 	conformance.HealOldest(r)
 }
 
-// trialClaim returns a claim with a light workload for one part of the client.
 func trialClaim(part conformance.Part, first sweep.Phase, step conformance.Step) conformance.Plain {
 	if first == sweep.Transact {
 		part = conformance.TransactionalProducer
@@ -88,7 +87,7 @@ func (s Sweep[D]) Try(t testing.TB, env *testenv.Env, trial sweep.Trial, d D, cl
 	}
 }
 
-// hit injects the point's fault and heals it. It reports whether the fault took effect.
+// hit injects and heals the fault, and reports whether it took effect.
 func (p point[D]) hit(r *conformance.Run, d D, in phase) bool {
 	f := p.fault.New(d, p.Extent)
 	if p.Phase == sweep.Recovery {

@@ -23,13 +23,13 @@ type Expectation[T any] struct {
 	Name, Claim  string
 	Client       T
 	Fails, Warns []string
-	// Waits names further checks that must fail, by the texts that they had in released versions.
+	// Waits names further checks that must fail, by their texts in released versions.
 	Waits []string
 	// Known are further entries of KnownBad, whose failures must not hide the others.
 	Known []testenv.Combination
 	// Says is text that the verdict's reason must contain.
 	Says string
-	// Rejected are parts of the reason with which the claim must end before any fault.
+	// Rejected, if set, expects the claim to end before any fault, with these texts in its reason.
 	Rejected []string
 	// Full limits the expectation to the profile "full".
 	Full bool
@@ -107,14 +107,14 @@ func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 	}
 }
 
-// expecting is a test that knows which checks will fail, and keeps what it reports.
+// expecting wraps a test to capture its attributes. checks are expected to fail.
 type expecting struct {
 	testing.TB
 	reported map[string]string
 	checks   []string
 }
 
-// Shortens tells the conformance engine not to wait long for such a check.
+// Shortens tells the conformance engine to wait less for a check that is expected to fail.
 func (e expecting) Shortens(check string) bool { return !full() && slices.Contains(e.checks, check) }
 
 func (e expecting) Attr(key, value string) {

@@ -85,7 +85,7 @@ type rule struct {
 	times, hits int
 }
 
-// New returns a broker without a topic. It must be called in the bubble that uses it.
+// New returns a broker without a topic. Call it in the synctest bubble that uses it.
 func New() *Broker { return &Broker{requests: map[Request]int{}, ended: make(chan struct{})} }
 
 // Close ends what faulty clients have left running.

@@ -68,10 +68,9 @@ type client struct {
 
 type connection struct {
 	client
-	// firstError is nil until a request has failed.
 	firstError atomic.Pointer[time.Time]
 	pause      time.Duration
-	// resets is the broker's count when it was opened.
+	// resets is the broker's reset count when the connection was opened.
 	resets int
 }
 

@@ -40,13 +40,10 @@ const commitInterval = time.Second
 
 type consumer struct {
 	*connection
-	handle func(string) error
-	// id is its entry in the group.
-	id         *int
-	generation int
-	// partitions is how many it knows of.
-	partitions int
-	// positions and truncations are those of its partitions.
+	handle                 func(string) error
+	id                     *int
+	generation             int
+	partitions             int
 	positions              map[int]int64
 	truncations            map[int]int
 	dirty                  bool
@@ -132,7 +129,7 @@ func (m *consumer) join() error {
 	return nil
 }
 
-// fetch needs the broker's lock.
+// fetch returns the next records. The caller holds the broker's lock.
 func (m *consumer) fetch() (batch []fetched) {
 	b := m.broker
 	if b.rebalancing || m.Bug == NeverFetches || len(b.members) == 0 {
@@ -215,7 +212,7 @@ func (m *consumer) handleAll(ctx context.Context, batch []fetched) {
 	}
 }
 
-// deliver reports whether the record may be committed.
+// deliver calls the handler, and reports whether the record may be committed.
 func (m *consumer) deliver(ctx context.Context, value string) bool {
 	if m.hasFailed() {
 		time.Sleep(m.HandlerTime)

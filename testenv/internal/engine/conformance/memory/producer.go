@@ -98,7 +98,7 @@ func (p *producer) send(ctx context.Context, values ...string) error {
 	}
 }
 
-// store needs the broker's lock.
+// store appends the values. The caller holds the broker's lock.
 func (p *producer) store(call int64, values []string) {
 	for _, value := range values {
 		r, hash := record{value: value}, int(call)

@@ -13,9 +13,9 @@ import (
 const (
 	// MaxCallers is the most goroutines that call one producer.
 	MaxCallers = 16
-	// Latency keeps several requests in flight when the next fault hits.
+	// Latency is a network delay that keeps several requests in flight when the next fault hits.
 	Latency = 40 * time.Millisecond
-	// usualCall is the most records in a call outside bursts.
+	// usualCall is the maximum number of records per call, except in bursts.
 	usualCall = 4
 )
 
@@ -41,16 +41,15 @@ type Race struct {
 	End     context.CancelFunc
 }
 
-// caller is a goroutine that makes one call after another.
 type caller struct {
 	id int
 	// owed is how many further calls must be acknowledged, however far behind the consumer is.
 	owed atomic.Int64
-	// earlier is 1 until the call that may have begun before owed was set is acknowledged. That also counts as progress.
+	// earlier is 1 until the first acknowledgement after owed was set. That call may have begun before, but also counts
+	// as progress.
 	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
-	burst atomic.Int64
-	// returned counts its calls that have ended.
+	burst    atomic.Int64
 	returned atomic.Int64
 }
 

@@ -17,7 +17,7 @@ type Commits struct {
 	Read    func(context.Context) ([]int64, error)
 	history *history.History
 
-	// watchers counts the reasons to poll often.
+	// watchers counts the active calls of WatchClosely.
 	watchers atomic.Int64
 	requests chan chan struct{}
 	latest   []int64

@@ -149,7 +149,7 @@ func (g *Group) Unhandled() func() int {
 	}
 }
 
-// slowAppend is the duration from which an append has kept a consumer waiting.
+// An append longer than slowAppend has kept the consumer waiting.
 const slowAppend = 5 * time.Second
 
 // Consumes returns the goal that the group handles a new record of every partition.

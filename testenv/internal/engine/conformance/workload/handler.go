@@ -38,7 +38,6 @@ func (f *HandlerFault) Target() history.ID { return history.ID(f.target.Load()) 
 // Deliveries counts the deliveries of the target.
 func (f *HandlerFault) Deliveries() int64 { return f.deliveries.Load() }
 
-// hit is the part of the handler that hangs or fails.
 func (f *HandlerFault) hit(id history.ID, first bool) error {
 	if first && (f.only == 0 || f.only == id) {
 		f.target.CompareAndSwap(0, int64(id))

@@ -38,7 +38,7 @@ type Producers struct {
 
 	// TimedOut describes a call that hung on a healthy broker and then failed.
 	TimedOut FirstError
-	// Records counts the records of all calls, with at most usualCall for each call.
+	// Records counts the sent records, at most usualCall per call.
 	Records atomic.Int64
 
 	hasSent atomic.Bool
@@ -140,7 +140,6 @@ func (p *Producers) referenceProducer() (Send, func(), error) {
 	}, nil, nil
 }
 
-// call sends new records and records the outcome.
 func (p *Producers) call(ctx context.Context, caller, size int, send Send) error {
 	p.Records.Add(int64(min(size, usualCall))) // a client may send each record separately
 	records, began := p.Topic.Issue(caller, size), time.Now()
@@ -197,7 +196,8 @@ func (p *Producer) StopsFailing() Goal {
 	}
 }
 
-// Returns returns the goal that each caller completes n more calls. otherwise describes the callers that have not.
+// Returns returns the goal that each caller completes n more calls. otherwise is the error text for those that have
+// not.
 func (p *Producer) Returns(n int64, otherwise string) Goal {
 	for _, c := range p.callers {
 		c.returned.Store(0)
@@ -226,7 +226,6 @@ func (p *Producer) burstsReturn() Goal {
 	return p.none("are still sending", func(c *caller) int64 { return c.burst.Load() })
 }
 
-// none returns the goal that a count is zero for all callers.
 func (p *Producer) none(state string, count func(*caller) int64) Goal {
 	return func(context.Context) (left int, err error) {
 		behind := 0

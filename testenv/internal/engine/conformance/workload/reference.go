@@ -46,7 +46,7 @@ func (t *Topic) SetPartitions(n int) {
 	}
 }
 
-// Issue returns the new records of one call.
+// Issue numbers n new records for one call, and records them as sent.
 func (t *Topic) Issue(caller, n int) history.Span {
 	call := t.History.Send(caller, n)
 	t.draw(call)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Immediate is shorter than any series of retries.
+// Immediate is the time below which a failed call counts as rejected. Any series of retries takes longer.
 const Immediate = 200 * time.Millisecond
 
 // Timing describes the client's calls, for the claims that are about time.
@@ -39,8 +39,8 @@ func (p *Producers) FaultBegins() {
 	p.timer.disturbed, p.timer.healthySince = true, time.Time{}
 }
 
-// FaultsEnd returns the callers to their usual pace. lasted is the faults' duration, and an exponential back-off may
-// last as long again.
+// FaultsEnd restores the callers' usual pace. lasted is the faults' duration, and an exponential back-off may last as
+// long again.
 func (p *Producers) FaultsEnd(lasted time.Duration) {
 	p.Rushing.Store(false)
 	p.Impatient.Store(false)

@@ -20,7 +20,7 @@ const (
 	restartPause = time.Second
 )
 
-// Shared is what the producers and the group of one run have in common.
+// Shared holds the state common to a run's producers and group.
 type Shared struct {
 	Env   *testenv.Env
 	Topic *Topic
