@@ -65,7 +65,6 @@ func (b *Bundle) write(ctx context.Context, file string, write func(context.Cont
 	return f.Close()
 }
 
-// unused returns the file name, with a number if another piece has the same name.
 func (b *Bundle) unused(file string) string {
 	taken := func(name string) bool {
 		return name == SummaryFile || slices.ContainsFunc(b.pieces, func(p piece) bool { return p.file == name })

@@ -11,7 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
 )
 
-// Combination is testenv.Combination, which documents the fields and converts to this type.
+// Combination is an entry of a case's KnownBad or KnownGood. testenv.Combination documents the fields and converts to
+// this type.
 type Combination struct {
 	Client    string  `json:"client,omitempty"`
 	Broker    string  `json:"broker,omitempty"`
@@ -59,7 +60,7 @@ func (c Combination) Validate() error {
 // Tested reports whether the entry names this client version, or applies to all versions.
 func (c Combination) Tested(client string) bool { return c.Client == "" || c.Client == client }
 
-// Covers reports whether the client version is tested, or inferred from the range.
+// Covers reports whether the entry applies to a client version: it was tested, or is in the range Versions.
 func (c Combination) Covers(client string) bool {
 	versions, err := versionrange.Parse(c.Versions)
 	return c.Tested(client) || err == nil && versions.Contains(client)
@@ -79,8 +80,8 @@ func (c Combination) Describes(f FailedCheck) bool {
 	return c.Fails == "" || FailsAt(c.Fails, f.Claim, f.Reason)
 }
 
-// FixedIn returns the first release after a client version that a case knows to be free of this entry's bug, or nothing.
-// bad and good are the entries of the case that apply to the broker.
+// FixedIn returns the first release after the version client that is known to be free of this entry's bug, or "". bad
+// and good are the case's KnownBad and KnownGood entries for the broker.
 func (c Combination) FixedIn(client string, bad, good []Combination) string {
 	same := slices.DeleteFunc(slices.Clone(bad), func(other Combination) bool { return other.Check != c.Check || other.Fails != c.Fails })
 	var releases []string

@@ -12,7 +12,7 @@ import (
 type Details struct {
 	Series *Series `json:"series,omitempty"`
 	Faults []Span  `json:"faults,omitempty"`
-	// Settings are those that the client's requests have revealed, such as "acks": "1".
+	// Settings are the client settings seen in its requests, such as "acks": "1".
 	Settings map[string]string `json:"settings,omitempty"`
 	// EndMS is when the last wait ended.
 	EndMS int64 `json:"end_ms,omitempty"`
@@ -76,7 +76,7 @@ func repetition(names []string) (length, times int) {
 	return 1, 1
 }
 
-// Details returns the series and the faults so far.
+// Details returns the message counts and the faults recorded until now.
 func (t *Timeline) Details() Details {
 	t.mu.Lock()
 	defer t.mu.Unlock()

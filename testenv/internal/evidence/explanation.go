@@ -70,7 +70,7 @@ type Result struct {
 // Passed is shown instead of [Recovered] for a case without a fault.
 const Passed = "passed"
 
-// Decisive returns the check that the result's reason is about.
+// Decisive returns the failed check that Reason describes, and reports whether there is one.
 func (r Result) Decisive() (FailedCheck, bool) {
 	var found FailedCheck
 	for _, f := range r.Checks {
@@ -139,7 +139,6 @@ func (r Result) Explain() Explanation {
 	return x
 }
 
-// tag returns the suffix that names the check, if the failure occurred in one.
 func (f FailedCheck) tag() string {
 	if f.Check == ScenarioCheck {
 		return ""
@@ -157,7 +156,7 @@ func (f FailedCheck) qualified() string {
 	return f.What()
 }
 
-// explainCheck puts the cause or the next step into the first four lines.
+// explainCheck explains a failed check, with the cause or the next step in the first four lines.
 func (r Result) explainCheck(f FailedCheck) Explanation {
 	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.headline().meaning, f.tag())}
 	switch f.Check {
@@ -197,7 +196,7 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	return x
 }
 
-// addKnown adds the lines of a listed failure. fix comes from its finding, and may be empty.
+// addKnown adds the lines about a known bug. fix is the remedy from the list of findings, and may be empty.
 func (r Result) addKnown(x *Explanation, fix string) {
 	bug := r.Known.Evidence
 	if r.Known.Sometimes {

@@ -52,11 +52,11 @@ type FailedCheck struct {
 	Broker      string `json:"broker,omitempty"`
 	Responsible string `json:"responsible,omitempty"`
 	Hint        string `json:"hint,omitempty"`
-	// Next is the command that looks for an upgrade that fixes an unlisted failure. Fix comes from a listed failure's
-	// finding.
+	// Next is the command that looks for an upgrade that fixes a failure that is not in KnownBad. For one that is, Fix
+	// is the remedy from the list of findings.
 	Next string `json:"next,omitempty"`
 	Fix  string `json:"fix,omitempty"`
-	// Candidates has the finding that the run matches, if there is one. The run has not proven it.
+	// Candidates names the known bug that the failure resembles, if there is one. The run has not proven the match.
 	Candidates []string `json:"candidates,omitempty"`
 	// Trace follows the first record that violates the check. It is nil unless the check has a history.
 	Trace *Trace `json:"trace,omitempty"`
@@ -82,7 +82,8 @@ func (f FailedCheck) String() string {
 // FaultMetCheck is the ID of the warning that a fault did not affect the client. It blames the case, not the client.
 const FaultMetCheck = "fault/met"
 
-// RecoverySeenCheck is the ID of the warning that the client has not used the broker after the fault. It is about the case too.
+// RecoverySeenCheck is the ID of the warning that the client has not used the broker after the fault. It blames the
+// case, not the client.
 const RecoverySeenCheck = "fault/recovery-seen"
 
 // RequestsCheck is the ID of the check that the requests which worked before a fault work again.
@@ -96,7 +97,7 @@ func CheckID(claim string) string {
 	}), "-")
 }
 
-// Label returns String, and whether the failure is known or a consequence.
+// Label returns String with a suffix that marks a consequence of another failure, a warning or a known bug.
 func (f FailedCheck) Label() string {
 	switch {
 	case f.Follows != "":

@@ -5,14 +5,14 @@ package evidence
 // the Env.
 const KindAttr = "kind"
 
-// Kind says how a comparison runs and repeats a case.
+// Kind is the type of a case. It determines how a comparison runs and repeats the case.
 type Kind string
 
 // The kinds of cases.
 const (
-	// PlainCase is an incident case or a claim.
+	// PlainCase reproduces an incident, or tests one claim of a conformance suite.
 	PlainCase Kind = "case"
-	// SweepCase is the fault-free run of a sweep, whose trials follow from it.
+	// SweepCase is the fault-free run of a sweep, from which the sweep derives its trials.
 	SweepCase Kind = "sweep"
 	// ExplorationCase runs random episodes. Its trials are the schedules that have failed, so it may have none.
 	ExplorationCase Kind = "exploration"

@@ -23,10 +23,10 @@ func LibraryName(module string) string {
 	return name
 }
 
-// NameWithoutWrapper returns the name of a suite's client that makes only a library's own calls, such as "sarama-alone".
+// NameWithoutWrapper returns the name under which a suite tests a library without any wrapper, such as "sarama-alone".
 func NameWithoutWrapper(module string) string { return LibraryName(module) + "-alone" }
 
-// clientsOf match the paths of modules that speak to a broker, forks among them.
+// clientsOf maps each broker to a pattern for the module paths of its clients, including forks.
 var clientsOf = map[string]*regexp.Regexp{
 	"kafka":    regexp.MustCompile(`(?i)kafka|sarama|franz-go`),
 	"pulsar":   regexp.MustCompile(`(?i)pulsar`),

@@ -16,8 +16,8 @@ func isComplaint(line string) bool {
 	return thrown.MatchString(line) || (strings.Contains(line, "ERROR") || strings.Contains(line, "FATAL")) && errorLevel.MatchString(line)
 }
 
-// LogTail returns the last lines of a file, or the read error. A failing broker logs the reason and then many lines of
-// shutdown, so up to lines earlier errors are included first.
+// LogTail returns the last lines of a file, or the read error. It prepends at most as many earlier error lines, because
+// a failing broker logs the reason and then many lines of shutdown.
 func LogTail(path string, lines int) string {
 	const most = 256 << 10
 	text, err := logfile.ReadFrom(path, max(0, logfile.Size(path)-most))

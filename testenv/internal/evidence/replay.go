@@ -160,7 +160,8 @@ func quotedSetting(s string) string {
 // one claim. [ClaimInCommand] stands for the claim's name.
 const ServiceCommand = "FAULTGATE_SERVICE_COMMAND"
 
-// ClaimInCommand is not a valid placeholder, and comes before any text of the user.
+// ClaimInCommand stands for the claim's name in [ServiceCommand]. It is not a valid placeholder of a service, and
+// precedes any text from the user.
 const ClaimInCommand = "{CLAIM}"
 
 // ServiceReplay returns the command that repeats a case, PACKAGE/CLAIM/NAME, or "" outside faultgate service.
@@ -175,9 +176,10 @@ const ServiceLogAttr = "service_log"
 const (
 	// StillRetrying is 1 if the service had given up no write by the end of a fault that rejected all of them.
 	StillRetrying = "still_retrying"
-	// OutageNeeded is then an outage in seconds that outlasts the default retries of its library, if those are known.
+	// OutageNeeded accompanies StillRetrying. It is an outage in seconds that outlasts the default retries of the
+	// service's library, if those are known.
 	OutageNeeded = "outage_needed_s"
-	// OnlyVerified is 1 if the output need not have every ID, so that only the verify command has decided.
+	// OnlyVerified is 1 if the service's output may omit message IDs, so that only the verify command has judged it.
 	OnlyVerified = "only_verified"
 	// VerifyIgnoresLoss is 1 if the verify command also passes for messages that were never sent.
 	VerifyIgnoresLoss = "verify_ignores_loss"

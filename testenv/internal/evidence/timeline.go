@@ -42,12 +42,12 @@ type Wait struct {
 	TookMS *int64 `json:"took_ms,omitempty"`
 }
 
-// Begun returns the beginning of a wait; a budget of 0 means none.
+// Begun returns a wait that has not ended yet. A budget of 0 means no time limit.
 func Begun(name string, budget time.Duration) *Wait {
 	return &Wait{Name: name, BudgetMS: budget.Milliseconds()}
 }
 
-// After returns the end of a wait that succeeded.
+// After returns a copy of the wait, marked as having succeeded after took.
 func (w *Wait) After(took time.Duration) *Wait {
 	return &Wait{Name: w.Name, BudgetMS: w.BudgetMS, TookMS: new(took.Milliseconds())}
 }
@@ -97,7 +97,6 @@ func (t *Timeline) WriteJSON(w io.Writer) error {
 }
 
 const (
-	// firstStepMS is the resolution of a new series.
 	firstStepMS = 50
 	// maxSteps bounds a series: the step doubles whenever a run outgrows it.
 	maxSteps = 96

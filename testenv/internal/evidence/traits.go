@@ -41,11 +41,12 @@ const (
 	// CodecCosts has measurements for each codec, and AdminResults the results of admin calls.
 	CodecCosts   Family = "codec-costs"
 	AdminResults Family = "admin-results"
-	// CallEndings records how a call ended in an ordinary situation, with one sample for when it ended.
+	// CallEndings records how a call ended in an ordinary situation. The only sample is the time at which it ended.
 	CallEndings Family = "call-endings"
 )
 
-// CallSeparator divides the name of a trait of [CallEndings] into the client in its situation, and the call.
+// CallSeparator separates the two parts of a [CallEndings] trait's name: first the client and its situation, then the
+// call.
 const CallSeparator = ": "
 
 // The values of [CallEndings]. Any other value is a kind of error.
@@ -64,5 +65,5 @@ func (t Trait) Panicked() bool { return strings.HasPrefix(t.Value, Panics) }
 // Returned reports whether a call of [CallEndings] has ended with success or an error.
 func (t Trait) Returned() bool { return t.Value != Hangs && t.Value != Unfinished && !t.Panicked() }
 
-// MinLogLines is the count from which a kind of line that is not a warning is a trait.
+// MinLogLines is how often a client must log a kind of line, other than a warning, for it to be reported as a trait.
 const MinLogLines = 10

@@ -11,7 +11,7 @@ const KeepGoing = "FAULTGATE_KEEP_GOING"
 // has failed, to distinguish a late recovery from none. The check fails either way.
 const Overtime = "FAULTGATE_OVERTIME"
 
-// LockOut is the environment variable with which faultgate controls passes [LockOuts] to the tests.
+// LockOut is the environment variable in which the command "faultgate controls" passes [LockOuts] to the tests.
 const LockOut = "FAULTGATE_LOCK_OUT"
 
 // LockOuts says, by case and by test, after how many faults ([Details.FaultsEnded]) the client permanently loses its

@@ -16,7 +16,8 @@ const (
 // Blame names who is at fault for a case that did not recover.
 type Blame string
 
-// A side is named only on direct evidence, by the table of package verdict. Unknown means that there is none.
+// The client or the broker is blamed only on direct evidence, by the rules of package verdict. Unknown means that there
+// is no such evidence.
 const (
 	Client  Blame = "client"
 	Broker  Blame = "broker"
@@ -64,7 +65,7 @@ const (
 	DiskFull ReasonKind = "disk-full"
 	// OutOfTime is the end of go test's own -timeout.
 	OutOfTime ReasonKind = "out-of-time"
-	// NoVerdict is a test that reported none: it did not run, or its process ended.
+	// NoVerdict is a test that reported no verdict: it did not run, or its process ended.
 	NoVerdict ReasonKind = "no-verdict"
 )
 

@@ -98,27 +98,28 @@ const (
 	Committed
 	// Resumed says that Actor joins an empty group whose committed offsets are Offsets.
 	Resumed
-	// Floor says that the group must never go back behind Offsets or, without those, behind the latest Committed.
+	// Floor says that the group must never rewind to before Offsets or, if Offsets is nil, to before the latest
+	// Committed event.
 	Floor
-	// HandledElsewhere says that a member of the harness has handled Span.
+	// HandledElsewhere says that a group member run by the harness has handled Span.
 	HandledElsewhere
-	// CommittedElsewhere says that a member of the harness has committed Span, so the client may never fetch those
-	// records.
+	// CommittedElsewhere says that a group member run by the harness has committed Span, so the client might never
+	// fetch those records.
 	CommittedElsewhere
 
 	// Read holds the topic's records in Partitions. They must include every record acknowledged up to the event AsOf.
 	Read
 	// PartitionsAdded says that the topic has grown, which moves keys to other partitions.
 	PartitionsAdded
-	// TopicDeleted says that the records so far may be gone with their topic.
+	// TopicDeleted says that all earlier records may have been deleted with their topic.
 	TopicDeleted
-	// Expired says that retention may have deleted the records so far.
+	// Expired says that retention may have deleted all earlier records.
 	Expired
-	// Truncated says that the log may have lost the records so far, and that later ones reuse their offsets.
+	// Truncated says that the log may have lost all earlier records, and that later ones reuse their offsets.
 	Truncated
 	// Discarded says that the broker has skipped Span and delivered later records, although no handler rejected it.
 	Discarded
-	// Excused says that the check Name has dealt with Span, so later checks count its records as handled.
+	// Excused says that the check Name has already judged Span, so later checks count its records as handled.
 	Excused
 	// OffsetsReset says that the offsets that were observed so far say nothing about later reads.
 	OffsetsReset
@@ -135,8 +136,9 @@ const (
 	// Noted has the remark Text.
 	Noted
 
-	// CheckPassed, CheckFailed and CheckWarned are the result of the check Name, with its error or claim in Text. Ref is
-	// the Read and AsOf the latest event that its rule saw. Both are zero for a check without a rule.
+	// CheckPassed, CheckFailed and CheckWarned are the result of the check Name, with its error or claim in Text. Ref
+	// is the Read event that the check's rule used, and AsOf the latest event that the rule saw. Both are zero for a
+	// check without a rule.
 	CheckPassed
 	CheckFailed
 	CheckWarned
@@ -193,7 +195,7 @@ type Promises struct {
 	Reader bool `json:"reader,omitempty"`
 	// Once says that each record comes once, also to a group.
 	Once bool `json:"once,omitempty"`
-	// Ledgers says that the offsets are Pulsar's positions.
+	// Ledgers says that the offsets encode Pulsar positions (see [LedgerSize]).
 	Ledgers bool `json:"ledgers,omitempty"`
 }
 

@@ -19,7 +19,7 @@ const format = 1
 // The limits of [Load]. The largest claim has about 100,000 records.
 const (
 	maxRecords = 4 << 20
-	// maxMentions limits the sum of all spans, and with it the time and memory that a small file can ask for.
+	// maxMentions limits the total length of all spans, and so the time and memory that loading a small file can take.
 	maxMentions = 8 * maxRecords
 	maxLine     = 256 << 20
 )

@@ -65,7 +65,7 @@ func (h *History) add(e Event) {
 	h.state.Apply(e)
 }
 
-// Clip returns a text as an event keeps it: valid UTF-8 of about [MaxText] bytes at most.
+// Clip truncates a text to about [MaxText] bytes and makes it valid UTF-8, as for [Event.Text].
 func Clip(text string) string {
 	if len(text) > MaxText {
 		text = strings.Clone(text[:MaxText])
@@ -95,7 +95,7 @@ func (h *History) Deliver(member int, value string) (id ID, first bool) {
 	return id, len(h.state.Record(id).Deliveries) == 1
 }
 
-// Stored returns a value that was read back, for a [Read] event.
+// Stored converts a value that was read from the topic into a record for a [Read] event.
 func (h *History) Stored(offset int64, value string) Stored {
 	if id := Query(h, func(s *State) ID { return s.Find(value) }); id != 0 {
 		return Stored{Offset: offset, ID: id}
@@ -143,7 +143,8 @@ func (h *History) Events() iter.Seq[Event] {
 	return h.eventsWhere(func(int, Kind) bool { return true })
 }
 
-// EventsOf is [History.Events] for some kinds. It saves the memory of unpacking each [Read].
+// EventsOf is like [History.Events], but yields only the given kinds. It saves memory by not unpacking unwanted [Read]
+// events.
 func (h *History) EventsOf(kinds ...Kind) iter.Seq[Event] {
 	return h.eventsWhere(func(_ int, kind Kind) bool { return slices.Contains(kinds, kind) })
 }

@@ -56,7 +56,6 @@ func (t *table[T]) indexOf(value T) int64 {
 	return i
 }
 
-// varints is a sequence of signed integers, each in as few bytes as it needs.
 type varints []byte
 
 func (v varints) with(numbers ...int64) varints {

@@ -9,7 +9,7 @@ import (
 // Readers must not change it.
 type State struct {
 	Promises
-	// Commits are the observations since the latest [OffsetsReset], in order.
+	// Commits are the committed offsets observed since the latest [OffsetsReset], in order.
 	Commits []Commit
 	// Floor is the commit that the group must never go back behind. It has no offsets if there is none.
 	Floor Commit
@@ -48,7 +48,7 @@ type Record struct {
 	Excused bool
 	// Discarded says that the broker has skipped the record.
 	Discarded bool
-	// Elsewhere says that a member of the harness has committed it before the client could fetch it.
+	// Elsewhere says that a group member run by the harness committed the record before the client could fetch it.
 	Elsewhere bool
 
 	outcome  Kind
@@ -70,7 +70,7 @@ func (s *State) All() Span { return Span{1, len(s.records)} }
 // Record returns the state of a record, which must have been sent.
 func (s *State) Record(id ID) *Record { return s.records[id-1] }
 
-// Find returns the record of a value, or zero if nobody sent it.
+// Find returns the ID of the record with this value, or zero if nobody sent it.
 func (s *State) Find(value string) ID {
 	n, err := strconv.Atoi(value)
 	if err != nil || value[0] < '1' || n > len(s.records) { // "+1" and "01" were not sent

@@ -51,7 +51,7 @@ var faultKinds = map[string]*regexp.Regexp{
 	"backlog-scan":    regexp.MustCompile(`\bbacklog .*analy[sz]ed`),
 }
 
-// Traffic summarizes the client requests that the links have seen.
+// Traffic summarizes the client requests that the fault proxies have seen.
 type Traffic struct {
 	// Requests lists the protocol names of the requests sent.
 	Requests []string

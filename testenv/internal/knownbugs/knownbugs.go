@@ -45,7 +45,8 @@ func (b Bug) isAbout(claim string) bool {
 	return b.Claim == claim || err == nil && trial.Contains(b.Claim)
 }
 
-// Find returns the open bug of a library version that explains a failed check of a claim or a trial.
+// Find returns the open bug of a library version that explains the failed check f. claim names a suite's claim or a
+// trial.
 func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) (evidence.Combination, bool) {
 	for _, b := range openBugs() {
 		if b.Module == library.Current(module) && b.isAbout(claim) && (b.Broker == "" || b.Broker == brokerVersion) &&

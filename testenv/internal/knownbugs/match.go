@@ -32,7 +32,7 @@ type Finding struct {
 	Reports []string `json:"reports,omitempty"`
 	// Signature is a regular expression for a failure's Observed text, or empty.
 	Signature string `json:"signature,omitempty"`
-	// Sighting is the [Sighting] of the bug in a claim of a suite, or empty.
+	// Sighting identifies the check of a conformance suite that the bug fails (see [Sighting]), or is empty.
 	Sighting string `json:"sighting,omitempty"`
 	// Episodes describes the bug's failures in episodes. It is zero if none was seen.
 	Episodes Episodes `json:"episodes,omitzero"`
@@ -95,7 +95,7 @@ func OfCase(name string) (Finding, bool) {
 	return first(func(b Finding) bool { return slices.Contains(b.Cases, name) })
 }
 
-// OfClaim returns the finding of the bug that a library's main adapter lists for a claim.
+// OfClaim returns the finding that a library's main adapter lists in its KnownBad for a claim.
 func OfClaim(module, claim string) (Finding, bool) {
 	module = library.Current(module)
 	isOfAdapter := func(name string) bool { return strings.HasSuffix(name, "/"+claim+"/"+evidence.LibraryName(module)) }
@@ -138,7 +138,8 @@ func (b Finding) hasError(f Failure) bool {
 	return b.Signature != "" && regexp.MustCompile(b.Signature).MatchString(f.Observed)
 }
 
-// failsInSameWay compares the check, the faults and the clients. A claim or a schedule determines the latter two.
+// failsInSameWay reports whether a failure has the bug's check, faults and clients. A suite's claim or a schedule
+// implies the faults and clients.
 func (b Finding) failsInSameWay(f Failure) bool {
 	if f.SuiteClaim == "" {
 		return b.Conditions.areMetBy(f)

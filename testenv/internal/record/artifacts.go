@@ -25,7 +25,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// pieceLimit bounds the writing of one file of evidence.
 const pieceLimit = 5 * time.Second
 
 func wantsArtifacts() bool {
@@ -202,10 +201,10 @@ func writeErrors(w io.Writer, log string, from, faultAt int64) error {
 	return nil
 }
 
-// privateKey finds a key in PEM within a file, such as one in the settings of a broker.
 var privateKey = regexp.MustCompile(`(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----.*?-----END [A-Z ]*PRIVATE KEY-----`)
 
-// writeLaunch omits the test's private keys, because secret scanners would report them as leaked.
+// writeLaunch writes a node's command line and configuration files. It omits the test's private keys, because secret
+// scanners would report them as leaked.
 func writeLaunch(w io.Writer, n runtime.Node) error {
 	l := n.Launch()
 	words := slices.Concat(l.Env, []string{"java"}, l.JVM, []string{"-cp", "...", l.Main.Class}, l.Main.Args)

@@ -17,15 +17,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logkinds"
 )
 
-// terse reports whether a person reads the test's output. Otherwise, as with go test -json or a wrapped test, every
-// attribute and step is printed.
+// terse reports whether to shorten the test's output because a person reads it. Otherwise, as with go test -json or a
+// wrapped test, every attribute and step is printed.
 func (r *Record) terse() bool {
 	_, direct := r.t.(*testing.T)
 	v := flag.Lookup("test.v")
 	return direct && (v == nil || v.Value.String() != "test2json") && !r.settings.List
 }
 
-// terseAttrs are the attributes that plain go test -v prints.
 var terseAttrs = []string{"case", "verdict", "at_fault", "reason_kind", "reason"}
 
 // Attr records an attribute of the test, whatever its content and length.
@@ -78,7 +77,7 @@ func (r *Record) List() {
 	r.AttrJSON("known_good_at", r.c.KnownGood)
 }
 
-// ReportClient logs the client's version and records the libraries under it.
+// ReportClient logs the client's version and records the libraries that the client wraps.
 func (r *Record) ReportClient() {
 	r.t.Helper()
 	suffix := ""
@@ -142,7 +141,7 @@ func (r *Record) ReportEvidence(failed, warnings []evidence.FailedCheck, faultsE
 // KeepsGoing reports whether a case runs its remaining checks after a failure, as it does in a comparison.
 func KeepsGoing() bool { return os.Getenv(evidence.KeepGoing) == "1" }
 
-// maxLogKinds bounds a report. A client logs far fewer kinds of warnings.
+// maxLogKinds limits the kinds of log lines in a report. A client logs far fewer kinds of warnings.
 const maxLogKinds = 60
 
 // reportActivity records the client's request and log line counts by kind, which only a comparison reads. Episodes
@@ -170,7 +169,8 @@ func (r *Record) reportActivity() {
 	}
 }
 
-// Phase is a part of a test's time. The leases measure the phases of their starts, and all other time is the scenario.
+// Phase is a part of a test's duration. The leases measure the phases of starting the brokers, and unmeasured time
+// counts as "scenario".
 type Phase string
 
 // The phases that [Record.Time] measures.
@@ -179,7 +179,7 @@ const (
 	Cleanup  Phase = "cleanup"
 )
 
-// Time adds the time until the call of the returned function to a phase.
+// Time starts timing a phase. Calling done adds the elapsed time to that phase.
 func (r *Record) Time(p Phase) (done func()) {
 	began := time.Now()
 	return func() { r.timings[p] += time.Since(began) }

@@ -58,7 +58,7 @@ type Record struct {
 	replayKeepsGoing bool
 }
 
-// New starts the clock of the timeline.
+// New returns a test's record, and starts the clock of its timeline.
 func New(t Test, c *subject.Case, s *settings.Settings, life *scope.Scope, leases *lease.Set) *Record {
 	r := &Record{
 		t: t, c: c, settings: s, scope: life, leases: leases, began: time.Now(), timeline: evidence.NewTimeline(),
@@ -83,7 +83,7 @@ func (r *Record) Note(format string, args ...any) {
 	r.Say("note", format, args...)
 }
 
-// ShowWarning prints a warning unless go test shows the log, which it hides for a passing test without -v.
+// ShowWarning prints a warning directly unless -v is set, because go test then hides the log of a passing test.
 func (r *Record) ShowWarning(text string) {
 	if !testing.Verbose() {
 		printPastGoTest(fmt.Sprintf("warning: %s: %s\n", r.t.Name(), text))
@@ -91,7 +91,7 @@ func (r *Record) ShowWarning(text string) {
 }
 
 // printPastGoTest prints to the go command's standard error through /proc, because go test with package arguments
-// discards a passing package's output. It avoids a regular file, where it would overwrite text.
+// discards a passing package's output. If that is a regular file, where it would overwrite text, it uses os.Stderr.
 func printPastGoTest(text string) {
 	out, parent := os.Stderr, fmt.Sprintf("/proc/%d/", os.Getppid())
 	name, _ := os.ReadFile(parent + "comm")
@@ -132,7 +132,8 @@ func (r *Record) Progress(e lease.Event) {
 	}
 }
 
-// BeginFault records that a fault is about to be applied, and where the brokers' logs are at the first one.
+// BeginFault records that a fault is about to be applied. At the first fault, it also notes the size of each broker's
+// log.
 func (r *Record) BeginFault(w *evidence.Wait, isFirst bool, how string) {
 	r.t.Helper()
 	r.prepareForCrash(isFirst)
@@ -154,7 +155,7 @@ func (r *Record) BeginFault(w *evidence.Wait, isFirst bool, how string) {
 }
 
 // prepareForCrash reports the replay command before a step, because a panic on a client's goroutine ends the process
-// without the clean-up. Without force, it does so only if the test has started another cluster.
+// without the clean-up. Without force, it does so only if the test has started a cluster since the last report.
 func (r *Record) prepareForCrash(force bool) {
 	if leases := len(r.leases.All()); !r.terse() && (force || leases != r.leasesInReplay) {
 		r.leasesInReplay = leases
@@ -165,7 +166,7 @@ func (r *Record) prepareForCrash(force bool) {
 // Noticeable is the duration from which a wait is worth showing.
 const Noticeable = time.Second
 
-// Announce reports a wait to faultgate's progress display, unless done is called soon.
+// Announce reports a wait to faultgate's progress display, unless done is called within [Noticeable].
 func (r *Record) Announce(what string) (done func()) {
 	if _, direct := r.t.(*testing.T); !direct || r.terse() {
 		return func() {}

@@ -115,7 +115,6 @@ func inCheckout(dir string) bool {
 	return workspace.RootOrSelf(root+"/testenv") == root && workspace.RootOrSelf(root+clientsModule) == root+clientsModule
 }
 
-// testPackage returns the package of the test, seen from its module's root.
 func (r *Record) testPackage() string {
 	rel, err := filepath.Rel(workspace.RootOrSelf(r.dir), r.dir)
 	if err != nil || rel == "." {

@@ -30,21 +30,22 @@ type threads struct {
 	err        error
 }
 
-// dumpLimit is ample for a JVM that is not paused: it writes its threads immediately.
+// dumpLimit is the timeout of a thread dump. A JVM that is not paused writes its threads immediately.
 const dumpLimit = 3 * time.Second
 
 // dumpEnd is what a JVM writes after its last thread.
 const dumpEnd = "JNI global ref"
 
-// PreserveGoroutines is Preserve for a warning. The test continues, so it does not pause the brokers for their threads.
+// PreserveGoroutines is Preserve for a warning: it captures only the goroutines. The test continues, so it does not
+// pause the brokers for a thread dump.
 func (r *Record) PreserveGoroutines() {
 	if r.keeps() && r.snapshot == nil {
 		r.snapshot = &snapshot{goroutines: r.dumpGoroutines(), ofWarning: true}
 	}
 }
 
-// Preserve takes the snapshot, once, if there will be artifacts. A dump of its threads pauses a JVM for all tests that
-// share it, so a Concurrent case takes one only if it blames the broker.
+// Preserve captures the goroutines and the brokers' threads, once, if there will be artifacts. A thread dump pauses a
+// JVM for all tests that share it, so a Concurrent case takes one only if it blames the broker.
 func (r *Record) Preserve(blamesBroker bool) {
 	r.t.Helper()
 	if !r.keeps() {

@@ -27,7 +27,7 @@ const (
 	Unfinished
 )
 
-// Testimony is what a witness has shown.
+// Testimony is the result of a witness (see [Outcome]).
 type Testimony struct {
 	Outcome Outcome
 	Claim   string
@@ -36,7 +36,7 @@ type Testimony struct {
 	Upgrade string
 }
 
-// Signs describe what client and broker were seen to do. Each field is a clause, or empty.
+// Signs describe what client and broker were seen to do. Each field is a clause for the failure message, or empty.
 type Signs struct {
 	// ClientAct is an action of the client that is or causes the failure, such as a seek. BrokerAct is the same for the
 	// broker, such as the delivery of acknowledged messages.
@@ -69,7 +69,7 @@ type Inquiry struct {
 	// Obstacle says why even a correct client may have failed, or is empty.
 	Obstacle string
 	Signs
-	// FaultActive says that a fault is active which has to be healed before a witness can work.
+	// FaultActive says that a fault is still active, and that a witness cannot work until it is healed.
 	FaultActive bool
 	// Hung is the client's function that has not returned by the end of the wait, or empty.
 	Hung    string

@@ -19,7 +19,8 @@ type Result struct {
 	// Wait is the claim of the wait that failed, and Budget its limit if that was a recovery.
 	Wait   string
 	Budget time.Duration
-	// Known is the entry that lists the failure, or a flaky failure that did not occur. It may be nil.
+	// Known is the KnownBad entry that describes the failure or, after a pass, a flaky failure that did not occur. It
+	// may be nil.
 	Known *evidence.Combination
 	// Fails says that the result fails the test. Otherwise the test passes or is skipped.
 	Fails bool
@@ -33,11 +34,12 @@ type Failure struct {
 	AtFault evidence.Blame
 	// Budget is the limit of a recovery, or zero.
 	Budget time.Duration
-	// Entry is zero unless the failure is listed.
+	// Entry is the KnownBad entry that describes the failure, or zero.
 	Entry evidence.Combination
 }
 
-// Accepted reports whether the failure leaves the test green: it is an open bug, listed with its check.
+// Accepted reports whether the failure leaves the test green, because KnownBad lists it as an open bug and names its
+// check.
 func (f Failure) Accepted() bool { return f.Entry.Open != "" && f.Entry.NamesCheck() }
 
 // Facts are all that a verdict depends on.
@@ -46,12 +48,12 @@ type Facts struct {
 	Failures []Failure
 	// Ending says why the test has ended early, if no check is the reason. It is zero otherwise.
 	Ending Result
-	// Faults counts the faults that took effect. NoFault says that the case declares none.
+	// Faults counts the faults that took effect. NoFault says that the case declares that it injects none.
 	Faults  int
 	NoFault bool
 	// Waited says that a wait has passed since the latest fault, or without faults since the start.
 	Waited bool
-	// Failed and Skipped are what the test's own code has done, as with an assertion.
+	// Failed and Skipped say that the test's own code has failed or skipped the test, as with an assertion.
 	Failed, Skipped bool
 	// FullDisk describes a disk that is full, or is nil.
 	FullDisk error
@@ -109,8 +111,8 @@ func (f Failure) result() Result {
 	return r
 }
 
-// held returns the result of a test whose checks passed. It fails the test if these versions were seen to fail every
-// time. An inferred entry never fails it.
+// held returns the result of a test whose checks passed. It fails the test if these versions were tested and are listed
+// as always failing. An entry that only includes them in its range never fails it.
 func held(tested, inferred []evidence.Combination) Result {
 	r := Result{Verdict: evidence.Recovered}
 	switch entries := slices.Concat(tested, inferred); {

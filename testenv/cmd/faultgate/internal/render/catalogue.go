@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// narrowest is the minimum readable width of a text column.
 const narrowest = 24
 
 var catalogueHead = []string{"case", "claim", "known-bad", "known-good", "report"}

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// cause is what the failures of one client have in common. The zero value means no known cause.
+// cause is a reason that several failures of one client share. The zero value means no known cause.
 type cause struct {
 	client string
 	// what is an observed cause, such as a setting, or the check that an upgrade has broken.
@@ -58,7 +58,7 @@ func causeOfChange(ch gate.Change) cause {
 	return cause{}
 }
 
-// groupByCause keeps the first failure of each cause, and names the other claims in its entry.
+// groupByCause keeps the first failure of each cause, and lists the others in that failure's "also fails" line.
 func groupByCause(all []Failure) (kept []Failure) {
 	entry, others := map[cause]int{}, map[cause][]string{}
 	for _, f := range all {
@@ -85,7 +85,6 @@ func groupByCause(all []Failure) (kept []Failure) {
 	return kept
 }
 
-// causeLines returns a line for each cause, the most frequent first.
 func causeLines(r *results.Report) (lines []string) {
 	var causes []cause
 	claims := map[cause][]string{}

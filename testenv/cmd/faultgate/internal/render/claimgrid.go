@@ -83,8 +83,8 @@ func ClaimGrids(r *results.Report) []ClaimGrid {
 	return grids
 }
 
-// thatRan drops the cells that did not run if another did. A claim that needs containers may be skipped in one runtime
-// and run in the other.
+// thatRan filters the indexes in some to the cells that ran, unless none did. A claim that needs containers may be
+// skipped in one runtime and run in the other.
 func thatRan(cells []results.Cell, some []int) []int {
 	notRun := func(n int) bool { return cells[n].Verdict == evidence.NotRun }
 	if slices.ContainsFunc(some, func(n int) bool { return !notRun(n) }) {

@@ -34,7 +34,6 @@ func MarkdownPage(r *results.Report) string {
 	return b.String() + ReportMarkdown(r)
 }
 
-// claimsMarkdown returns the claim grids, each followed by its failures.
 func claimsMarkdown(r *results.Report) string {
 	var b strings.Builder
 	for _, g := range ClaimGrids(r) {
@@ -87,7 +86,6 @@ func inClaimGrid(c results.Cell, section string) string {
 	return "✓ " + string(c.Verdict) + flakyLink(c, section)
 }
 
-// flakyLink returns a link to the section on a passing claim that is listed as flaky, or "".
 func flakyLink(c results.Cell, section string) string {
 	if c.Sometimes == "" {
 		return ""
@@ -100,7 +98,6 @@ func (g ClaimGrid) failure(claim ClaimRow, client int) string {
 	return fmt.Sprintf("%s: %s on %s", claim.ID, g.Clients[client], g.Title())
 }
 
-// failures returns a section for each claim that failed, warned or is flaky.
 func failures(r *results.Report, g ClaimGrid) string {
 	var b strings.Builder
 	for _, claim := range g.Claims {
@@ -120,7 +117,6 @@ func failures(r *results.Report, g ClaimGrid) string {
 	return b.String()
 }
 
-// account returns the explanation of a run.
 func account(c results.Cell) string {
 	x := Explain(c)
 	return "**" + escape.Markdown(strings.TrimSpace(x.Headline)) + "**\n\n" + linesMarkdown(x.Lines, c.Excerpt())
@@ -143,7 +139,6 @@ func notRun(r *results.Report, g ClaimGrid) string {
 	return "Not run:\n\n" + b.String() + "\n"
 }
 
-// unslugged matches what GitHub removes from a heading's anchor.
 var unslugged = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 
 // Anchor returns the anchor that GitHub gives to a heading.

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// ComparisonText returns a comparison for a terminal, where the end is read first.
+// ComparisonText formats a comparison for a terminal. The decision comes last, where a reader looks first.
 func ComparisonText(c *gate.Comparison) string {
 	var b strings.Builder
 	explained, notes := digest(c)
@@ -33,7 +33,8 @@ func ComparisonText(c *gate.Comparison) string {
 	return b.String()
 }
 
-// ConfirmedText announces a regression while the comparison is still running. The result explains it.
+// ConfirmedText returns the line that announces a regression while the comparison is still running. The final report
+// explains the regression.
 func ConfirmedText(ch gate.Change) string {
 	return line("regression confirmed: %s", ch.ShortName())
 }
@@ -109,8 +110,8 @@ func comparisonTable(c *gate.Comparison, shown func(string) string) Table {
 	return Table{Head: []string{"result", "case", "broker", "base", "head"}, Rows: rows, Shared: []string{"broker"}}
 }
 
-// HeadOf returns the head's run as reports show it. A warning blocks if only the head has it, so it is shown as a
-// failure.
+// HeadOf returns the head's run as reports show it. A warning that the base lacks blocks the change, so HeadOf turns it
+// into a failure.
 func HeadOf(ch gate.Change) *results.Cell {
 	if ch.Kind != gate.Regressed || ch.Head == nil {
 		return ch.Head

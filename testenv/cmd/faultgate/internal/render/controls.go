@@ -33,7 +33,6 @@ func controlsTable(all results.Controls, shown func(string) string) Table {
 	return Table{Head: []string{"outcome", "case", "at", "listed as"}, Rows: rows}
 }
 
-// controlReasons returns a line or an item for each control that is not as listed.
 func controlReasons(all results.Controls, written func(format string, args ...any) string) string {
 	var b strings.Builder
 	for _, c := range all {

@@ -12,7 +12,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// experimentText returns the report of -try-upgrades: the distinct failures, a table of the runs, and the conclusion.
 func experimentText(r *results.Report) string {
 	text := failuresText(distinctFailures(r)) + list("failed", r.Failures) + list("environment", r.Environment)
 	text += experimentTable(r.Experiment, escape.Terminal).Text() + "\n"

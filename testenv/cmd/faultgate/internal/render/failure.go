@@ -49,7 +49,8 @@ func NeedsExplanation(c results.Cell) bool {
 	return c.Reason != "" || c.KnownBad != "" || c.TestFailed() || len(c.FailedChecks)+len(c.Warnings) > 0
 }
 
-// ExplainChange explains the failure that decides a change, and counts the failed checks of both sides.
+// ExplainChange explains the failure that determines a case's result in a comparison, and counts the failed checks of
+// base and head.
 func ExplainChange(ch gate.Change) Failure {
 	reason := ch.Reason()
 	f := Failure{Name: ch.ShortName() + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &results.Cell{Case: ch.Case})}

@@ -129,7 +129,6 @@ func list(title string, all []results.Failure) string {
 	return b.String()
 }
 
-// heading returns the title with the test or the package that failed, if any.
 func heading(f results.Failure, title string) string {
 	return strings.TrimSuffix(title+": "+strings.TrimSpace(f.Package+" "+f.Test), ": ")
 }

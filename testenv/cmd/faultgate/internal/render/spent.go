@@ -7,7 +7,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// phases are the parts of a test's time, in their order, with their display names.
 var phases = []struct{ name, words string }{
 	{"prepare", "download, images and class archives"},
 	{"queue", "waiting for other starts"},
@@ -55,7 +54,6 @@ func parts(of map[string]int64) []Spent {
 	return all
 }
 
-// spentLine returns the time of the whole command and the noticeable parts of [TotalSpent] in a line, or "".
 func spentLine(r *results.Report) string {
 	var words []string
 	for _, s := range TotalSpent(r) {

@@ -22,7 +22,8 @@ type Section struct {
 // ChangesHeading is the heading of the differences that are not regressions.
 const ChangesHeading = "what changes for you"
 
-// Sections returns the lists that are not empty: what was known beforehand, the changes, and what was not run.
+// Sections returns a comparison's non-empty lists: retractions and known bugs, behavior changes, and changed functions
+// that no test ran.
 func Sections(c *gate.Comparison) []Section {
 	return slices.Concat(knownSections(c.Known), changeSections(c), coverageSections(c))
 }
@@ -71,7 +72,7 @@ func KnownText(k gate.Known) (text string) {
 	return text
 }
 
-// first returns the first lines, and one that counts the others unless that would hide only one.
+// first returns the first n lines and a line that counts the rest. It returns all lines if only one would be hidden.
 func first(lines []string, n int) []string {
 	if len(lines) <= n+1 {
 		return lines
@@ -106,7 +107,7 @@ func sectionsMarkdown(sections []Section) string {
 const (
 	// maxRows limits the cases that a comparison lists individually.
 	maxRows = 12
-	// maxExplained limits the causes that a larger comparison explains in full.
+	// maxExplained limits the causes that a comparison with more than maxRows cases explains in full.
 	maxExplained = 2
 	// maxNamed limits the further causes that it names.
 	maxNamed = 4

@@ -66,7 +66,6 @@ func (t Table) reduced() (_ Table, shared []string) {
 	return kept, shared
 }
 
-// distinct returns the different non-empty values of a column.
 func (t Table) distinct(column int) []string {
 	values := seq.Distinct(seq.Map(t.Rows, func(row []string) string { return row[column] }))
 	return seq.Filter(values, func(value string) bool { return value != "" })

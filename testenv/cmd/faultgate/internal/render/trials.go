@@ -25,7 +25,7 @@ func IsQuietTrial(c results.Cell) bool {
 	return (c.Outcome() == results.Held && len(c.Warnings) == 0 || c.Outcome() == results.LeftOut) && IsTrial(c.Case)
 }
 
-// SweepName returns the sweep of a trial with its versions.
+// SweepName returns the name of a trial's sweep, followed by the client and broker versions.
 func SweepName(c results.Cell) string {
 	name, _, _ := sweep.SplitCase(c.Case)
 	return sweepName(name, c)
@@ -35,7 +35,7 @@ func sweepName(name string, c results.Cell) string {
 	return seq.Join(", ", name, clientOf(c), version(c.Broker, c.BrokerVersion))
 }
 
-// groupTrials keeps the simplest trial of each cause, and names the others in its entry.
+// groupTrials keeps the simplest failed trial of each cause, and lists the others in its "similar" line.
 func groupTrials(all []Failure) []Failure {
 	type scope struct {
 		sweep, with string
@@ -132,7 +132,6 @@ func IsPassedBaseline(c results.Cell) bool {
 	return c.Outcome() == results.Held && c.IsSweep()
 }
 
-// trialTotals counts the outcomes of trials, by sweep.
 type trialTotals map[string]map[results.Outcome]int
 
 func (t trialTotals) add(name string, c *results.Cell) {

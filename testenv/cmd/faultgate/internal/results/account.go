@@ -95,7 +95,6 @@ func (r *Report) AddMissingTrials(listed Catalogue, selectors []string) {
 	}
 }
 
-// cellWithoutVerdict returns the cell for a test of the case that has no result.
 func (e Entry) cellWithoutVerdict(test, reason string) Cell {
 	return Cell{
 		Case: e.Case, Claim: e.Claim, Issue: e.Issue, Package: e.Package, Test: test, Client: e.Client, Broker: e.Broker,

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Entry is a case of the catalogue.
+// Entry describes one case in a [Catalogue].
 type Entry struct {
 	Case    string   `json:"case"`
 	Claim   string   `json:"claim"`
@@ -85,8 +85,8 @@ func (c Catalogue) Beginning(text string) Catalogue {
 	return seq.Filter(c, func(e Entry) bool { return strings.HasPrefix(e.Case, text) })
 }
 
-// Of returns the cases whose client is one of the modules, wraps one of them, or uses one of them as a carrier (see
-// [library.Library]).
+// Of returns the cases whose client is one of the modules, wraps one of them, or uses one for its encoding or transport
+// (see [library.Library]).
 func (c Catalogue) Of(modules ...string) Catalogue {
 	return seq.Filter(c, func(e Entry) bool {
 		return slices.ContainsFunc(append([]string{e.Client}, e.BuiltOn...), func(client string) bool {
@@ -147,7 +147,7 @@ func (r *Report) Add(other *Report) {
 	r.flagsRefused = cmp.Or(r.flagsRefused, other.flagsRefused)
 }
 
-// IsFeature reports whether the case is a claim without a fault.
+// IsFeature reports whether the case is a conformance test that injects no fault.
 func (e Entry) IsFeature() bool { return strings.HasPrefix(e.ClaimID, "feature-") }
 
 // formerNames maps the names of former cases to the suite cases that replaced them, so that commands with the old names
@@ -166,7 +166,6 @@ func namesFranzGoCopy(pattern *regexp.Regexp) bool {
 	return strings.Contains(pattern.String(), "kafkaclients/") && strings.Contains(pattern.String(), "franz-go")
 }
 
-// wasNamed reports whether the pattern matches a former name of this case.
 func wasNamed(name string, pattern *regexp.Regexp) bool {
 	for former, successors := range formerNames {
 		if slices.Contains(successors, name) && pattern.MatchString(former) {

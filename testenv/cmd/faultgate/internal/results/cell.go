@@ -22,7 +22,7 @@ type Cell struct {
 	Test          string `json:"test"`
 	Client        string `json:"client"`
 	ClientVersion string `json:"client_version"`
-	// BuiltOn names the libraries under a wrapper: "MODULE VERSION", joined by ", ".
+	// BuiltOn names the libraries that Client wraps: "MODULE VERSION", joined by ", ".
 	BuiltOn       string `json:"built_on,omitempty"`
 	Broker        string `json:"broker"`
 	BrokerVersion string `json:"broker_version"`
@@ -46,7 +46,7 @@ type Cell struct {
 	BudgetMS *int64 `json:"budget_ms"`
 	// Recoveries has the recovery time of each wait, by the wait's label. Reports of earlier versions have none.
 	Recoveries map[string]evidence.Recovery `json:"recoveries,omitempty"`
-	// KnownBad is the evidence for which this combination is listed as failing.
+	// KnownBad describes the known bug, if these versions are listed as failing.
 	KnownBad string `json:"known_bad,omitempty"`
 	// FixedIn is the first release of the client that is known to fix that failure.
 	FixedIn string `json:"fixed_in,omitempty"`
@@ -85,20 +85,20 @@ type Cell struct {
 	Result string `json:"result"`
 
 	listing listing
-	// pairedAs replaces Test when the cell is paired with that of the other side. See [Report.PairAcross].
+	// pairedAs replaces Test when a comparison pairs the cells of base and head. See [Report.PairAcross].
 	pairedAs string
 	// crashed marks a case that crashed its process, and absent a placeholder for one that the base lacks.
 	crashed, absent bool
 }
 
-// listing has what only a listing run reports. The combinations are JSON.
+// listing holds the attributes that tests report only when the cases are listed. The combinations are JSON.
 type listing struct {
 	knownBad, knownGood, knownTrials string
 	about                            evidence.About
 }
 
-// Accepted reports whether go test let the case pass although it did not recover: it
-// is listed as known-bad and open.
+// Accepted reports whether the case did not recover, but go test tolerated that because KnownBad lists the failure as
+// an open bug.
 func (c Cell) Accepted() bool { return c.Verdict == evidence.NotRecovered && c.Result == skipped }
 
 // Outcome is what a cell means for the run.

@@ -227,7 +227,7 @@ func (c *Collector) finish(t *test) {
 	c.Finished(p)
 }
 
-// isAroundCases reports whether a test only groups cases, and has no failure besides theirs.
+// isAroundCases reports whether a test is only the parent of cases, and either did not fail or has a failed subtest.
 func (c *Collector) isAroundCases(t *test) bool {
 	return t.attrs["case"] == "" && c.below(t.key, func(sub *test) bool { return sub.attrs["case"] != "" }) &&
 		(t.result != failed || c.failedBelow(t.key))

@@ -20,7 +20,8 @@ type Control struct {
 	At   Combination `json:"at"`
 	// Bad reports whether the case is listed as failing with these versions.
 	Bad bool `json:"bad"`
-	// Stall marks the run in which the client never gets its broker back, instead of a listed combination.
+	// Stall marks a control that tests no listed combination, but runs the case with a client that never gets its
+	// broker back.
 	Stall bool `json:"stall,omitempty"`
 	// Outcome is "as listed", "not as listed", "environment", or an outcome of [StallControl].
 	Outcome string `json:"outcome"`
@@ -36,7 +37,7 @@ const (
 	NotTold     = "environment"
 )
 
-// Judge sets the control's outcome from a report.
+// Judge compares a report with the control's KnownBad or KnownGood entry, and sets Outcome and Reason.
 func (c *Control) Judge(r *Report) {
 	cells := seq.Filter(r.Cells, func(cell Cell) bool {
 		return cell.Case == c.Case && (c.At.Broker == "" || cell.BrokerVersion == c.At.Broker) && c.At.Tested(cell.ClientVersion)
@@ -147,13 +148,13 @@ const (
 	NotApplicable = "does not apply"
 )
 
-// WithoutBroker describes the run of that control.
+// WithoutBroker describes the run of a control with [Control.Stall].
 const WithoutBroker = "no broker after the last fault"
 
 const missesStall = "the case passes although its client never gets the broker back; after the last fault, add a wait that " +
 	"needs the broker's response, such as Recovers with a synchronous send, or RequireHandled of a numbered topic"
 
-// LockOutsAfter takes the report of a normal run, and returns for each eligible test the fault after which
+// LockOutsAfter takes the report of a normal run, and returns for each eligible test the number of faults after which
 // [StallControl]'s run keeps the broker unreachable.
 func LockOutsAfter(usual *Report) evidence.LockOuts {
 	all := evidence.LockOuts{}
@@ -189,8 +190,8 @@ func (c *Cell) withoutControl() (outcome, reason string) {
 	return "", ""
 }
 
-// StallControl judges a case by its normal run and by the run without its broker. The test with the worst outcome
-// decides.
+// StallControl judges whether a case detects a stall, from its normal run and a run in which the client never gets its
+// broker back. The test with the worst outcome decides.
 func StallControl(name string, usual, stalled *Report) Control {
 	worstFirst := []string{MissesStall, NotTold, DetectsStall, NotApplicable, ""}
 	c := Control{Case: name, Bad: true, Stall: true}

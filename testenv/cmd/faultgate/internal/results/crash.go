@@ -17,7 +17,7 @@ const maxCrashLines = 300
 // maxHeaderBytes is enough for a goroutine's labels, which can contain a schedule twice.
 const maxHeaderBytes = 16 << 10
 
-// crash is the end of a package's test process by a panic or a fatal error.
+// crash is a panic or a fatal error that ended a package's test process.
 type crash struct {
 	traceback
 	pkg string
@@ -82,7 +82,7 @@ func (c *Collector) suspects(p *test) []*test {
 	})
 }
 
-// inUnfinishedCase reports whether a test is one of the steps of a case without a result.
+// inUnfinishedCase reports whether a test is not a case itself, but a subtest of a case that has no result.
 func (c *Collector) inUnfinishedCase(t *test) bool {
 	for name := path.Dir(t.name); name != "." && name != "/" && t.attrs["case"] == ""; name = path.Dir(name) {
 		if above := c.tests[key{t.pkg, name}]; above != nil && above.attrs["case"] != "" && above.result == "" {
@@ -137,7 +137,7 @@ func (c *Collector) unattributed() []Failure {
 
 func namesOf(tests []*test) []string { return seq.Map(tests, func(t *test) string { return t.name }) }
 
-// Crashed returns the packages whose latest run a test crashed, each with the tests that may have done so.
+// Crashed maps each package whose latest run crashed to the tests that may have caused the crash.
 func (c *Collector) Crashed() map[string][]string {
 	suspects := map[string][]string{}
 	for _, p := range c.order {

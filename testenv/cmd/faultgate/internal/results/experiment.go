@@ -17,7 +17,8 @@ type Experiment struct {
 	Conclusion Conclusion `json:"conclusion"`
 	// Reason explains why the runs are inconclusive, or why they say nothing about the other upgrade.
 	Reason string `json:"reason,omitempty"`
-	// Today has the runs with the versions that the command was given. The others upgrade one side each.
+	// Today has the runs with the versions that the command was given. Client and Broker have the runs with only that
+	// component upgraded.
 	Today  Attempt `json:"today"`
 	Client Attempt `json:"client"`
 	Broker Attempt `json:"broker"`

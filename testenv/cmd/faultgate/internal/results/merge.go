@@ -93,7 +93,6 @@ func ParseShard(text string) (number, of int, err error) {
 	return number, of, nil
 }
 
-// missingShards returns a failure for each shard of the plan that has no report.
 func missingShards(sources []source) []Failure {
 	seen, all := map[int]bool{}, 0
 	for _, s := range sources {

@@ -18,8 +18,8 @@ const (
 	dataRace  evidence.ReasonKind = "data-race"
 )
 
-// firstRace has the two accesses of the race detector's first report. They name the code at fault, and come
-// too early to be among a test's last lines.
+// firstRace holds the two memory accesses of the race detector's first report. They name the code at fault, but are
+// printed too early to be among a test's last lines.
 type firstRace struct {
 	lines    []string
 	complete bool
@@ -63,7 +63,7 @@ func (c *Collector) raceOf(t *test) *firstRace {
 	return nil
 }
 
-// access is one side of a race, at its innermost frame outside the standard library.
+// access is one of the two memory accesses of a race, at its innermost frame outside the standard library.
 type access struct {
 	kind, function, position string
 	// found reports whether there is such a frame.

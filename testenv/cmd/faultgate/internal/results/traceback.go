@@ -92,7 +92,7 @@ func (tb traceback) inHarness() bool {
 	})
 }
 
-// inClient reports whether the stack passes through a cell's client or a library under it. In a conformance suite,
+// inClient reports whether the stack passes through a cell's client or a library that it wraps. In a conformance suite,
 // all code that starts goroutines belongs to the harness or to the client.
 func (tb traceback) inClient(c *Cell) bool {
 	modules := append(strings.Fields(c.BuiltOn), c.Client)

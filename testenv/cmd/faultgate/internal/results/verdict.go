@@ -16,8 +16,7 @@ import (
 const (
 	// evidencePrefix begins the attributes that carry counts.
 	evidencePrefix = "evidence."
-	// spentPrefix begins the attributes that say where the time went.
-	spentPrefix = "spent_ms."
+	spentPrefix    = "spent_ms."
 )
 
 // Report returns the results so far. interrupted means that the run was stopped, so that the resulting failures prove
@@ -51,7 +50,7 @@ func (c *Collector) Report(interrupted bool) *Report {
 	return r
 }
 
-// packageEnd judges a package's own failure: one that no test accounts for.
+// packageEnd adds to the report any failure of a package that none of its tests explains.
 func (c *Collector) packageEnd(r *Report, p *test) {
 	if p.result == failed && p.failedBuild == "" && !p.ended {
 		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
@@ -197,7 +196,6 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	return cell, bad
 }
 
-// reasonKind returns the reported kind, or derives it from the reason if testenv reported none.
 func reasonKind(attrs map[string]string) evidence.ReasonKind {
 	kind, reason := evidence.ReasonKind(attrs["reason_kind"]), attrs["reason"]
 	switch {

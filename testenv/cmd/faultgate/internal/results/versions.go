@@ -40,7 +40,7 @@ func (r *Report) PairAcross(version string) {
 	}
 }
 
-// PairingName returns the name by which the test is paired with that of the other side.
+// PairingName returns the test name by which a comparison pairs the cells of base and head.
 func (c Cell) PairingName() string { return cmp.Or(c.pairedAs, c.Test) }
 
 // ByVersion compares semantic versions by semver rules. It compares others, such as Kafka's 0.8.2.1, part by part,

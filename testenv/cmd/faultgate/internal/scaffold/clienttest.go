@@ -131,7 +131,6 @@ func checkPath(dir string) error {
 	return nil
 }
 
-// noName matches the characters to remove from a package name.
 var noName = regexp.MustCompile(`^[^a-z]+|[^a-z0-9]+`)
 
 // packageName returns the name of the package in a directory. Without Go files, it is derived from the directory's

@@ -28,7 +28,8 @@ var caseText string
 
 var caseTemplate = template.Must(template.New("case").Parse(caseText))
 
-// entryPoints has the package, below its module, and the function by which a case names each library.
+// entryPoints has, for each library, the function by which a generated case identifies it, and that function's package
+// path within the module.
 var entryPoints = map[string]struct{ alias, pkg, symbol string }{
 	"franz-go":           {"", "/pkg/kgo", "kgo.NewClient"},
 	"sarama":             {"", "", "sarama.NewClient"},
@@ -65,7 +66,6 @@ var (
 	packageForm = regexp.MustCompile(`^[a-z0-9]+$`)
 )
 
-// checkName rejects an invalid name of a case or a client. The error shows example.
 func checkName(name, of, example string) error {
 	if len(name) <= longestName && nameForm.MatchString(name) {
 		return nil
@@ -115,7 +115,6 @@ import (
 func TestMain(m *testing.M) { os.Exit(tier.Cases(m)) }
 `
 
-// createPackage writes the files that a package needs beside its cases.
 func (c Case) createPackage(dir, harness string) error {
 	doc := fmt.Sprintf("// Package %s has the cases of %s.\npackage %[1]s\n", c.Package, cmp.Or(c.Issue, "one incident"))
 	if err := create(filepath.Join(dir, "doc.go"), []byte(doc)); err != nil {
@@ -160,7 +159,6 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 	return s, create(s.File, text)
 }
 
-// check validates the fields without reading any file.
 func (c Case) check() error {
 	if err := checkName(c.Name, "a case", "unconfirmed-commit"); err != nil {
 		return err

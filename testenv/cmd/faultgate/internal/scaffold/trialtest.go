@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// ErrNoSweep is the error for a package without a matching test that calls Sweep, or Explore for a schedule.
+// ErrNoSweep is returned if a package has no matching test that calls Sweep or, if the trial is a schedule, Explore.
 var ErrNoSweep = errors.New("no test calls")
 
 // TrialTest is a test to be written that runs one trial with the client of an existing sweep.
@@ -47,7 +47,7 @@ type sweepTest struct {
 	call *ast.CallExpr
 }
 
-// Write copies the sweep's test, with a call of Trial in place of Sweep. It never replaces a file.
+// Write writes a copy of the sweep's test that calls Trial in place of Sweep. It never replaces a file.
 func (t TrialTest) Write() (WrittenTest, error) {
 	s, err := t.sweep()
 	if err != nil {
@@ -64,7 +64,7 @@ func (t TrialTest) Write() (WrittenTest, error) {
 	return w, create(w.File, text)
 }
 
-// namedAfterTrial returns the file and the test of a client's trial. client is in camel case.
+// namedAfterTrial returns the file name and the test name for a client's trial. client is in camel case.
 func namedAfterTrial(dir, client, trial string) WrittenTest {
 	if schedule.IsNamed(trial) { // it may be too long for a name
 		kind, _, _ := strings.Cut(trial, "_")

@@ -11,8 +11,8 @@ import (
 )
 
 var (
-	// keptAsText matches what a shell would interpret, but a command in a file means as text: a ${word} for the service
-	// to expand, and operators within a word, as in a URL with a query or in tcp(host).
+	// keptAsText matches shell syntax that a service file means literally: a ${word} for the service to expand, and
+	// operators within a word, as in a URL with a query or in tcp(host).
 	keptAsText = regexp.MustCompile(`\$\{[^{}\s'"]*\}|[\w=:/.}@-][&;|(][\w{][^\s$]*`)
 	// Private-use Unicode characters replace those operators while the parser runs.
 	maskOperators   = strings.NewReplacer("$", "\U000F0000", "&", "\U000F0001", ";", "\U000F0002", "|", "\U000F0003", "(", "\U000F0004", ")", "\U000F0005")
@@ -26,7 +26,8 @@ var (
 	shellName  = regexp.MustCompile(`(^|/)(a|ba|da|k|z)?sh$`)
 )
 
-// needsShell returns an error that does not quote the command, which may contain a secret.
+// needsShell returns the error for syntax that only a shell could run. It does not quote the command, which may contain
+// a secret.
 func needsShell(what string) error {
 	return fmt.Errorf("the command has %s, but no shell runs it: put it in single quotes to pass it as text, or write sh -c 'exec ...'", what)
 }
@@ -69,8 +70,8 @@ func splitCommand(command string) (words []string, err error) {
 	return words, nil
 }
 
-// isScript reports whether a word is the operand of a flag such as -c, and is code. For most programs other than
-// shells, that flag names a file or an environment, which is one word.
+// isScript reports whether a word is code that follows a flag such as -c. For most programs other than shells, that
+// flag takes a single word, which names a file or an environment.
 func isScript(word string, before []string) bool {
 	for _, previous := range slices.Backward(before) {
 		if scriptFlag.MatchString(previous) {

@@ -16,7 +16,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 )
 
-// parseYAML returns the only document of a file.
 func parseYAML(text []byte) (*yaml.Node, error) {
 	if len(text) > maxBytes {
 		return nil, errors.New("it is larger than 1 MiB")
@@ -66,8 +65,8 @@ var (
 	quotedAnchor = regexp.MustCompile(`anchor '.*'`)
 )
 
-// explainSyntax names the line of a mistake, and its likely cause. The parser names the beginning of the enclosing
-// block, so the line is the first one after which the same error occurs.
+// explainSyntax returns an error with the line of a mistake and its likely cause. The parser names only the beginning
+// of the enclosing block, so this finds the shortest prefix of the file that gives the same error.
 func explainSyntax(text []byte, err error) error {
 	lines := slices.Collect(bytes.Lines(text))
 	at := sort.Search(len(lines)-1, func(i int) bool {
@@ -118,7 +117,7 @@ var synonyms = map[string]string{
 	"input": "in", "inputs": "in", "output": "out", "outputs": "out",
 }
 
-// eachKey visits a mapping in its order. Nil keys allows any.
+// eachKey calls visit for each entry of a mapping, in order. It rejects a key that is not in keys, unless keys is nil.
 func eachKey(n *yaml.Node, keys []string, visit func(key string, value *yaml.Node) error) error {
 	if n.Kind != yaml.MappingNode {
 		return atLine(n, "expected lines of the form KEY: VALUE")
@@ -151,7 +150,8 @@ var typographic = regexp.MustCompile(`(^|[={])[‘“„‚]|^[–—]\w`)
 
 var errTypographic = errors.New(`a typographic quote or dash, which would be passed as text: type ', " or -`)
 
-// textOf returns a value as it is written, so 1.10 and 007 stay. YAML reads a bare {brokers} as a mapping.
+// textOf returns a value as it is written, so 1.10 and 007 are unchanged. It also restores a bare {brokers}, which YAML
+// reads as a mapping.
 func textOf(n *yaml.Node) (string, error) {
 	switch n = resolved(n); {
 	case n.ShortTag() == "!!null":
@@ -166,7 +166,6 @@ func textOf(n *yaml.Node) (string, error) {
 	return "", atLine(n, "expected one value; put a text that begins with {, [ or ! in single quotes")
 }
 
-// textsOf returns the items of a list, or a single value.
 func textsOf(n *yaml.Node) (texts []string, err error) {
 	items := []*yaml.Node{n}
 	if n.Kind == yaml.SequenceNode {

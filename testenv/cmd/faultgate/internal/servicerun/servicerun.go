@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
-// framed makes a test binary mark the lines that are events.
+// framed is the flag that makes a test binary mark the lines that are events.
 const framed = "-test.v=test2json"
 
 // init turns this program into the test binary if [Run.Report] has started it.
@@ -54,7 +54,7 @@ type Run struct {
 	Parallel int
 	// Artifacts is the directory for the evidence, or empty.
 	Artifacts string
-	// Finished gets the progress.
+	// Finished is called as in [results.Collector].
 	Finished func(results.Progress)
 }
 
@@ -133,7 +133,7 @@ func Doubtful(report *results.Report) (claims []string) {
 	return claims
 }
 
-// RepeatAlone runs claims one at a time, and replaces their results in a report. It returns those that now hold.
+// RepeatAlone reruns claims one at a time, and replaces their results in a report. It returns the claims that now pass.
 func (r Run) RepeatAlone(ctx context.Context, claims []string, report *results.Report) (held []string) {
 	r.Service.Claims, r.Parallel = claims, 1
 	return replace(report, r.Report(ctx))

@@ -42,8 +42,8 @@ func (g Grid) Expected(takes Takes) int64 {
 	return sum
 }
 
-// Split returns n shards, or as many as there are cells. It splits cases that take more than a shard's share by
-// versions. It assigns each other case, longest first, to the shortest shard.
+// Split returns n shards, or one for each cell if there are fewer cells. A case that takes longer than an average shard
+// is split by versions. Each other case goes, longest first, to the shortest shard.
 func (g Grid) Split(n int, takes Takes) []Grid {
 	rest := slices.Sorted(slices.Values(g.Cases))
 	weight := map[string]int64{}
@@ -85,8 +85,8 @@ func longestFirst(cases []string, axes []Axis, n int, weight map[string]int64) [
 	return shards
 }
 
-// byVersions cuts the grid in two, along the axis and at the version where the parts are most
-// equal, and then cuts the parts again.
+// byVersions splits the grid into n shards. It cuts the grid in two, at the axis and version that balance the parts
+// best, and recurses.
 func (g Grid) byVersions(n int, takes Takes) []Grid {
 	if n <= 1 {
 		return []Grid{g}

@@ -18,10 +18,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Builds caches what each run would otherwise recreate: the modules of embedded cases, and the module files and test
-// binaries of the sets that [Suite.Build] has built. A nil Builds caches nothing.
+// Builds caches what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
+// and test binaries of each [Set] that [Suite.Build] has built. A nil Builds caches nothing.
 type Builds struct {
-	// Binaries makes all runs keep their test binaries. Runs of one set may then overlap only after Build.
+	// Binaries makes all runs keep their test binaries. Runs of the same [Set] may then be concurrent only after Build.
 	Binaries bool
 
 	dir     string
@@ -40,7 +40,8 @@ func NewBuilds() (*Builds, error) {
 	return &Builds{dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){remove}}, nil
 }
 
-// KeepBuilds makes the listing build what the first run of a grid needs, so that nothing is compiled or linked twice.
+// KeepBuilds caches builds, and makes List build with the clients of the first set, so that nothing is compiled or
+// linked twice.
 func (s *Suite) KeepBuilds(sets []Set) (remove func(), err error) {
 	if s.Builds, err = NewBuilds(); err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (s *Suite) KeepBuilds(sets []Set) (remove func(), err error) {
 	return s.Builds.Close, nil
 }
 
-// Close removes everything.
+// Close removes the cached files.
 func (b *Builds) Close() {
 	for _, remove := range b.removes {
 		remove()
@@ -138,7 +139,7 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 	return flags
 }
 
-// Build builds the tests of some cases with a set, and runs none. The report holds the errors.
+// Build compiles the tests of some cases with the versions in set, and runs none. The report holds the errors.
 func (s *Suite) Build(ctx context.Context, cases results.Catalogue, set Set) *results.Report {
 	if len(cases) == 0 {
 		return results.NewReport()
@@ -171,7 +172,8 @@ func (s *Suite) CanRace(ctx context.Context) bool {
 // perCompiler is the memory that a compiler may take if it rarely collects garbage, in bytes.
 const perCompiler = 2 << 30
 
-// compilerSettings trade memory for the compilers' time. Test binaries inherit them, so only runs that test nothing get them.
+// compilerSettings returns the variables that make the compilers faster at the cost of memory. Test binaries inherit
+// them, so only runs that list or build the cases get them.
 func (s *Suite) compilerSettings(ctx context.Context) []string {
 	if !s.lists || os.Getenv("GOGC") != "" {
 		return nil

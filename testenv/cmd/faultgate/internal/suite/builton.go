@@ -39,12 +39,11 @@ func withoutCompanions(modules []string) []string {
 	})
 }
 
-// modulesBelow returns the modules of [source.packagesBelow], sorted.
 func (src *source) modulesBelow(client string) []string {
 	return seq.Set(seq.Map(src.packagesBelow(client), func(p listedPackage) string { return p.Module.Path }))
 }
 
-// packagesBelow returns the packages of other modules that those of a client import, directly or not.
+// packagesBelow returns the packages of other modules that a client imports, directly or not.
 func (src *source) packagesBelow(client string) (found []listedPackage) {
 	var own []string
 	for path := range src.imported {

@@ -55,8 +55,8 @@ func (s *Suite) UnlistedError() error {
 	return errors.Join(errs...)
 }
 
-// ListIn returns the cases of another copy of the suite's source, which may lack some packages, and the packages that do
-// not compile there.
+// ListIn lists the cases in set.Dir, another copy of the suite's source that may lack some packages. It also returns
+// the packages that do not compile there.
 func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, []results.Failure, error) {
 	other := s.in(set)
 	other.Pin(set.Clients)
@@ -121,7 +121,8 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	return c, r.Uncompiled(), nil
 }
 
-// listing runs tests that only name their cases, and rejects a report that may lack a case of a package that compiles.
+// listing runs the tests with BROKERFAULT_LIST=1, so that they only name their cases. It returns an error if a case of
+// a package that compiles may be missing.
 func (s *Suite) listing(ctx context.Context, src *source, packages []string, flags ...string) (*results.Report, error) {
 	one := *s
 	one.Env = append(slices.Clone(s.Env), "BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
@@ -165,7 +166,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	return r, errors.Join(errs...)
 }
 
-// listsAll overrides any -run and -skip in GOFLAGS.
+// listsAll holds the flags that override any -run and -skip in GOFLAGS.
 var listsAll = []string{"-run=.", "-skip="}
 
 // picked returns those flags of go test that have one of these names, each in the form -NAME=VALUE.

@@ -21,7 +21,7 @@ import (
 )
 
 // Requires returns an error for modules that are not in the build list of the cases' module, because no case can test
-// them. It runs before the listing, and leaves errors of the go command to it.
+// them. It ignores errors of the go command, which List reports later.
 func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 	modules = slices.DeleteFunc(slices.Clone(modules), s.embeds)
 	if len(modules) == 0 {

@@ -18,12 +18,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Client specifies the source of a client module, or of one of its parts.
+// Client says which code to build for a client module, or for one of its submodules (see [Parts]).
 type Client struct {
 	Module string
 	// Version is a version of the module, FORK@VERSION, or an absolute directory.
 	Version string
-	// Label names a temporary directory in reports. It defaults to Version.
+	// Label is shown in reports instead of a temporary directory. It defaults to Version.
 	Label string `json:",omitempty"`
 
 	// isDependency marks one of a set's Dependencies.
@@ -37,7 +37,6 @@ func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }
 // isUpstream reports whether the code is a version of the module itself.
 func (c Client) isUpstream() bool { return !c.isDirectory() && !strings.Contains(c.Version, "@") }
 
-// flag returns the client as --client takes it.
 func (c Client) flag() string { return c.Module + "=" + c.Version }
 
 func (c Client) shown() string { return cmp.Or(c.Label, c.Version) }
@@ -50,7 +49,7 @@ func (c Client) query() string {
 	return c.Version
 }
 
-// Dependency converts the client to the form in which a tests module pins it.
+// Dependency converts the client to a [pins.Dependency], for pinning in the go.mod of the tests.
 func (c Client) Dependency() pins.Dependency {
 	if c.isDirectory() {
 		return pins.Dependency{Module: c.Module, Source: pins.Source{Dir: c.Version}}
@@ -104,7 +103,7 @@ func (s *Suite) replacement(ctx context.Context, gomod string, c Client) (gomodu
 	return gomodule.Version{Path: module, Version: version}, nil
 }
 
-// carries reports whether a module is a carrier (see [library.Library]) of one of the clients.
+// carries reports whether one of the clients uses a module for its encoding or transport (see [library.Library]).
 func carries(module string, clients []Client) bool {
 	return slices.ContainsFunc(clients, func(c Client) bool {
 		lib, _ := library.Of(c.Module)
@@ -112,13 +111,12 @@ func carries(module string, clients []Client) bool {
 	})
 }
 
-// overrides reports whether the clients take the place of a pinned version of a module. A carrier that was pinned for
-// one version of a client may not compile with another one.
+// overrides reports whether the clients cancel a module's pinned version: the module is one of them, or one of their
+// carriers. A carrier that was pinned for one version of a client may not compile with another.
 func overrides(clients []Client, module string) bool {
 	return oneOf(clients, module) || carries(module, clients)
 }
 
-// withPinned adds the pinned versions that the clients do not override.
 func (s *Suite) withPinned(clients []Client) []Client {
 	rest := slices.DeleteFunc(slices.Clone(s.Pinned), func(c Client) bool { return overrides(clients, c.Module) })
 	return slices.Concat(clients, rest)
@@ -140,7 +138,7 @@ func (p Parts) With(clients []string) []string {
 	return all
 }
 
-// WithCarriers returns a copy that also has the carriers of the known libraries.
+// WithCarriers returns a copy that also lists the encoding and transport modules of each known library.
 func (p Parts) WithCarriers() Parts {
 	all := Parts{}
 	for client, parts := range p {

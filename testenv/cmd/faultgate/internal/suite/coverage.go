@@ -59,7 +59,8 @@ func (w withoutUnlinked) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// SourceOf returns the directory of a client's code. scratch is an empty directory outside any module.
+// SourceOf returns the directory of a client's code, downloading it if necessary. scratch is an empty directory outside
+// any module.
 func SourceOf(ctx context.Context, c Client, scratch string) (string, error) {
 	if c.isDirectory() {
 		return c.Version, nil

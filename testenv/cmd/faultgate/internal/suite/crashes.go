@@ -22,7 +22,7 @@ import (
 // maxReruns limits the restarts of one package, for a client that crashes in every trial.
 const maxReruns = 64
 
-// labeledTracebacks returns the setting with which a crash names the test of its goroutine.
+// labeledTracebacks returns the GODEBUG setting that makes a crash report show which test the goroutine belongs to.
 func labeledTracebacks() string {
 	return "GODEBUG=" + strings.TrimSuffix("tracebacklabels=1,"+os.Getenv("GODEBUG"), ",")
 }

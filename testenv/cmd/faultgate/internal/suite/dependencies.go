@@ -29,7 +29,6 @@ func ParseDependencies(given []string) ([]Client, error) {
 	return all, nil
 }
 
-// modules returns all modules whose versions the set chooses.
 func (s Set) modules() []Client {
 	all := slices.Clone(s.Clients)
 	for _, d := range s.Dependencies {

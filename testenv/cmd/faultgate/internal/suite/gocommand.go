@@ -99,7 +99,6 @@ func (s *Suite) goCommandIn(ctx context.Context, env []string, args ...string) (
 	return strings.TrimSpace(out.String()), nil
 }
 
-// reasonIn returns the last line that the go command printed, as a suffix for its error.
 func reasonIn(said string) string {
 	lines := strings.Split(strings.TrimSpace(said), "\n")
 	last := strings.TrimSpace(lines[len(lines)-1])

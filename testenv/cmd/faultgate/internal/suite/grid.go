@@ -30,8 +30,8 @@ func (s *Suite) MaxRuns(ctx context.Context) int {
 	return max(1, min(cpus/2, int(memory/perRun)))
 }
 
-// MaxSides returns how many sides of a comparison can run concurrently. Cases mostly wait, so two CPUs are enough
-// for both.
+// MaxSides returns 2 if the base and the head of a comparison can run concurrently, and otherwise 1. Cases mostly wait,
+// so two CPUs are enough for both.
 func (s *Suite) MaxSides(ctx context.Context) int {
 	if cpus, memory := s.capacity(ctx); cpus < 2 || memory < 2*perRun {
 		return 1

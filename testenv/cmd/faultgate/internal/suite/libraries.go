@@ -29,7 +29,7 @@ const (
 	rootModule    = "github.com/brokerfault/brokerfault"
 )
 
-// embeds reports whether the cases of a client are among the embedded ones.
+// embeds reports whether a client's cases are in the embedded module testenv/clients.
 func (s *Suite) embeds(module string) bool {
 	lib, _ := library.Of(module)
 	return s.builtin && lib.Package != ""
@@ -38,7 +38,6 @@ func (s *Suite) embeds(module string) bool {
 // Builtin reports whether the suite has brokerfault's cases.
 func (s *Suite) Builtin() bool { return s.builtin }
 
-// rootPackages returns the entries of Packages that are in the suite's own module.
 func (s *Suite) rootPackages() []string {
 	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return s.builtin && pins.Within(importPattern(p), clientsModule) })
 }
@@ -53,7 +52,7 @@ func importPattern(pattern string) string {
 // NeedsListing reports whether Packages names embedded cases, which can run only after [Suite.List].
 func (s *Suite) NeedsListing() bool { return len(s.rootPackages()) < len(s.Packages) }
 
-// selection returns the modules to look for cases in: the suite's own, and those of embedded libraries.
+// selection returns where to look for cases: whether in the suite's own module, and for which embedded libraries.
 func (s *Suite) selection() (root bool, embedded []string) {
 	if !s.builtin {
 		return true, nil
@@ -81,7 +80,8 @@ func (s *Suite) selection() (root bool, embedded []string) {
 	return root, embedded
 }
 
-// wanted returns one module path for each library that Libraries names, directly or by a carrier.
+// wanted returns one module path for each library that Libraries names, directly or by one of its Carriers. An empty
+// Libraries selects all.
 func (s *Suite) wanted() []string {
 	var modules []string
 	for _, lib := range library.All {
@@ -108,7 +108,6 @@ func (s *Suite) mayHaveWanted(pkg string) bool {
 	})
 }
 
-// errNeedsCgo is returned for a library that this machine cannot compile.
 var errNeedsCgo = errors.New("it needs cgo: install a C compiler and set CGO_ENABLED=1")
 
 // inEmbedded calls use with a suite in a temporary module that has the cases of one library.
@@ -150,7 +149,6 @@ func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err err
 	return dir, remove, nil
 }
 
-// runModules runs the suite's cases in each module that has some.
 func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 	if !s.builtin || s.only == nil {
 		return s.runModule(ctx, set)

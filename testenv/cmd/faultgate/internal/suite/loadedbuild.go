@@ -70,7 +70,6 @@ func (b loadedBuild) modulesBelow(modules []string) []string {
 	return slices.Sorted(maps.Keys(below))
 }
 
-// requirementsOf returns the versions in the go.mod of a module.
 func (b loadedBuild) requirementsOf(module string) map[string]string {
 	p := seq.Find(slices.Collect(maps.Values(b)), func(p listedPackage) bool { return p.Module.Path == module })
 	text, _ := os.ReadFile(p.Module.GoMod) // A module without the file requires nothing.

@@ -88,8 +88,9 @@ func (s *Suite) modfile(ctx context.Context, dir, flags string, clients []Client
 	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), inWorkspace("")}, nil
 }
 
-// splitByDirective returns the clients that a go.mod can require, and those that it has to replace. A transport such
-// as gRPC is replaced, and so is a dependency: requiring an older one would downgrade every module that uses it.
+// splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if outvoted is
+// set. A transport such as gRPC is replaced, and so is a dependency: requiring an older one would downgrade every
+// module that uses it.
 func splitByDirective(clients []Client, outvoted bool) (required, replaced []Client) {
 	for _, c := range clients {
 		transport := !IsBrokerClient(c.Module) && slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
@@ -102,9 +103,9 @@ func splitByDirective(clients []Client, outvoted bool) (required, replaced []Cli
 	return required, replaced
 }
 
-// partsOfForks returns the releases of a client's parts that its fork or directory requires, unless they are among
-// the clients. Requiring them downgrades add-ons such as kadm to releases that compile with an old fork. A go.mod
-// that cannot be read is left to the build.
+// partsOfForks returns the versions of submodules, such as kmsg, that the go.mod of a client's fork or directory
+// requires, unless they are among the clients. Requiring them downgrades add-ons such as kadm to releases that compile
+// with an old fork. A go.mod that cannot be read is left to the build.
 func (s *Suite) partsOfForks(ctx context.Context, gomod string, clients []Client) []Client {
 	var parts []Client
 	for _, c := range clients {
@@ -174,7 +175,6 @@ func (s *Suite) hasVersions(ctx context.Context, gomod string, clients []Client,
 	return nil
 }
 
-// copySum copies a file of checksums if it exists.
 func copySum(from, to string) error {
 	text, err := os.ReadFile(from)
 	if err == nil {

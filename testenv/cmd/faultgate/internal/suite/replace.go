@@ -22,8 +22,9 @@ func overridesRequires(f *modfile.File, clients []Client) bool {
 	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours)
 }
 
-// provideHarness edits the copy of the go.mod in dir, if it replaces brokerfault by a directory that this machine
-// lacks, as a CI runner lacks a developer's clone. The checkout that this command was built from takes its place.
+// provideHarness points f's replace directive for brokerfault at the checkout that this command was built from, if the
+// directive names a missing directory, as on a CI runner without the developer's clone. f is a copy of the go.mod in
+// dir.
 func provideHarness(f *modfile.File, dir string) {
 	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == rootModule && r.New.Version == "" })
 	if i < 0 {

@@ -79,7 +79,6 @@ func Sets(clients, brokers []string) ([]Set, error) {
 	return sets, nil
 }
 
-// times returns the Cartesian product of sets and versions.
 func times(sets []Set, versions []string, add func(*Set, string)) []Set {
 	var all []Set
 	for _, s := range sets {
@@ -106,7 +105,7 @@ func BrokerOf(e results.Entry) string {
 	return cmp.Or(e.Broker, seq.Find(Brokers, func(name string) bool { return strings.HasPrefix(path.Base(e.Package), name) }))
 }
 
-// NameBroker says how a case names its broker.
+// NameBroker is the advice in errors about a case that does not name its broker.
 const NameBroker = "set Broker of its testenv.Case to kafka, pulsar or rocketmq"
 
 // CheckListed returns an error if a case lists broker versions, but neither the case nor its package name says which

@@ -14,8 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
-// ServiceVersions returns the versions that a service ships of some modules, in the form of [Client.Version], and an
-// error for each module whose version is unknown. It omits the modules that the service does not use.
+// ServiceVersions returns the version of each given module that a service is built with, in the form of
+// [Client.Version], and an error for each module whose version is unknown. It omits the modules that the service does
+// not use.
 type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
 
 // shipped builds the clients' dependencies in the versions that a service uses. The harness shares many of those
@@ -40,7 +41,7 @@ func (s *Suite) FollowService(versions ServiceVersions) {
 	}
 }
 
-// withShipped is withClients, with the service's versions of their dependencies.
+// withShipped is like withClients, but also selects the service's versions of the clients' dependencies.
 func (s *Suite) withShipped(ctx context.Context, clients []Client) (env []string, done func(), err error) {
 	dependencies, err := s.ShippedDependencies(ctx, clients)
 	if err != nil {
@@ -49,8 +50,8 @@ func (s *Suite) withShipped(ctx context.Context, clients []Client) (env []string
 	return s.withClients(ctx, slices.Concat(clients, dependencies))
 }
 
-// ShippedDependencies returns the replacements with which the tests build the clients as the service of
-// [Suite.FollowService] does. If there are any, it compiles the tests.
+// ShippedDependencies returns the dependencies to replace so that the tests use the same versions as the service given
+// to [Suite.FollowService]. If there are any, it compiles the tests.
 func (s *Suite) ShippedDependencies(ctx context.Context, clients []Client) ([]Client, error) {
 	sh, key := s.shipped, s.buildKey(clients)
 	if sh == nil || len(clients) == 0 {
@@ -81,15 +82,16 @@ func (sh *shipped) note(line string) {
 	}
 }
 
-// dependencySearch finds the service's versions with which one build compiles. The compiler's errors guide it, because
-// trying dozens of modules one at a time would compile most of the tests for each.
+// dependencySearch finds which of the service's dependency versions the tests compile with. The compiler's errors guide
+// it, because trying dozens of modules one at a time would compile most of the tests for each.
 type dependencySearch struct {
 	suite   Suite
 	clients []Client
 	kept    []Client
-	// rejected holds the reason, as the end of a sentence, for each module that keeps the tests module's version.
+	// rejected maps each module for which the tests cannot use the service's version to the reason, as the end of a
+	// sentence.
 	rejected map[string]string
-	// broken are the packages that fail with any of the versions. Their runs report that.
+	// broken are the packages that fail to compile regardless of these versions. Their runs report that.
 	broken map[string]bool
 	// original has the versions of the tests module.
 	original map[string]string
@@ -134,7 +136,7 @@ func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) 
 	return err == nil && !d.rejectCauses(build), err
 }
 
-// differing returns the service's versions of the dependencies that a build has in other versions.
+// differing returns the service's version of each dependency for which the build uses a different one.
 func (d *dependencySearch) differing(ctx context.Context, build loadedBuild) (more []Client, err error) {
 	libraries := Set{Clients: d.clients}.where(func(c Client) bool {
 		_, isKnown := library.Of(c.Module)

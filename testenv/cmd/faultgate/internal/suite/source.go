@@ -233,7 +233,7 @@ func (src *source) mayBeCase(pkg, test string) bool {
 	return src == nil || src.mentions(pkg, test, usesTestenv)
 }
 
-// shortened returns the tests of the packages that may be cases and check -short.
+// shortened returns the tests that may be cases and that check -short, and their packages.
 func (src *source) shortened() (packages, tests []string) {
 	if src == nil {
 		return nil, nil
@@ -256,7 +256,6 @@ func (src *source) mentions(pkg, test, name string) bool {
 	return slices.ContainsFunc(used, func(user string) bool { return declared[user][name] })
 }
 
-// reachable returns the start nodes of a graph and all nodes that their edges lead to, each once.
 func reachable(start []string, edges func(node string) []string) []string {
 	seen := map[string]bool{}
 	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
@@ -268,8 +267,8 @@ func reachable(start []string, edges func(node string) []string) []string {
 	return slices.Collect(maps.Keys(seen))
 }
 
-// ClientsInSource returns the clients that the tests name and import, and their parts, without building anything. It
-// returns nil if the source cannot be read.
+// ClientsInSource returns the clients that the tests name and import, and their submodules, without building anything.
+// It returns nil if the source cannot be read.
 func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 	if s.builtin {
 		return library.Paths(), nil

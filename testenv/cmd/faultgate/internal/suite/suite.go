@@ -28,12 +28,12 @@ type Suite struct {
 	Dir string
 	// Packages are the packages to test, as the go command takes them.
 	Packages []string
-	// Named is a substring of the wanted cases' names, if one is known. List then builds only the packages that contain
-	// it. Empty matches any name.
+	// Named is a substring of the wanted cases' names, if one is known. List then builds only the packages that may
+	// have such a case. Empty matches any name.
 	Named string
 	// Libraries are the client modules whose cases are wanted: List builds no other built-in cases. Empty means all.
 	Libraries []string
-	// Pinned are the versions to build with, unless a set has others.
+	// Pinned are the client versions to build with, unless a run's [Set] overrides them.
 	Pinned []Client
 	// Untidy makes the go command work on a copy of go.mod, which it may update.
 	Untidy bool
@@ -50,9 +50,9 @@ type Suite struct {
 	Finished func(results.Progress)
 	// Begin, if it is not nil, is called before each run with its number of cases, or 0 if that is unknown.
 	Begin func(cases int) (end func())
-	// SuitesOnly lets List skip brokerfault's scenario packages.
+	// SuitesOnly limits List, among brokerfault's packages, to the conformance suites.
 	SuitesOnly bool
-	// ListWith are versions that will be built anyway, so that List uses them instead of those of go.mod.
+	// ListWith are client versions for List to use instead of those of go.mod, because they will be built anyway.
 	ListWith []Client
 	// SkipsUncompiled lets List leave out the packages that do not compile. The caller reports [Suite.Unlisted].
 	SkipsUncompiled bool
@@ -67,17 +67,16 @@ type Suite struct {
 	builtin bool
 	// installed reports whether Dir is the checkout that the command was installed from, and not where it runs.
 	installed bool
-	// selects holds the go test flags that select the cases in only.
+	// selects holds the go test flags that select the cases of the field only.
 	selects []string
 	// Episodes configures explorations. If it is nil, the settings apply.
 	Episodes *Episodes
 
-	listed results.Catalogue
-	// unlisted are the packages that List could not compile.
+	listed   results.Catalogue
 	unlisted []results.Failure
-	// only are the cases whose cells a report keeps; nil keeps all.
+	// only lists the cases that a report keeps; nil keeps all.
 	only results.Catalogue
-	// partial reports whether cases in only may be missing from a report.
+	// partial reports whether a report may lack some of those cases.
 	partial bool
 	// lists reports whether the tests only name their cases.
 	lists bool
@@ -161,7 +160,6 @@ func (s *Suite) Run(ctx context.Context, set Set) *results.Report {
 	return report
 }
 
-// in returns the suite in the directory of a set.
 func (s *Suite) in(set Set) *Suite {
 	one := *s
 	if set.Dir != "" {
@@ -181,7 +179,6 @@ func (s *Suite) FailingFast() *Suite {
 	return one
 }
 
-// withFlags returns a copy of the suite with flags of go test that override its own.
 func (s *Suite) withFlags(more ...string) *Suite {
 	one := *s
 	one.Flags = withFlags(s.Flags, more...)
@@ -234,7 +231,7 @@ func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
 	return report
 }
 
-// NotTested explains the failure of a package that does not compile.
+// NotTested rewords the failure of a package that does not compile, to name the versions in set.
 func NotTested(f results.Failure, set Set) results.Failure {
 	f.Output = fmt.Sprintf("not tested: the package does not compile with %s\n%s", set, f.Output)
 	return f
@@ -348,8 +345,8 @@ func packageLimit(goflags string, extra time.Duration) []string {
 	return []string{"-timeout=" + (time.Hour + extra).String()}
 }
 
-// verbose adds the flags that make the tests frame their events. With a plain -v, an event is lost after output without
-// a trailing newline.
+// verbose adds the flags that make test binaries mark their events for test2json. With a plain -v, an event is lost
+// after output without a trailing newline.
 func verbose(flags []string) []string { return withFlags(flags, "-json", "-v=test2json") }
 
 // withFlags adds flags of go test that override the given ones.

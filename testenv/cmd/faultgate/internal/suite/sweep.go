@@ -31,8 +31,8 @@ func (s *Suite) Sweeping(w Sweep) *Suite {
 	return &one
 }
 
-// sweepSettings returns the settings for a run that resumes after spent. It returns none without a sweep, because
-// versions of testenv that have no sweep reject them.
+// sweepSettings returns the environment variables for sweeps, with spent subtracted from the budget. It returns none
+// without a sweep, because versions of testenv that have no sweep reject them.
 func (s *Suite) sweepSettings(spent time.Duration) []string {
 	if len(s.only.Sweeps()) == 0 {
 		return nil
@@ -68,11 +68,12 @@ func (s *Suite) WithEpisodesUpTo(limit time.Duration) *Suite {
 	return &one
 }
 
-// minResumedBudget is enough for some fault to take effect, without which an exploration has no verdict.
+// minResumedBudget is the least time that an exploration gets after a crash. It lets some fault take effect, without
+// which there is no verdict.
 const minResumedBudget = 5 * time.Second
 
-// episodeSettings returns the settings for a run that resumes after spent. It returns none without an exploration,
-// because versions of testenv that have no episodes reject them.
+// episodeSettings returns the environment variables for explorations, with spent subtracted from the budget. It returns
+// none without an exploration, because versions of testenv that have no episodes reject them.
 func (s *Suite) episodeSettings(spent time.Duration, crashed []string) []string {
 	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
 		return nil

@@ -44,7 +44,7 @@ type Sighting struct {
 	rawJSON json.RawMessage
 }
 
-// UnmarshalJSON keeps unknown fields.
+// UnmarshalJSON decodes a sighting, and keeps unknown fields for MarshalJSON.
 func (s *Sighting) UnmarshalJSON(text []byte) error {
 	type fields Sighting
 	known := json.NewDecoder(bytes.NewReader(text))
@@ -142,8 +142,8 @@ func Read(path string) (Record, error) {
 	return r, nil
 }
 
-// recordOf rejects files with anything but a record, because other content would be lost when the
-// record is written again.
+// recordOf decodes the record in a file. It rejects any other content, which would be lost when the record is written
+// again.
 func recordOf(f document.File) (Record, error) {
 	if len(f.Documents) == 0 {
 		return nil, errors.New("there is no JSON in it; name the file of an earlier --record, or a new one")

@@ -56,7 +56,7 @@ func (s Spec) Attach(addresses []string) (_ Spec, err error) {
 	return s, nil
 }
 
-// IsAttached reports whether the broker is the user's own.
+// IsAttached reports whether the spec uses an already running broker (see [Spec.Attach]).
 func (s Spec) IsAttached() bool { return s.attached != nil }
 
 func variableOf(placeholder string) string { return "FAULTGATE_" + strings.ToUpper(placeholder) }
@@ -110,7 +110,8 @@ func (s Spec) attachedPorts() map[string]int {
 
 const rejectReauthentication = "reject-reauthentication"
 
-// worksAttached reports whether a fault does not change the broker's processes, settings or data.
+// worksAttached reports whether an attached broker supports a fault, which must not change its processes, settings or
+// data.
 func (r row) worksAttached() bool {
 	others := []string{"rebalance", "keep-rebalancing", "evict-members", rejectReauthentication}
 	return r.scope == ofNetwork || r.scope == ofFrames || slices.Contains(others, r.name)

@@ -26,7 +26,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// trimLogsEvery bounds the disk space of a broker that stays up for days.
+// trimLogsEvery is the interval for trimming logs, which bounds the disk space of a broker that stays up for days.
 const trimLogsEvery = 10 * time.Minute
 
 // Broker is a running broker with its API. Any goroutine may call its methods.
@@ -167,7 +167,6 @@ func (b *Broker) keepEvidence() {
 	b.progress("the logs are in " + dir)
 }
 
-// readValues updates the values of the placeholders, and their files.
 func (b *Broker) readValues() error {
 	all, values := b.cluster.values(), map[string]string{"registry": b.registry}
 	for _, name := range b.spec.placeholders() {

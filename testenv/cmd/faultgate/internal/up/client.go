@@ -23,7 +23,7 @@ const (
 	tokenVariable = "FAULTGATE_API_TOKEN"
 )
 
-// statusLimit keeps a suspended up process from blocking the search for others.
+// statusLimit is the timeout of a status request, so that a suspended up process cannot block [Find].
 const statusLimit = 3 * time.Second
 
 // ErrNoneIsUp is returned by [Find] if no broker is running.
@@ -73,7 +73,6 @@ func Find(ctx context.Context, port int) (*Client, error) {
 	return found[0], nil
 }
 
-// published returns a client for each API that this user has published.
 func published() (all []*Client, err error) {
 	files, err := supervisor.Glob(dirPrefix + "*/" + urlFile)
 	for _, file := range files {
@@ -105,7 +104,7 @@ func (c *Client) Heal(ctx context.Context, r Request) ([]string, error) {
 	return result.Healed, err
 }
 
-// direct ignores HTTP_PROXY, which must not get the token.
+// direct is an HTTP client that ignores HTTP_PROXY, because a proxy must not get the token.
 var direct = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 
 func (c *Client) call(ctx context.Context, method, path string, r *Request, result any) (err error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// tokenLife outlasts any use of the broker.
+// tokenLife is the lifetime of Pulsar tokens. It outlasts any use of the broker.
 const tokenLife = 365 * 24 * time.Hour
 
 // cluster is a running broker of any kind. One of kafka, pulsar and rocketMQ is not nil.

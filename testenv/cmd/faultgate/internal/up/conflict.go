@@ -34,7 +34,8 @@ type outage struct {
 	requests, responses bool
 }
 
-// outages has the faults under which a new connection gets no response. See "Combine faults" in faults.md.
+// outages maps each fault that leaves new connections without a response to the faults that can still be verified
+// meanwhile. See "Combine faults" in faults.md.
 var outages = map[string]outage{
 	"refuse":         {network: []string{"unreachable", "cut"}, requests: true, responses: true},
 	"cut-to-broker":  {network: []string{"unreachable", "cut"}},

@@ -20,7 +20,7 @@ const (
 	ofFrames
 )
 
-// row is one fault that can be requested by name.
+// row describes a fault that can be requested by name. It is an entry of table.
 type row struct {
 	name   string
 	params []param
@@ -69,7 +69,6 @@ func ofNode(fault func(*testenv.Broker) testenv.Fault) func(target) testenv.Faul
 	return func(t target) testenv.Fault { return fault(t.node) }
 }
 
-// ofEither selects the Kafka or the Pulsar fault, depending on the running broker.
 func ofEither(kafka func(*testenv.Kafka) testenv.Fault, pulsar func(*testenv.Pulsar) testenv.Fault) func(target) testenv.Fault {
 	return func(t target) testenv.Fault {
 		if t.kafka != nil {

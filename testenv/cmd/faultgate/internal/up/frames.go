@@ -65,7 +65,6 @@ func (f frameFault) check(s Spec, r Request) error {
 	return fmt.Errorf("%s %s cannot have the code %q: it takes %s", r.Fault, r.text(0), r.text(1), strings.Join(codes, ", "))
 }
 
-// typesAndCodes returns all types of a broker's frames, and the error codes of one.
 func (f frameFault) typesAndCodes(broker, frameType string) (types, codes []string) {
 	switch broker {
 	case "pulsar":
@@ -77,7 +76,6 @@ func (f frameFault) typesAndCodes(broker, frameType string) (types, codes []stri
 	return slices.DeleteFunc(kafkaTypes(), func(name string) bool { return name == "Unknown" }), codes
 }
 
-// kafkaTypes returns the names of Kafka's requests, by API key.
 func kafkaTypes() (names []string) {
 	for key := range kmsg.Key(kmsg.MaxKey + 1) {
 		names = append(names, key.Name())

@@ -28,7 +28,8 @@ type holder interface {
 	AttachRocketMQ(testenv.Attached) (*testenv.RocketMQ, error)
 	Leases() *lease.Set
 	Begin(testenv.Fault) *lifecycle.Injection
-	// Try returns the error of methods that have no error result, such as those that return a fault.
+	// Try runs call, and returns any error raised by a method without an error result, such as one that returns a
+	// fault.
 	Try(call func()) error
 }
 

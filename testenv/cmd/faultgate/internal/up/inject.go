@@ -65,7 +65,7 @@ type Injection struct {
 	life *lifecycle.Injection
 }
 
-// injected is a fault from its admission until it is healed, undone or over.
+// injected tracks a fault from the time its request is accepted until it is healed, undone or finished.
 type injected struct {
 	Request
 	// abandon stops waiting for other injections and for the fault to take effect.
@@ -139,7 +139,7 @@ func (b *Broker) reserve(f *injected) error {
 	return nil
 }
 
-// activate lists a fault in the status, unless ctx has ended: Inject may then have reported it as without effect.
+// activate lists a fault in the status, unless ctx has ended, because Inject may then already have returned [NoEffect].
 func (b *Broker) activate(ctx context.Context, f *injected) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

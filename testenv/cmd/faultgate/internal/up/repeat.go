@@ -23,7 +23,8 @@ type Schedule struct {
 	Lasts, Gap time.Duration
 }
 
-// RunWithFaults is [Broker.Run] under a schedule, which begins when the first client connects.
+// RunWithFaults is like [Broker.Run], but injects the faults of s while the command runs, starting when the first
+// client connects.
 func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code int, tallies []Tally, err error) {
 	for _, r := range s.Faults {
 		tallies = append(tallies, Tally{Fault: r})
@@ -62,14 +63,14 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 	return code, tallies, cmp.Or(err, unhealed)
 }
 
-// awaitClient returns once clients have made a new connection, or ctx has ended.
 func (b *Broker) awaitClient(ctx context.Context, before int64) {
 	for b.connections() == before && ctx.Err() == nil {
 		poll.Sleep(ctx, time.Millisecond)
 	}
 }
 
-// repeatOnce gives a fault one turn. It returns an error only if the fault cannot be healed.
+// repeatOnce injects and heals one fault of a schedule, and updates its tally. It returns an error only if the fault
+// cannot be healed.
 func (b *Broker) repeatOnce(ctx context.Context, s Schedule, t *Tally) error {
 	r := t.Fault
 	if r.row().scope == ofFrames {

@@ -143,12 +143,10 @@ func unknownNode(node Word, known []string) error {
 // IsKnown reports whether any broker has a fault of this name.
 func (r Request) IsKnown() bool { return r.row().name != "" }
 
-// row returns the zero value for an unknown fault.
 func (r Request) row() row {
 	return seq.Find(table, func(other row) bool { return other.name == r.Fault })
 }
 
-// limit returns Within as a duration, or zero if it is empty.
 func (r Request) limit() time.Duration {
 	d, _ := time.ParseDuration(r.Within)
 	return d

@@ -80,8 +80,8 @@ func (b *Broker) handler() http.Handler {
 	})
 }
 
-// admit rejects callers without the token, and web pages, even those whose host name was rebound to this machine.
-// Sec-Fetch-Mode is no sign of a browser, because Node's fetch sends it too.
+// admit rejects callers without the token, and web pages, even after DNS rebinding. Sec-Fetch-Mode does not identify a
+// browser, because Node's fetch sends it too.
 func (b *Broker) admit(r *http.Request) error {
 	host, _, _ := net.SplitHostPort(r.Host)
 	switch {
@@ -95,7 +95,6 @@ func (b *Broker) admit(r *http.Request) error {
 	return nil
 }
 
-// readRequest treats an empty body as the zero Request.
 func readRequest(body io.Reader) (r Request, err error) {
 	text, err := io.ReadAll(body)
 	if err != nil || len(bytes.TrimSpace(text)) == 0 {

@@ -100,7 +100,7 @@ func (s Spec) Checked() (_ Spec, err error) {
 	return s, err
 }
 
-// links returns the node/port of each address in {brokers}.
+// links returns a name of the form NODE/PORT for each address in {brokers}.
 func (s Spec) links() (names []string) {
 	if s.Broker == "rocketmq" {
 		for _, proxy := range rocketmq.ProxyNames(s.Proxies) {
@@ -118,7 +118,6 @@ func (s Spec) links() (names []string) {
 	return names
 }
 
-// pulsarTopology returns Pulsar's topology, which is standalone for one node.
 func (s Spec) pulsarTopology() pulsar.Topology {
 	if s.Nodes == 1 {
 		return pulsar.Topology{}
@@ -145,7 +144,8 @@ func (s Spec) fixedPorts() []int {
 	return s.Ports
 }
 
-// checkPortsAreFree also checks ::1, where another program would get the clients that ask for localhost.
+// checkPortsAreFree returns an error if a fixed port is in use. It also checks ::1, where another program would get the
+// clients that connect to localhost.
 func (s Spec) checkPortsAreFree(ctx context.Context) error {
 	for _, port := range s.fixedPorts() {
 		for _, host := range []string{"127.0.0.1", "::1"} {
@@ -177,7 +177,6 @@ func (s Spec) nodes() (names []string) {
 	return names
 }
 
-// placeholders returns the names that have a value for this broker.
 func (s Spec) placeholders() []string {
 	if s.IsAttached() {
 		return s.attachedPlaceholders()

@@ -17,15 +17,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// stockMemory has the limits of Kafka's and Pulsar's start scripts, and the lowest that RocketMQ's image chooses. The
-// cases' limits are too small for a user's load. A JVM takes the memory only when it needs it.
+// stockMemory has the JVM memory limits of Kafka's and Pulsar's start scripts, and the lowest that RocketMQ's image
+// chooses. The cases' limits are too small for a user's load. A JVM takes the memory only when it needs it.
 var stockMemory = map[string][]string{
 	"kafka":    {"-Xmx1g"},
 	"pulsar":   {"-Xmx2g", "-XX:MaxDirectMemorySize=4g"},
 	"rocketmq": {"-Xmx1g", "-XX:MaxDirectMemorySize=1g"},
 }
 
-// config returns the user's settings, merged over those that restore the stock features that cases disable.
+// config returns the broker's settings. It re-enables the default features that the cases disable, and then applies the
+// user's settings.
 func (s Spec) config() map[string]string {
 	const builtIn = "" // An empty value removes that of the harness.
 	all := map[string]string{}

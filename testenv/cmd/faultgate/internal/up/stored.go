@@ -22,7 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
-// countLimit allows for leader elections after the last fault.
+// countLimit is the timeout for counting records. It allows for leader elections after the last fault.
 const countLimit = 30 * time.Second
 
 var errAttached = errors.New("an attached broker also has the records of others")
@@ -71,7 +71,7 @@ func (b *Broker) Stored(ctx context.Context) Stored {
 	return stored
 }
 
-// countOnKafka adds the end offsets, which neither retention nor compaction lowers.
+// countOnKafka sums the end offsets, which neither retention nor compaction lowers.
 func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
 	if b.cluster.kafka.Before(2, 1) {
 		return Stored{Err: errors.New("counting them needs Kafka 2.1")}, nil
@@ -104,7 +104,8 @@ func (b *Broker) countOnKafka(ctx context.Context) (stored Stored, err error) {
 	return stored, nil
 }
 
-// countOnPulsar reads the topics, because their counters begin at zero after a restart, and an entry can be a batch.
+// countOnPulsar counts messages by reading the topics, because Pulsar's counters begin at zero after a restart, and an
+// entry can be a batch.
 func (b *Broker) countOnPulsar(ctx context.Context) (stored Stored, err error) {
 	names := []string{""}
 	for _, list := range []string{"tenants", "namespaces", "persistent"} {

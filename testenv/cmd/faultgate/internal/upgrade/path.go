@@ -15,7 +15,7 @@ import (
 var ErrUnsupported = errors.New("the broker does not support this upgrade")
 
 // CheckPath returns an error if a cluster cannot be upgraded between from and to, the resolved versions of From and To.
-// Otherwise it sets NotRolled.
+// Otherwise it sets NotRolled if a rolling upgrade cannot be tested.
 func (u *Upgrade) CheckPath(from, to string) (err error) {
 	switch u.Broker {
 	case "kafka":

@@ -28,8 +28,8 @@ func (u Upgrade) String() string { return u.Broker + " " + u.From + " to " + u.T
 // Upgrades has at most one upgrade for each broker.
 type Upgrades []Upgrade
 
-// Parse reads the values of --base-broker and --broker. It returns the upgrades, and the brokers that both sides share.
-// It validates the versions as far as possible without downloading them.
+// Parse reads the values of --base-broker and --broker. It returns the upgrades, and the brokers whose version is the
+// same in base and head. It validates the versions as far as possible without downloading them.
 func Parse(base, head []string) (Upgrades, []suite.Broker, error) {
 	after, err := parseSide("--broker", head)
 	if err != nil {
@@ -87,8 +87,9 @@ func (all Upgrades) Of(broker string) (Upgrade, bool) {
 	return u, u.Broker != ""
 }
 
-// Settings returns the variables, for both sides, with which rolling upgrades start at the base's versions. The base
-// thus rolls to its own version, which separates the effect of the upgrade from that of the restarts.
+// Settings returns the environment variables that make rolling upgrades start at the base's versions, in both the base
+// and the head run. The base thus rolls to its own version, which separates the effect of the upgrade from that of the
+// restarts.
 func (all Upgrades) Settings() []string {
 	var from []string
 	for _, u := range all {
