@@ -29,9 +29,9 @@ type Calls struct {
 	mu sync.Mutex
 	// pending is when the call in progress began, or zero.
 	pending time.Time
-	// from is when the observation began. Calls that began earlier are no part of a streak.
+	// from is when [Calls.ObserveFromNow] was last called. Calls that began earlier do not count towards a streak.
 	from time.Time
-	// streak is the number of the latest calls that have succeeded. since is when the first of them returned, and
+	// streak is the current number of consecutive successful calls. since is when the first of them returned, and
 	// latest when the last one did.
 	streak        int
 	since, latest time.Time
@@ -43,14 +43,15 @@ type Calls struct {
 	// failed and slow count calls since the baseline. first is the first error since then.
 	failed, slow int
 	first        error
-	// longest is the longest call so far, and slowFrom the duration from which a call is slow. It is zero before the baseline.
+	// longest is the duration of the longest call. A call that exceeds slowFrom is slow; slowFrom is zero until
+	// [Calls.SetBaseline].
 	longest, slowFrom time.Duration
 	paused            bool
 	// mayBeSlow says that an active fault explains slow calls.
 	mayBeSlow bool
 }
 
-// run returns when ctx has ended and the last call has returned.
+// run repeats call until ctx ends or an error is permanent. It waits for the last call to return.
 func (c *Calls) run(ctx context.Context, call poll.Probe) {
 	for ctx.Err() == nil {
 		if c.begin() {
@@ -63,7 +64,7 @@ func (c *Calls) run(ctx context.Context, call poll.Probe) {
 	}
 }
 
-// callOnce returns the call's own error, or a permanent one if it panics or ends its goroutine.
+// callOnce makes one call and returns its error, or a permanent error if the call panics or exits its goroutine.
 func callOnce(ctx context.Context, call poll.Probe) (err error) {
 	_, broken := poll.Until(context.WithoutCancel(ctx), poll.Options{Budget: math.MaxInt64 / 4}, func(context.Context) error {
 		err = judge.RunCall(ctx, call)
@@ -75,7 +76,6 @@ func callOnce(ctx context.Context, call poll.Probe) (err error) {
 	return err
 }
 
-// begin reports whether a call is due, and notes its start.
 func (c *Calls) begin() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -124,14 +124,14 @@ func (c *Calls) finish(err error, canceled bool) bool {
 	return c.fatal == nil
 }
 
-// ObserveFromNow begins a new streak. A slow call begins another one, unless calls may be slow.
+// ObserveFromNow restarts the streak of successful calls. Unless mayBeSlow is true, a slow call restarts it too.
 func (c *Calls) ObserveFromNow(mayBeSlow bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.from, c.streak, c.err, c.mayBeSlow = time.Now(), 0, nil, mayBeSlow
 }
 
-// SetBaseline forgets the failures of the client's start.
+// SetBaseline discards the failures from the client's startup, and sets the threshold for slow calls.
 func (c *Calls) SetBaseline() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,7 +225,6 @@ func (c *Calls) SucceededAfter(t time.Time) bool {
 	return c.succeeded.After(t)
 }
 
-// latestError returns the result of the latest call that has returned.
 func (c *Calls) latestError() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -31,7 +31,7 @@ type Set struct {
 	clients []*Client
 }
 
-// NewSet returns a set whose clients end with a scope, and use the links of some leases.
+// NewSet returns an empty set. Its clients end with life, and their traffic is observed on the links of leases.
 func NewSet(life *scope.Scope, leases *lease.Set) *Set { return &Set{scope: life, leases: leases} }
 
 // All returns the clients in the order in which they were added.
@@ -72,7 +72,7 @@ func (c *Client) Starts(ctx context.Context) error {
 	return c.Steady(ctx)
 }
 
-// starter returns a function that opens a client and starts its calls, unless it has succeeded before.
+// starter returns a function that opens a client and starts its calls. Once it has succeeded, it does nothing.
 func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) func() error {
 	started := false
 	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
@@ -219,7 +219,6 @@ func (c *Client) WorkedAfter(t time.Time) poll.Probe {
 	}
 }
 
-// publishesAlone reports whether the proxies see a message within a limit, while the other busy clients pause.
 func (c *Client) publishesAlone(limit time.Duration) bool {
 	if others := c.others(); len(others) > 0 {
 		defer pauseCalls(others)()

@@ -79,8 +79,8 @@ func (j *Judge) obstacle(s evidence.Symptom, ofRecovery bool) string {
 	return ""
 }
 
-// listedSide returns whether a known bug is the client's or the broker's according to its finding, or "". A KnownBad
-// entry alone says only with which versions the failure was seen.
+// listedSide returns who is to blame for a known bug, the client or the broker, according to the bug's finding, or "".
+// A KnownBad entry alone says only with which versions the failure was seen.
 func (j *Judge) listedSide(f failure) evidence.Blame {
 	if !f.Listed || evidence.IsOfHarness(f.err) {
 		return ""
@@ -91,7 +91,8 @@ func (j *Judge) listedSide(f failure) evidence.Blame {
 	return ""
 }
 
-// suspect names the code under test, or is empty. A witness cannot distinguish a wrapper from its library.
+// suspect names the code under test for the verdict, or returns "". It may name both a wrapper and its library, because
+// a witness cannot distinguish them.
 func (j *Judge) suspect() string {
 	switch {
 	case j.c.Client.IsNone:
@@ -192,7 +193,7 @@ type independentError struct{ error }
 
 func (e independentError) Unwrap() error { return e.error }
 
-// witnessBudget is ample for a client that has just been made.
+// witnessBudget is how long a witness gets to succeed. It is ample for a new client.
 const witnessBudget = 15 * time.Second
 
 // witnessFor returns the witness for a failed wait, or nil. If there is no usable witness, the readiness probe can show

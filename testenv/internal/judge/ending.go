@@ -50,7 +50,6 @@ func (j *Judge) End(why error) (message string, fails bool) {
 // NotRun records that the test ends without having run.
 func (j *Judge) NotRun(reason string) { j.recordEnding(verdict.NotRun(reason)) }
 
-// recordEnding keeps the first reason for which the test has ended early.
 func (j *Judge) recordEnding(r verdict.Result) {
 	if j.ending.Verdict == "" && !j.failures.stopped {
 		j.ending = r
@@ -60,7 +59,8 @@ func (j *Judge) recordEnding(r verdict.Result) {
 // judging reports whether a failed wait counts: after the first fault, and throughout a case with NoFault.
 func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
 
-// unproven returns an error if a failed wait says nothing about client or broker, as before the first fault.
+// unproven returns an error that ends the test if a failed wait proves nothing about the client or the broker, for
+// example because no fault was injected yet.
 func (j *Judge) unproven(claim string, err error) (end error) {
 	const tooEarly = "; no fault had been injected yet"
 	kind, suffix := j.Interrupted(err), ""

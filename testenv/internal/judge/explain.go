@@ -83,7 +83,7 @@ func (j *Judge) nextStep(f failure) (command, fix string) {
 	return "", ""
 }
 
-// hint returns what to try next. Advice on settings would mislead for a known bug.
+// hint returns advice on what to try next. A known bug gets none, because advice on settings would mislead.
 func (j *Judge) hint(f failure) string {
 	if f.Listed || f.Symptom == evidence.Incompatible {
 		return ""
@@ -121,7 +121,6 @@ func (j *Judge) hint(f failure) string {
 	return strings.Join(hints, "; ")
 }
 
-// loadAdvice returns advice about an overloaded machine if overload can cause the reference client's error.
 func loadAdvice(err error) string {
 	timeout, isTimeout := errors.AsType[net.Error](err)
 	if errors.Is(err, poll.ErrHung) || isTimeout && timeout.Timeout() || kafka.MayComeFromLoad(err) {

@@ -17,22 +17,20 @@ type failure struct {
 	verdict.Failure
 	component string // empty unless the check is named
 	err       error
-	// explainsAll says that any later stall or violation counts as its consequence.
+	// explainsAll says that any later stall or violation counts as a consequence of this failure.
 	explainsAll bool
 }
 
-// byTextOnly reports whether the failure is listed with neither Check nor Symptom. Such an entry
-// describes a scenario up to its first failure and says nothing about the rest.
+// byTextOnly reports whether the failure's KnownBad entry has neither Check nor Symptom. Such an entry describes a
+// scenario up to its first failure and says nothing about the rest.
 func (f failure) byTextOnly() bool { return f.Listed && f.Entry.Check == "" && f.Entry.Symptom == "" }
 
-// failures are the failed checks of a test, in order.
 type failures struct {
 	all []failure
 	// stalled says that a check has stalled since the latest wait began.
 	stalled bool
 	// stopped says that the test has been ended with a message.
-	stopped bool
-	// explained is set once the failure message has been printed.
+	stopped   bool
 	explained bool
 }
 
@@ -65,11 +63,11 @@ func (j *Judge) add(f failure) {
 	}
 }
 
-// MaxFailures ends a scenario that repeats a wait until it succeeds.
+// MaxFailures is the number of failures that ends a scenario, which may be repeating a wait until it succeeds.
 const MaxFailures = 25
 
-// Fail records a failed wait. It returns nil if the scenario is to run its remaining checks. budget is that of a
-// recovery, or zero.
+// Fail records a failed wait. It returns nil if the scenario should run its remaining checks. budget is the time
+// allowed for a recovery, or zero for other waits.
 func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (end error) {
 	j.t.Helper()
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
@@ -134,7 +132,6 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	return nil
 }
 
-// mayContinue reports whether the scenario runs its remaining checks after a failure.
 func (j *Judge) mayContinue(c Check, f failure) bool {
 	j.t.Helper()
 	if record.KeepsGoing() {
@@ -197,7 +194,7 @@ func (j *Judge) failScenario(s evidence.Symptom, reason string) {
 	j.add(f)
 }
 
-// warn records a failed wait as a warning if it is one, and reports whether it was.
+// warn records the failed wait of an advisory check as a warning, and reports whether it did.
 func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) {
 	j.t.Helper()
 	if !c.Advisory || j.Interrupted(err) != "" || evidence.IsOfHarness(err) {

@@ -16,7 +16,7 @@ import (
 // could not, because the goroutines that the client starts would inherit it.
 func RunCall(ctx context.Context, call poll.Probe) error { return call(ctx) }
 
-// runProbe is like [RunCall] for the probe of a wait.
+// runProbe calls the probe of a wait, and marks its stack as [RunCall] does.
 func runProbe(ctx context.Context, probe poll.Probe) error { return probe(ctx) }
 
 // ErrCallHangs is the error of a busy client whose call is still in progress.
@@ -38,7 +38,6 @@ func (j *Judge) hungCall(err error) string {
 	return j.functionInProbe()
 }
 
-// functionInProbe returns the client's function that the probe of a wait is calling, or "".
 func (j *Judge) functionInProbe() string { return j.functionBelow(runProbe, j.c.Client.Module) }
 
 // describeHungCall returns the clause that names the function in which the call of a busy client hangs, or "".
@@ -53,8 +52,8 @@ func (j *Judge) describeHungCall(err error) string {
 	return ""
 }
 
-// functionBelow finds a goroutine of the test that is in caller, and returns the function that it is calling in the
-// first of the modules that has one, or "".
+// functionBelow finds a goroutine of the test whose stack contains caller, and returns the outermost function on that
+// stack that belongs to one of the modules, or "". Earlier modules take precedence.
 func (j *Judge) functionBelow(caller func(context.Context, poll.Probe) error, modules ...string) string {
 	frame := panicking.FunctionName(caller) + "+0x"
 	for stack := range strings.SplitSeq(string(j.record.OwnGoroutines()), "\n\n") {

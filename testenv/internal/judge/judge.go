@@ -50,16 +50,13 @@ type Judge struct {
 	// result is the verdict, which is set during the clean-up.
 	result verdict.Result
 
-	// claimed has the recoveries that the traffic at the proxies has not confirmed yet.
-	claimed []*Recovery
-	control control
-	// beforeEachFault and atEnd have the checks that workloads have registered.
+	// claimed holds the recoveries that probes have reported, and that the traffic at the proxies has yet to confirm.
+	claimed                []*Recovery
+	control                control
 	beforeEachFault, atEnd []func()
 	requests               requests
-	// probeBegan is when the latest probe of a wait began.
-	probeBegan atomic.Pointer[time.Time]
-	// activity counts the probes and goroutines that the case has started.
-	activity atomic.Int64
+	probeBegan             atomic.Pointer[time.Time]
+	activity               atomic.Int64
 }
 
 // New returns a judge that reads the leases and faults of a test, and writes to its record.

@@ -20,10 +20,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
-// knownBad returns the entries for the versions of this run: those that were tested with the
-// client's version, and those that only have it in their range. A wrapper without a version has the
-// entries of its library, all inferred, because it may work around a bug. A directory or a fork
-// inherits the open bugs of the release that it is based on.
+// knownBad returns the case's KnownBad entries that apply to this run. Those in tested were seen with the client's
+// version, and those in inferred only have it in their range. A wrapper without a version gets the entries of its
+// library, all inferred, because it may work around a bug. A client built from a directory or a fork inherits the open
+// bugs of the release that it is based on.
 func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
 	own := j.c.Client.Version()
 	if len(j.c.KnownBad) == 0 {
@@ -52,12 +52,11 @@ func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
 	return tested, inferred
 }
 
-// appliesToBroker reports whether an entry is about the broker version of this run, or about any.
 func (j *Judge) appliesToBroker(c evidence.Combination) bool {
 	return c.Broker == "" || c.Broker == j.leases.Version()
 }
 
-// fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or nothing.
+// fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or "".
 func (j *Judge) fixedIn(bug evidence.Combination) string {
 	onBroker := func(all []evidence.Combination) []evidence.Combination {
 		return slices.DeleteFunc(slices.Clone(all), func(c evidence.Combination) bool { return !j.appliesToBroker(c) })
@@ -94,8 +93,8 @@ func (j *Judge) listedElsewhere(f failure) (evidence.Combination, bool) {
 	return evidence.Combination{}, false
 }
 
-// libraryBug returns the open bug of the client's library that explains a failure in a conformance
-// claim. Such a case has the name PACKAGE/CLAIM/CLIENT.
+// libraryBug returns the open bug of the client's library that explains a failure in a conformance suite. A suite's
+// cases are named PACKAGE/CLAIM/CLIENT.
 func (j *Judge) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) {
 	if !j.c.OfSuite {
 		return evidence.Combination{}, false
@@ -110,7 +109,7 @@ func (j *Judge) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) 
 	return knownbugs.Find(module, cmp.Or(j.c.BaseRelease(), version), j.leases.Version(), claim, f)
 }
 
-// candidates returns the line of the finding that a failure matches, if no entry lists the failure.
+// candidates returns a description of the known bug that an unlisted failure matches, or nil.
 func (j *Judge) candidates(f failure) []string {
 	if f.Listed {
 		return nil
@@ -121,7 +120,7 @@ func (j *Judge) candidates(f failure) []string {
 	return nil
 }
 
-// findingOf returns the finding of a listed failure. An entry of a user's own case may have none.
+// findingOf returns the record of the known bug behind a listed failure. A user's own case may have none.
 func (j *Judge) findingOf(f failure) (knownbugs.Finding, bool) {
 	if b, found := knownbugs.OfCase(j.c.Name); found {
 		return b, true
@@ -136,8 +135,8 @@ func (j *Judge) findingOf(f failure) (knownbugs.Finding, bool) {
 	return knownbugs.Match(q)
 }
 
-// factsToMatch returns what the run has shown about a failure. One that is blamed on the client can match a finding of
-// the broker too, because a bug of the broker can make a client hang.
+// factsToMatch returns the facts by which a failure is matched with known bugs. A failure that is blamed on the client
+// can also match a broker's bug, because such a bug can make a client hang.
 func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	q := knownbugs.Failure{FailedCheck: f.FailedCheck}
 	for _, l := range j.leases.All() { // The latest cluster counts, as it does for KnownBad.
@@ -169,8 +168,8 @@ func (j *Judge) isLibraryAlone() bool {
 	return j.c.OfSuite && client == evidence.NameWithoutWrapper(j.c.Client.Module)
 }
 
-// libraryAlone returns the command that runs a wrapper's claim or trial with the library's own adapter.
-// It is empty for that adapter itself, and for a library without one.
+// libraryAlone returns the faultgate command that repeats a wrapper's case with the library alone, through the
+// library's own adapter. It returns "" if the case already uses that adapter, or if the library has none.
 func libraryAlone(caseName, module, version string) string {
 	claim, client := subject.SplitName(caseName)
 	command := "run -case /" + claim + "/"

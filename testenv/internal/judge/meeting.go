@@ -51,7 +51,7 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	return r.Probes > 1
 }
 
-// judgeMeetings keeps a case from passing silently if a fault has not affected its client. It runs before the clean-up
+// judgeMeetings warns, or makes the case unproven, if a fault has not affected the client. It runs before the clean-up
 // heals anything.
 func (j *Judge) judgeMeetings() {
 	j.t.Helper()
@@ -82,16 +82,16 @@ func (j *Judge) warnOfUnmetFault(i *lifecycle.Injection) {
 	})
 }
 
-// control is the state of a control run, which must fail because the client never gets its broker back: see
-// [evidence.LockOut].
+// control is the state of a control run, which checks that a case can fail: the client is kept from its broker after a
+// fault, so it cannot recover. See [evidence.LockOut].
 type control struct {
 	// faultsEnded counts the times that the client has had to recover.
 	faultsEnded int
 	lockedOut   bool
 }
 
-// NoteChanceToRecover counts the end of a fault. Call it before healing, or once a fault that needs no healing has taken
-// effect.
+// NoteChanceToRecover counts the end of a fault, and in a control run locks the client out after the chosen fault. Call
+// it before healing, or once a fault that needs no healing has taken effect.
 func (j *Judge) NoteChanceToRecover() {
 	j.t.Helper()
 	if !j.JudgesClient() {
@@ -104,7 +104,8 @@ func (j *Judge) NoteChanceToRecover() {
 	}
 }
 
-// endControl lets the clients close in an orderly way, and the next test use the links.
+// endControl ends the lockout of a control run, so that the clients can close cleanly and the next test can use the
+// links.
 func (j *Judge) endControl() {
 	if j.faults.AwaitsHealing() || j.IsCutOff() {
 		j.control.faultsEnded = 0 // The case itself never gives the broker back.

@@ -18,7 +18,7 @@ const ThenAdvice = "the function of Then must not wait for the client: start its
 
 const awaitResponse = "let the probe wait for the broker's response, as a synchronous send or the receipt of a new message does"
 
-// slowProbe is the duration from which a probe that succeeds has had to wait for the broker.
+// slowProbe is a threshold: a successful probe that takes longer is assumed to have waited for the broker.
 const slowProbe = 2 * time.Second
 
 // ConfirmInterval is the time between two readings of the proxies' traffic.
@@ -40,8 +40,8 @@ type Recovery struct {
 }
 
 // AwaitRecovery waits until a probe succeeds. The budget counts from the latest heal, or from the injection of a fault
-// that is lasting or needs no healing. If the test continues after a failure, it counts from this call. It returns nil
-// after a failure.
+// that is lasting or needs no healing. If an earlier check has failed, it counts from this call. The Recovery is nil if
+// the wait fails.
 func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe poll.Probe) (_ *Recovery, end error) {
 	j.t.Helper()
 	clock := &j.faults.Clock
@@ -111,7 +111,8 @@ func (j *Judge) confirmation(c lifecycle.Claim) func() error {
 	}
 }
 
-// Confirm waits until traffic confirms a recovery or the deadline passes. The recovery time includes this wait.
+// Confirm checks a recovery that a probe has reported: it waits until the links see the client work with the broker
+// again, or until the deadline. The recovery time includes this wait.
 func (j *Judge) Confirm(r *Recovery, deadline time.Time, c lifecycle.Claim) {
 	j.watch(r, deadline, j.confirmation(c))
 }
@@ -143,8 +144,8 @@ func (j *Judge) ClaimRecovery(r *Recovery) {
 	})
 }
 
-// judgeRecoveries returns an error if no traffic has confirmed a recovery that the case has claimed. It runs before each
-// further fault, and at the end.
+// judgeRecoveries returns an error if a probe has reported a recovery that the links' traffic did not confirm. It runs
+// before each further fault, and at the end.
 func (j *Judge) judgeRecoveries() (end error) {
 	j.t.Helper()
 	claimed := j.claimed
@@ -188,17 +189,17 @@ func (j *Judge) reportRecovery(r *Recovery) {
 	}
 }
 
-// Reading is a passed wait that has its own clock.
+// Reading is the timing of a successful wait that measured its own time.
 type Reading struct {
 	Claim string
-	// At is when its goal was reached.
+	// At is when the wait succeeded.
 	At time.Time
-	// Counted is the highest time that the wait held against its Limit.
+	// Counted is the longest time that the wait counted against its Limit.
 	Counted, Limit time.Duration
 }
 
-// RecordRecovery reports the time since the latest heal. That time can exceed the limit if the client kept making
-// progress or the broker was slow. Then it reports r.Counted instead.
+// RecordRecovery reports the time from the latest heal to r.At. That time can exceed the limit if the client kept
+// making progress or the broker was slow, in which case it reports r.Counted instead.
 func (j *Judge) RecordRecovery(r Reading) {
 	j.t.Helper()
 	j.recordRecovery(r, true)

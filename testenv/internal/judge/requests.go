@@ -19,17 +19,16 @@ import (
 
 const (
 	requestsClaim = "the requests that worked before the fault work again"
-	// usualBudget applies if the case has set no budget.
+	// usualBudget is the time allowed for a recovery if the case has set none.
 	usualBudget = 30 * time.Second
 	// CommitLimit is how long a consumer gets to commit what it has handled. Most commit every five seconds at the latest.
 	CommitLimit = 7 * time.Second
-	// tallyInterval is the time between two applications of the rules.
+	// tallyInterval is the time between two checks of the client's requests.
 	tallyInterval = 200 * time.Millisecond
 )
 
-// requests is the state of the checks on the client's requests and commits.
 type requests struct {
-	// claimedGroups are those whose commits a workload checks.
+	// claimedGroups are the consumer groups whose commits a workload checks instead of the judge.
 	claimedGroups []string
 	// probeNeedsBroker says that a fault has made the probe of a recovery fail or wait.
 	probeNeedsBroker bool
@@ -102,9 +101,9 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 	return end
 }
 
-// awaitRequests returns the errors of a request that has never succeeded since the fault, if any. They are overdue
-// after the budget, unless a lasting fault explains them. A client must follow redirects under any fault that it can
-// tolerate.
+// awaitRequests waits until the client's requests work again. If one has only failed since the fault, it returns that
+// request's errors. They are overdue after the budget, unless a lasting fault explains them. No fault that a client can
+// tolerate explains a failure to follow a redirect.
 func (j *Judge) awaitRequests(budget time.Duration) (broken tally.Errors, isOverdue bool) {
 	defer j.record.Announce(requestsClaim)()
 	for {
@@ -208,8 +207,8 @@ func (j *Judge) backlog(group string) (records int64) {
 	return records
 }
 
-// unseenRecovery returns why an exchange with the broker does not show that the client has recovered, or nil. A case
-// with a history reads its messages back, and a busy client is asked for further ones.
+// unseenRecovery returns why traffic between client and broker does not prove a recovery, or nil. A case with a history
+// has other proof, because it reads its messages back, and a busy client must send further messages.
 func (j *Judge) unseenRecovery() error {
 	i, r := j.faults.Recovering(), j.leases.Tally().Read()
 	if i == nil || i.Read == nil || j.record.History() != nil {

@@ -35,11 +35,12 @@ func signsIn(err error) verdict.Signs {
 	return verdict.Signs{}
 }
 
-// Unexplained calls [WithSigns] for a condition that affected the client under test but would not affect a witness.
+// Unexplained marks err with a condition, why, that affected the client under test but would not affect a witness. See
+// [WithSigns].
 func Unexplained(why string, err error) error { return WithSigns(verdict.Signs{Unexplained: why}, err) }
 
-// OfBroker returns the signs for act, a clause about the broker that begins with "it". They count against the broker,
-// unless mayBeProvoked says that an injected fault may have caused the act.
+// OfBroker returns evidence for assigning blame. act says what the broker did, in a clause that begins with "it". The
+// act counts against the broker, unless mayBeProvoked says that an injected fault may have caused it.
 func OfBroker(act string, mayBeProvoked bool) verdict.Signs {
 	if mayBeProvoked && act != "" {
 		return verdict.Signs{Unexplained: "the broker" + strings.TrimPrefix(act, "it") + ", which the fault may have caused"}
@@ -80,9 +81,9 @@ func (j *Judge) signsOfData(f failure, r tally.Reading, w tally.Window) verdict.
 	return verdict.Signs{}
 }
 
-// signsOfSeek returns the signs for a seek that explains duplicates, given as a clause that begins with "it". A case may
-// seek deliberately, and the links cannot tell whether the broker has moved to the requested position. Outside a suite,
-// a check that forbids the seek therefore has to say so with [WithSigns].
+// signsOfSeek returns the evidence for blame when the client's seek explains duplicates. seek is a clause that begins
+// with "it". A case may seek deliberately, and the links cannot tell whether the broker has moved to the requested
+// position. Outside a suite, the seek therefore counts against the client only if the check says so with [WithSigns].
 func (j *Judge) signsOfSeek(seek string) verdict.Signs {
 	if j.c.OfSuite || seek == "" {
 		return verdict.Signs{ClientAct: seek}

@@ -38,8 +38,8 @@ type SeparateError struct{ Err error }
 func (e SeparateError) Error() string { return e.Err.Error() }
 func (e SeparateError) Unwrap() error { return e.Err }
 
-// symptomsOf returns the symptoms of a failed wait, the worst first. There is at least one.
-// behind says that the reader which the wait examines is known to have stalled.
+// symptomsOf returns the symptoms of a failed wait, the worst first. There is at least one. behind says that the
+// consumer being checked is known to have stalled.
 func symptomsOf(err error, behind bool) []evidence.Symptom {
 	var marked *symptomError
 	var records *ledger.Error
@@ -57,8 +57,8 @@ func symptomsOf(err error, behind bool) []evidence.Symptom {
 	return []evidence.Symptom{evidence.Violation}
 }
 
-// ledgerSymptoms counts unread records as a stall if the reader may be behind. Otherwise it is at
-// the end, so they are lost.
+// ledgerSymptoms returns the symptoms in a ledger's error. Unread records count as a stall if the consumer may be
+// behind, and otherwise as lost, because it has reached the end.
 func ledgerSymptoms(e *ledger.Error, behind bool) []evidence.Symptom {
 	counts := map[evidence.Symptom]int{
 		evidence.Loss: len(e.Lost), evidence.Duplicates: len(e.Repeated), evidence.Order: len(e.Late), evidence.Phantom: len(e.NeverSent),
@@ -76,7 +76,7 @@ func ledgerSymptoms(e *ledger.Error, behind bool) []evidence.Symptom {
 
 // incompatibility is the error of a wait that failed while the broker rejected the client's protocol.
 type incompatibility struct {
-	// pair says which client does not work with which broker, and rejection how that is known.
+	// pair says which client does not work with which broker. rejection is the evidence.
 	pair, rejection string
 	err             error
 }
@@ -124,7 +124,8 @@ func (j *Judge) pair(l *lease.Lease) string {
 	return fmt.Sprintf("%s %s does not work with %s %s", evidence.LibraryName(module), version, l.Plan().Name, release)
 }
 
-// A wait ends early once the client has repeated an unsupported request, and has had time to choose another version.
+// rejectionPatience is the time that a client gets to choose another version of an unsupported request. After that,
+// repeating the request ends a wait early.
 const rejectionPatience = 10 * time.Second
 
 // untilRejected returns a probe whose failure is final once the client keeps sending an unsupported request.

@@ -26,7 +26,7 @@ const (
 	BeforeFault = 3
 	// AfterFailure limits a wait that is expected to fail because an earlier one did.
 	AfterFailure = 10 * time.Second
-	// maxProbes bounds what one wait writes to the timeline.
+	// maxProbes is how many probe results one wait may write to the timeline.
 	maxProbes = 20
 )
 
@@ -39,7 +39,8 @@ type Check struct {
 	Advisory bool
 	// Once says that the probe is not retried.
 	Once bool
-	// SteadySince is set for a probe that succeeds only after the client has worked for SteadyFor. It returns when that began.
+	// SteadySince is set for a probe that succeeds only after the client has worked for SteadyFor. It returns the start
+	// of that period.
 	SteadySince func() time.Time
 	SteadyFor   time.Duration
 	// First returns the first error of the awaited operation, or nil. It defaults to the probe's first error.
@@ -96,8 +97,8 @@ func (c Check) dependsOn(f failure) bool {
 	return slices.Contains(c.Needs, f.Check) || stalled && (f.component == c.component() || slices.Contains(c.Needs, f.component))
 }
 
-// mayDependOn reports whether f is a stall that may explain the check's failure, because no IDs say how they are
-// related.
+// mayDependOn reports whether f is a stall that may explain the check's failure. Any stall may, unless both checks have
+// IDs, with which the scenario declares their dependencies.
 func (c Check) mayDependOn(f failure) bool {
 	return f.Symptom == evidence.Stall && (c.ID == "" || f.component == "")
 }
@@ -185,7 +186,8 @@ func (j *Judge) budget(c Check, claim string, d time.Duration) time.Duration {
 	return j.settings.Scaled(d)
 }
 
-// until polls for the budget, or for less if an earlier failure would explain a stall.
+// until polls the check's probe until it succeeds or the budget expires. It gives up sooner if an earlier failure would
+// explain a stall.
 func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
 	probe, limit := j.untilRejected(c.probe), j.settings.Scaled(AfterFailure)
 	explainsStall := func(f failure) bool { return c.dependsOn(f) || c.mayDependOn(f) && !c.Once }
@@ -200,7 +202,7 @@ func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
 	return poll.Until(j.scope.Context(), poll.Options{Budget: budget}, j.observed(probe))
 }
 
-// digits are often the only difference between the errors of two connections.
+// digits matches numbers, which are often the only difference between the errors of two connections.
 var digits = regexp.MustCompile(`\d+`)
 
 func withoutNumbers(text string) string { return digits.ReplaceAllString(text, "#") }
@@ -236,7 +238,8 @@ func (j *Judge) NoteActivity() { j.activity.Add(1) }
 // Activity returns how many probes and goroutines the case has started. Any goroutine may call it.
 func (j *Judge) Activity() int64 { return j.activity.Load() }
 
-// watchOvertime keeps probing after a stall if [evidence.Overtime] asks for it, and records the outcome in f.
+// watchOvertime keeps probing after a stall if the variable [evidence.Overtime] is set, and records in f whether the
+// client recovered late.
 func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
 	setting := os.Getenv(evidence.Overtime)
 	if setting == "" || f.Symptom != evidence.Stall || c.probe == nil || c.Once || j.witness != nil && j.witness.closed {

@@ -73,7 +73,6 @@ func (s *Selection) current() *Selection {
 	return &now
 }
 
-// isMissing reports whether a node is currently not a member of the cluster.
 func (s *Selection) isMissing(node string) bool {
 	if !s.IsAttached() {
 		return s.state.isAbsent(node)
@@ -110,10 +109,9 @@ func (s *Selection) CheckControl(method string, stops bool) error {
 	return nil
 }
 
-// deleteLimit is ample for the deletion of a test's topics.
 const deleteLimit = 2 * kafka.TopicLimit
 
-// detach leaves an attached broker as it was found.
+// detach leaves an attached broker running, deletes what the test has created on it, and closes the links.
 func (l *Lease) detach() {
 	o, name := l.set.o, l.whole.name
 	o.Helper()

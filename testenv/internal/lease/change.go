@@ -43,7 +43,7 @@ func (c Change) On(config map[string]string) map[string]string {
 	return all
 }
 
-// Upgrade is the latest restart of a cluster's nodes with another version.
+// Upgrade describes the latest restart of a cluster's nodes with another version.
 type Upgrade struct {
 	Release string
 	At      time.Time

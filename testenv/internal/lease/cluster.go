@@ -28,17 +28,18 @@ type cluster struct {
 	// secrets are the credentials and certificates that the cluster was started with.
 	secrets any
 	logDir  string
-	// relays means that the runtime has a relay in front of the nodes.
+	// relays means that a proxy of the runtime, such as Docker's, is in front of the nodes.
 	relays bool
 	kept   sync.Once
 	// upgrade is the latest restart that named a version, even the original one, or nil.
 	upgrade atomic.Pointer[Upgrade]
-	// load is measured for the scheduler, under its lock.
+	// load measures the nodes' CPU demand for the scheduler, under the scheduler's lock.
 	load *scheduler.Meter
 
 	linking sync.Mutex
 	parked  []*link.Link
-	// cohortLinks holds the private links of each lease in the cohort, because process faults affect all of them.
+	// cohortLinks holds the private links of all tests that share process faults (a cohort), because such a fault
+	// affects them all.
 	cohortLinks map[*Lease]map[string]*link.Link
 }
 
@@ -97,7 +98,6 @@ func (c *cluster) Advertised(node, port string) string {
 	return "" // The cluster is attached.
 }
 
-// forward points a link at a node's port, given as node/port.
 func (c *cluster) forward(l *link.Link, to string) {
 	if c.relays {
 		l.Relayed()
@@ -131,7 +131,6 @@ func (c *cluster) NoteExit(node string, err error) {
 	c.state.exited(d)
 }
 
-// pids returns the process IDs of the nodes whose processes are visible on this machine.
 func (c *cluster) pids() (pids []int) {
 	for _, n := range c.members {
 		if pid := n.PID(); pid != 0 {

@@ -38,7 +38,8 @@ func (s *Set) Together(f *lifecycle.Injection, verb string, act func() error) (a
 	return acted, err
 }
 
-// enrolLinks exposes the lease's private links to the process faults of its cohort.
+// enrolLinks registers the lease's private links, so that a process fault injected by another test of its cohort
+// affects them too.
 func (l *Lease) enrolLinks() {
 	l.linking.Lock()
 	defer l.linking.Unlock()
@@ -53,7 +54,8 @@ func (l *Lease) withdrawLinks() {
 	delete(l.cohortLinks, l)
 }
 
-// eachCohortLink calls apply for the cohort's other links to a port, given as node/port.
+// eachCohortLink calls apply for the cohort's other links to a port, given as node/port: the advertised link, and those
+// of the other tests. Without a cohort, it does nothing.
 func (l *Lease) eachCohortLink(name string, apply func(*link.Link) error) error {
 	if !l.inCohort {
 		return nil

@@ -34,7 +34,8 @@ func (l *Lease) openLinks() error {
 	return nil
 }
 
-// closeLinks releases the lease's links. If leftovers is true, clients may still be running.
+// closeLinks releases the lease's links. If leftovers says that clients may still be running, private links are parked
+// instead of closed.
 func (l *Lease) closeLinks(leftovers bool) {
 	l.withdrawLinks()
 	for _, at := range l.whole.links {
@@ -128,8 +129,8 @@ func (s *Selection) ListenOnIPv6() error {
 	return nil
 }
 
-// listenOnIPv6 ignores a port that is in use on ::1 unless the user chose its number, because no client dials the other
-// ports as localhost.
+// listenOnIPv6 makes l also listen on ::1. If the port is in use there, that is an error only if the user chose the
+// port (chosen is not zero), because no client dials the other ports as localhost.
 func listenOnIPv6(l *link.Link, chosen int) error {
 	if err := l.ListenOnIPv6(); chosen != 0 || !errors.Is(err, syscall.EADDRINUSE) {
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
-// MaxTrialLog is how many bytes a trial reads from the end of a broker's log, which is shared with all other trials.
+// MaxTrialLog is how many bytes one trial of a sweep reads from the end of a broker's log, which all trials share.
 const MaxTrialLog = 256 << 10
 
 // trimmedLog is how many bytes of a broker's log TrimLogs keeps. That is enough for MaxTrialLog and a thread dump.

@@ -364,7 +364,8 @@ type activeFault struct {
 	kind string
 }
 
-// take reserves a kind of fault on all of these links, or on none.
+// take marks a kind of fault as active on all these links. If one already has such a fault, it marks none and returns
+// an error.
 func (l *linkFaults) take(ports []LinkPort, kind string) error {
 	l.lock.Lock()
 	defer l.lock.Unlock()

@@ -39,9 +39,9 @@ type Plan struct {
 	Bind func(whole *Selection)
 	// Ready is the readiness probe.
 	Ready poll.Probe
-	// Warm must also succeed before a test gets the cluster, but not after a fault.
+	// Warm is a further probe that must succeed before a test gets the cluster. It is not repeated after a fault.
 	Warm poll.Probe
-	// Settled must also succeed before a later test reuses the cluster.
+	// Settled is a further probe that must succeed before a later test reuses the cluster.
 	Settled poll.Probe
 	// Before returns the probe that must succeed before a node is started, or nil.
 	Before func(node string) func(context.Context) error

@@ -87,7 +87,7 @@ func (s *Selection) Pause() fault.Steps {
 	}
 }
 
-// ShutDown stops the nodes. Each link refuses connections once its node does.
+// ShutDown stops the nodes. Each link starts to refuse connections when its node does.
 func (s *Selection) ShutDown(ctx context.Context) error {
 	return errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().stop(ctx), s.setLinksDown(true))
 }
@@ -235,7 +235,8 @@ func (s *Selection) RefusesConnections(ctx context.Context) error {
 	})
 }
 
-// checkHandshakes makes a handshake at every port, and returns nil if symptom accepts each result.
+// checkHandshakes attempts a handshake at every port, and passes each result to symptom, which returns nil if the
+// result shows the fault.
 func (s *Selection) checkHandshakes(ctx context.Context, symptom func(name string, err error) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Scaled(silentFor))
 	defer cancel()

@@ -121,7 +121,6 @@ func (s *Set) prepares(format string, args ...any) { s.Say("prepare", format, ar
 
 func (s *Set) ctx() context.Context { return s.o.Scope.Context() }
 
-// measure adds the time until done is called to total.
 func measure(total *time.Duration) (done func()) {
 	began := time.Now()
 	return func() { *total += time.Since(began) }
@@ -165,7 +164,7 @@ type Lease struct {
 	shared bool
 	// inCohort means that those tests also share their process faults.
 	inCohort bool
-	// active means that the cluster has been ready. It is false for an attached one.
+	// active means that the cluster has become ready. It is false for an attached cluster.
 	active bool
 	whole  *Selection
 	// logFrom holds the length of each node's log at the start of the lease.
@@ -175,7 +174,6 @@ type Lease struct {
 	suffix         string
 }
 
-// add names a lease, and gives it a selection that has no nodes yet.
 func (s *Set) add(l *Lease) *Lease {
 	l.set, l.cluster = s, newCluster(l.plan)
 	if n := len(slices.DeleteFunc(slices.Clone(s.leases), func(other *Lease) bool { return other.plan.Name != l.plan.Name })); n > 0 {

@@ -24,13 +24,13 @@ import (
 )
 
 const (
-	// PlaceLimit is ample for a download of all jars and the build of an image.
+	// PlaceLimit bounds the allocation of nodes. It is ample for downloading all jars and building an image.
 	PlaceLimit = 20 * time.Minute
-	// ReadyLimit ends a start that hangs. On a machine that is short of CPUs, Pulsar takes more than a minute.
+	// ReadyLimit bounds the start of a cluster. On a machine that is short of CPUs, Pulsar takes more than a minute.
 	ReadyLimit = 3 * time.Minute
 	// ResponseLimit is how long a cluster that was ready before may take to respond.
 	ResponseLimit = 10 * time.Second
-	// HealLimit leaves time for a broker's start.
+	// HealLimit bounds the healing of a fault, which may include a broker's start.
 	HealLimit = ReadyLimit + 30*time.Second
 )
 
@@ -84,7 +84,7 @@ func (p *Plan) notStarted(err error) error {
 	return evidence.Unproven(evidence.NotStarted, "start %s %s: %v", p.Name, p.Release(), err)
 }
 
-// acquire waits for a lease. The result has no nodes yet.
+// acquire waits for a lease from the scheduler. The lease has no nodes yet.
 func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 	defer measure(&s.spent.Queueing)()
 	c := s.o.Case
@@ -144,7 +144,6 @@ func (l *Lease) reuse(c *cluster) (usable bool, err error) {
 	return true, nil
 }
 
-// isHealthy reports whether a cluster has recovered from an earlier test's faults.
 func (l *Lease) isHealthy() bool {
 	// Until it has settled, a cluster may be ready only briefly.
 	for _, probe := range []poll.Probe{l.plan.Settled, l.plan.Ready, l.plan.Warm} {
@@ -159,7 +158,8 @@ func (l *Lease) isHealthy() bool {
 	return true
 }
 
-// create starts a new cluster. It reports false if another test has released a suitable one first.
+// create starts a new cluster. It returns false if the lease has meanwhile been given a cluster that another test
+// released.
 func (l *Lease) create(rt runtime.Runtime, among scheduler.Turnstile) (usable bool, err error) {
 	s, p := l.set, &l.plan
 	s.o.Helper()

@@ -118,7 +118,6 @@ func (s *state) markReady() {
 	maps.Copy(s.mayExit, s.full)
 }
 
-// takeAbortedStart reports whether a node has aborted its startup since the last call.
 func (s *state) takeAbortedStart(node string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,8 +42,8 @@ func (m Meter) Traffic() (latest link.Traffic) {
 // Tally returns the tally of the clients' requests. It is nil under faultgate up.
 func (s *Set) Tally() *tally.Tally { return s.o.Tally }
 
-// Tap returns an inspector that counts requests in the tally before a link's other layers see them. Suite cases without
-// a fault are not counted, because they measure the allocations of their process.
+// Tap returns an inspector that counts requests in the tally, and then passes them to layers. In a suite's case without
+// a fault, it counts nothing, because such cases measure the memory allocations of their process.
 func (s *Set) Tap(decode tally.Decoder, layers link.Inspector) link.Inspector {
 	if s.o.Case.OfSuite && s.o.Case.NoFault {
 		return layers

@@ -12,9 +12,10 @@ type Clock struct {
 	Start time.Time
 	// Event names what happened at Start, such as "healing" or "fault".
 	Event string
-	// Hidden is how long the latest injection has waited for the client, until a recovery has passed.
+	// Hidden is how long the latest injection spent in follow-up steps (Then), which may have hidden a stall of the
+	// client. A successful recovery resets it.
 	Hidden time.Duration
-	// Slowest has the slowest recovery of each wait, by its claim.
+	// Slowest holds the slowest recovery of each wait, by the wait's description.
 	Slowest map[string]evidence.Recovery
 	// Tightest is the recovery that came nearest to its budget. It is zero if there was none.
 	Tightest struct{ Took, Budget time.Duration }

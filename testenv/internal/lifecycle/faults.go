@@ -7,8 +7,8 @@ import (
 
 // Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
 type Faults struct {
-	// Strict says that a case which breaks a rule, such as that each fault must affect the client, ends with the verdict
-	// environment instead of a warning. Other packages set it with [Faults.MakeStrict].
+	// Strict says that a case that breaks a rule, such as "each fault must affect the client", ends with the verdict
+	// "environment" instead of a warning. Other packages set it with [Faults.MakeStrict].
 	Strict bool
 	// Clock times the recovery from the latest fault.
 	Clock Clock
@@ -17,9 +17,7 @@ type Faults struct {
 	// recovering is the injection that last started the clock.
 	recovering *Injection
 	// proven counts the faults that have taken effect, including those that a workload has injected itself.
-	proven int
-	// waited says that a wait has passed since the latest fault. unprepared says that no wait passed before the first
-	// fault.
+	proven             int
 	waited, unprepared bool
 }
 
@@ -53,7 +51,7 @@ func (fs *Faults) NoteHealed(i *Injection) {
 	fs.StartRecovery(i, "healing")
 }
 
-// StartRecovery starts the clock at an event of a fault.
+// StartRecovery starts the recovery clock for a fault. event names the occasion, such as "healing".
 func (fs *Faults) StartRecovery(i *Injection, event string) {
 	fs.recovering = i
 	if fs.Clock.Restart(time.Now(), event); i != nil && i.healed {
@@ -64,7 +62,7 @@ func (fs *Faults) StartRecovery(i *Injection, event string) {
 // Recovering returns the fault that the client has to recover from, or nil.
 func (fs *Faults) Recovering() *Injection { return fs.recovering }
 
-// NoteWait records that a wait has passed.
+// NoteWait records that a wait has succeeded.
 func (fs *Faults) NoteWait() { fs.waited = true }
 
 // All returns the injections in order, including a failed one.
@@ -89,16 +87,16 @@ func (fs *Faults) Proven() int { return fs.proven }
 // IsInjecting reports whether the latest fault has not been seen to take effect yet.
 func (fs *Faults) IsInjecting() bool { return len(fs.all) > 0 && !fs.Latest().proven }
 
-// Waited reports whether a wait has passed since the latest fault, or without a fault since the start.
+// Waited reports whether a wait has succeeded since the latest fault or, without a fault, since the start.
 func (fs *Faults) Waited() bool { return fs.waited }
 
-// Unprepared reports whether no wait had passed when the first fault was injected.
+// Unprepared reports whether the first fault was injected before any wait had succeeded.
 func (fs *Faults) Unprepared() bool { return fs.unprepared }
 
 // AnyActive reports whether a fault is active, even a lasting one.
 func (fs *Faults) AnyActive() bool { return fs.Any((*Injection).IsActive) }
 
-// MayForget reports whether a fault so far may have made a broker lose what it had only in memory.
+// MayForget reports whether any injected fault may have made a broker lose in-memory state.
 func (fs *Faults) MayForget() bool { return fs.Any(func(i *Injection) bool { return i.MayForget }) }
 
 // AreKnown reports whether the harness has injected every fault, and knows what it does.
@@ -115,7 +113,8 @@ func (fs *Faults) MayDelayCalls() bool {
 }
 
 // SettleEarlier finalizes the [Meeting] of each fault that is over, before the next fault begins, and returns those
-// faults. A fault that no wait has followed shares its effects with the next, as a certificate renewal does with a reset.
+// faults. If no wait has followed a fault, it also gets credit for the next fault's effects, as when a certificate
+// renewal is followed by a connection reset.
 func (fs *Faults) SettleEarlier() []*Injection {
 	return fs.settle(func(i *Injection) bool { return i.healed && fs.waited })
 }

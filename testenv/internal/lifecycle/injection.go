@@ -7,7 +7,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// healInterval is the time between two attempts to heal a fault.
 const healInterval = 200 * time.Millisecond
 
 // Fault has the steps of a fault.

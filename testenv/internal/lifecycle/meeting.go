@@ -76,7 +76,6 @@ func (o Observation) mayHaveDialed() bool {
 	return wasActive && o.Now.Hit.Connected > o.Start.Hit.Connected
 }
 
-// isIdle reports whether no client has sent anything since the fault began.
 func (o Observation) isIdle() bool { return o.Now.All.Sent == o.Start.All.Sent }
 
 func (o Observation) isVisible() bool { return o.HitsNodes || o.CausesErrors || o.isIdle() }
@@ -97,7 +96,6 @@ func (o Observation) advice() string {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// kindOf returns the name of a fault without the numbers of its nodes.
 func kindOf(name string) string { return digits.ReplaceAllString(name, "#") }
 
 // Plural returns a count with its noun, for the text of an effect.
@@ -137,10 +135,10 @@ type Observation struct {
 	Effect string
 }
 
-// Consequence is what a broken rule means for a case.
+// Consequence is the outcome for a case that breaks a rule, such as "each fault must affect the client".
 type Consequence int
 
-// A case passes silently, passes with a warning, or ends with the verdict environment.
+// A case passes silently, passes with a warning, or ends with the verdict "environment".
 const (
 	Passes Consequence = iota
 	Warns

@@ -34,7 +34,7 @@ func (o Observation) Confirm(c Claim) error {
 	return nil
 }
 
-// over returns the reading from when the client had to begin recovering.
+// over returns the reading from the fault's end or, while the fault is active, from when it took effect.
 func (o Observation) over() Reading {
 	if o.End != nil {
 		return *o.End
@@ -42,8 +42,8 @@ func (o Observation) over() Reading {
 	return o.Proven
 }
 
-// overAt returns the time after which an exchange shows a recovery. A single call can recover before the fault is
-// over, as from one lost response, and the client may have nothing to send after that.
+// overAt returns the time after which traffic counts as evidence of a recovery. That may precede the fault's end: a
+// single call can recover earlier, for example from one lost response, and the client may then have nothing to send.
 func (o Observation) overAt(c Claim) time.Time {
 	switch over := o.over(); {
 	case c.Busy || o.Freezes:

@@ -61,7 +61,7 @@ type Cluster struct {
 	options   Options
 	container *container // nil if the spec has none
 	adminURL  func() string
-	// first is the listing of the first address at the time of Open.
+	// first is the cluster as the node at the first address described it during Open.
 	first listing
 
 	life   context.Context

@@ -27,7 +27,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// engineLimit bounds a request to the container engine.
 const engineLimit = 20 * time.Second
 
 // container is the user's container. It may run several nodes, so each operation is idempotent.

@@ -102,8 +102,8 @@ func labelsOfCopy(original *api.InspectResponse, session string) map[string]stri
 	return labels
 }
 
-// isolated returns the container settings that a start may need, without any that reach outside the container.
-// Inside the copy, the names of the original lead to the copy itself.
+// isolated returns the host configuration for a copy of a container: the settings that its start may need, without any
+// that reach outside it. Inside the copy, the original's host names resolve to the copy itself.
 func isolated(original *api.InspectResponse) *api.HostConfig {
 	h := original.HostConfig
 	host := &api.HostConfig{

@@ -151,7 +151,7 @@ func (c *Cluster) survey(ctx context.Context, address string) (listing, error) {
 		address, c.Protocol.title, err, requirement)
 }
 
-// dial bypasses the links, and verifies the broker's certificate.
+// dial connects directly to a broker, bypassing the links. With TLS, it verifies the broker's certificate.
 func (c *Cluster) dial(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {

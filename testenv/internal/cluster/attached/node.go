@@ -54,7 +54,6 @@ func (n *Node) target() string {
 	return n.at.Load().address
 }
 
-// is reports whether a response names this node.
 func (n *Node) is(id int, advertised string) bool {
 	if n.cluster.Protocol.hasIDs {
 		return n.ID == id
@@ -62,7 +61,6 @@ func (n *Node) is(id int, advertised string) bool {
 	return isSame(advertised, n.at.Load().advertised) || isSame(advertised, n.target())
 }
 
-// noteListed records that a response listed the node, possibly at a new address.
 func (n *Node) noteListed(advertised string) {
 	n.left.Store(false)
 	if n.cluster.Protocol.hasIDs && advertised != n.at.Load().advertised {
@@ -119,7 +117,8 @@ func (n *Node) inspect(l *link.Link, layers link.Inspector, asBroker *tls.Config
 	})
 }
 
-// linkOf and bypassOf return the address that replaces an advertised one.
+// linkOf and bypassOf return the address of the clients' or the harness's link, which replaces an advertised address in
+// a response.
 func (c *Cluster) linkOf(id int, advertised string) string {
 	n := c.route(id, advertised)
 	if n == nil {

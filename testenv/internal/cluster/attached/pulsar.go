@@ -54,8 +54,9 @@ func surveyPulsar(conn net.Conn, s Spec) (listing, error) {
 	return lookUpAnyTopic(conn, s)
 }
 
-// lookUpAnyTopic returns an empty listing if the lookup fails, because the namespace may be missing or forbidden. Only an
-// unknown listener is an error, because no lookup would ever succeed.
+// lookUpAnyTopic sends a lookup to learn the address that a broker advertises. A failed lookup returns an empty
+// listing, because the namespace may be missing or forbidden. Only an unknown listener is an error, because no lookup
+// would ever succeed.
 func lookUpAnyTopic(conn net.Conn, s Spec) (listing, error) {
 	lookup := wire.Fields{}.WithText(wire.Topic, anyTopic).WithUint(wire.RequestID[wire.Lookup], 1)
 	if s.ListenerName != "" {

@@ -73,7 +73,8 @@ func (c *Cluster) deleteAt(ctx context.Context, path string) error {
 	return nil
 }
 
-// deleteNamespace deletes the topics one by one, because brokers forbid the forced deletion of a namespace by default.
+// deleteNamespace deletes a namespace's topics one by one, and then the namespace. Brokers forbid a forced deletion by
+// default.
 func (c *Cluster) deleteNamespace(ctx context.Context, namespace string) error {
 	root := adminRoot + "persistent/" + namespace
 	for _, kind := range []struct{ list, suffix string }{{"/partitioned", "/partitions"}, {}} {

@@ -55,12 +55,13 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	return nil
 }
 
-// isInconclusive reports whether a trial has failed because of the engine, or because the test has ended.
+// isInconclusive reports whether a copy failed to start because of the engine, or because the test has ended.
 func isInconclusive(ctx context.Context, err error) bool {
 	return err != nil && (errors.Is(err, errNoCopy) || ctx.Err() != nil)
 }
 
-// tryCopies returns nil if a copy starts, and otherwise the last error.
+// tryCopies starts a copy of the container without a network and, if necessary, another with one. It returns nil if one
+// starts, and otherwise the last error.
 func (c *Cluster) tryCopies(ctx context.Context, limit time.Duration) error {
 	own := c.container
 	now := own.latest.Load()

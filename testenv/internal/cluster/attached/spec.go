@@ -92,7 +92,6 @@ func (s Spec) checkCredentials(broker string) error {
 	return nil
 }
 
-// tlsFor returns the configuration that verifies the certificate of the broker at an address.
 func (s Spec) tlsFor(address string) *tls.Config {
 	config := s.TLS.Clone()
 	host, _ := split(address)
@@ -100,7 +99,6 @@ func (s Spec) tlsFor(address string) *tls.Config {
 	return config
 }
 
-// split returns zero values for anything but a host:port.
 func split(address string) (host string, port int) {
 	host, digits, _ := net.SplitHostPort(address)
 	number, err := strconv.ParseUint(digits, 10, 16)
@@ -114,7 +112,6 @@ func join(host string, port int) string { return net.JoinHostPort(host, strconv.
 
 func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
-// isSame reports whether two addresses are equal, or differ only in localhost versus 127.0.0.1.
 func isSame(a, b string) bool {
 	return strings.Replace(a, "localhost:", "127.0.0.1:", 1) == strings.Replace(b, "localhost:", "127.0.0.1:", 1)
 }

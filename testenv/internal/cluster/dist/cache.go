@@ -85,10 +85,8 @@ func (j Jars) Size() (int64, error) {
 	return size, nil
 }
 
-// lockPoll is the interval between attempts to take a lock that another process holds.
 const lockPoll = 100 * time.Millisecond
 
-// partSuffix ends the name of a directory that is not complete yet.
 const partSuffix = ".part"
 
 // Jars returns the jars of a distribution, from the cache if they are complete there, else from
@@ -134,8 +132,8 @@ func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
 	return Jars{Dir: final, Names: m.names(), Key: key}, nil
 }
 
-// remake fills a temporary directory, and moves it to its place only when every jar in it has
-// been read. The caller holds the key's lock.
+// remake downloads the jars into a temporary directory, verifies them, and only then renames it to final. The caller
+// holds the key's lock.
 func (c *Cache) remake(ctx context.Context, b Distribution, final string) (manifest, error) {
 	if err := c.removeAbandoned(b.Key()); err != nil {
 		return manifest{}, c.writing(err)
@@ -215,7 +213,6 @@ func (c *Cache) lock(ctx context.Context, path, waitsFor string) (unlock func(),
 	return func() { _ = l.Close() }, nil
 }
 
-// writing wraps a write error with the cache directory and advice.
 func (c *Cache) writing(err error) error {
 	advice := "name another directory with BROKERFAULT_CACHE"
 	if directory.IsFull(err) {

@@ -84,7 +84,6 @@ func missingArtifacts(failure string) (missing []Coordinate) {
 	return missing
 }
 
-// coordinateOf returns the coordinate of a match that begins with the groups of artifactName.
 func coordinateOf(match []string) Coordinate {
 	return Coordinate{Group: match[1], Artifact: match[2], Version: match[3]}
 }

@@ -17,7 +17,6 @@ const (
 	defaultEvery = 5 * time.Second
 )
 
-// runMaven runs Maven once, and returns its output.
 func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir string) ([]byte, error) {
 	log, limit := c.logFile(b), cmp.Or(c.Limit, defaultLimit)
 	// Truncate the log, because a Runner may append.

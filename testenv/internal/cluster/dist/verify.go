@@ -65,7 +65,7 @@ func verifyJar(path string) (manifestJar, error) {
 	return manifestJar{Name: filepath.Base(path), Size: info.Size(), SHA256: sum, MTime: info.ModTime()}, nil
 }
 
-// readZip reads every entry, because archive/zip checks an entry's CRC only at its end.
+// readZip checks a zip file by reading every entry to its end, where archive/zip checks the CRC.
 func readZip(path string) error {
 	archive, err := zip.OpenReader(path)
 	if archive != nil {

@@ -79,7 +79,6 @@ func cachedFailure(out []byte) bool {
 // wrongChecksum matches Maven's report of a download that differs from its published checksum.
 var wrongChecksum = regexp.MustCompile(`Checksum validation failed, expected .*`)
 
-// lacksChecksum reports whether Maven reported a missing checksum, and no wrong one.
 func lacksChecksum(out []byte) bool {
 	return bytes.Contains(out, []byte("no checksums available")) && !wrongChecksum.Match(out)
 }

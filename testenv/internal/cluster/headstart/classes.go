@@ -11,8 +11,8 @@ const (
 	startsSuffix = ".starts"
 )
 
-// StartsUntilArchive is the number of starts with a known class list at which the archive is created. Creating it costs
-// as much CPU time as it saves in about six starts, so a rarely used version is faster without one.
+// StartsUntilArchive is how many times a program starts, once its class list is saved, until its archive is created.
+// Creating it costs as much CPU time as it saves in about six starts, so a rarely used version is faster without one.
 const StartsUntilArchive = 6
 
 // Record returns the JVM flag that writes a list of the classes a program loads to a file.

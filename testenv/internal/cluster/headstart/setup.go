@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Setup returns the files that a setup created: content by path. dependsOn names everything that
-// the files depend on besides the jars.
+// Setup returns the saved files that a node's setup programs created, as content by path. dependsOn names everything
+// that the files depend on besides the jars.
 func (s Store) Setup(dependsOn string) (files map[string][]byte, there bool) {
 	kept, err := os.ReadFile(s.path(setupName(dependsOn)))
 	if err != nil {

@@ -61,7 +61,6 @@ type seal struct {
 	MTime time.Time `json:"mtime"`
 }
 
-// seal records the size and time of a complete file.
 func (s Store) seal(name string) error {
 	info, err := os.Stat(s.path(name))
 	if err != nil {

@@ -11,14 +11,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
-// admitEvery is how often a shared cluster that tests want to join is checked for overload.
 const admitEvery = time.Second
 
 // admission limits the tests on a Shared cluster that gets too little CPU time. Each further test would slow all
 // responses, until tests fail because of load rather than their injected fault.
 type admission struct {
-	// window is the number of leases at which further requests wait. Each check sets it, to zero if the cluster is
-	// overloaded.
+	// window is the number of leases at which further requests wait. Each overload check resets it; an overloaded
+	// cluster gets zero.
 	window  int
 	checked time.Time
 	// recheck is set while requests wait for the next check.

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// step is an action on a cluster that is done once for all members of its cohort.
+// step is an action that runs once for a cohort: the tests that share a cluster and take the same steps on it.
 type step struct {
 	name string
 	// gathered is closed when all members have arrived, and done is closed once err is set.
@@ -68,7 +68,6 @@ func (l *Lease) leave() (last bool) {
 	return len(b.members) == 0
 }
 
-// gather starts the pending step if no member is missing.
 func (b *slot) gather() {
 	if b.step == nil || slices.ContainsFunc(b.members, func(l *Lease) bool { return l.at != b.step }) {
 		return

@@ -170,7 +170,7 @@ func (s *Scheduler) dispatch() {
 	}
 }
 
-// joinable returns the slot that a request joins once it is ready, or nil.
+// joinable returns a slot in use that the request can share as soon as the slot is ready, or nil.
 func (s *Scheduler) joinable(r Request) *slot {
 	return seq.Find(s.busy, func(b *slot) bool {
 		return r.sharesWith(b.Request) && !b.sealed && !b.retired && (!b.ready || b.cluster.Alive())
@@ -182,14 +182,12 @@ func (r Request) sharesWith(other Request) bool {
 	return r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort && (r.Mode == Shared || r.Mode == Exclusive && r.Cohort != "")
 }
 
-// open grants a new slot, with an idle cluster if there is one.
 func (s *Scheduler) open(l *Lease) {
 	b := &slot{Request: l.request, cluster: s.takeIdle(l.request), retired: l.request.Mode == Dedicated}
 	s.busy = append(s.busy, b)
 	s.decide(l, b, nil)
 }
 
-// decide ends the wait of a lease, with a slot or an error.
 func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
 	if l.slot, l.err = b, err; b != nil {
@@ -201,13 +199,13 @@ func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	close(l.decided)
 }
 
-// cost is what granting a request costs the machine, cheapest first.
+// cost ranks requests by the load that granting them causes, cheapest first.
 type cost int
 
 const (
 	reuse cost = iota
 	neededStart
-	// duplicateStart could be avoided by waiting for a busy cluster.
+	// duplicateStart is the start of a cluster that the test could avoid by waiting for a busy one.
 	duplicateStart
 )
 

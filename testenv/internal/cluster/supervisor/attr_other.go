@@ -15,7 +15,8 @@ func ProcessGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true}
 }
 
-// awaitEnd reaps the process too, since there is no waitid here. Its group keeps the ID while it has members.
+// awaitEnd waits until the process exits, and also reaps it, because there is no waitid here. Its process group keeps
+// the ID while it has members.
 func awaitEnd(cmd *exec.Cmd) (reap func() error) {
 	err := cmd.Wait()
 	return func() error { return err }

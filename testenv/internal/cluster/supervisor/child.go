@@ -42,7 +42,7 @@ type child struct {
 	waits   sync.WaitGroup
 	ending  bool
 
-	// These belong to the goroutine of serve and end.
+	// Only the goroutine that runs serve and end uses these fields.
 	engine  Engine
 	markers []string
 }

@@ -70,7 +70,7 @@ func removeContainers(engine Engine, session string, pingLimit time.Duration) er
 	return nil
 }
 
-// removeOnce reports whether it found anything to remove.
+// removeOnce makes one pass of removeContainers, and reports whether it found anything to remove.
 func removeOnce(ctx context.Context, cli client.APIClient, session string) (found bool, err error) {
 	filters := make(client.Filters).Add("label", Label+"="+session)
 	containers, err := cli.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})

@@ -13,8 +13,9 @@ const parentEvery = 500 * time.Millisecond
 // before go test can have exited.
 var goTest = startedByGoTest()
 
-// startedByGoTest recognizes go test by a flag that only go test sets. With go test -exec, the parent is the program that
-// -exec names. That program may exit while the test continues, so it is not watched.
+// startedByGoTest returns the parent's PID if the parent is go test, recognized by a flag that only it sets, or else 0.
+// With go test -exec, the parent is the program that -exec names. That program may exit while the test continues, so it
+// is not watched.
 func startedByGoTest() int {
 	parent := os.Getppid()
 	if !slices.Contains(os.Args, "-test.paniconexit0") || programName(parent) != "go" {

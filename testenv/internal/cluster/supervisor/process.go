@@ -115,7 +115,6 @@ func withUTF8Locale(env []string) []string {
 	return append(slices.Clone(env), "LC_ALL=C.UTF-8")
 }
 
-// lastValue returns the value that a program sees if a variable is set more than once.
 func lastValue(env []string, name string) string {
 	for _, entry := range slices.Backward(env) {
 		if value, is := strings.CutPrefix(entry, name+"="); is {

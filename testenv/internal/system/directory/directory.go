@@ -36,7 +36,7 @@ type Problem struct {
 func (p *Problem) Error() string { return p.Finding + ": " + p.Remedy }
 func (p *Problem) Unwrap() error { return p.Err }
 
-// Temp returns the directory that brokers run in.
+// Temp returns the directory for temporary files, in which brokers run.
 func Temp() Directory {
 	return Directory{Path: os.TempDir(), What: "the directory for temporary files", Setting: "TMPDIR"}
 }
@@ -65,7 +65,6 @@ func reason(err error) error {
 	return err
 }
 
-// existing returns the path of the directory, or of its nearest parent that exists.
 func (d Directory) existing() string {
 	path := d.Path
 	for {

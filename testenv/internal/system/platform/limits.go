@@ -24,8 +24,8 @@ func OwnLimits() Limits { return readLimits(os.DirFS("/")) }
 // CPUs returns how many CPUs this process can keep busy, rounded up.
 func CPUs() int { return int(min(float64(runtime.NumCPU()), math.Ceil(OwnLimits().CPUs))) }
 
-// readLimits supports cgroup v1 and v2. A container may have its own group mounted as the root while the path is still
-// the host's, which the walk to the root also covers.
+// readLimits reads the process's limits from cgroup v1 or v2, walking from its group up to the root. The walk also
+// covers a container whose own group is mounted as the root while its path is still the host's.
 func readLimits(root fs.FS) Limits {
 	limits := Limits{Memory: math.MaxInt64, CPUs: math.Inf(1)}
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")

@@ -61,7 +61,7 @@ func readStat(file string) (state string, parent int) {
 	return state, parent
 }
 
-// numbersIn uses no glob, which would also list the directory of each process.
+// numbersIn returns the numeric names in dir. It avoids a glob, which would also list the directory of each process.
 func numbersIn(dir string) (ids []int, err error) {
 	if !Linux {
 		return nil, errors.ErrUnsupported

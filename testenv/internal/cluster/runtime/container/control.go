@@ -110,7 +110,7 @@ func (n *node) DumpThreads(ctx context.Context) error {
 	return nil
 }
 
-// Close may be called again after an error.
+// Close implements runtime.Node. It may be called again after an error.
 func (n *node) Close(ctx context.Context) error {
 	if n.closed {
 		return nil

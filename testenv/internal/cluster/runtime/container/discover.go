@@ -45,8 +45,8 @@ func connect(ctx context.Context) (client.APIClient, Route, error) {
 	return library.Client(), route, nil
 }
 
-// findEngine pings before testcontainers-go looks for the engine. The library would wait forever for one that hangs,
-// and take the default socket if DOCKER_HOST does not respond.
+// findEngine finds the container engine. It pings the engine before testcontainers-go looks for it, because that
+// library would wait forever for an engine that hangs, and take the default socket if DOCKER_HOST does not respond.
 func findEngine(ctx context.Context) (*testcontainers.DockerProvider, error) {
 	if engine := contextEngine(ctx); engine != nil {
 		return libraryOn(engine, log.NewNoopLogger()), nil

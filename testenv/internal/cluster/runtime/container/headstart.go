@@ -51,8 +51,7 @@ func (r *Runtime) classImage(ctx context.Context, ref, main, list string, report
 	return r.once(ctx, repo, tag, report, func() (*dist.Archive, error) { return dist.ClassContext(ref, main, list, dump) })
 }
 
-// classFlags returns the JVM flags that use the archive or, without one, record the loaded
-// classes.
+// classFlags returns the JVM flags that use the image's class-data archive or, without one, record the loaded classes.
 func (n *node) classFlags(main string) []string {
 	switch {
 	case n.image.thirdParty != nil:
@@ -63,8 +62,8 @@ func (n *node) classFlags(main string) []string {
 	return []string{headstart.Record(classList)}
 }
 
-// withHeadStart replaces the setup with the files that an earlier node's setup created. After the first start, it clears
-// Makes, because the node has changed those files.
+// withHeadStart returns l with its setup programs replaced by the cached files of an earlier node's setup. After the
+// first start, it clears Makes, because the node has changed those files.
 func (n *node) withHeadStart(l broker.Launch) broker.Launch {
 	if !n.begun && l.Makes != "" {
 		var made map[string][]byte

@@ -52,7 +52,6 @@ type image struct {
 	thirdParty *thirdPartyImage
 }
 
-// imageFor returns a distribution's image: the third-party image that it names, or a locally built one.
 func (r *Runtime) imageFor(ctx context.Context, distribution dist.Distribution, report progress) (image, error) {
 	if distribution.Image.Ref != "" {
 		return r.pullThirdParty(ctx, distribution, report)
@@ -173,8 +172,8 @@ func (r *Runtime) pull(ctx context.Context, ref string, report progress) (string
 	return info.ID, err
 }
 
-// pullDirectly repeats a failed pull. testcontainers-go drops all credentials if the helper of any registry fails, and
-// discards the errors that occur during the download.
+// pullDirectly retries a failed pull without testcontainers-go, which drops all credentials if the helper of any
+// registry fails, and discards the errors that occur during the download.
 func (r *Runtime) pullDirectly(ctx context.Context, ref string) error {
 	auth, authErr := registryAuth(ref)
 	pulling, err := r.engine.ImagePull(ctx, ref, client.ImagePullOptions{RegistryAuth: auth})

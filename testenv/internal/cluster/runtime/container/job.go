@@ -31,9 +31,9 @@ func findJob(ctx context.Context, engine client.APIClient) *container.InspectRes
 	return findSharer(ctx, engine, &own.Container, namespace)
 }
 
-// findSharer returns the container that shares owner's network and whose mount namespace is named by mounts, or else
-// owner. Such a container, as with network_mode: service:db in Compose, has the owner's host name and /etc/hostname.
-// The result carries the owner's network settings.
+// findSharer returns the container that shares owner's network and has the mount namespace mounts, or else owner. Such
+// a container, as with network_mode: service:db in Compose, has the owner's host name and /etc/hostname. The result
+// carries the owner's network settings.
 func findSharer(ctx context.Context, engine client.APIClient, owner *container.InspectResponse, mounts string) *container.InspectResponse {
 	running, _ := engine.ContainerList(ctx, client.ContainerListOptions{}) // Without the list, the owner is the best guess.
 	for _, c := range running.Items {
@@ -69,7 +69,8 @@ func containerID(mountinfo string) string {
 	return ""
 }
 
-// jobNetwork returns a network of the job. It prefers a bridge, since the other kinds extend to other hosts.
+// jobNetwork returns a network of job, the container in which this process runs. It prefers a bridge, since the other
+// kinds extend to other hosts.
 func jobNetwork(ctx context.Context, engine client.APIClient, job *container.InspectResponse) (name string, exposed bool, err error) {
 	endpoints := job.NetworkSettings.Networks
 	for _, candidate := range slices.Sorted(maps.Keys(endpoints)) {

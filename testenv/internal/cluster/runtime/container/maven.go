@@ -38,7 +38,8 @@ func (r *Runtime) jars(ctx context.Context, distribution dist.Distribution, repo
 	return cache.WithIsolatedMaven(r.runMaven).Jars(ctx, distribution)
 }
 
-// runMaven is a [dist.Runner]. Only the jars leave its container, so no image contains the user's credentials.
+// runMaven is a [dist.Runner] that runs Maven in a container. Only the jars are copied out, so no image contains the
+// user's credentials.
 func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) error {
 	files, settings, err := mavenFiles(dir)
 	if err != nil {

@@ -116,8 +116,8 @@ func numberOf(address string) (int, error) {
 	return strconv.Atoi(port)
 }
 
-// site uses the node's name as its address. Its peers use the same name, so all nodes agree on the address that it
-// advertises to them.
+// site describes a node's container. The node's name is also its host name for its peers, so all nodes agree on the
+// address that it advertises to them.
 func (p *placement) site(name string, advertised func(node, port string) string) broker.Site {
 	return broker.Site{
 		Node: name,
@@ -131,7 +131,7 @@ func (p *placement) site(name string, advertised func(node, port string) string)
 	}
 }
 
-// port panics if the broker's description has no such port, because that is a programming error.
+// port panics if the node has no such port, because that is a programming error.
 func (p *placement) port(node, port string) broker.Port {
 	found, ok := p.ports[node][port]
 	if !ok {

@@ -107,7 +107,8 @@ func (i *Image) Start(program Program) (*Process, error) {
 	return p, nil
 }
 
-// begin attaches and waits before the start, so that it misses neither the first line nor a quick exit.
+// begin starts the container. It subscribes to the output and the exit first, so that it misses neither the first line
+// nor a quick exit.
 func (p *Process) begin(ctx context.Context, program Program) error {
 	engine := p.image.runtime.engine
 	output, err := engine.ContainerAttach(ctx, p.name, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
@@ -155,8 +156,8 @@ func (p *Process) Err() error {
 	return p.err
 }
 
-// Signal acts like an orchestrator: SIGTERM becomes the image's stop signal and goes only to PID 1, and a freeze affects
-// all processes. It does nothing once the container has exited.
+// Signal signals the container as an orchestrator would: SIGTERM becomes the image's stop signal and goes only to PID
+// 1, and a freeze affects all processes. It does nothing once the container has exited.
 func (p *Process) Signal(signal syscall.Signal) error {
 	ctx, cancel := context.WithTimeout(context.Background(), controlLimit)
 	defer cancel()

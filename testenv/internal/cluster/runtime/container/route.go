@@ -28,8 +28,8 @@ type Route struct {
 	// Exposed means that other hosts can reach the ports too.
 	Exposed bool
 
-	// host is the address at which ports are published. If it is unset, containers join the job's network, which network
-	// names.
+	// host is the address at which ports are published. If it is unset, containers instead join network, which is a
+	// network of job.
 	host    netip.Addr
 	network string
 	// job is the engine's container in which this process runs, or nil.
@@ -47,7 +47,8 @@ func (r Route) String() string {
 	return text
 }
 
-// findRoute returns the least exposed route, unless a setting of testcontainers-go names the host of published ports.
+// findRoute returns the route that exposes the containers least to other hosts, unless a setting of testcontainers-go
+// names the host of published ports.
 func findRoute(ctx context.Context, library *testcontainers.DockerProvider, job *container.InspectResponse) (Route, error) {
 	engine := library.Client()
 	ownNetwork := job != nil && !job.HostConfig.NetworkMode.IsHost()
@@ -74,7 +75,8 @@ func findRoute(ctx context.Context, library *testcontainers.DockerProvider, job 
 	return route, err
 }
 
-// publishedHost resolves the library's host of published ports. It prefers IPv4, which every engine publishes.
+// publishedHost resolves the host on which testcontainers-go expects published ports. It prefers IPv4, which every
+// engine publishes.
 func publishedHost(ctx context.Context, library *testcontainers.DockerProvider) (netip.Addr, error) {
 	name, err := library.DaemonHost(ctx)
 	if err != nil {

@@ -20,7 +20,6 @@ const (
 	tidyLimit = 10 * time.Second
 )
 
-// tidy runs a clean-up, even if the context has ended.
 func tidy(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
 	defer cancel()
@@ -29,7 +28,6 @@ func tidy(ctx context.Context, step func(context.Context) error) error {
 
 // run is one run of a container, from its start to its exit.
 type run struct {
-	// stopRequested is set once the node is stopped or killed on purpose.
 	stopRequested atomic.Bool
 	// over is closed once the container has exited and its output is written.
 	over   chan struct{}

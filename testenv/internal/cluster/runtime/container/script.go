@@ -79,7 +79,8 @@ func script(l broker.Launch, flags []string, libs string) string {
 	return b.String()
 }
 
-// command sets the environment with env, because a shell cannot export a name with a dot.
+// command returns the shell command that runs a Java program. It sets variables with env, because a shell cannot export
+// a name with a dot.
 func command(l broker.Launch, p broker.Program, flags ...string) string {
 	words := []string{"env"}
 	quote := func(all ...string) {

@@ -82,7 +82,7 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 	return err
 }
 
-// foundBy checks the sources in the same order as connect.
+// foundBy names the setting that an engine's address comes from. It checks the settings in the same order as connect.
 func foundBy(host string) string {
 	config := testcontainers.ReadConfig().Config
 	name, contextHost := currentContext()

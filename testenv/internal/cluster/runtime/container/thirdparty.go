@@ -13,10 +13,9 @@ import (
 type thirdPartyImage struct {
 	id string
 	// java is the version that its Java prints, and major its major version.
-	java  string
-	major int
-	libs  string
-	// version is the broker's version.
+	java    string
+	major   int
+	libs    string
 	version string
 }
 
@@ -81,7 +80,7 @@ func (r *Runtime) inspectImage(ctx context.Context, i dist.Image) (inspection, e
 	return parseInspection(output), err
 }
 
-// inspectScript needs no program but the shell and java.
+// inspectScript prints an image's Java version and jars. It needs only the shell and java.
 const inspectScript = `%s
 if command -v java >/dev/null; then
 	echo "java $(java -version 2>&1)"

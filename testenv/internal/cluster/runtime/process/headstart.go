@@ -20,7 +20,6 @@ import (
 // loads.
 const classList = "classes.txt"
 
-// findArchives calls findArchive for several nodes, one per CPU at a time.
 func findArchives(ctx context.Context, nodes []*node) {
 	var g errgroup.Group
 	g.SetLimit(goruntime.NumCPU())
@@ -54,8 +53,6 @@ func (n *node) classArchive(ctx context.Context) (string, error) {
 	return n.start.Archive(ctx, headstart.Program{Main: main, Java: n.runtime.java.Path, Build: build, Jars: n.classPath()})
 }
 
-// classFlags returns the JVM flags that use the archive or, without one, record the loaded
-// classes.
 func (n *node) classFlags() []string {
 	if n.archive != "" {
 		return headstart.Use(n.archive)

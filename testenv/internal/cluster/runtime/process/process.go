@@ -37,7 +37,7 @@ type Runtime struct {
 	session *supervisor.Session
 }
 
-// New returns ErrNoJava if this machine has no Java that can run the brokers.
+// New returns a process runtime, or ErrNoJava if this machine has no Java that can run the brokers.
 func New(ctx context.Context, cache *dist.Cache) (*Runtime, error) {
 	java, err := FindJava(ctx)
 	if err != nil {
@@ -151,7 +151,7 @@ func (n *node) address(port string) string {
 	return net.JoinHostPort(loopback, strconv.Itoa(n.ports[port].Number))
 }
 
-// freezeLimit is ample: a thread stops when it is next scheduled.
+// freezeLimit bounds the wait for a process to freeze. It is ample: a thread stops when it is next scheduled.
 const freezeLimit = 5 * time.Second
 
 // awaitFrozen waits until every thread of a process is stopped. The signal goes through the supervisor, which may be slow
@@ -170,7 +170,7 @@ func awaitFrozen(ctx context.Context, pid int) error {
 // frozen reports whether all threads are stopped. It also returns true without /proc, and after the process has exited.
 func frozen(pid int) bool { return strings.Trim(platform.ThreadStates(pid), "T") == "" }
 
-// stopped asks ps, for systems without /proc. A process that has exited counts as stopped.
+// stopped uses ps to report whether a process is frozen or has exited, for systems without /proc.
 func stopped(ctx context.Context, pid int) bool {
 	state, err := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
 	return err != nil || bytes.ContainsAny(state, "TZ")
