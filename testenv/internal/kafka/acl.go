@@ -18,7 +18,7 @@ func authorizerSettings(version string) map[string]string {
 	return map[string]string{"authorizer.class.name": class, "allow.everyone.if.no.acl.found": "true"}
 }
 
-// Wildcard names all topics, or all groups.
+// Wildcard is the ACL resource name that matches all topics or all groups.
 const Wildcard = "*"
 
 // Permission is an operation on a topic or a group.

@@ -63,7 +63,7 @@ func Authenticate(conn net.Conn, mechanism sasl.Mechanism) error {
 	return nil
 }
 
-// login authenticates with the requests of KIP-152.
+// login runs the SaslHandshake and SaslAuthenticate requests (KIP-152).
 func login(conn net.Conn, mechanism sasl.Mechanism) error {
 	response, err := Exchange(conn, &kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism.Name()})
 	if err != nil {

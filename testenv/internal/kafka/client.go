@@ -26,7 +26,7 @@ func Metadata(ctx context.Context, address string) (*kmsg.MetadataResponse, erro
 	return query[*kmsg.MetadataResponse](ctx, address, kmsg.NewPtrMetadataRequest())
 }
 
-// AnyKey is a group or a transactional ID that nobody uses.
+// AnyKey is an unused name for probes that need a group or a transactional ID.
 const AnyKey = "brokerfault-is-it-ready"
 
 // FindCoordinator returns the ID of the broker that coordinates a group or a transaction according to the broker at
@@ -85,7 +85,6 @@ func RoundTrip(ctx context.Context, address string, r kmsg.Request) (kmsg.Respon
 	return Exchange(conn, r)
 }
 
-// query is like [RoundTrip], but returns a typed response, which is nil on error.
 func query[R kmsg.Response](ctx context.Context, address string, r kmsg.Request) (R, error) {
 	response, err := RoundTrip(ctx, address, r)
 	typed, _ := response.(R)

@@ -16,8 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// Cluster is a running Kafka as one test uses it. Its methods implement the harness's requests and probes, and the
-// Kafka-specific faults.
+// Cluster is one test's handle on a running Kafka cluster. Its methods implement the harness's requests and probes, and
+// the Kafka-specific faults.
 type Cluster struct {
 	fault.Target
 
@@ -29,11 +29,11 @@ type Cluster struct {
 	Protocol Protocol
 	// TerminatesTLS means that the links, the harness's proxies in front of the brokers, decrypt what they forward.
 	TerminatesTLS atomic.Bool
-	// Wire holds the frame rules of the links.
+	// Wire holds the rules by which the links drop, delay or edit requests and responses.
 	Wire *framing.Rules
-	// Sessions tracks the clients' fetch sessions. It is nil in a suite, whose faults select no topic.
+	// Sessions tracks the clients' fetch sessions. It is nil in a conformance suite, whose faults select no topic.
 	Sessions *frames.Sessions
-	// Reference is the client for the faults of groups and leaders.
+	// Reference is the harness's own client, which group and leader faults use.
 	Reference *reference.Client
 	// Inherited are the partitions that earlier tests have left on a reused cluster.
 	Inherited []Partition
@@ -48,7 +48,7 @@ type Cluster struct {
 	// OnExpiry maps a topic to a func(), which [Cluster.ExpireRecords] calls once it has deleted records.
 	OnExpiry sync.Map
 
-	// groups caches the latest reference.Group that had a subscription, by group name.
+	// groups maps a group's name to its latest reference.Group that had a subscription.
 	groups sync.Map
 	// hosts maps each link to its *hostnames.Host.
 	hosts sync.Map
@@ -94,7 +94,6 @@ func (c *Cluster) Running() []int {
 	return slices.DeleteFunc(c.IDs(), func(id int) bool { return c.Down(NodeName(id)) })
 }
 
-// checkRunning returns an error unless the IDs name distinct running brokers.
 func (c *Cluster) checkRunning(ids ...int) error {
 	running := c.Running()
 	for i, id := range ids {

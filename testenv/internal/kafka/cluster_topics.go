@@ -50,8 +50,8 @@ func (c *Cluster) createTopicAndWait(ctx context.Context, t Topic, partitions in
 	return c.AwaitLeaders(ctx, topic)
 }
 
-// creatingTopics limits concurrent creations. Dozens of them make a busy controller miss the deadline
-// of each request, and the retries keep it busy.
+// creatingTopics limits concurrent topic creations. Dozens of them make a busy controller miss the deadline of each
+// request, and the retries keep it busy.
 var creatingTopics = make(chan struct{}, 6)
 
 func (c *Cluster) createTopic(ctx context.Context, t Topic) error {
@@ -171,7 +171,8 @@ func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Erro
 	return err
 }
 
-// askController tries each broker in turn, because with ZooKeeper only the controller accepts the request.
+// askController calls ask with each broker's address until one succeeds, because with ZooKeeper only the controller
+// accepts the request.
 func (c *Cluster) askController(ctx context.Context, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
 	isDone := doneByOneOf(c.IDs(), done, func(ctx context.Context, id int) error { return ask(ctx, c.Admin(id)) })
 	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, isDone)

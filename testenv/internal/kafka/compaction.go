@@ -10,7 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Compacted returns a probe that succeeds once a topic has lost every record that was obsolete at the probe's first read.
+// Compacted returns a probe that succeeds once compaction has removed all tombstones and overwritten records that the
+// probe's first read found.
 func (c *Cluster) Compacted(topic string) fault.Step {
 	var obsolete [][]int64 // by partition
 	return func(ctx context.Context) error {

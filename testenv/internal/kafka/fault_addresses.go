@@ -25,7 +25,6 @@ func (c *Cluster) MoveBrokers(ids []int, keep func(former *link.Link)) fault.Ste
 	}, keep, c.Ready)
 }
 
-// runningNodes returns the given brokers, or all if ids is empty. They must be running.
 func (c *Cluster) runningNodes(ids []int) (fault.Nodes, error) {
 	if len(ids) == 0 {
 		ids = c.IDs()
@@ -45,7 +44,7 @@ func (c *Cluster) PublishNames(atEnd func(what string, remove func())) {
 	}
 }
 
-// namedLinks returns the links of runningNodes, which must have host names.
+// namedLinks returns the links of the given brokers, or of all. They must be running and have host names.
 func (c *Cluster) namedLinks(ids []int) ([]*link.Link, error) {
 	if !c.Topology.HostNames {
 		return nil, errors.New("the brokers have no names: set KafkaSpec.HostNames")

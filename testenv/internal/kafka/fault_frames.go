@@ -23,7 +23,8 @@ type Frames struct {
 	Node    *int
 }
 
-// OnFrames applies an action to frames. become describes the action, for example "dropped".
+// OnFrames applies an action to the requests or responses that f selects. become describes the action, for example
+// "dropped".
 func (c *Cluster) OnFrames(f Frames, become string, action framing.Action) fault.Steps {
 	return fault.OnFrames(c.Wire, func(ctx context.Context) (framing.Match, error) {
 		m, err := c.Match(f)
@@ -79,7 +80,7 @@ func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Ste
 	return steps
 }
 
-// topicOf returns the topic that frames are selected by, with its ID if it has one.
+// topicOf returns f.Topic, with its ID if it has one.
 func (c *Cluster) topicOf(ctx context.Context, f Frames) (topic frames.Topic, err error) {
 	topic = frames.Topic{Name: f.Topic, Sessions: c.Sessions}
 	switch {

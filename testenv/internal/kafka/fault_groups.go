@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// rejoinPause is the interval between requests of the harness's member.
+// rejoinPause is the interval between requests of the group member that the harness adds.
 const rejoinPause = 200 * time.Millisecond
 
 // Describe describes a group, and remembers the group's assignor and topics for [Cluster.newMember].
@@ -124,7 +124,6 @@ func (c *Cluster) joinableGroup(ctx context.Context, group string, anyState bool
 	}
 }
 
-// requireConsumerGroup returns an error if a group has a protocol type other than consumer.
 func (c *Cluster) requireConsumerGroup(ctx context.Context, group string) error {
 	kind, err := c.Reference.ProtocolType(ctx, group)
 	if err != nil || kind == "" || kind == "consumer" {
@@ -169,7 +168,7 @@ const (
 	rebalanceLimit = 10 * time.Second
 )
 
-// rebalancing is what the harness's member has seen of its group.
+// rebalancing is what an addedMember has seen of its group.
 type rebalancing struct {
 	// restarts means that the member keeps the group rebalancing. hadMembers means that it was not the first member.
 	restarts, hadMembers bool

@@ -14,7 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// MoveLeaders moves the leader of each of a topic's partitions, using placements as the replica lists if given.
+// MoveLeaders gives each of a topic's partitions another leader. placements, if given, are the new replica lists, each
+// with the leader first.
 func (c *Cluster) MoveLeaders(topic string, placements ...[]int) fault.Steps {
 	return c.moveLeaders(topic, func(ctx context.Context) (int, [][]int, error) {
 		if len(placements) > 0 {
@@ -31,7 +32,7 @@ func (c *Cluster) MoveLeaders(topic string, placements ...[]int) fault.Steps {
 	})
 }
 
-// MoveCoordinator gives a group's partition of __consumer_offsets another leader.
+// MoveCoordinator moves a group's coordinator, by changing the leader of the group's __consumer_offsets partition.
 func (c *Cluster) MoveCoordinator(group string) fault.Steps {
 	var lookups int64
 	f := c.moveLeaders(OffsetsTopic, func(ctx context.Context) (int, [][]int, error) {

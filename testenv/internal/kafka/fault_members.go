@@ -47,7 +47,7 @@ func (c *Cluster) RotateBrokers() fault.Steps {
 	})
 }
 
-// changeMembers returns the fault in which some brokers join and then others leave.
+// changeMembers returns a fault in which some brokers join the cluster and then others leave.
 func (c *Cluster) changeMembers(choose func() (join, leave []int, err error)) fault.Steps {
 	var join, leave []int
 	return fault.Steps{

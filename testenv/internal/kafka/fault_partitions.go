@@ -75,7 +75,7 @@ func (c *Cluster) AddPartitions(topic string, n int) fault.Steps {
 			if n < 1 {
 				return fmt.Errorf("cannot add %d partitions: the number must be positive", n)
 			}
-			// Every numbered topic observes expiries. Its checks would report the messages of a new partition as lost.
+			// Every numbered topic is in OnExpiry. Its checks would report the messages of a new partition as lost.
 			if _, isNumbered := c.OnExpiry.Load(topic); isNumbered {
 				return fmt.Errorf("%q is a numbered topic, which has a fixed number of partitions: use a topic of CreateTopic", topic)
 			}
@@ -132,7 +132,7 @@ func (c *Cluster) ExpireRecords(topic string) fault.Steps {
 	}
 }
 
-// ElectUnclean elects a follower that lacks the records which write appends, so that the partition is truncated.
+// ElectUnclean elects a follower that was down while write appended records, so that the partition loses them.
 func (c *Cluster) ElectUnclean(topic string, partition int, write func(ctx context.Context) error) fault.Steps {
 	u := &uncleanElection{c: c, write: write, old: Partition{Topic: topic, Index: int32(partition)}}
 	return fault.Steps{

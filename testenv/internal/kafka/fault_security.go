@@ -30,7 +30,8 @@ func (c *Cluster) admitsClients(ctx context.Context) error {
 	return c.authenticateAtEach(ctx, c.Security.Login(), func(err error) error { return err })
 }
 
-// authenticateAtEach authenticates at each running broker, passes the result to seen, and returns seen's first error.
+// authenticateAtEach calls login on a connection to each running broker. seen maps each result to an error, and the
+// first error is returned.
 func (c *Cluster) authenticateAtEach(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
 	for _, id := range c.Running() {
 		if err := seen(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
@@ -109,7 +110,6 @@ func (c *Cluster) restartAll(ctx context.Context) error {
 // separately, and connections are assigned round-robin.
 const networkThreads = 8
 
-// showsCertificates returns an error unless every broker presents its current certificate.
 func (c *Cluster) showsCertificates(ctx context.Context) error {
 	return c.onEachThread(ctx, c.Security.ShowsCertificate)
 }
@@ -174,7 +174,6 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 	}
 }
 
-// expectAuthFailure returns nil if authentication failed because of the credentials.
 func expectAuthFailure(came error) error {
 	if came == nil {
 		return errors.New("the broker accepted the credentials")

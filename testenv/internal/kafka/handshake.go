@@ -27,7 +27,6 @@ func HandshakeOver(p Protocol) func(conn net.Conn) error {
 	}
 }
 
-// handshakeTLS succeeds once the broker has sent a certificate.
 func handshakeTLS(conn net.Conn) error {
 	_, err := certificateOf(conn)
 	return err

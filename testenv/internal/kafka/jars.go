@@ -22,8 +22,8 @@ var olderZooKeeper = dist.Coordinate{Group: "org.apache.zookeeper", Artifact: "z
 // armSnappy has native libraries for arm64 on Linux and macOS, which the snappy of older Kafka releases lacks.
 var armSnappy = dist.Coordinate{Group: "org.xerial.snappy", Artifact: "snappy-java", Version: "1.1.10.5"}
 
-// Jars returns the distribution of a version, with ZooKeeper for the versions that need it. The oldest version is 0.8.2,
-// because older brokers offer no readiness check.
+// Jars returns the distribution of a Kafka version, with ZooKeeper for the versions that need it. The oldest version is
+// 0.8.2, because older brokers offer no readiness check.
 func Jars(version string) (dist.Distribution, error) { return jarsFor(version, runtime.GOARCH) }
 
 func jarsFor(version, arch string) (dist.Distribution, error) {
@@ -55,8 +55,8 @@ func jarsFor(version, arch string) (dist.Distribution, error) {
 	return distribution, nil
 }
 
-// Layout describes the official image. Releases before 1.0 also contain source and documentation jars with the same name
-// prefix.
+// Layout locates Kafka's jars in the official image. Releases before 1.0 also contain source and documentation jars
+// with the same name prefix.
 var Layout = dist.Layout{
 	Official: "apache/kafka",
 	Libs:     "/opt/kafka/libs",

@@ -24,7 +24,6 @@ const (
 	ZooKeeper = "zookeeper"
 )
 
-// The dedicated controller.
 const (
 	controllerNode = "controller"
 	controllerID   = 100

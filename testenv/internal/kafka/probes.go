@@ -16,9 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Settled succeeds once an earlier test's faults can have no further effect. A broker that was paused beyond its session
-// timeout counts as dead after it resumes, until its next heartbeat. The controller detects that before it responds to
-// this probe's request.
+// Settled succeeds once an earlier test's faults can have no further effect. A broker that was paused beyond its
+// session timeout counts as dead after it resumes, until its next heartbeat. The probe validates a topic creation,
+// because the controller detects such a broker before it responds.
 func (c *Cluster) Settled(ctx context.Context) error {
 	if c.Before(0, 11) {
 		return c.InSync(ctx)
@@ -101,8 +101,8 @@ func (c *Cluster) Omits(ctx context.Context, gone []int) error {
 	return nil
 }
 
-// advertises returns an error unless a broker advertises its link to clients. known is its address in the metadata for
-// the inter-broker listener.
+// advertises returns an error unless a broker advertises its link's address to clients. known is the broker's address
+// in the inter-broker listener's metadata.
 func (c *Cluster) advertises(ctx context.Context, id int, known string) error {
 	switch {
 	case HasOneAddress(c.Version):

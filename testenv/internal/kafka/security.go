@@ -32,7 +32,7 @@ const (
 	Scram256    = "SCRAM-SHA-256"
 	Scram512    = "SCRAM-SHA-512"
 	OAuthBearer = "OAUTHBEARER"
-	// AllMechanisms lets clients choose. It is for suites, which change no credentials.
+	// AllMechanisms enables every mechanism. It is for conformance suites, which change no credentials.
 	AllMechanisms = Plain + "," + Scram256 + "," + Scram512 + "," + OAuthBearer
 )
 
@@ -136,7 +136,6 @@ const (
 	storePassword = "brokerfault"
 )
 
-// files returns the key stores of a broker that does not read PEM.
 func (s *Security) files(version string) map[string]string {
 	if !s.tls || ReadsPEM(version) {
 		return nil

@@ -179,7 +179,8 @@ func (c cluster) listen(set map[string]string, at broker.Site) {
 	}
 }
 
-// controllerListener writes all interfaces as an empty host, because Kafka 3.9.0 rejects 0.0.0.0 there.
+// controllerListener returns the controller's entry in "listeners". An empty host replaces 0.0.0.0, which Kafka 3.9.0
+// rejects there.
 func controllerListener(at broker.Site) string {
 	return fmt.Sprintf("CONTROLLER://%s:%d", strings.TrimPrefix(at.Bind, "0.0.0.0"), at.Port(controllerPort))
 }
@@ -227,7 +228,7 @@ func StartedEmpty(log string) bool {
 	return strings.Contains(log, "Loaded 0 logs") || old && !strings.Contains(loading, "Completed load of log")
 }
 
-// log4j1 writes to standard output, which the runtime keeps.
+// log4j1 configures Log4j 1 to write to standard output, which the runtime captures.
 const log4j1 = `log4j.rootLogger=INFO, out
 log4j.appender.out=org.apache.log4j.ConsoleAppender
 log4j.appender.out.layout=org.apache.log4j.PatternLayout

@@ -53,8 +53,8 @@ func DeleteTopic(ctx context.Context, address, version, topic string) error {
 	return kerr.ErrorForCode(response.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode)
 }
 
-// topicRequestVersion returns oldestOfToday, the oldest request version that Kafka 4.0 accepts, or 0 for brokers before
-// 0.11, which do not support that version.
+// topicRequestVersion returns the version of CreateTopics or DeleteTopics to send. That is oldestOfToday, the oldest
+// that Kafka 4.0 accepts, or 0 for brokers before 0.11, which lack it.
 func topicRequestVersion(broker string, oldestOfToday int16) int16 {
 	if dist.Before(broker, 0, 11) {
 		return 0

@@ -17,11 +17,11 @@ const maxBrokers = 9
 
 // Topology describes the nodes of a cluster.
 type Topology struct {
-	// Brokers start with the cluster. Spares get the next IDs, and start on demand.
+	// Brokers is how many brokers start with the cluster, and Spares how many start on demand, with the next IDs.
 	Brokers, Spares int
 	// DedicatedController runs one KRaft controller as a separate node.
 	DedicatedController bool
-	// HostNames advertises the links by name, and Authorizer enforces ACLs.
+	// HostNames makes brokers advertise host names instead of IP addresses. Authorizer makes them enforce ACLs.
 	HostNames, Authorizer bool
 	// Ordinal distinguishes the clusters of one test, which need different cluster IDs.
 	Ordinal int

@@ -68,9 +68,9 @@ func (r *Requests) add(key, version int16) {
 	r.latest[key] = next
 }
 
-// Unsupported describes a request that the broker does not accept, and that clients have sent at least the given number
-// of times (1 to 3) after since. It returns "" if there is none. It ignores versions that the client has abandoned, and
-// ApiVersions, whose rejection is part of the negotiation.
+// Unsupported describes a request whose API or version the broker does not accept, and that clients have sent at least
+// the given number of times (1 to 3) after since. It returns "" if there is none. It ignores versions that the client
+// has abandoned, and ApiVersions, whose rejection is part of the negotiation.
 func (r *Requests) Unsupported(accepted Versions, since time.Time, times int) string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

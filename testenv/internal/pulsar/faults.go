@@ -38,7 +38,8 @@ func (c Cluster) Unload(topic string) fault.Steps {
 	}
 }
 
-// opened returns when the topic was last opened, because each opening creates a ledger.
+// opened returns when the topic was last opened. That is its newest ledger's creation time, because each opening
+// creates a ledger.
 func (c Cluster) opened(ctx context.Context, topic string) (string, error) {
 	var stats struct {
 		At string `json:"lastLedgerCreatedTimestamp"`
@@ -142,7 +143,7 @@ func (c Cluster) RefuseLogins() fault.Steps {
 	}
 }
 
-// restartWithKey restarts the cluster, because brokers load the token key only at startup.
+// restartWithKey calls change while the cluster is down, because brokers load the token key only at startup.
 func (c Cluster) restartWithKey(ctx context.Context, change func()) error {
 	if !c.Security.Tokens {
 		return errors.New("clients use no token: set PulsarSpec.Security.Tokens")

@@ -60,7 +60,6 @@ func (s *Security) secure(conn net.Conn) (*tls.Conn, error) {
 	return secure, nil
 }
 
-// login sends CONNECT, as a client does, and waits for CONNECTED.
 func login(conn net.Conn, token string) error {
 	if _, err := conn.Write(wire.NewConnect(token).Frame()); err != nil {
 		return fmt.Errorf("send CONNECT: %w", err)
@@ -91,7 +90,7 @@ func BookieHandshake(conn net.Conn) error {
 	return nil
 }
 
-// settleLimit bounds the wait for an unresponsive broker.
+// settleLimit bounds each connection of [Security.Settled], in case the broker is unresponsive.
 const settleLimit = time.Second
 
 // Settled returns once the broker has processed the earlier connection resets.

@@ -28,7 +28,7 @@ func Jars(version string) (dist.Distribution, error) {
 	}, nil
 }
 
-// Layout describes the official image, whose jar names begin with the Maven group.
+// Layout locates Pulsar's jars in the official image. Their names begin with the Maven group.
 var Layout = dist.Layout{
 	Official: "apachepulsar/pulsar",
 	Libs:     "/pulsar/lib",

@@ -25,7 +25,7 @@ const (
 	bookiePort  = "bookie"
 	StoragePort = "storage"
 
-	// dataDir is the directory of the bookie and of the metadata, below the node's own.
+	// dataDir holds the bookie's data and the metadata, relative to the node's directory.
 	dataDir = "data"
 )
 
@@ -132,7 +132,8 @@ func launchBookie(at broker.Site, config map[string]string) broker.Launch {
 	}
 }
 
-// launchBroker gives a broker one listener, its link, so that no lookup lets a client bypass the links.
+// launchBroker returns a broker's command and files. Its only advertised listener is its link, so that no lookup lets a
+// client bypass the links.
 func (t Topology) launchBroker(at broker.Site, security *Security, config map[string]string) broker.Launch {
 	listener := "link:pulsar://" + at.Advertised(BinaryPort)
 	if security.TLS {

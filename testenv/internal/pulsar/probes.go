@@ -90,8 +90,8 @@ func (c Cluster) isIn(r registry, node, port string) bool {
 	return r.has(node, address)
 }
 
-// Before returns what must succeed before a node starts, or nil. A broker exits if it finds the
-// registration of its killed predecessor.
+// Before returns a step that must succeed before a node starts, or nil. A broker exits if it is still registered from
+// before it was killed.
 func (c Cluster) Before(node string) func(context.Context) error {
 	if c.Standalone() || node == ZooKeeper {
 		return nil
@@ -114,7 +114,8 @@ func (c Cluster) Before(node string) func(context.Context) error {
 	}
 }
 
-// Initialize creates the namespace public/default, which standalone has from its setup.
+// Initialize creates the named cluster's metadata, the tenant public and the namespace public/default. Standalone has
+// them from its setup.
 func (c Cluster) Initialize(ctx context.Context, name string) error {
 	if c.Standalone() {
 		return nil

@@ -16,7 +16,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 )
 
-// Roles of tokens.
 const (
 	harnessRole = "brokerfault"
 	clientRole  = "client"
@@ -99,8 +98,8 @@ func (s *Security) ServerTLS() *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
 }
 
-// ChangeKey generates a new token key, which the broker uses from its next start. Unless wrong is true, client tokens are
-// signed with it too.
+// ChangeKey generates a new token key, which the broker uses from its next start. If wrong is true, client tokens are
+// still signed with the old key.
 func (s *Security) ChangeKey(wrong bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -145,7 +144,6 @@ func token(key []byte, role string, valid time.Duration) string {
 
 const certificateFile, keyFile = "tls.crt", "tls.key"
 
-// settings returns the broker's security settings, and the files that they refer to.
 func (s *Security) settings(at broker.Site) (settings, files map[string]string) {
 	own := s.OwnToken()
 	s.mu.Lock()

@@ -90,7 +90,6 @@ func loopback(bind string) string {
 	return nameOfLoopback(all)
 }
 
-// nameOfLoopback returns lo on Linux, and lo0 on macOS.
 func nameOfLoopback(all []net.Interface) string {
 	for _, i := range all {
 		if i.Flags&net.FlagLoopback != 0 {

@@ -62,7 +62,7 @@ func NewTopology(brokers, bookies int, config map[string]string) (Topology, erro
 // Standalone reports whether everything runs in one JVM.
 func (t Topology) Standalone() bool { return t.Brokers == 0 }
 
-// copies returns the default quorum size, at most two, which leaves one bookie to replace a failed one.
+// copies returns the default quorum size, at most two. It leaves one bookie spare to replace a failed one.
 func (t Topology) copies() int { return max(1, min(2, t.Bookies-1)) }
 
 // BrokerName returns the name of a broker's node. IDs count from 1.

@@ -83,8 +83,8 @@ func (s Server) HasRoute(ctx context.Context, topic string, brokers ...int) erro
 	return nil
 }
 
-// Register makes the broker register itself at the name server. The broker does so when its
-// permission is set, here to the value that it already has.
+// Register makes the broker register at the name server. It sets brokerPermission to its current value, which triggers
+// a registration.
 func (s Server) Register(ctx context.Context) error {
 	if _, err := s.call(ctx, command{Code: updateBrokerConfig, Body: []byte("brokerPermission=6\n")}); err != nil {
 		return fmt.Errorf("make the broker register itself: %w", err)

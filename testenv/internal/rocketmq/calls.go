@@ -36,7 +36,7 @@ type callError struct {
 	before, after []string
 }
 
-// callErrors follows the package proxy.grpc.v2 of RocketMQ.
+// callErrors lists the transient errors, following RocketMQ's package proxy.grpc.v2.
 var callErrors = []callError{
 	{"INVALID_RECEIPT_HANDLE", 40013, []string{AckMessage, "ChangeInvisibleDuration"}, nil},
 	{"UNRECOGNIZED_CLIENT_TYPE", 40015, []string{"Heartbeat"}, nil},

@@ -56,7 +56,7 @@ func (f Frames) Match() (framing.Match, error) {
 	return m, f.Validate()
 }
 
-// CallAction creates the action for one injection of a gRPC fault.
+// CallAction creates the action for one injection of a gRPC fault. healed is closed when the fault ends.
 type CallAction func(healed <-chan struct{}) rawgrpc.Action
 
 // OnCall returns an action that healing does not interrupt.

@@ -76,7 +76,6 @@ func (c Cluster) Rejects(ctx context.Context, login Login) error {
 	return nil
 }
 
-// requestsAs returns requests that test the credentials, one for each running broker and one for the proxy.
 func (c Cluster) requestsAs(ctx context.Context, login Login) []func() error {
 	all := []func() error{func() error {
 		return FindRoute(ctx, c.Links()[Proxy+"/"+GRPCPort].Address(), Destination{Topic: Readiness, Login: login})

@@ -17,7 +17,6 @@ const (
 	FreePort = "free"
 )
 
-// freePorts returns the additional port that a broker with these settings needs, if any.
 func freePorts(config map[string]string) []broker.Port {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(config)), hasFreePort) {
 		return nil
@@ -38,7 +37,6 @@ func CheckProxyConfig(config map[string]string) error {
 	return nil
 }
 
-// withFreePort returns the settings with the number of a site's port in place of each mark.
 func withFreePort(config map[string]string, at broker.Site) map[string]string {
 	config = maps.Clone(config)
 	for key, value := range config {
@@ -49,7 +47,8 @@ func withFreePort(config map[string]string, at broker.Site) map[string]string {
 	return config
 }
 
-// asLaunched returns the settings with each value that has a mark taken from the broker's configuration file.
+// asLaunched returns config with each value that contains [FreePortMark] replaced by the value in the broker's
+// configuration file.
 func asLaunched(config map[string]string, l broker.Launch) map[string]string {
 	config = maps.Clone(config)
 	for key, value := range config {

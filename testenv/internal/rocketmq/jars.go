@@ -45,7 +45,6 @@ func ProxyJars(brokers dist.Distribution, version, brokerVersion string) dist.Di
 	return wholeRelease(version, brokerVersion)
 }
 
-// release returns the distribution of some modules of one release.
 func release(version string, modules ...string) dist.Distribution {
 	// RocketMQ does not need Bouncy Castle. If it is present, Netty uses it to read a key, which slows the proxy's start
 	// by 0.6 s: its jars are signed, so class archives cannot include them.
@@ -63,8 +62,8 @@ func release(version string, modules ...string) dist.Distribution {
 // besideBroker are the modules that only the name server and the proxy need.
 var besideBroker = []string{"namesrv", "proxy", "tools"}
 
-// wholeRelease returns the distribution of all nodes of one release. If a repository has only the broker's modules, the
-// error offers another name server and proxy for brokers of brokerVersion.
+// wholeRelease returns the distribution of all nodes of one release. If a Maven repository has only the broker's
+// modules, the download error suggests another name server and proxy version for brokers of brokerVersion.
 func wholeRelease(version, brokerVersion string) dist.Distribution {
 	distribution := release(version, append([]string{"broker"}, besideBroker...)...)
 	for _, name := range besideBroker {
@@ -76,7 +75,7 @@ func wholeRelease(version, brokerVersion string) dist.Distribution {
 	return distribution
 }
 
-// otherProxy returns a tested release of the name server and the proxy that is close to a missing one.
+// otherProxy returns a tested name server and proxy release that is close to the missing one.
 func otherProxy(missing string) string {
 	switch {
 	case missing == "5.3.3" || missing == "5.5.0":
@@ -107,7 +106,7 @@ func module(name, version string) dist.Coordinate {
 	return dist.Coordinate{Group: "org.apache.rocketmq", Artifact: "rocketmq-" + name, Version: version}
 }
 
-// Layout describes the official image.
+// Layout locates RocketMQ's jars in the official image.
 var Layout = dist.Layout{
 	Official: "apache/rocketmq",
 	Libs:     "/home/rocketmq/rocketmq-*/lib",
@@ -115,7 +114,7 @@ var Layout = dist.Layout{
 	Version:  regexp.MustCompile(`^rocketmq-broker-([0-9].*)\.jar$`),
 }
 
-// mixed separates the version of name server and proxy from that of the broker.
+// mixed separates the name server's and proxy's version from the broker's, as in "5.5.0-broker-5.5.1".
 const mixed = "-broker-"
 
 // restOf maps a broker release to the release of name server and proxy that runs with it: 5.5.1

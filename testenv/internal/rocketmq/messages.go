@@ -45,7 +45,7 @@ func (s Server) Messages(ctx context.Context, topic string, queue int) (bodies [
 	return bodies, nil
 }
 
-// Message is a stored message. Its producer chooses ID, and on a FIFO topic Group.
+// Message is a stored message. Its producer chooses the ID and, on a FIFO topic, the message Group.
 type Message struct {
 	Body, ID, Group string
 	// Properties holds all of the message's properties, or is nil.
@@ -92,7 +92,6 @@ const (
 
 var errCutShort = errors.New("truncated message")
 
-// decodeMessages decodes consecutive messages in the broker's storage format.
 func decodeMessages(messages []byte) ([]Message, error) {
 	var decoded []Message
 	for len(messages) > 0 {
@@ -193,7 +192,7 @@ const (
 	codecMask  = 7 << codecShift
 )
 
-// maxBody is eight times the largest message that clients send by default.
+// maxBody bounds a decompressed body, at eight times the clients' default message limit.
 const maxBody = 32 << 20
 
 func decompress(flags uint32, body []byte) ([]byte, error) {

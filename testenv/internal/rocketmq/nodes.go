@@ -70,7 +70,7 @@ func IsBroker(node string) bool { return strings.HasPrefix(node, Broker) }
 // BrokerName returns the name under which a broker registers itself: "broker-a" for the first.
 func BrokerName(id int) string { return "broker-" + string(rune('a'+id-1)) }
 
-// Topology has the parameters of a cluster's nodes.
+// Topology describes a cluster's nodes.
 type Topology struct {
 	// Distribution has the jars of the brokers.
 	Distribution dist.Distribution
@@ -84,7 +84,7 @@ type Topology struct {
 	Replicated bool
 	// Config applies to each broker, and ProxyConfig to each proxy.
 	Config, ProxyConfig map[string]string
-	// Users can authenticate. The zero value disables authentication.
+	// Users holds the accounts that can authenticate. The zero value disables authentication.
 	Users Users
 }
 
@@ -155,7 +155,8 @@ func (c Topology) brokerNode(name string, id int) broker.Node {
 // ReplicaName returns the name of the node that replicates a master.
 func ReplicaName(id int) string { return NodeName(id) + "-replica" }
 
-// CheckRoles rejects settings that would take a master away from its queues. Such a cluster never becomes ready.
+// CheckRoles rejects settings that would leave a broker's queues without their own master. Such a cluster never becomes
+// ready.
 func CheckRoles(config map[string]string, brokers int) error {
 	if name := config["brokerName"]; name != "" && brokers > 1 {
 		return fmt.Errorf("brokerName=%s would give %d masters the same name: remove the setting", name, brokers)

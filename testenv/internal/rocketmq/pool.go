@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// maxIdle is half the time after which a broker closes an idle connection.
+// maxIdle is how long a pooled connection stays usable: half the broker's idle timeout.
 const maxIdle = time.Minute
 
 type idleConn struct {

@@ -162,7 +162,7 @@ func (c Cluster) Node(name string) (Server, error) {
 // http2Preface is the first message of an HTTP/2 client: the magic, and an empty SETTINGS frame.
 const http2Preface = http2.ClientPreface + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 
-// http2Frames is how many frames a server may send before it acknowledges.
+// http2Frames limits the frames that a server may send before it acknowledges the preface.
 const http2Frames = 10
 
 // ProxyHandshake sends the preface, like a gRPC client without TLS. A server may send its own

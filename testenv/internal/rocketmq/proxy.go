@@ -39,7 +39,7 @@ const (
 	popLimit     = 15 * time.Second
 )
 
-// Destination is what a client of the proxy sends to and receives from.
+// Destination is the topic and group that a [ProxyClient] uses.
 type Destination struct {
 	Topic, Group string
 	// Ordered means that the topic is FIFO. All messages then belong to one message group.
@@ -129,7 +129,6 @@ func (p *ProxyClient) signed(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO", "x-mq-client-version", "5.1.4", "x-mq-protocol", "v2")
 }
 
-// call makes a unary call, and returns an error unless its status is OK.
 func (p *ProxyClient) call(ctx context.Context, method string, request []byte) error {
 	var response []byte
 	if err := p.conn.Invoke(ctx, popService+method, &request, &response); err != nil {

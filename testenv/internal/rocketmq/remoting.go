@@ -9,10 +9,9 @@ import (
 	"net"
 )
 
-// command is a request or a response of RocketMQ's remoting protocol: a
-// header in JSON, and a body. A frame is the length of what follows, the length
-// of the header with the serialization (0 is JSON) in its first byte, the
-// header, the body (RemotingCommand.java).
+// command is a request or a response of RocketMQ's remoting protocol. Its frame consists of the length of the rest, the
+// header's length with the serialization (0 is JSON) in its first byte, the JSON header, and the body
+// (RemotingCommand.java).
 type command struct {
 	// Code is the kind of a request; in a response zero is success.
 	Code     int               `json:"code"`
@@ -40,7 +39,7 @@ func RemotingHandshake(conn net.Conn) error {
 	return err
 }
 
-// unknownRequest is a request code that neither of them supports.
+// unknownRequest is a request code that no server supports.
 const unknownRequest = 65000
 
 // call returns the response to a request. For an error response, it returns an error with the server's message.

@@ -92,8 +92,8 @@ func (s Server) SetSecret(ctx context.Context, to Login) error {
 	return nil
 }
 
-// signed returns a remoting request with a signature of the values of its fields, in the order of
-// their names, and of its body (AclClientRPCHook.java).
+// signed returns a signed remoting request. The signature covers the field values, sorted by field name, and the body
+// (AclClientRPCHook.java).
 func (l Login) signed(c command) command {
 	if l == (Login{}) {
 		return c
@@ -109,7 +109,6 @@ func (l Login) signed(c command) command {
 	return c
 }
 
-// withSignature returns a context that signs the gRPC calls made with it.
 func (l Login) withSignature(ctx context.Context) context.Context {
 	if l == (Login{}) {
 		return ctx

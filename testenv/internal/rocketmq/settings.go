@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 )
 
-// forRelease adds the access control file, without which releases before 5.3 do not start.
+// forRelease wraps launch to add the access control file, without which releases before 5.3 do not start.
 func forRelease(distribution dist.Distribution, launch func(broker.Site) broker.Launch) func(broker.Site) broker.Launch {
 	return func(at broker.Site) broker.Launch {
 		l := launch(at)
@@ -50,7 +50,6 @@ func launchNameServer(at broker.Site) broker.Launch {
 	}, []string{"-Xms32m", "-Xmx128m", "-Dtls.server.mode=disabled"}, map[string]string{"nameserver.conf": settings})
 }
 
-// brokerFile is the name of a broker's configuration file.
 const brokerFile = "broker.conf"
 
 func (c Topology) launchBroker(at broker.Site, id int) broker.Launch {

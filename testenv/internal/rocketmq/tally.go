@@ -19,7 +19,7 @@ var roles = map[string]tally.Role{
 
 const (
 	messageNotFound = 40401
-	// renewedInvisibility is how long a message stays hidden once the proxy has stopped renewing that time.
+	// renewedInvisibility is how long a message stays invisible after the proxy stops renewing its invisible time.
 	renewedInvisibility = time.Minute
 )
 

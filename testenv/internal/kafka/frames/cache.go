@@ -9,7 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// NewCache returns a cache for Kafka's lookups, including the ApiVersions requests that replace rejected requests.
+// NewCache returns a cache of responses to Metadata, FindCoordinator and ApiVersions. The last includes the placeholder
+// requests that are sent in place of rejected ones.
 func NewCache() *framing.Cache {
 	return newCache(false, int(kmsg.ApiVersions), int(kmsg.Metadata), int(kmsg.FindCoordinator))
 }

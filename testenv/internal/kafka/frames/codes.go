@@ -39,9 +39,9 @@ const (
 	unknownTopicID         = 100
 )
 
-// codes has the errors that brokers send for a request that they have not applied, and for one that
-// they may have applied. Codes that report a change of a group's state are left out: a client may rely
-// on that change, so a test has to cause it.
+// codes maps each API to its transient errors: those of a request that the broker has not applied, and those of one
+// that it may have applied. Codes that report a change of a group's state are left out: a client may rely on that
+// change, so a test has to cause it.
 var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
 	kmsg.Produce:              {[]int16{unknownTopic, notLeader, tooFewReplicas, concurrentTransactions, storageError}, []int16{notLeader, timedOut, tooFewAfterAppend, storageError}},
 	kmsg.Fetch:                {[]int16{unknownTopic, notLeader, storageError, unknownFetchSession, invalidFetchEpoch, fencedLeaderEpoch, unknownLeaderEpoch, unknownTopicID}, nil},
@@ -63,19 +63,19 @@ var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
 	ConsumerGroupHeartbeat:    {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
 }
 
-// rare lists further rejections, which the sweep does not inject. Kafka 4.2 sends UNKNOWN_TOPIC_ID while its metadata
-// is stale, and CONCURRENT_TRANSACTIONS for back-to-back transactions. A fetch fails as a whole after an unexpected
-// exception.
+// rare lists further rejections, which the sweep over a request's errors does not inject. Kafka 4.2 sends
+// UNKNOWN_TOPIC_ID while its metadata is stale, and CONCURRENT_TRANSACTIONS for back-to-back transactions. A fetch
+// fails as a whole after an unexpected exception.
 var rare = map[kmsg.Key][]int16{
 	kmsg.Produce: {unknownTopicID}, kmsg.OffsetCommit: {unknownTopicID}, kmsg.OffsetFetch: {unknownTopicID},
 	kmsg.TxnOffsetCommit: {concurrentTransactions}, kmsg.Fetch: {serverError},
 }
 
-// Failure is an error response.
+// Failure is an error to inject into one API's responses.
 type Failure struct {
 	Key  kmsg.Key
 	Code int16
-	// Applied says that the broker gets the request, and its response is replaced.
+	// Applied means that the broker receives the request, and only its response is replaced.
 	Applied bool
 }
 
@@ -131,7 +131,7 @@ func (f Failure) Check() error {
 		f.Name(), f.Key.Name(), valid(false), valid(true))
 }
 
-// OfPartition reports whether the error can hit one partition and spare the others.
+// OfPartition reports whether the error can affect one partition while the others succeed.
 func (f Failure) OfPartition() bool {
 	switch f.Key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch:
@@ -206,8 +206,8 @@ const (
 	unknownProducer   = 59
 )
 
-// fatal lists the errors that a broker sends while an ACL is missing or a topic's limit is too low, after an unexpected
-// exception, and when it has lost a part of its state.
+// fatal lists the errors that a broker sends while an ACL is missing or a topic's size limit is too low, after an
+// unexpected exception, and when it has lost a part of its state.
 var fatal = map[kmsg.Key][]int16{
 	kmsg.Produce:              {tooLarge, topicDenied, corrupt, serverError, outOfSequence, unknownProducer},
 	kmsg.Fetch:                {topicDenied, outOfRange},
@@ -228,7 +228,8 @@ var fatal = map[kmsg.Key][]int16{
 	ConsumerGroupHeartbeat:    {groupDenied},
 }
 
-// Forgets reports whether the error says that the broker lacks a consumer's position or a producer's sequence.
+// Forgets reports whether the error means that the broker no longer has the consumer's offset or the producer's
+// sequence number.
 func (f Failure) Forgets() bool {
 	return f.Code == outOfRange || f.Code == outOfSequence || f.Code == unknownProducer
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// Selections of partitions, besides a partition's number.
+// Special values for a partition number.
 const (
-	// FirstPartition is whichever partition the error can hit first.
+	// FirstPartition selects the first partition that the error can affect.
 	FirstPartition = -1
 	AllPartitions  = -2
 )
@@ -31,7 +31,7 @@ type editor struct {
 	Failure
 	topic     Topic
 	partition atomic.Int64
-	// leaders holds the leader hint for each partition of a rejection.
+	// leaders holds the leader that a rejection names for each partition (KIP-951).
 	leaders []Leader
 }
 
@@ -59,7 +59,8 @@ func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
 	})}
 }
 
-// evictSession has the broker close the fetch session (KIP-227), so that a client that keeps using it keeps failing.
+// evictSession makes the broker close the fetch session (KIP-227), so that a client that still uses the session keeps
+// failing.
 func (e *editor) evictSession(x *exchange, take func() bool) *framing.Outcome {
 	fetch, rejection := x.request.(*kmsg.FetchRequest), x.request.ResponseKind()
 	if !e.spoil(x, rejection) || !take() {
@@ -113,7 +114,7 @@ func (e *editor) targets(request kmsg.Request, response kmsg.Response) []reflect
 	return slices.DeleteFunc(e.topic.partitionsOf(response), func(p reflect.Value) bool { return !e.hits(p) })
 }
 
-// reject keeps the request, or its selected partitions, from the broker.
+// reject fails the request, or its selected partitions, without forwarding them to the broker.
 func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 	rejection, forwards := x.request.ResponseKind(), false
 	if !fieldsOf(rejection).FieldByName("Topics").IsValid() {
@@ -173,7 +174,6 @@ func (e *editor) split(request kmsg.Request, rejection kmsg.Response) (remains b
 	return remains
 }
 
-// merge adds the partitions of a rejection to the broker's response for the others.
 func merge(response, rejection kmsg.Response) {
 	for _, rejected := range children("Topics", fieldsOf(rejection)) {
 		topics := children("Topics", fieldsOf(response))

@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// ShortenFetch returns an editor that lowers the wait of Fetch requests to limit. The broker then responds without
-// records as it would after the client's own wait, which may be ten seconds.
+// ShortenFetch returns an editor that lowers max_wait_ms in Fetch requests to limit. The broker then sends its empty
+// response after limit instead of the client's own wait, which may be ten seconds.
 func ShortenFetch(limit time.Duration) framing.Editor {
 	return func(frame []byte, take func() bool) *framing.Outcome {
 		at := maxWaitAt(frame)
@@ -24,8 +24,8 @@ func ShortenFetch(limit time.Duration) framing.Editor {
 	}
 }
 
-// maxWaitAt returns the position of max_wait_ms in a Fetch request, or -1. Decoding the request would limit this to
-// the versions of kmsg, which the comparison may have pinned.
+// maxWaitAt returns the position of max_wait_ms in a Fetch request, or -1. Decoding would work only for request
+// versions that kmsg knows, and a version comparison may pin an old kmsg.
 func maxWaitAt(frame []byte) int {
 	const firstFlexible, firstWithoutReplicaID = 12, 15
 	if len(frame) < requestBytes+2 {

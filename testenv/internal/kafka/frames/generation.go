@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
-// revoking has the errors that tell a member that its generation, or its epoch in KIP-848, is over.
+// revoking lists the errors that reject a member's generation, or its epoch in KIP-848.
 var revoking = []string{"UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "FENCED_MEMBER_EPOCH", "STALE_MEMBER_EPOCH"}
 
 // generation is a member's generation in a request. The zero value means none, as in a join.
@@ -22,7 +22,7 @@ type generation struct {
 
 func (g generation) String() string { return fmt.Sprint(g.member, " ", g.number) }
 
-// generationOf returns the generation in a request or a response. The member of a response may be empty.
+// generationOf returns the generation in a request or a response. A response may lack the member ID.
 func generationOf(message any) (g generation) {
 	fields := fieldsOf(message)
 	if member := reflect.Indirect(fields.FieldByName("MemberID")); member.IsValid() {

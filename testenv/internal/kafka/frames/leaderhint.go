@@ -18,15 +18,14 @@ type Leader struct {
 	Address   netip.AddrPort
 }
 
-// HintLeaders returns the editor that rejects Produce requests with NOT_LEADER_OR_FOLLOWER, and names a leader for each
-// partition. It passes requests whose version has no such hint.
+// HintLeaders returns an editor that rejects Produce requests with NOT_LEADER_OR_FOLLOWER, and names a new leader for
+// each partition. Request versions without that hint pass unchanged.
 func HintLeaders(byPartition []Leader) framing.Editor {
 	e := &editor{Failure: Failure{Key: kmsg.Produce, Code: notLeader}, leaders: byPartition}
 	e.partition.Store(AllPartitions)
 	return e.edit
 }
 
-// nameLeaders adds leader hints to a rejection, and reports whether it added any.
 func nameLeaders(rejection kmsg.Response, leaders []Leader) bool {
 	brokers := fieldsOf(rejection).FieldByName("Brokers")
 	if rejection.GetVersion() < firstHint || !brokers.IsValid() {

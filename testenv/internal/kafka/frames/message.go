@@ -13,7 +13,7 @@ import (
 
 type exchange struct {
 	request kmsg.Request
-	// header is the request's, without the size. id is its correlation ID.
+	// header is the request's header, without the size. id is its correlation ID.
 	header, id []byte
 }
 
@@ -42,13 +42,12 @@ func frameOf(parts ...[]byte) []byte {
 
 func (x *exchange) encodeRequest() []byte { return frameOf(x.header, x.request.AppendTo(nil)) }
 
-// placeholder returns a request without effect, ApiVersions v0. Its response keeps the request's place
-// among the responses of the connection.
+// placeholder returns a harmless request, ApiVersions v0, to forward in place of the original. It preserves the order
+// of the connection's responses.
 func (x *exchange) placeholder() []byte {
 	return frameOf([]byte{0, byte(kmsg.ApiVersions), 0, 0}, x.id, []byte{0, 0})
 }
 
-// decodeResponse returns nil for an invalid frame.
 func (x *exchange) decodeResponse(frame []byte) kmsg.Response {
 	r, response := kbin.Reader{Src: frame[responseBytes:]}, x.request.ResponseKind()
 	if x.request.IsFlexible() {
@@ -79,7 +78,7 @@ func (x *exchange) encodeResponse(response kmsg.Response) []byte {
 	return frameOf(x.id, tags, response.AppendTo(nil))
 }
 
-// onResponse returns the follower that replaces the request's response, unless replace returns nil.
+// onResponse returns a follower that replaces the request's response, unless replace returns nil.
 func (x *exchange) onResponse(replace func(frame []byte) kmsg.Response) framing.Follower {
 	return func(frame []byte) ([]byte, bool) {
 		if !slices.Equal(frame[framing.SizeBytes:responseBytes], x.id) {
@@ -97,7 +96,7 @@ func (x *exchange) onResponse(replace func(frame []byte) kmsg.Response) framing.
 
 func fieldsOf(message any) reflect.Value { return reflect.ValueOf(message).Elem() }
 
-// children returns the elements of a field of each struct that has it.
+// children returns the elements of the named slice field of each struct that has it.
 func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 	for _, s := range structs {
 		if s.Kind() != reflect.Struct { // Some messages list names.
@@ -114,7 +113,6 @@ func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 
 func partitionsOf(message any) []reflect.Value { return Topic{}.partitionsOf(message) }
 
-// allPartitions reports whether a request has partitions, and all of them meet a condition.
 func allPartitions(request kmsg.Request, meets func(reflect.Value) bool) bool {
 	all := partitionsOf(request)
 	return len(all) > 0 && !slices.ContainsFunc(all, func(p reflect.Value) bool { return !meets(p) })
@@ -140,7 +138,8 @@ func addChild(list reflect.Value) reflect.Value {
 	return list.Index(list.Len() - 1)
 }
 
-// setError makes a part of a response look like a broker's error: it keeps its identity, and has no results.
+// setError turns a part of a response into an error. It keeps identifiers such as topic and partition, and clears the
+// results.
 func setError(part reflect.Value, code int16) {
 	fresh := reflect.New(part.Type())
 	fresh.Interface().(interface{ Default() }).Default()
@@ -172,7 +171,7 @@ func Request(frame []byte) kmsg.Request {
 	return nil
 }
 
-// MemberID returns the member that has sent a request of a group, or "" if the frame names none.
+// MemberID returns the member ID in a group request, or "" if there is none.
 func MemberID(frame []byte) string {
 	if x := decodeRequest(frame); x != nil {
 		if id := fieldsOf(x.request).FieldByName("MemberID"); id.IsValid() {

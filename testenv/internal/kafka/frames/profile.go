@@ -17,15 +17,15 @@ import (
 type Profile struct {
 	// Name is short, "2.1", and Title is for sentences, "Kafka 2.1".
 	Name, Title string
-	// Release is the version that a user of that broker would configure: "2.1.0".
+	// Release is the version that a user of that broker would set in the client: "2.1.0".
 	Release string
 	// Needs is the oldest Kafka release that supports all of the profile's requests.
 	Needs []int
-	// Highest has the highest version of each API that it accepts.
+	// Highest maps each accepted API key to its highest version.
 	Highest map[int16]int16
-	// lowest has the lowest versions that are not zero.
+	// lowest maps API keys to their lowest version, unless that is zero.
 	lowest map[int16]int16
-	// resets says that it resets the connection of a newer ApiVersions request, in place of responding with an error.
+	// resets means that an ApiVersions request with an unsupported version gets a connection reset instead of an error.
 	resets bool
 	// lacksTopicIDs means that the metadata has no topic IDs, although the broker accepts requests that use them.
 	lacksTopicIDs bool
@@ -106,10 +106,10 @@ func (m *Imitation) Rejected() []string {
 	return slices.Clone(m.rejected)
 }
 
-// maxRejected bounds the list of a client that retries without a pause.
+// maxRejected bounds Imitation.rejected, in case a client retries without a pause.
 const maxRejected = 100
 
-// Edit is the editor of all requests. A broker closes the connection of a request that it cannot parse.
+// Edit is a framing.Editor for all requests. Like a broker, it closes the connection after an unsupported request.
 func (m *Imitation) Edit(frame []byte, _ func() bool) *framing.Outcome {
 	key, version := Header(frame)
 	highest, known := m.Highest[key]
@@ -141,7 +141,8 @@ func (m *Imitation) Edit(frame []byte, _ func() bool) *framing.Outcome {
 	return &framing.Outcome{HangUp: true}
 }
 
-// negotiate asks the real broker with version 0, and responds with the versions that both brokers have.
+// negotiate handles an ApiVersions request. It queries the real broker with version 0, and responds with the versions
+// that both the broker and the profile support.
 func (m *Imitation) negotiate(frame []byte, version int16, accepted bool) *framing.Outcome {
 	x := &exchange{request: kmsg.NewPtrApiVersionsRequest(), id: slices.Clone(frame[requestBytes-4 : requestBytes])}
 	return &framing.Outcome{Forward: x.placeholder(), Opposite: x.onResponse(func(frame []byte) kmsg.Response {

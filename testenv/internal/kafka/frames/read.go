@@ -29,8 +29,8 @@ type connection struct {
 	requests framing.Requests
 	// handshakes counts the SaslHandshake requests. A second one begins a reauthentication (KIP-368).
 	handshakes int
-	// After SaslHandshake v0, the tokens of SASL have a size but no header. awaitsToken says that the next frame of the
-	// client is the first of them.
+	// awaitsToken means that the client's next frame is the first SASL token after SaslHandshake v0. Such tokens have a
+	// size but no header.
 	awaitsToken bool
 	// inTokens says that the client's latest frame was such a token. The goroutines of both directions use it.
 	inTokens atomic.Bool

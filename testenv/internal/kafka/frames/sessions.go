@@ -12,7 +12,7 @@ import (
 // maxSessions bounds the memory for sessions that clients have abandoned. A broker keeps 1,000 by default.
 const maxSessions = 10_000
 
-// Sessions knows the partitions of fetch sessions (KIP-227), whose requests list only those that have changed.
+// Sessions tracks the partitions of fetch sessions (KIP-227), whose requests list only the changed partitions.
 type Sessions struct {
 	mu sync.Mutex
 	// Brokers draw the IDs at random, so one map serves a cluster.
@@ -21,7 +21,7 @@ type Sessions struct {
 
 type session map[sessionPartition]bool
 
-// sessionPartition has either the name of its topic or the ID, by the version of the request.
+// sessionPartition identifies a partition. The request's version decides whether topic or topicID is set.
 type sessionPartition struct {
 	topic     string
 	topicID   [16]byte
@@ -58,7 +58,6 @@ func (s *Sessions) observe(frame []byte, _ func() bool) *framing.Outcome {
 	})}
 }
 
-// store saves a session's partitions, or deletes the session if there are none.
 func (s *Sessions) store(id int32, partitions session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// maxSkipReasons bounds what a client that cycles through versions can put into a message.
+// maxSkipReasons bounds the reasons in [Skipped.String], in case a client cycles through versions.
 const maxSkipReasons = 4
 
 // Skipped counts, by reason, the requests into which an error could not be injected. The zero value is ready for use.
@@ -22,7 +22,7 @@ type Skipped struct {
 	counts map[string]int
 }
 
-// Editor is [Failure.Editor] for a topic, and counts the requests that it has to pass on.
+// Editor is like [Failure.Editor] for one topic, and counts the requests that it leaves unchanged.
 func (s *Skipped) Editor(f Failure, topic Topic, partition int) framing.Editor {
 	edit := f.editorOf(topic, partition)
 	return func(frame []byte, take func() bool) *framing.Outcome {
@@ -80,7 +80,7 @@ func (f Failure) whyNot(frame []byte) string {
 	return "this code needs " + f.precondition()
 }
 
-// precondition names the fields that [Failure.fits] asks for.
+// precondition describes what [Failure.fits] requires of a request.
 func (f Failure) precondition() string {
 	switch {
 	case f.Code == fencedLeaderEpoch || f.Code == unknownLeaderEpoch:

@@ -63,7 +63,8 @@ func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
 	})
 }
 
-// FormerAddress returns an editor of Metadata requests. Their response has the port that a broker had before it was replaced.
+// FormerAddress returns an editor of Metadata requests. The response lists broker id at its former port, as before the
+// broker was replaced.
 func FormerAddress(id, port int32) framing.Editor {
 	return func(frame []byte, take func() bool) *framing.Outcome {
 		return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
@@ -104,8 +105,8 @@ func OmitLeaderEpochs(frame []byte, take func() bool) *framing.Outcome {
 	})
 }
 
-// FormerCoordinator returns an editor of FindCoordinator requests. Their response names the broker that former returns
-// for the coordinator. That broker rejects the client's requests until the client asks again.
+// FormerCoordinator returns an editor of FindCoordinator requests. The response names former(coordinator) instead of
+// the real coordinator. That broker rejects the client's requests until the client repeats the lookup.
 func FormerCoordinator(former func(coordinator int32) (id, port int32)) framing.Editor {
 	return func(frame []byte, take func() bool) *framing.Outcome {
 		return editResponse(frame, take, func(response *kmsg.FindCoordinatorResponse) (changed bool) {

@@ -46,15 +46,16 @@ var remedies = map[string]kmsg.Key{
 	"KAFKA_STORAGE_ERROR": kmsg.Metadata, "INCONSISTENT_TOPIC_ID": kmsg.Metadata, "NOT_COORDINATOR": kmsg.FindCoordinator,
 }
 
-// rejoining has the errors that ask a member of a classic group to join again.
+// rejoining lists the errors that make a classic group's member rejoin.
 var rejoining = []string{"UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"}
 
-// prerequisites are the requests without a role that a producer or a consumer cannot do without.
+// prerequisites are the requests without a tally.Role that producers or consumers depend on.
 var prerequisites = []kmsg.Key{
 	kmsg.JoinGroup, kmsg.SyncGroup, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn,
 }
 
-// codeOf describes an error. isStale says that the request had a generation which the broker had already rejected.
+// codeOf classifies an error code. isStale means that the request had a generation that the broker had already
+// rejected.
 func codeOf(key kmsg.Key, number int16, isStale bool) tally.Code {
 	name, role := fmt.Sprint("error ", number), roles[key]
 	if known := kerr.TypedErrorForCode(number); known != nil && known.Code == number {
@@ -78,7 +79,8 @@ func codeOf(key kmsg.Key, number int16, isStale bool) tally.Code {
 	return code
 }
 
-// Tally is the [tally.Decoder] of Kafka. A response of a version that kmsg does not know has no outcome.
+// Tally is the [tally.Decoder] of Kafka. A response whose version kmsg does not know counts as neither success nor
+// failure.
 func Tally(c *tally.Conn) (up, down tally.Reader) {
 	requests, responses := protocol()
 	ask := func(frame []byte, f framing.Frame) {
@@ -146,7 +148,8 @@ func noteResponse(c *tally.Conn, key kmsg.Key, response kmsg.Response, isStale b
 	return codes
 }
 
-// noteProduce reads the header of each batch, which is never compressed. A message set from before Kafka 0.11 counts as one record.
+// noteProduce records a Produce request from its batch headers, which are never compressed. A message set from before
+// Kafka 0.11 counts as one record.
 func noteProduce(c *tally.Conn, request *kmsg.ProduceRequest) (confirm func(kmsg.Response)) {
 	records := map[string]int64{}
 	for name, p := range partitionsByName(request) {
@@ -171,8 +174,7 @@ func hasRecords(partition reflect.Value) bool {
 	return partition.FieldByName("RecordBatches").Len() > 0
 }
 
-// errorOf returns the code in a field of a part of a response, or zero. The error with which a client learns its
-// member ID does not count.
+// errorOf returns the error code in a field of a response's part, or zero. It ignores MEMBER_ID_REQUIRED.
 func errorOf(field string, part reflect.Value) int16 {
 	if part.Kind() != reflect.Struct { // Some messages list names.
 		return 0
@@ -192,8 +194,7 @@ func errorsOf(field string, parts []reflect.Value) (codes []int16) {
 	return codes
 }
 
-// partitionsByName returns the partitions of a message by their topics and numbers. A version has the name of a topic
-// or its ID.
+// partitionsByName returns a message's partitions, keyed by topic name or ID and partition number.
 func partitionsByName(message any) map[string]reflect.Value {
 	named := map[string]reflect.Value{}
 	for _, topic := range children("Topics", fieldsOf(message)) {
@@ -218,7 +219,7 @@ func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response
 	}
 }
 
-// maxAcquired bounds the work for a range of records that no broker would send.
+// maxAcquired bounds the records counted per acquired range. No broker sends that many.
 const maxAcquired = 10_000
 
 // noteShareRequest reads a ShareAcknowledge, or a ShareFetch, which can carry acknowledgements too (KIP-932).
@@ -259,7 +260,7 @@ func offsetsOf(batch reflect.Value) (first, last int64) {
 	return batch.FieldByName("FirstOffset").Int(), batch.FieldByName("LastOffset").Int()
 }
 
-// noteShareAcknowledgements reads batches, each of which has one type for all of its records, or one for each.
+// noteShareAcknowledgements records acknowledgement batches. A batch has a single acknowledge type, or one per record.
 func noteShareAcknowledgements(c *tally.Conn, source tally.Source, batches []reflect.Value) {
 	const release, renew = 2, 4
 	for _, batch := range batches {

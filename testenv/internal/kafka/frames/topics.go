@@ -15,7 +15,7 @@ type Topic struct {
 	Name string
 	// ID is zero if it is unknown.
 	ID [16]byte
-	// Sessions has the topics that incremental fetches leave out. It may be nil.
+	// Sessions supplies the topics that incremental fetches omit. It may be nil.
 	Sessions *Sessions
 }
 
@@ -31,7 +31,7 @@ func RespondsWithTopics(key int16) bool {
 	return response != nil && fieldsOf(response).FieldByName("Topics").IsValid()
 }
 
-// InRequest is the condition that a request lists the topic, or fetches it in a session.
+// InRequest reports whether a request lists the topic, or fetches it in a session.
 func (t Topic) InRequest(frame []byte, _ framing.Frame) bool {
 	request := Request(frame)
 	return request != nil && t.isRequested(request)
@@ -48,13 +48,12 @@ func (t Topic) isRequested(request kmsg.Request) bool {
 	return t.Name == "" || len(t.partsOf(request)) > 0
 }
 
-// InResponse is the condition that a response lists the topic.
+// InResponse reports whether a response lists the topic.
 func (t Topic) InResponse(frame []byte, f framing.Frame) bool {
 	response := decodeAlone(frame, f)
 	return response != nil && len(t.partsOf(response)) > 0
 }
 
-// partsOf returns the entries for the topic in a request or a response.
 func (t Topic) partsOf(message any) []reflect.Value {
 	top := fieldsOf(message)
 	return slices.DeleteFunc(children("Topics", append(children("Groups", top), top)...), func(entry reflect.Value) bool { return !t.is(entry) })

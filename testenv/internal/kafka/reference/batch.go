@@ -17,7 +17,8 @@ type Record struct {
 	Headers    []kmsg.Header
 	// Timestamp is in Unix milliseconds. Append gives a record without one the time of its batch.
 	Timestamp int64
-	// Codec and BatchSize are those of a batch that was read. They are zero in the formats before Kafka 0.11.
+	// Codec and BatchSize describe the batch that the record was read from. They are zero in the formats before Kafka
+	// 0.11.
 	Codec, BatchSize int
 	// Age is how far Append backdates a batch that begins with this record.
 	Age time.Duration
@@ -43,7 +44,7 @@ const (
 
 var errMalformed = errors.New("malformed record batch")
 
-// encodeBatch completes a batch that has its producer fields set.
+// encodeBatch encodes records as a batch with the producer fields of b.
 func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
 	now := time.Now().Add(-first(records).Age).UnixMilli()
 	b.Magic, b.PartitionLeaderEpoch, b.FirstTimestamp = 2, -1, cmp.Or(first(records).Timestamp, now)
@@ -68,7 +69,6 @@ func encodeMessages(records []Record) (set []byte) {
 	return set
 }
 
-// seal fills in the length and the checksum.
 func seal(data []byte, checksumAt int, polynomial uint32) []byte {
 	binary.BigEndian.PutUint32(data[prefixSize-4:], uint32(len(data)-prefixSize))
 	binary.BigEndian.PutUint32(data[checksumAt:], crc32.Checksum(data[checksumAt+4:], crc32.MakeTable(polynomial)))

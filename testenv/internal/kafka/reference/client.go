@@ -31,20 +31,19 @@ type Client struct {
 	Brokers func() map[int]string
 	// Legacy says that the brokers are older than 0.10, and lack ApiVersions.
 	Legacy bool
-	// Idempotent makes Append store records once. It needs the message format of Kafka 0.11.
+	// Idempotent makes Append store records exactly once. It needs the message format of Kafka 0.11.
 	Idempotent bool
 	// ID is the client ID. Empty means [ID].
 	ID string
 
-	mu   sync.Mutex
-	idle map[string][]*conn
-	// producers holds the idle producers.
+	mu        sync.Mutex
+	idle      map[string][]*conn
 	producers []producer
 	closed    bool
 	routes    sync.Map // from target to broker ID
 }
 
-// target is what a request is routed by. The zero value is any broker.
+// target identifies the broker that must receive a request. The zero value is any broker.
 type target struct {
 	role      role
 	name      string
@@ -159,7 +158,6 @@ func Admin[R kmsg.Response](ctx context.Context, c *Client, request kmsg.Request
 	return retry(ctx, c, target{role: controller}, request, check)
 }
 
-// first returns the only result of a request for one topic or partition, or the zero value.
 func first[T any](results []T) (result T) {
 	if len(results) > 0 {
 		return results[0]

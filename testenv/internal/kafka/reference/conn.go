@@ -18,7 +18,8 @@ import (
 
 const (
 	requestLimit = 10 * time.Second
-	// joinLimit is above the usual rebalance timeout, for which the coordinator may hold a response.
+	// joinLimit is the timeout of JoinGroup and SyncGroup. It exceeds the usual rebalance timeout, during which the
+	// coordinator may delay its response.
 	joinLimit = 90 * time.Second
 	maxBytes  = 64 << 20
 )
@@ -33,7 +34,7 @@ type conn struct {
 	net.Conn
 	clientID string
 	versions map[int16]int16
-	// negotiated says that versions has all requests that the broker knows.
+	// negotiated means that versions lists every API of the broker.
 	negotiated bool
 }
 

@@ -96,13 +96,14 @@ type Group struct {
 	Members, Topics []string
 	// Clients is the number of members that are not the harness's.
 	Clients int
-	// ServerSide says that the broker assigns the partitions (KIP-848). Only then are the other fields set.
+	// ServerSide means that the broker assigns the partitions (KIP-848). The fields below are set only then.
 	ServerSide bool
 	// Share says that it is a share group (KIP-932), which is ServerSide too.
 	Share bool
 	// Stable says that every member has confirmed its latest assignment.
 	Stable bool
-	// Owned is the number of partitions that the Clients own, except partitions that are being revoked.
+	// Owned is the number of partitions assigned to members other than the harness's, except partitions that are being
+	// revoked.
 	Owned int
 }
 
@@ -135,8 +136,8 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 // Old releases of kmsg lack the types of these requests.
 const consumerGroupDescribe, shareGroupDescribe, describeShareGroupOffsets = 69, 77, 90
 
-// askByName sends a request to a group's coordinator once. It reaches the fields of request and response by their
-// names, through JSON.
+// askByName sends a request to a group's coordinator once. It copies fields into the request and out of the response by
+// name, through JSON.
 func (c *Client) askByName(ctx context.Context, key int16, group string, fields, response any) error {
 	convert := func(from, to any) error {
 		text, err := json.Marshal(from)
@@ -152,7 +153,7 @@ func (c *Client) askByName(ctx context.Context, key int16, group string, fields,
 	return once(ctx, c, coordinatorOf(group), request, func(r kmsg.Response) error { return convert(r, response) })
 }
 
-// ShareStarts returns the offset in each partition below which a share group has settled all records, or -1.
+// ShareStarts returns a share group's start offset in each partition, below which all records are settled, or -1.
 func (c *Client) ShareStarts(ctx context.Context, group, topic string, partitions int) ([]int64, error) {
 	type fields = map[string]any
 	var response struct {

@@ -14,7 +14,7 @@ import (
 type Member struct {
 	Client                 *Client
 	Group, Topic, Assignor string
-	// Stalls lets the member stay the group leader, so that no rebalance finishes.
+	// Stalls lets the member remain the group leader. It computes no assignment, so no rebalance finishes.
 	Stalls bool
 	// ID is set by Join.
 	ID string
@@ -75,7 +75,7 @@ func (m *Member) Heartbeat(ctx context.Context) error {
 	return once(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.HeartbeatResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
 }
 
-// FindGeneration finds the generation of another client's member with the same ID. No response names it, so
+// FindGeneration sets the generation to that of the existing member with m.ID. No response reveals it, so
 // FindGeneration sends heartbeats with increasing generations, and returns the last result.
 func (m *Member) FindGeneration(ctx context.Context) error {
 	const maxGeneration = 1000

@@ -60,7 +60,7 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 type producer struct {
 	id    int64
 	epoch int16
-	// next has the next sequence number of each partition. It is negative where another producer has to take over.
+	// next holds each partition's next sequence number. A negative one means that another producer must take over.
 	next map[target]int32
 }
 
@@ -69,7 +69,7 @@ func lacksEarlierBatches(header kmsg.RecordBatch, err error) bool {
 	return header.FirstSequence > 0 && (errors.Is(err, kerr.OutOfOrderSequenceNumber) || errors.Is(err, kerr.UnknownProducerID))
 }
 
-// acquireProducer returns a producer for a partition that no other call uses.
+// acquireProducer takes an idle or new producer that can write to the partition.
 func (c *Client) acquireProducer(ctx context.Context, at target) (producer, error) {
 	c.mu.Lock()
 	if i := slices.IndexFunc(c.producers, func(p producer) bool { return p.next[at] >= 0 }); i >= 0 {

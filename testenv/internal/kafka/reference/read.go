@@ -14,7 +14,7 @@ import (
 // commitMarker is the key of the control record that commits a transaction.
 var commitMarker = []byte{0, 0, 0, 1}
 
-// log is a partition as far as it has been read.
+// log holds what has been read from a partition.
 type log struct {
 	next      int64
 	committed []Record
@@ -38,7 +38,6 @@ func (l *log) add(b batch) {
 	l.next = b.next
 }
 
-// drain passes the committed records to read, and forgets them.
 func (l *log) drain(read func(Record)) {
 	for _, r := range l.committed {
 		read(r)

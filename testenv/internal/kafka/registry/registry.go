@@ -18,7 +18,7 @@ import (
 // schema as compatible.
 type Registry struct {
 	*srfake.Registry
-	// URL is on loopback.
+	// URL is the registry's loopback address.
 	URL    string
 	server *http.Server
 	// descriptors maps the text of a Protobuf file to its serialized descriptor, in Base64.
@@ -66,7 +66,6 @@ func (g *Registry) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body) // It fails only if the client has gone.
 }
 
-// respond returns the response of srfake, with its fields if it is a JSON object.
 func (g *Registry) respond(r *http.Request) (response *httptest.ResponseRecorder, fields map[string]any) {
 	response = httptest.NewRecorder()
 	g.Handler().ServeHTTP(response, r)

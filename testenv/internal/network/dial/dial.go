@@ -32,7 +32,6 @@ func Within(ctx context.Context, address string, limit time.Duration) (net.Conn,
 // Authenticator performs the TLS and SASL handshakes on a new connection, and returns the connection to use afterwards.
 type Authenticator func(ctx context.Context, conn net.Conn) (net.Conn, error)
 
-// authenticators maps a link's address to its Authenticator, if the link needs one.
 var authenticators sync.Map
 
 // RequireAuthentication registers how the harness authenticates at the address of a link, until forget is called. The

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// claimLimit bounds how long a listener waits to learn whose connection it has accepted.
+// claimLimit bounds how long [Listener.IsOwn] waits for dials in progress.
 const claimLimit = time.Second
 
 var listeners sync.Map
 
-// Listener distinguishes the harness's connections to a local address from the connections of clients.
+// Listener distinguishes the harness's connections to a local address from those of clients.
 type Listener struct {
 	address string
 	// cookies identifies the harness's unconnected sockets. failures counts the failed dials of clients.

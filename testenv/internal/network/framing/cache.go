@@ -47,7 +47,7 @@ func (c *Cache) Use() (stop func()) {
 	return func() { c.responses.Store(nil) }
 }
 
-// Behind returns the inspector of one link. The cache sits between faults and the broker, so faults treat cached
+// Behind returns an inspector for one link that puts the cache between faults and the broker, so faults treat cached
 // responses like the broker's.
 func (c *Cache) Behind(faults link.Inspector) link.Inspector {
 	return func(conn link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {

@@ -10,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// connection is the state that both directions share.
 type connection struct {
 	link.Conn
 	rules *Rules
@@ -29,7 +28,7 @@ type direction struct {
 
 	opposite  *direction
 	followers []Follower
-	// replies wait for the end of the current frame.
+	// replies holds the [Outcome.Reply] bytes to send after the current frame.
 	replies []byte
 
 	// mu guards the remaining fields, because replies are sent from another goroutine.
@@ -110,7 +109,7 @@ func (d *direction) Pass(data []byte) {
 	flush()
 }
 
-// beginFrame applies the rules to a frame, or begins to collect it.
+// beginFrame applies the rules to a frame, or starts buffering it.
 func (d *direction) beginFrame(frame Frame, flush func()) {
 	d.left, d.frame, d.undecided = frame.Bytes, frame, d.conn.rules.inspects(frame, d.is)
 	if !d.undecided {
@@ -124,7 +123,7 @@ func (d *direction) beginFrame(frame Frame, flush func()) {
 	}
 }
 
-// endFrame edits a collected frame, and sends the replies that were waiting for it.
+// endFrame edits a buffered frame, and sends pending replies.
 func (d *direction) endFrame(flush func()) {
 	if d.whole != nil && (!d.undecided || d.decideOnWhole()) {
 		d.edit(d.frame.Type, d.whole)
@@ -133,7 +132,7 @@ func (d *direction) endFrame(flush func()) {
 	d.sendReplies(flush)
 }
 
-// decideOnWhole applies the rules to a collected frame, and reports whether it passes.
+// decideOnWhole applies the rules to a buffered frame, and reports whether to forward it.
 func (d *direction) decideOnWhole() bool {
 	d.dropping = false
 	if rule := d.conn.rules.decide(d.whole, d.frame, d.is); rule != nil {

@@ -24,7 +24,7 @@ type Outcome struct {
 	Reset bool
 	// HangUp is like Reset, but closes gracefully.
 	HangUp bool
-	// Undecided leaves the frame to later editors. Only Opposite and Following apply, and they may call take.
+	// Undecided passes the frame on to later editors. Only Opposite and Following apply, and they may call take.
 	Undecided bool
 }
 
@@ -52,10 +52,9 @@ func firstHalf(end Outcome) Action {
 	})
 }
 
-// resetPause lets the receiver read the last bytes, which a reset might discard.
+// resetPause is the wait before a reset, which might discard bytes that the receiver has not read.
 const resetPause = 50 * time.Millisecond
 
-// wantsWhole reports whether a frame must be buffered before it is forwarded.
 func (d *direction) wantsWhole(frameType int) bool {
 	d.conn.mu.Lock()
 	defer d.conn.mu.Unlock()

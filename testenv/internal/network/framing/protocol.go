@@ -20,7 +20,7 @@ const Types = 256
 // Unknown is the type of a frame that no rule can match, and that is not counted.
 const Unknown = -1
 
-// Any selects the frames of every known type, in a rule with an [Editor].
+// Any is a [Match.Type] that selects every known type. It works only in a rule with an [Editor].
 const Any = -2
 
 // Frame is the parsed header of a frame.
@@ -34,7 +34,7 @@ type Frame struct {
 	// Reauthenticates means that the frame belongs to a reauthentication of its connection.
 	Reauthenticates bool
 
-	// link carries the frame. It is nil unless [Rules.At] was given a link.
+	// link is the frame's link. It is nil unless [Rules.At] was given one.
 	link *link.Link
 }
 

@@ -44,7 +44,7 @@ type Match struct {
 // Condition receives a whole frame, which it must not modify, and its parsed header.
 type Condition func(whole []byte, f Frame) bool
 
-// inspects reports whether a frame has to be collected before the rules can decide on it.
+// inspects reports whether a rule's [Match.Where] needs the whole frame.
 func (r *Rules) inspects(f Frame, d link.Direction) bool {
 	return slices.ContainsFunc(*r.active.Load(), func(rule *Rule) bool {
 		return rule.match.Where != nil && rule.match.Type == f.Type && rule.match.Direction == d
@@ -163,7 +163,7 @@ func (r *Rules) Inspect(c link.Conn, nextUp, nextDown func([]byte)) (up, down li
 	return r.At(nil)(c, nextUp, nextDown)
 }
 
-// At returns [Rules.Inspect] for a link that [Match.Link] can select.
+// At is like [Rules.Inspect], but lets [Match.Link] select l.
 func (r *Rules) At(l *link.Link) link.Inspector {
 	return func(c link.Conn, nextUp, nextDown func([]byte)) (up, down link.Filter) {
 		shared := &connection{Conn: c, rules: r, link: l}
@@ -181,7 +181,7 @@ func (r *Rules) change(change func([]*Rule) []*Rule) {
 	r.active.Store(&next)
 }
 
-// decide counts a frame and returns the rule that acts on it, or nil. whole is nil unless the frame was collected.
+// decide counts a frame and returns the rule that acts on it, or nil. whole is nil unless the frame was buffered.
 func (r *Rules) decide(whole []byte, f Frame, d link.Direction) *Rule {
 	frameType := f.Type
 	if frameType < 0 || frameType >= Types {

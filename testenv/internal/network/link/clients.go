@@ -6,7 +6,7 @@ import "sync/atomic"
 type Clients struct {
 	// Connected is the number of connections that the link has accepted.
 	Connected int64
-	// Lost is how many of those a fault or the target refused or ended before the client closed them.
+	// Lost is how many of those connections a fault or the target refused or ended before the client closed them.
 	Lost int64
 	// Sent is the number of bytes that clients have sent.
 	Sent int64
@@ -18,7 +18,7 @@ type Clients struct {
 	FailedDials int64
 }
 
-// Plus returns the sums of both counts.
+// Plus returns the sum of each counter.
 func (c Clients) Plus(other Clients) Clients {
 	return Clients{
 		c.Connected + other.Connected, c.Lost + other.Lost, c.Sent + other.Sent,
@@ -36,7 +36,7 @@ type clientCounters struct {
 	exchanged, harmed                       moment
 }
 
-// harm increments a counter of harm to clients, and records the time.
+// harm adds n to a counter, and updates [Traffic.Harmed].
 func (c *clientCounters) harm(counter *atomic.Int64, n int) {
 	c.harmed.note()
 	counter.Add(int64(n))
@@ -57,7 +57,7 @@ func (l *Link) countersFor(own bool) *clientCounters {
 	return &l.clients
 }
 
-// countLoss counts the session as lost, once, unless the client has ended it first or is a node.
+// countLoss adds the session to [Clients.Lost] once, unless the client has closed it first or is a broker node.
 func (s *session) countLoss() {
 	if !s.up.ended.Load() && !s.counted.Swap(true) && !s.dialogue.ofNode.Load() {
 		s.clients.harm(&s.clients.lost, 1)

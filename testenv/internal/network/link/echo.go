@@ -55,7 +55,6 @@ func (l *Link) Echo(ctx context.Context, n int64) (time.Duration, error) {
 	return took, nil
 }
 
-// loop returns the two ends of a new connection.
 func loop(ctx context.Context, listener *net.TCPListener) (conn net.Conn, near *net.TCPConn, err error) {
 	conn, err = new(net.Dialer).DialContext(ctx, "tcp", listener.Addr().String())
 	if err != nil {
@@ -68,7 +67,6 @@ func loop(ctx context.Context, listener *net.TCPListener) (conn net.Conn, near *
 	return conn, near, nil
 }
 
-// blank is an endless source of arbitrary bytes.
 type blank struct{}
 
 func (blank) Read(b []byte) (int, error) { return len(b), nil }

@@ -63,7 +63,7 @@ type dialogue struct {
 	afterHello atomic.Int64
 }
 
-// noteRequest is called with the client's bytes, before any filter.
+// noteRequest updates the dialogue with the client's bytes, before any filter sees them.
 func (s *session) noteRequest(data []byte) {
 	d := &s.dialogue
 	if d.hasSent.Load() {
@@ -76,7 +76,7 @@ func (s *session) noteRequest(data []byte) {
 	d.hasSent.Store(true)
 }
 
-// noteDelivery is called before n bytes are written to either side.
+// noteDelivery updates [Traffic.Exchanged] before n bytes are written to either side.
 func (s *session) noteDelivery(direction Direction, n int) {
 	d := &s.dialogue
 	if direction == Down && d.hasSent.Load() {

@@ -13,12 +13,12 @@ import (
 const (
 	// followInterval is how often Follow checks the target.
 	followInterval = 25 * time.Millisecond
-	// relayPatience is how long a relay may take to close a connection that its target refused.
+	// relayPatience is how long a relay (see [Link.Relayed]) may take to close a connection that its target refused.
 	relayPatience = 100 * time.Millisecond
 )
 
-// host is the state of the machine that a link represents. It decides the outcome of a dial. Dials
-// that are refused or time out never reach the link, so its Counts omit them.
+// host is the simulated machine at a link's address, whose state decides the outcome of a dial. Dials that are refused
+// or time out never reach the link, so its Counts omit them.
 type host struct {
 	// mu is taken before the link's mutex. The atomic fields are written under it.
 	mu                sync.Mutex

@@ -44,8 +44,8 @@ type Link struct {
 	end    context.CancelFunc
 	worker sync.WaitGroup
 
-	// unsettled is set when the link resets or closes a connection. The next connection then calls settled, holding
-	// settlement.
+	// unsettled is set when the link resets or closes a connection. The next connection then locks settlement and calls
+	// settled.
 	unsettled  atomic.Bool
 	settlement sync.Mutex
 

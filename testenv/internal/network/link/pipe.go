@@ -16,7 +16,7 @@ const (
 	heldChunks = 1024
 )
 
-// buffers saves short connections a large allocation.
+// buffers avoids a large allocation per connection.
 var buffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
 // pipe is one direction of a session. It copies bytes directly until the link first has a delay or a throttle. From then
@@ -27,7 +27,7 @@ type pipe struct {
 	passed    *atomic.Int64
 	// lost is set once a part of the stream was dropped, ended once the source has ended.
 	lost, ended atomic.Bool
-	// The changed channels have a buffer of one, so that a notification never blocks, and a
+	// changedDelay and changedRate signal a new delay or throttle. With a buffer of one, a signal never blocks, and a
 	// change after the pipe last read the shape is never missed.
 	changedDelay chan struct{}
 	changedRate  chan struct{}
@@ -107,8 +107,8 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 	}
 }
 
-// leave closes a side of a session that the link has ended. As with any closed socket, a peer
-// that still sends gets a reset.
+// leave closes one side of a session that the link has ended. Like any closed socket, it resets a peer that still
+// sends.
 func (p *pipe) leave(source *net.TCPConn, unread int) {
 	if unread > 0 {
 		reset(source)
@@ -204,8 +204,7 @@ func (p *pipe) startChain(write func([]byte)) (send func([]byte), finish func())
 	return send, finish
 }
 
-// now returns the current delay and throttle. A session that is over has none, so that bytes held
-// back do not delay its end.
+// now returns the current delay and throttle. An ended session has none, so that delayed bytes do not keep it alive.
 func (p *pipe) now() shape {
 	if p.session.life.Err() != nil {
 		return shape{}

@@ -46,7 +46,7 @@ func newPort(listener *net.TCPListener, handle func(*net.TCPConn, bool)) *port {
 	return &port{socket: socket{listener: listener}, address: address, handle: handle, harness: harnessdial.Listen(address.String())}
 }
 
-// listenTCP avoids Multipath TCP, Go's default on Linux, whose sockets treat shutdown and listen differently.
+// listenTCP listens without Multipath TCP, Go's default on Linux, whose sockets treat shutdown and listen differently.
 func listenTCP(network string, ip net.IP, number int) (*net.TCPListener, error) {
 	var config net.ListenConfig
 	config.SetMultipathTCP(false)

@@ -71,14 +71,15 @@ func (p *port) enter(state portState) error {
 	return err
 }
 
-// listenAgain needs SO_REUSEADDR because earlier connections may still have the port.
+// listenAgain resumes listening. It sets SO_REUSEADDR because earlier connections may still use the port.
 func (s *socket) listenAgain(backlog int) error {
 	return s.control(func(fd int) error {
 		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Listen(fd, backlog))
 	})
 }
 
-// shrinkBuffers also lowers the segment size to Ethernet's, because Linux derives the client's send buffer from it.
+// shrinkBuffers shrinks the receive buffer. It also lowers the segment size to Ethernet's, because Linux derives the
+// client's send buffer from it.
 func (s *socket) shrinkBuffers() error {
 	return s.control(func(fd int) error {
 		return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, 8<<10), unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, 1460))

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 )
 
-// session is a client's connection and the matching connection to the target.
 type session struct {
 	link   *Link
 	client *net.TCPConn

@@ -2,8 +2,8 @@ package link
 
 import "context"
 
-// Settles is for a target that misbehaves if a client reconnects before the target has processed the end of the old
-// connection. After the link has reset or closed connections, new ones wait until settled returns. settled receives the
+// Settles makes new connections wait until settled returns, after the link has reset or closed connections. Some
+// targets misbehave if a client reconnects before they have processed the old connection's end. settled receives the
 // target's address, and a context that ends with the link.
 func (l *Link) Settles(settled func(ctx context.Context, address string)) {
 	l.mu.Lock()

@@ -29,7 +29,7 @@ func (l *Link) Shape() (delay time.Duration, bytesPerSecond int64) {
 	return s.delay, s.rate
 }
 
-// reshape never blocks, whatever the connections do: it only notifies them of the change.
+// reshape changes the delay or throttle. It only notifies the connections, so it never blocks.
 func (l *Link) reshape(change func(*shape)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -30,9 +30,9 @@ const (
 )
 
 const (
-	// maxFrames is how many frames of a type are decoded. Later ones are streamed, which is cheaper.
+	// maxFrames limits the decoded frames per type. Later ones are streamed, which is cheaper.
 	maxFrames = 256
-	// maxValues and maxValueBytes bound what a client can put into a report.
+	// maxValues and maxValueBytes bound the number and length of a property's values in a report.
 	maxValues, maxValueBytes = 32, 300
 )
 
@@ -79,7 +79,7 @@ func (c *Clients) Settings() (settings map[string]string) {
 	return settings
 }
 
-// sample hands the first requests of a type to read, and changes none of them.
+// sample passes the first maxFrames requests of a type to read, without changing them.
 func sample(rules *framing.Rules, frameType int, read func(frame []byte)) {
 	var rule atomic.Pointer[framing.Rule]
 	var frames atomic.Int64

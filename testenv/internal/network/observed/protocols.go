@@ -107,7 +107,6 @@ func (c *Clients) WatchRocketMQ(rules *framing.Rules) {
 	sample(rules, heartbeat, func(frame []byte) { c.Add(Library, rocketmqframes.Sender(frame)) })
 }
 
-// counter holds one broker's frame counts, and the names of the frame types.
 type counter struct {
 	rules *framing.Rules
 	names []string

@@ -43,7 +43,7 @@ func Tap(rules *framing.Rules, decode Decoder) (w *Wire, stop func()) {
 	})).Remove
 }
 
-// SetPart names the sender of the following requests, for example "producer".
+// SetPart names the kind of client that sends the following requests, for example "producer".
 func (w *Wire) SetPart(part string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -72,7 +72,6 @@ func (w *Wire) number(name string, n int64) { w.note(name, n, strconv.FormatInt(
 
 func (w *Wire) flag(name string, set bool) { w.note(name, 0, strconv.FormatBool(set)) }
 
-// enum records a number by its name, if it has one.
 func (w *Wire) enum(name string, n int64, names ...string) {
 	if n < 0 || n >= int64(len(names)) {
 		w.number(name, n)
@@ -81,7 +80,7 @@ func (w *Wire) enum(name string, n int64, names ...string) {
 	w.note(name, n, names[n])
 }
 
-// millis keeps two significant digits, because some clients derive a timeout from a deadline.
+// millis records a timeout, rounded up to two significant digits because some clients derive it from a deadline.
 func (w *Wire) millis(name string, n int64) {
 	unit := int64(1)
 	for n/unit >= 100 {

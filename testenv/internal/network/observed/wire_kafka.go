@@ -15,14 +15,14 @@ const (
 	AutoCreation = "Metadata allow_auto_topic_creation"
 )
 
-// kafkaRequests lists the requests that a round trip always needs. Heartbeat is omitted because it depends on timing.
+// kafkaRequests lists the requests that the workload always needs. Heartbeat is omitted because it depends on timing.
 var kafkaRequests = map[int16]string{
 	0: "Produce", 1: "Fetch", 2: "ListOffsets", 3: "Metadata", 8: "OffsetCommit", 9: "OffsetFetch", 10: "FindCoordinator",
 	11: "JoinGroup", 13: "LeaveGroup", 14: "SyncGroup", 17: "SaslHandshake", 18: "ApiVersions", 22: "InitProducerId",
 	24: "AddPartitionsToTxn", 26: "EndTxn", 36: "SaslAuthenticate", 68: "ConsumerGroupHeartbeat",
 }
 
-// Kafka is the [Decoder] of Kafka's requests. Fields have their names in the protocol guide.
+// Kafka is the [Decoder] of Kafka's requests. Field names follow the protocol guide.
 func Kafka(w *Wire, frame []byte) {
 	key, version := frames.Header(frame)
 	name, needed := kafkaRequests[key]

@@ -5,7 +5,7 @@ import "github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 // pulsarField is an integer, enum or bool field of a command in PulsarApi.proto.
 type pulsarField struct {
 	name string
-	// path leads through nested messages.
+	// path lists the field numbers, outermost first.
 	path []wire.Field
 	// absent is the default value, and values holds the names of an enum or a bool.
 	absent int64

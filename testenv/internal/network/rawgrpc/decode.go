@@ -17,11 +17,10 @@ import (
 const (
 	// frameHeaderBytes precede each frame of HTTP/2, and messageHeaderBytes each message of gRPC.
 	frameHeaderBytes, messageHeaderBytes = 9, 5
-	// maxCallBytes bounds what is kept of each direction of a call, and maxTableBytes the table of header fields.
+	// maxCallBytes bounds the buffered bytes per call and direction, and maxTableBytes the HPACK table.
 	maxCallBytes, maxTableBytes = 1 << 22, 1 << 20
 )
 
-// decoder passively observes the calls of one connection.
 type decoder struct {
 	conn *tally.Conn
 	// stream is the method whose calls never end, and streams has the IDs of those calls. Each of their messages counts as a request.

@@ -275,7 +275,6 @@ func (r *Rule) apply(client grpc.ServerStream, call *Call, proceed func() error)
 	return call.answer(client)
 }
 
-// through forwards messages in both directions, as they arrive.
 func (r *Relay) through(ctx context.Context, method string, call *Call, client grpc.ServerStream) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // cancels the call to the server
@@ -301,7 +300,6 @@ func (r *Relay) through(ctx context.Context, method string, call *Call, client g
 	}
 }
 
-// upstream forwards the client's messages after the first one.
 func upstream(client grpc.ServerStream, server grpc.ClientStream) {
 	for {
 		var message []byte

@@ -35,11 +35,11 @@ type Rule struct {
 	Times int
 	// Unmade prevents the call from being forwarded to the server.
 	Unmade bool
-	// Rewrite changes the request on its way to the server. It applies to each matching call, in addition to a rule for
-	// the response. Matches sees the call without responses.
+	// Rewrite changes each matching request before it is forwarded. Another rule may still change the response. Matches
+	// sees the call without responses.
 	Rewrite func(request []byte) []byte
 
-	// Action replaces the four fields below. With Unmade, it also applies to the start of a stream.
+	// Action overrides the four fields below. With Unmade, it also applies when a stream opens.
 	Action Action
 	// Swallow drops the response: the client waits until its deadline.
 	Swallow bool

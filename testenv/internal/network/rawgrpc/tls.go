@@ -35,7 +35,7 @@ func (l tlsOrPlain) Accept() (net.Conn, error) {
 	})}, nil
 }
 
-// undecided detects TLS on its first Read or Write, so that Accept never waits for a client.
+// undecided is a connection that detects TLS on its first Read or Write, so that Accept never waits for a client.
 type undecided struct {
 	net.Conn
 	decide func() (net.Conn, error)

@@ -38,8 +38,8 @@ type kafkaConn struct {
 	requests framing.Requests
 }
 
-// noteRequest may also receive a raw SASL token, which follows SaslHandshake v0. No response matches its supposed
-// correlation ID.
+// noteRequest records a request's header. It may also receive a raw SASL token after SaslHandshake v0, whose supposed
+// correlation ID matches no response.
 func (k *kafkaConn) noteRequest(header []byte) Func {
 	if len(header) == requestHeader {
 		r := kbin.Reader{Src: header[framing.SizeBytes:]}
@@ -88,7 +88,7 @@ type walker struct {
 	flexible bool
 	route    KafkaRoute
 
-	// The result is rewritten followed by kept, the remainder of the message.
+	// rewritten is the output so far, and kept the message's uncopied remainder.
 	rewritten, kept []byte
 }
 

@@ -28,7 +28,7 @@ var kafkaLayouts = map[int16]kafkaLayout{
 	79: {newest: 2, walk: (*walker).shareAcknowledge},
 }
 
-// apiVersions lowers the newest version of each API to that of its layout.
+// apiVersions caps each API's maximum version at kafkaLayout.newest.
 func (w *walker) apiVersions() {
 	if errorCode := w.Int16(); errorCode != 0 {
 		return // The client retries with another version.

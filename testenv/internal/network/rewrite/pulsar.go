@@ -59,7 +59,6 @@ func AttachedPulsar(usesTLS bool, route func(advertised string) (link string)) F
 	})
 }
 
-// mapURLs returns the content of a command with change applied to the host:port of each broker.
 func mapURLs(kind protowire.Number, content []byte, change func(address string) string) []byte {
 	return mapFields(content, func(field protowire.Number, url []byte) []byte {
 		scheme, address, isURL := strings.Cut(string(url), "://")

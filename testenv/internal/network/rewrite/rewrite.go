@@ -38,15 +38,14 @@ var buffers = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
 type filter struct {
 	next link.Filter
-	// choose returns the rewrite of a frame, given its first header bytes, or all of a shorter frame.
-	// With nil, the frame passes as its bytes arrive.
+	// choose returns the Func for a frame, given its first f.header bytes or all of a shorter frame. If it returns nil,
+	// the frame is streamed unchanged.
 	choose func(header []byte) Func
 	header int
 
 	// rewrite applies to the current frame, and left counts the frame's bytes not yet forwarded.
 	rewrite Func
 	left    int
-	// partial is the beginning of a frame, or nil.
 	partial *bytes.Buffer
 }
 

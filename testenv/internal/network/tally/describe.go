@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Describe returns a description of the error response that is relevant to a failure, or "". If the client has stalled,
-// pass [Other]: the error must then still occur, or be the last response to its kind of request. For wrong data, pass
-// the role of the requests that carry the data, to get their latest error.
+// Describe describes the error response that is relevant to a failure, or returns "". For a stalled client, pass
+// [Other]: the error must then still occur, or be the last response to its kind of request. For wrong data, pass the
+// role of the requests that carry the data, to get their latest error.
 func (r Reading) Describe(w Window, role Role) string {
 	errs := slices.DeleteFunc(slices.Clone(r.Errors), func(e Errors) bool {
 		bears := e.Kind.Role == role

@@ -6,13 +6,13 @@ import (
 )
 
 const (
-	// Pause is more than the time between two heartbeats, fetches or retries of a running client.
+	// Pause exceeds the interval between a running client's heartbeats, fetches or retries.
 	Pause = 6 * time.Second
 	// responseLimit exceeds a healthy broker's response time, except for long polls.
 	responseLimit = 10 * time.Second
-	// heartbeatLimit is more than any client waits between two heartbeats.
+	// heartbeatLimit exceeds any client's heartbeat interval.
 	heartbeatLimit = 65 * time.Second
-	// settleFor is how long an acknowledgement takes to be safe from a fault of the network.
+	// settleFor is how long an acknowledgement takes to be safe from a network fault.
 	settleFor = time.Second
 	// manyErrors is how many errors it takes to count as recurring while other requests of their kind succeed.
 	manyErrors = 5
@@ -20,7 +20,7 @@ const (
 
 // Window holds the times of a test's faults, and the current time. Without a fault, Began and Ended are zero.
 type Window struct {
-	// Began is when the first fault began. Ended is when the client's time to recover from the latest fault began.
+	// Began is when the first fault began. Ended is when the recovery budget after the latest fault started.
 	Began, Ended, Now time.Time
 }
 
@@ -94,7 +94,7 @@ func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broke
 	return worst, broken
 }
 
-// isHeldAfter reports whether the client has asked again since these errors, and waits for a response.
+// isHeldAfter reports whether a request sent after these errors awaits its response.
 func (e Entry) isHeldAfter(errs Errors) bool {
 	return !e.Unanswered.IsZero() && e.Asked.After(errs.Latest().At)
 }

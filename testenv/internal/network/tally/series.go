@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// resolution bounds the length of a series, whatever the rate of its events.
+// resolution is the interval to which a series' marks are thinned, so that its length does not depend on the rate of
+// events.
 const resolution = 100 * time.Millisecond
 
 // Mark is the value that a count has reached at a time.
@@ -50,7 +51,8 @@ func (s Series) Since(t time.Time) (later Series) {
 	return later
 }
 
-// continuesAt reports whether the next event is not yet overdue at a time. A back-off may double the longest pause.
+// continuesAt reports whether the events still recur at now: the latest is no older than slack plus twice the longest
+// pause, which a back-off may double.
 func (s Series) continuesAt(now time.Time, slack time.Duration) bool {
 	var pause time.Duration
 	for i := 1; i < len(s); i++ {

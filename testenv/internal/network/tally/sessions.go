@@ -10,7 +10,7 @@ func (c *Conn) Confirm(messages int64) {
 	c.update(func(t *Tally, _ time.Time) { t.summary.Confirmed += messages })
 }
 
-// Sequence notes a send with the sequence number by which the broker can recognize a retry.
+// Sequence records a send's sequence number, and counts its messages in [Reading.Resent] if it is a retry.
 func (c *Conn) Sequence(producer string, number, messages int64) {
 	c.update(func(t *Tally, _ time.Time) {
 		if t.sequences == nil || len(t.sequences) > maxKeys {

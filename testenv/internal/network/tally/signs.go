@@ -30,8 +30,8 @@ func (r Reading) lasting(w Window) []Errors {
 	return slices.DeleteFunc(slices.Clone(r.Errors), func(e Errors) bool { return e.isRoutine(w) || !r.stillOccurs(e, w) })
 }
 
-// isNeglected reports whether the client fails to send the [Code.Remedy] of a lasting error. A remedy sent only during
-// the first half of the errors does not count.
+// isNeglected reports whether the client fails to send the [Code.Remedy] of a recurring error. A remedy sent only
+// during the first half of the errors does not count.
 func (r Reading) isNeglected(e Errors, w Window) bool {
 	if e.Code.Stale || e.Code.Remedy == "" {
 		return e.Code.Stale
@@ -40,7 +40,8 @@ func (r Reading) isNeglected(e Errors, w Window) bool {
 	return remedy.Unanswered.IsZero() && remedy.Asked.Before(first.Add(e.Latest().At.Sub(first)/2))
 }
 
-// disabling returns the error that has left the client without service, because it has not sent the remedy since the fault.
+// disabling returns a [Code.Disables] error that has left the client without service, because the client has not sent
+// its remedy since the fault.
 func (r Reading) disabling(w Window) (_ Errors, found bool) {
 	for _, e := range r.Errors {
 		worked := r.named(e.Kind.Name).Succeeded
@@ -53,7 +54,8 @@ func (r Reading) disabling(w Window) (_ Errors, found bool) {
 	return Errors{}, false
 }
 
-// Neglect describes a recurring error whose [Code.Remedy] the client does not send, as a clause, or returns "".
+// Neglect describes a recurring error whose [Code.Remedy] the client does not send, as a clause for a failure message,
+// or returns "".
 func (r Reading) Neglect(w Window) string {
 	if e, found := r.disabling(w); found {
 		return fmt.Sprintf("%s has got %s, and it does not send %s", e.Kind.Name, e.Code.Name, e.Code.Remedy)
@@ -84,8 +86,9 @@ func (r Reading) Rejection(w Window) string {
 	return ""
 }
 
-// FinalRejection returns the request whose last attempt after the latest fault has got a final error, and a clause that
-// says so. Both are empty if there is none. The partitions of a topic make their attempts at about the same time.
+// FinalRejection returns the request whose last attempt after the latest fault got a [Code.Final] error, and a clause
+// that says so. Both are empty if there is none. A success shortly after the error does not count, because a topic's
+// partitions make their attempts at about the same time.
 func (r Reading) FinalRejection(w Window) (request, clause string) {
 	for _, e := range r.Errors {
 		at := e.Latest().At
@@ -102,8 +105,8 @@ func (r Reading) HasSucceeded(request string, since time.Time) bool {
 	return r.named(request).Succeeded.After(since)
 }
 
-// Silence returns the request that has had no response since the latest fault, as a clause, or "". Sends do not
-// count, because Pulsar ignores those of a producer that it has closed, and neither do polls.
+// Silence describes a request that has had no response since the latest fault, or returns "". It ignores polls. It also
+// ignores sends, because Pulsar drops those of a producer that it has closed.
 func (r Reading) Silence(w Window) string {
 	for _, e := range r.Entries {
 		isLate := e.Unanswered.After(Later(w.Ended, e.Succeeded)) && w.Now.Sub(e.Unanswered) > responseLimit
@@ -114,8 +117,8 @@ func (r Reading) Silence(w Window) string {
 	return ""
 }
 
-// Replay returns a clause if the broker has delivered messages that were acknowledged before any fault, although the
-// client has not asked for them again. Otherwise it returns "".
+// Replay describes the redelivery of messages that were acknowledged before any fault, if the client has not asked for
+// them again. Otherwise it returns "".
 func (r Reading) Replay(w Window) string {
 	calmUntil := w.Began
 	if calmUntil.IsZero() {
@@ -127,7 +130,8 @@ func (r Reading) Replay(w Window) string {
 	return fmt.Sprintf("it has delivered acknowledged messages again (%d), and the client has not asked for them", r.Replays)
 }
 
-// Seek returns a clause if a seek of the client has brought acknowledged messages back since the first fault began, or "".
+// Seek describes a seek by the client, since the first fault began, that has caused acknowledged messages to be
+// redelivered. Otherwise it returns "".
 func (r Reading) Seek(w Window) string {
 	if r.SoughtReplays == 0 || !r.Sought.After(w.Began) {
 		return ""

@@ -21,8 +21,8 @@ type Source struct {
 // Stream counts a source's deliveries and acknowledgements over time.
 type Stream struct {
 	Source
-	// Delivered counts messages. Acknowledged has the value of that count at each acknowledgement, or for a Kafka
-	// consumer group the sum of its committed offsets.
+	// Delivered counts the delivered messages. Acknowledged records Delivered's count at each acknowledgement or, for a
+	// Kafka consumer group, the sum of its committed offsets.
 	Delivered, Acknowledged Series
 }
 
@@ -44,12 +44,11 @@ type Message struct {
 
 type stream struct {
 	Stream
-	// open and acknowledged have the messages by their IDs.
+	// open and acknowledged map IDs to messages.
 	open, acknowledged map[int64]Message
-	// asked and committed have the highest offset of each partition that was sent, and that was confirmed.
+	// asked and committed hold each partition's highest requested and confirmed commit offset.
 	asked, committed map[string]int64
-	// highest is the highest ID that was delivered.
-	highest int64
+	highest          int64
 }
 
 func (t *Tally) stream(source Source) *stream {
@@ -127,7 +126,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			t.noteReplay(earlier, now)
 			return
 		}
-		// Only the IDs of a broker that hides nothing are positions.
+		// IDs are ordered positions only on brokers without a redelivery timer.
 		if _, again := s.open[id]; !again && hidden == 0 && id < s.highest && !t.summary.Forgets {
 			t.summary.Overtaken++
 		}
@@ -156,8 +155,8 @@ func (t *Tally) noteReplay(m Message, now time.Time) {
 	}
 }
 
-// Acknowledge notes an acknowledgement of the messages from one ID to another. The range is empty for one that settles
-// no message, such as that of a part of a batch.
+// Acknowledge records an acknowledgement of the IDs first to last. The range is empty if no message is settled, as when
+// only a part of a batch is acknowledged.
 func (c *Conn) Acknowledge(source Source, first, last int64) {
 	c.update(func(t *Tally, now time.Time) {
 		s := t.stream(source)
@@ -202,7 +201,7 @@ func (c *Conn) MovePosition() {
 
 func (t *Tally) noteRewind(now time.Time) { t.summary.Rewound = cmp.Or(t.summary.Rewound, now) }
 
-// Commit notes a request with a group's offset of a partition. confirm is for its successful response.
+// Commit records a request to commit a group's offset of a partition. Call confirm if the request succeeds.
 func (c *Conn) Commit(source Source, partition string, offset int64) (confirm func()) {
 	c.update(func(t *Tally, now time.Time) {
 		s := t.stream(source)

@@ -33,7 +33,7 @@ type Kind struct {
 	Role Role
 	// Waits means that the broker may hold the response until another event, as it does for a join.
 	Waits bool
-	// Dispatched says that the broker chooses the messages of a poll, whereas a fetch names their offset.
+	// Dispatched means that the broker chooses a poll's messages, whereas a fetch names their offset.
 	Dispatched bool
 }
 
@@ -72,7 +72,7 @@ type Errors struct {
 type Reading struct {
 	Entries []Entry
 	Errors  []Errors
-	// Sends counts the requests with messages.
+	// Sends counts the requests that produce messages.
 	Sends Series
 	// Began is the time of the first request, and Delivered that of the latest response with messages.
 	Began, Delivered time.Time
@@ -85,14 +85,14 @@ type Reading struct {
 	// Sought is the time of the latest seek, and SoughtReplays counts the replays that have followed a seek.
 	Sought        time.Time
 	SoughtReplays int
-	// Overtaken counts the messages that have come for the first time after a later one of their partition.
+	// Overtaken counts the messages first delivered after a later message of their partition.
 	Overtaken int
 	// Confirmed counts the messages whose sends the broker has confirmed, and Resent those that were sent again with
 	// their sequence numbers.
 	Confirmed, Resent int64
-	// Unreadable says that a client has had a connection that the links could not read.
+	// Unreadable means that a client's connection could not be decoded.
 	Unreadable bool
-	// Forgets says that there were too many messages to remember each.
+	// Forgets means that some messages were not stored, to bound memory.
 	Forgets bool
 }
 
@@ -107,7 +107,7 @@ type Tally struct {
 	streams map[Source]*stream
 	// remembered is the size of the messages in the streams.
 	remembered int
-	// sequences has the highest sequence number of each producer, and revoked the generations that are over.
+	// sequences holds each producer's highest sequence number, and revoked the rejected generations.
 	sequences map[string]int64
 	revoked   map[string]bool
 }
@@ -134,7 +134,7 @@ func (t *Tally) Read() Reading {
 	return r
 }
 
-// Sent returns how many requests with messages the clients have sent. A nil tally has counted none.
+// Sent returns how many requests with messages the clients have sent, or zero if t is nil.
 func (t *Tally) Sent() int64 {
 	if t == nil {
 		return 0

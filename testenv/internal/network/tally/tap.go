@@ -100,7 +100,7 @@ func (s *side) decode(data []byte) {
 	}
 }
 
-// Conn is where a [Decoder] notes what it has read on one connection.
+// Conn records what a [Decoder] has read on one connection.
 type Conn struct {
 	tally *Tally
 	link  link.Conn
@@ -117,8 +117,7 @@ type request struct {
 	respond func(response []byte)
 }
 
-// update changes the tally, unless the connection has turned out to be a broker node's, or leads nowhere (see
-// [link.Conn.IsOfClient]).
+// update changes the tally, unless the connection belongs to a broker node or is silenced (see [link.Conn.IsOfClient]).
 func (c *Conn) update(change func(t *Tally, now time.Time)) {
 	if c.tally != nil && c.link.IsOfClient() {
 		c.tally.mu.Lock()
@@ -127,7 +126,7 @@ func (c *Conn) update(change func(t *Tally, now time.Time)) {
 	}
 }
 
-// Ask notes a request whose response needs no correlation ID.
+// Ask records a request without tracking its response by ID.
 func (c *Conn) Ask(kind Kind) { c.update(func(t *Tally, now time.Time) { t.noteRequest(kind, now) }) }
 
 // Tell notes a request that gets no response, and so counts as a success.

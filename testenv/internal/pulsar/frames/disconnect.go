@@ -15,13 +15,13 @@ const keepAlive = 30 * time.Second
 // noBroker is an address at which nothing can listen.
 const noBroker = "127.0.0.1:0"
 
-// toLostBroker names the next owner of a topic (PIP-307), which has failed since.
+// toLostBroker holds the CLOSE fields that send a client to a topic's next owner (PIP-307), here an unreachable one.
 var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).WithText(wire.CloseAssignedTLSURL, "pulsar+ssl://"+noBroker)
 
-// role has the commands of producers or of consumers.
+// role lists the command types of producers or of consumers.
 type role struct {
 	registers, registered, closes int
-	// id is the field of registers with the producer or consumer ID.
+	// id is the field that holds the producer or consumer ID in the registers command.
 	id       wire.Field
 	sends    []int
 	receives int
@@ -82,11 +82,11 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 	return &framing.Outcome{Forward: closing(request, nil), Following: up, Opposite: down}
 }
 
-// corruptionLimit ends the corruption for a client that fails the message and does not resend it.
+// corruptionLimit bounds corrupt, in case a client fails the message instead of resending it.
 const corruptionLimit = 5 * time.Second
 
-// corrupt damages a SEND, so that the broker rejects it, and the producer's later SENDs until it resends. Otherwise
-// those in flight would overtake the rejected one, whatever the client does.
+// corrupt invalidates the checksum of a SEND, so that the broker rejects it. It also corrupts the producer's later
+// SENDs until the resend, or those in flight would overtake the rejected one, whatever the client does.
 func corrupt(c wire.Command) *framing.Outcome {
 	if !wire.HasChecksum(c.Entry) {
 		return nil

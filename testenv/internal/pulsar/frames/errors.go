@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// serverErrors has the names of ServerError in PulsarApi.proto, by their values.
+// serverErrors lists the names of ServerError in PulsarApi.proto, by value.
 var serverErrors = strings.Fields(`UnknownError MetadataError PersistenceError AuthenticationError AuthorizationError ConsumerBusy
 	ServiceNotReady ProducerBlockedQuotaExceededError ProducerBlockedQuotaExceededException ChecksumError UnsupportedVersionError
 	TopicNotFound SubscriptionNotFound ConsumerNotFound TooManyRequests TopicTerminatedError ProducerBusy InvalidTopicName
@@ -41,8 +41,8 @@ var failures = []struct {
 	{"MESSAGE", true, []string{"CLOSE_CONSUMER"}},
 }
 
-// rare has the errors of clients' commands that the sweep leaves out: a timeout while a topic is loaded, and a failed
-// lookup of its partitions in Pulsar 4.
+// rare lists errors of client commands that the sweep over error codes omits: a timeout while a topic is loaded, and a
+// failed lookup of its partitions in Pulsar 4.
 var rare = map[string][]string{"PRODUCER": {"UnknownError"}, "SUBSCRIBE": {"UnknownError"}, "PARTITIONED_METADATA": {"MetadataError"}}
 
 // AllCodes returns the codes that [Fail] accepts for a command.
@@ -113,7 +113,7 @@ func fail(code, topic string) framing.Action {
 	})
 }
 
-// outcome fails a command with a code. It returns nil if the command cannot get that error.
+// outcome fails a command with a code, or returns nil if the command cannot get that error.
 func outcome(c wire.Command, code string) *framing.Outcome {
 	switch {
 	case code == "ProducerFenced" && c.Uint(wire.ProducerAccessMode) == 0: // A broker fences only exclusive producers.

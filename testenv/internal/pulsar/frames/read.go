@@ -13,7 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// headerBytes are the two sizes that a frame begins with.
 const headerBytes = framing.SizeBytes + 4
 
 const typeField = 1
@@ -39,8 +38,8 @@ func read(b []byte) (framing.Frame, error) {
 	return framing.Frame{Type: commandType, Bytes: whole}, err
 }
 
-// typeOf returns the type of a command, of which there may be only the first bytes. Encoders write the
-// type first, though protobuf does not ask them to.
+// typeOf returns the type of a possibly incomplete command. Encoders write the type first, although protobuf does not
+// require it.
 func typeOf(command []byte, complete bool) (int, error) {
 	for len(command) > 0 {
 		number, kind, n := protowire.ConsumeTag(command)
@@ -67,7 +66,6 @@ func typeOf(command []byte, complete bool) (int, error) {
 	return 0, broken(0, complete)
 }
 
-// broken returns why a command cannot be read: it is incomplete, or invalid.
 func broken(code int, complete bool) error {
 	if !complete && (code == 0 || errors.Is(protowire.ParseError(code), io.ErrUnexpectedEOF)) {
 		return framing.ErrIncomplete
@@ -80,7 +78,7 @@ type Topics struct{ seen sync.Map }
 
 type named struct{ command, topic string }
 
-// Watch adds the rules that record them. They change no frame.
+// Watch adds rules that record the topics without changing frames.
 func (t *Topics) Watch(r *framing.Rules) {
 	for command, number := range types {
 		if !NamesTopic(command) {
@@ -95,7 +93,7 @@ func (t *Topics) Watch(r *framing.Rules) {
 	}
 }
 
-// Of returns the sorted topics of a type of command.
+// Of returns the sorted topics that commands of a type have named.
 func (t *Topics) Of(command string) (topics []string) {
 	for key := range t.seen.Range {
 		if n := key.(named); n.command == command {

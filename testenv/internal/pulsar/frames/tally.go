@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// requestIDs has the field with the request ID of each command that gets a response with that ID.
+// requestIDs maps each command to the field of the request ID that its response repeats.
 var requestIDs = map[string]wire.Field{
 	"SUBSCRIBE": 5, "PRODUCER": 3, "PARTITIONED_METADATA": 2, "LOOKUP": 2, "SEEK": 2, "UNSUBSCRIBE": 2, "GET_LAST_MESSAGE_ID": 2,
 	"CLOSE_PRODUCER": 2, "CLOSE_CONSUMER": 2, "ACK": 8,
@@ -32,9 +32,9 @@ func kindOf(command string) tally.Kind { return tally.Kind{Name: command, Role: 
 
 type counter struct {
 	*tally.Conn
-	// consumers has the subscription of each consumer ID. A reader has none.
+	// consumers maps consumer IDs to subscriptions. Readers are omitted.
 	consumers map[uint64]subscription
-	// producers has the topic of each producer ID, and sends the number of messages in each send without a receipt.
+	// producers maps producer IDs to topics. sends holds the message count of each SEND that awaits its receipt.
 	producers map[uint64]string
 	sends     map[[2]uint64]int64
 }
@@ -178,7 +178,7 @@ func (c counter) noteResponse(name string, command wire.Command, frame []byte) {
 var final = strings.Fields(`AuthorizationError ConsumerBusy ProducerBusy ProducerFenced TopicNotFound SubscriptionNotFound
 	TopicTerminatedError IncompatibleSchema ConsumerAssignError InvalidTxnStatus NotAllowedError TransactionConflict TransactionNotFound`)
 
-// codeOf needs the text because ServiceNotReady has several meanings, of which only one asks for another lookup.
+// codeOf classifies an error. It needs the text because only one of ServiceNotReady's meanings asks for another lookup.
 func codeOf(number uint64, text string) tally.Code {
 	name := fmt.Sprint("error ", number)
 	if number < uint64(len(serverErrors)) {

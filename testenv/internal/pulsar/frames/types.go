@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// types are those of BaseCommand in PulsarApi.proto, as of Pulsar 4.2.
+// types lists BaseCommand's types in PulsarApi.proto, as of Pulsar 4.2.
 var types = map[string]int{
 	"CONNECT":                           2,
 	"CONNECTED":                         3,

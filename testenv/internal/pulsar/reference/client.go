@@ -1,5 +1,6 @@
 // Package reference is a minimal Pulsar client that appends to topics and reads them. It shares no code
-// with any client under test, so its results can assign blame. It runs no goroutines.
+// Package reference is a minimal Pulsar client that appends to topics and reads them. It shares no code with any client
+// under test, so it can show whether that client or the broker caused a failure. It runs no goroutines.
 package reference
 
 import (
@@ -13,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// retryLimit is how long after its start a call may begin another attempt.
+// retryLimit is how long a call keeps starting new attempts.
 const retryLimit = 30 * time.Second
 
 // Client is a Pulsar client that is safe for concurrent use. Its methods take a topic without partitions, or one
@@ -74,7 +75,7 @@ func (c *Client) register(ctx context.Context, p *producer, topic string) (err e
 	return err
 }
 
-// send returns the entries that have no receipt.
+// send sends entries, and returns those without a receipt.
 func (p *producer) send(ctx context.Context, entries []wire.Entry) ([]wire.Entry, error) {
 	var frames []byte
 	for _, e := range entries {
@@ -101,7 +102,7 @@ func (p *producer) disconnect() {
 	}
 }
 
-// Disconnect closes all connections, after the attempts that use them. A later call reconnects.
+// Disconnect closes the producers' connections, once their current attempts have ended. A later call reconnects.
 func (c *Client) Disconnect() {
 	for _, stored := range c.producers.Range {
 		idle := stored.(chan *producer)

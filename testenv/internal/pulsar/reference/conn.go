@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// silenceLimit ends a connection on which an awaited frame does not arrive.
+	// silenceLimit bounds the wait for a frame.
 	silenceLimit = 20 * time.Second
 	maxRedirects = 8
 )
@@ -95,7 +95,6 @@ func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
 	return nil, errors.New("look up: too many redirects")
 }
 
-// bound limits the next read or write by silenceLimit and by the context.
 func (c *conn) bound(ctx context.Context) (release func() bool) {
 	_ = c.SetDeadline(time.Now().Add(silenceLimit)) // only a closed connection fails, as its I/O will
 	return context.AfterFunc(ctx, func() { c.Close() })
@@ -122,7 +121,6 @@ func (c *conn) call(ctx context.Context, request wire.Command, response int) (wi
 	return c.await(ctx, response)
 }
 
-// await returns the next command of one of these types, or the error that the broker sends instead.
 func (c *conn) await(ctx context.Context, want ...int) (wire.Command, error) {
 	defer c.bound(ctx)()
 	for {

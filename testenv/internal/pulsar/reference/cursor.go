@@ -30,8 +30,8 @@ func (c *Cursor) Close() {
 	}
 }
 
-// Next returns at least the unread messages that were stored before the call. An undecodable entry is the producer's
-// bug and not the broker's, so it is returned as a message whose payload is the reason.
+// Next returns the unread messages that were stored before the call, and possibly later ones. An undecodable entry is
+// the producer's bug and not the broker's, so it is returned as a message whose payload is the reason.
 func (c *Cursor) Next(ctx context.Context) (messages []Message, err error) {
 	err = c.Scan(ctx, func(m Message) { messages = append(messages, m) })
 	return messages, err
@@ -67,7 +67,6 @@ func (c *Cursor) subscribe(ctx context.Context) (err error) {
 	return c.conn.write(ctx, wire.Command{Type: wire.Flow, Fields: wire.Fields{}.WithUint(wire.Handle, 0).WithUint(wire.FlowPermits, 1<<30)}.Frame())
 }
 
-// readToEnd asks for the last position, and reads the messages that arrive until it is reached.
 func (c *Cursor) readToEnd(ctx context.Context, read func(Message)) error {
 	if err := c.conn.request(ctx, wire.Command{Type: wire.LastID, Fields: wire.Fields{}.WithUint(wire.Handle, 0)}); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/protobuf"
 )
 
-// maxFrame exceeds the message size that any broker is configured for.
+// maxFrame exceeds any broker's configured message size.
 const maxFrame = 1 << 27
 
 // ErrMalformed means that bytes do not follow the protocol.

@@ -64,7 +64,7 @@ type Entry struct {
 	// Key is the key of the whole entry. Empty is none.
 	Key      string
 	Payloads [][]byte
-	// more has further fields of its metadata.
+	// more holds further MessageMetadata fields.
 	more Fields
 }
 
@@ -129,7 +129,7 @@ func (d *Decoder) Decode(entry []byte) ([]Item, error) {
 	return items, nil
 }
 
-// assemble ignores chunks that a producer has resent.
+// assemble collects a message's chunks, ignoring resent ones, and joins them after the last.
 func (d *Decoder) assemble(meta Fields, chunk []byte) (whole []byte, complete bool) {
 	if d.chunks == nil {
 		d.chunks = map[string][][]byte{}
@@ -182,5 +182,5 @@ func decompress(codec, size uint64, body []byte) ([]byte, error) {
 	return nil, fmt.Errorf("unknown codec %d", codec)
 }
 
-// Offset orders the entries of a partition. The messages of a batch share one.
+// Offset returns a number that orders a partition's entries. A batch's messages share it.
 func Offset(ledger, entry int64) int64 { return ledger*history.LedgerSize + entry }

@@ -8,7 +8,7 @@ type Item struct {
 	Properties [][2]string
 	// EventTime and DeliverAt are in Unix milliseconds, or zero.
 	EventTime, DeliverAt uint64
-	// Codec and BatchSize are those of the entry that it was decoded from.
+	// Codec and BatchSize describe the message's entry.
 	Codec     string
 	BatchSize int
 }
@@ -23,7 +23,7 @@ const (
 	pairName, pairValue Field = 1, 2
 )
 
-// Alone returns the entry that has only this message.
+// Alone returns an entry with only this message.
 func (m Item) Alone() Entry {
 	e := Entry{Key: m.Key, Payloads: [][]byte{m.Payload}}
 	for _, p := range m.Properties {
@@ -41,7 +41,7 @@ func (m Item) Alone() Entry {
 	return e
 }
 
-// decode returns a message whose own fields are in own, and those of its entry in meta.
+// decode builds a message from its metadata, own, and its entry's metadata, meta.
 func (f itemFields) decode(meta, own Fields, payload []byte) Item {
 	m := Item{
 		Payload: payload, Key: own.Text(f.key), OrderingKey: own.Text(f.orderingKey), EventTime: own.Uint(f.eventTime),

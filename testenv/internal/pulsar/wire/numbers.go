@@ -91,7 +91,7 @@ const (
 	PartitionsFailed = 1
 )
 
-// RequestID has the field with the request ID, by type of command.
+// RequestID maps each command type to its request ID field.
 var RequestID = map[int]Field{
 	Subscribe: 5, Producer: 3, Success: 1, Error: 1, CloseProducer: 2, CloseConsumer: 2, ProducerSuccess: 1,
 	Partitions: 2, PartitionsResponse: 2, Lookup: 2, LookupResponse: 4, LastID: 2, LastIDResponse: 2,

@@ -7,13 +7,13 @@ import (
 
 type code struct {
 	number int
-	// forms are the codes of the same request in other forms: with short names, or for a batch.
+	// forms lists the codes of the request's variants: with short field names, or for a batch.
 	forms []int
 	// fromBroker says that brokers send the request to clients.
 	fromBroker bool
 }
 
-// codes are those of the requests between clients and servers in RequestCode.java, as of RocketMQ 5.5.
+// codes lists the requests between clients and servers in RequestCode.java, as of RocketMQ 5.5.
 var codes = map[string]code{
 	"SEND_MESSAGE":                 {number: 10, forms: []int{310, 320}},
 	"PULL_MESSAGE":                 {number: 11},
@@ -53,8 +53,8 @@ var codes = map[string]code{
 	"BATCH_ACK_MESSAGE":            {number: 200151},
 }
 
-// names has the names of all requests in alphabetical order. A frame's type is the index of its request's name, since
-// the codes are too large.
+// names lists all request names alphabetically. A frame's type is its name's index, because some codes exceed
+// framing.Types.
 var names = slices.Sorted(maps.Keys(codes))
 
 // types maps request codes to frame types.

@@ -24,7 +24,7 @@ const (
 	route       = "GET_ROUTEINFO_BY_TOPIC"
 )
 
-// errorCodes follows the request processors of broker and name server.
+// errorCodes lists the transient errors of the broker's and name server's request processors.
 var errorCodes = []errorCode{
 	// The store fails, no member has sent a heartbeat yet, or the name server is starting.
 	{"SYSTEM_ERROR", 1, []string{send, pullMessage, sendBack, route, "GET_CONSUMER_LIST_BY_GROUP"}, []string{send, sendBack}},
@@ -75,7 +75,7 @@ func Fail(name string) framing.Editor {
 	}
 }
 
-// replaceIn returns the response to a send with this code and its own fields.
+// replaceIn returns a send's response with c as its code, keeping the other fields.
 func (c errorCode) replaceIn(frame []byte, h header) []byte {
 	if frame[framing.SizeBytes] == inBinary {
 		frame = slices.Clone(frame)
@@ -85,7 +85,7 @@ func (c errorCode) replaceIn(frame []byte, h header) []byte {
 	return c.response(inJSON, h.Opaque, Fields(frame))
 }
 
-// response returns a frame without a body. Only JSON takes fields.
+// response returns an error response without a body. Only JSON includes fields.
 func (c errorCode) response(serialization byte, opaque int32, fields map[string]string) []byte {
 	remark := c.name + " (injected)"
 	var h []byte

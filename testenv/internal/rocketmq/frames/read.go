@@ -11,9 +11,9 @@ import (
 const (
 	// headerAt is where a header begins: after the frame size and the header size.
 	headerAt = framing.SizeBytes + 4
-	// binaryBytes are the first of a binary header: code, language, version, ID and flags.
+	// binaryBytes is the length of a binary header's code, language, version, ID and flags.
 	binaryBytes = 2 + 1 + 2 + 4 + 4
-	// maxHeaderBytes is far above the length of a header, most of which is a message's properties.
+	// maxHeaderBytes far exceeds a header's length, most of which is message properties.
 	maxHeaderBytes = 1 << 20
 )
 
@@ -29,7 +29,6 @@ const (
 	isOneWay
 )
 
-// header has the fields that determine a frame's type.
 type header struct {
 	Code   int   `json:"code"`
 	Opaque int32 `json:"opaque"`
@@ -44,7 +43,7 @@ func protocol() (up, down framing.Reader) {
 	return read(&ofClient, &ofBroker), read(&ofBroker, &ofClient)
 }
 
-// read reads what one side sends: its own requests, and responses to those of the other.
+// read returns the reader of one side's frames: its requests, and its responses to the other side.
 func read(own, others *framing.Requests) framing.Reader {
 	return func(b []byte) (framing.Frame, error) {
 		h, bytes, err := readHeader(b)
@@ -66,7 +65,7 @@ func read(own, others *framing.Requests) framing.Reader {
 	}
 }
 
-// readHeader returns the header of the frame that begins, and the length of the frame.
+// readHeader returns the header and length of the frame that b begins with.
 func readHeader(b []byte) (h header, bytes int, err error) {
 	if b[0] >= framing.MaxFrameBytes>>24 || len(b) > framing.SizeBytes && b[framing.SizeBytes] > inBinary {
 		return h, 0, framing.ErrForeign

@@ -16,8 +16,8 @@ var roles = map[string]tally.Role{
 	"HEART_BEAT": tally.Heartbeat, "END_TRANSACTION": tally.Transaction,
 }
 
-// harmless has the codes of ResponseCode.java that mean no more than that there is no message or no offset yet:
-// PULL_NOT_FOUND, PULL_RETRY_IMMEDIATELY, QUERY_NOT_FOUND and POLLING_TIMEOUT.
+// harmless lists the codes of ResponseCode.java that only mean that there is no message or offset yet: PULL_NOT_FOUND,
+// PULL_RETRY_IMMEDIATELY, QUERY_NOT_FOUND and POLLING_TIMEOUT.
 var harmless = []int{19, 20, 22, 210}
 
 // Tally is the [tally.Decoder] of the remoting protocol. It leaves out the requests that brokers send.
