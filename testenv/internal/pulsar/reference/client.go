@@ -1,4 +1,3 @@
-// Package reference is a minimal Pulsar client that appends to topics and reads them. It shares no code
 // Package reference is a minimal Pulsar client that appends to topics and reads them. It shares no code with any client
 // under test, so it can show whether that client or the broker caused a failure. It runs no goroutines.
 package reference
