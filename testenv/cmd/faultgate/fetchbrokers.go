@@ -97,8 +97,9 @@ func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases results.Catalog
 	return err
 }
 
-// fetchMeanwhile downloads a broker while the tests compile, if --case names a package of that broker, such as
-// kafkatxn. A test that needs the broker waits for this download, and retries if it failed. stop cancels the download.
+// fetchMeanwhile downloads a broker while the tests compile, if the name that --case selects begins with the broker's
+// name, as kafkatxn does. A test that needs the broker waits for this download, and retries if it failed. stop cancels
+// the download.
 func fetchMeanwhile(ctx context.Context, s *suite.Suite, set suite.Set) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var fetching sync.WaitGroup

@@ -154,6 +154,7 @@ func (m *Module) listsAll() bool {
 
 func (m *Module) lists(module string) bool { return m.Required(module) != "" }
 
+// list runs go list -m. dir and work are copies of the module and its go.work, which the go command may write to.
 func (m *Module) list(ctx context.Context, dir, work string, args ...string) (string, error) {
 	mod := "-mod=readonly" // the only value that is allowed in a workspace
 	if work == "" {

@@ -59,6 +59,7 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 	return p.Policy.Own || u.Base == ""
 }
 
+// buildRaced builds the cases in r.raced with the race detector before the time limit starts.
 func (r *runner) buildRaced(ctx context.Context) {
 	for _, side := range []*Side{&r.Head, &r.Base} {
 		if report := r.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {

@@ -78,8 +78,8 @@ func (p *Plan) stallsOnBothSides(e results.Entry) bool {
 	return p.Base.Code == p.Head.Code && (listed || slices.Contains(p.Findings.Shared, e.Case))
 }
 
-// sharedBugs returns the intermittent bugs, such as data loss, that the claims list for both sides' versions. It is
-// empty if the user's code differs too, because that code may be what loses the data.
+// sharedBugs returns the intermittent bugs with a conclusive symptom, such as data loss, that the claims list for both
+// sides' versions. It is empty if the user's code differs too, because that code may be what loses the data.
 func (p *Plan) sharedBugs() (bugs []gate.SharedBug) {
 	for _, e := range p.Cases {
 		for _, bad := range e.KnownBad {

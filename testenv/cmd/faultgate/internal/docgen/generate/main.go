@@ -91,7 +91,7 @@ func generate(ctx context.Context) error {
 	return nil
 }
 
-// writeCases writes every generated file except [testPages].
+// writeCases writes the files that are generated from the two modules' cases and from this program's own code.
 func writeCases(cases, clientCases results.Catalogue) error {
 	record := findings.Record(slices.Concat(cases, clientCases))
 	db, err := findings.With(record)
