@@ -225,6 +225,7 @@ func (c *Calls) SucceededAfter(t time.Time) bool {
 	return c.succeeded.After(t)
 }
 
+// latestError returns the result of the latest call that has returned, which is nil if that call succeeded.
 func (c *Calls) latestError() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -98,6 +98,7 @@ func (c *cluster) Advertised(node, port string) string {
 	return "" // The cluster is attached.
 }
 
+// forward points a link at a node's port, given as node/port.
 func (c *cluster) forward(l *link.Link, to string) {
 	if c.relays {
 		l.Relayed()

@@ -13,7 +13,7 @@ type Clock struct {
 	// Event names what happened at Start, such as "healing" or "fault".
 	Event string
 	// Hidden is how long the latest injection spent in follow-up steps (Then), which may have hidden a stall of the
-	// client. A successful recovery resets it.
+	// client. It is zero unless the fault hits only connections or frames. A successful recovery resets it.
 	Hidden time.Duration
 	// Slowest holds the slowest recovery of each wait, by the wait's description.
 	Slowest map[string]evidence.Recovery

@@ -96,6 +96,7 @@ func (o Observation) advice() string {
 
 var digits = regexp.MustCompile(`\d+`)
 
+// kindOf returns the name of a fault without the numbers of its nodes.
 func kindOf(name string) string { return digits.ReplaceAllString(name, "#") }
 
 // Plural returns a count with its noun, for the text of an effect.

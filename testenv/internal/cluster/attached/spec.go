@@ -99,6 +99,7 @@ func (s Spec) tlsFor(address string) *tls.Config {
 	return config
 }
 
+// split returns the host and port of an address, or zero values if the address is not host:port.
 func split(address string) (host string, port int) {
 	host, digits, _ := net.SplitHostPort(address)
 	number, err := strconv.ParseUint(digits, 10, 16)

@@ -23,6 +23,7 @@ func Properties(defaults, overrides map[string]string) string {
 	return b.String()
 }
 
+// escape keeps a property's value on one line.
 var escape = strings.NewReplacer(`\`, `\\`, "\n", `\n`, "\r", `\r`)
 
 // bare matches values that JSON writes without quotes.

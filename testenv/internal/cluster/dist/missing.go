@@ -84,6 +84,7 @@ func missingArtifacts(failure string) (missing []Coordinate) {
 	return missing
 }
 
+// coordinateOf returns the coordinate in a match, which must begin with the capture groups of artifactName.
 func coordinateOf(match []string) Coordinate {
 	return Coordinate{Group: match[1], Artifact: match[2], Version: match[3]}
 }

@@ -115,6 +115,7 @@ func withUTF8Locale(env []string) []string {
 	return append(slices.Clone(env), "LC_ALL=C.UTF-8")
 }
 
+// lastValue returns a variable's last value, which is the one that a program sees if it is set more than once.
 func lastValue(env []string, name string) string {
 	for _, entry := range slices.Backward(env) {
 		if value, is := strings.CutPrefix(entry, name+"="); is {

@@ -90,6 +90,7 @@ func (r *Runtime) baseOf(distribution dist.Distribution) string {
 	return fromHub(baseWithJava(distribution.JavaNeeded()))
 }
 
+// containers numbers the containers of this process that are not nodes.
 var containers atomic.Int64
 
 func (r *Runtime) containerName(job string) string {

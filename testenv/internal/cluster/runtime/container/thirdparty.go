@@ -13,9 +13,10 @@ import (
 type thirdPartyImage struct {
 	id string
 	// java is the version that its Java prints, and major its major version.
-	java    string
-	major   int
-	libs    string
+	java  string
+	major int
+	libs  string
+	// version is the broker's version.
 	version string
 }
 
