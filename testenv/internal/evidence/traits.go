@@ -41,7 +41,7 @@ const (
 	// CodecCosts has measurements for each codec, and AdminResults the results of admin calls.
 	CodecCosts   Family = "codec-costs"
 	AdminResults Family = "admin-results"
-	// CallEndings records how a call ended in an ordinary situation. The only sample is the time at which it ended.
+	// CallEndings records how a call ended in an ordinary situation. The only sample is how long it took to end, in ms.
 	CallEndings Family = "call-endings"
 )
 

@@ -25,6 +25,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
+// pieceLimit is the timeout for writing one file of evidence.
 const pieceLimit = 5 * time.Second
 
 func wantsArtifacts() bool {

@@ -83,7 +83,7 @@ func (r *Record) Note(format string, args ...any) {
 	r.Say("note", format, args...)
 }
 
-// ShowWarning prints a warning directly unless -v is set, because go test then hides the log of a passing test.
+// ShowWarning prints a warning directly unless -v is set. Without -v, go test hides the log of a passing test.
 func (r *Record) ShowWarning(text string) {
 	if !testing.Verbose() {
 		printPastGoTest(fmt.Sprintf("warning: %s: %s\n", r.t.Name(), text))

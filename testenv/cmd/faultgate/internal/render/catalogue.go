@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
+// narrowest is the minimum width, in characters, at which a text column is still readable.
 const narrowest = 24
 
 var catalogueHead = []string{"case", "claim", "known-bad", "known-good", "report"}

@@ -23,7 +23,7 @@ type Section struct {
 const ChangesHeading = "what changes for you"
 
 // Sections returns a comparison's non-empty lists: retractions and known bugs, behavior changes, and changed functions
-// that no test ran.
+// that no test is known to have run.
 func Sections(c *gate.Comparison) []Section {
 	return slices.Concat(knownSections(c.Known), changeSections(c), coverageSections(c))
 }

@@ -137,7 +137,8 @@ func (c *Collector) unattributed() []Failure {
 
 func namesOf(tests []*test) []string { return seq.Map(tests, func(t *test) string { return t.name }) }
 
-// Crashed maps each package whose latest run crashed to the tests that may have caused the crash.
+// Crashed maps each package whose latest run crashed to the tests that may have caused the crash. It omits a package if
+// no test is a suspect.
 func (c *Collector) Crashed() map[string][]string {
 	suspects := map[string][]string{}
 	for _, p := range c.order {

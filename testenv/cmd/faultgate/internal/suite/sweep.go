@@ -68,8 +68,8 @@ func (s *Suite) WithEpisodesUpTo(limit time.Duration) *Suite {
 	return &one
 }
 
-// minResumedBudget is the least time that an exploration gets after a crash. It lets some fault take effect, without
-// which there is no verdict.
+// minResumedBudget is the least time that an exploration gets after a crash, unless its whole budget is smaller. It
+// lets some fault take effect, without which there is no verdict.
 const minResumedBudget = 5 * time.Second
 
 // episodeSettings returns the environment variables for explorations, with spent subtracted from the budget. It returns

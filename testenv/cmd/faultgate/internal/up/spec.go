@@ -118,6 +118,7 @@ func (s Spec) links() (names []string) {
 	return names
 }
 
+// pulsarTopology returns the zero Topology, which is a standalone Pulsar, if the spec has one node.
 func (s Spec) pulsarTopology() pulsar.Topology {
 	if s.Nodes == 1 {
 		return pulsar.Topology{}
