@@ -94,6 +94,7 @@ func (c *Cluster) Running() []int {
 	return slices.DeleteFunc(c.IDs(), func(id int) bool { return c.Down(NodeName(id)) })
 }
 
+// checkRunning returns an error unless the IDs name distinct running brokers.
 func (c *Cluster) checkRunning(ids ...int) error {
 	running := c.Running()
 	for i, id := range ids {

@@ -25,6 +25,7 @@ func (c *Cluster) MoveBrokers(ids []int, keep func(former *link.Link)) fault.Ste
 	}, keep, c.Ready)
 }
 
+// runningNodes returns the given brokers, or all if ids is empty. It returns an error if one of them is not running.
 func (c *Cluster) runningNodes(ids []int) (fault.Nodes, error) {
 	if len(ids) == 0 {
 		ids = c.IDs()

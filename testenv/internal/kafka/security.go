@@ -136,6 +136,7 @@ const (
 	storePassword = "brokerfault"
 )
 
+// files returns the key stores of a broker that does not read PEM.
 func (s *Security) files(version string) map[string]string {
 	if !s.tls || ReadsPEM(version) {
 		return nil

@@ -22,6 +22,7 @@ var client = &http.Client{
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
+// plainText receives a response that is not JSON.
 type plainText string
 
 // AdminError is the broker's rejection of an admin API call.

@@ -26,6 +26,7 @@ func HintLeaders(byPartition []Leader) framing.Editor {
 	return e.edit
 }
 
+// nameLeaders adds leader hints to a rejection, and reports whether it added any.
 func nameLeaders(rejection kmsg.Response, leaders []Leader) bool {
 	brokers := fieldsOf(rejection).FieldByName("Brokers")
 	if rejection.GetVersion() < firstHint || !brokers.IsValid() {

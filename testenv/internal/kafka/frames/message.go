@@ -48,6 +48,7 @@ func (x *exchange) placeholder() []byte {
 	return frameOf([]byte{0, byte(kmsg.ApiVersions), 0, 0}, x.id, []byte{0, 0})
 }
 
+// decodeResponse returns nil for an invalid frame.
 func (x *exchange) decodeResponse(frame []byte) kmsg.Response {
 	r, response := kbin.Reader{Src: frame[responseBytes:]}, x.request.ResponseKind()
 	if x.request.IsFlexible() {
@@ -113,6 +114,7 @@ func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 
 func partitionsOf(message any) []reflect.Value { return Topic{}.partitionsOf(message) }
 
+// allPartitions reports whether a request has at least one partition, and all of its partitions meet a condition.
 func allPartitions(request kmsg.Request, meets func(reflect.Value) bool) bool {
 	all := partitionsOf(request)
 	return len(all) > 0 && !slices.ContainsFunc(all, func(p reflect.Value) bool { return !meets(p) })

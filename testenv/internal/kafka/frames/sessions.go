@@ -58,6 +58,7 @@ func (s *Sessions) observe(frame []byte, _ func() bool) *framing.Outcome {
 	})}
 }
 
+// store saves a session's partitions, or deletes the session if there are none.
 func (s *Sessions) store(id int32, partitions session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -174,7 +174,8 @@ func hasRecords(partition reflect.Value) bool {
 	return partition.FieldByName("RecordBatches").Len() > 0
 }
 
-// errorOf returns the error code in a field of a response's part, or zero. It ignores MEMBER_ID_REQUIRED.
+// errorOf returns the error code in a field of a response's part, or zero. It ignores MEMBER_ID_REQUIRED, which only
+// gives a client its member ID.
 func errorOf(field string, part reflect.Value) int16 {
 	if part.Kind() != reflect.Struct { // Some messages list names.
 		return 0

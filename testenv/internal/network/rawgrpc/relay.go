@@ -300,6 +300,7 @@ func (r *Relay) through(ctx context.Context, method string, call *Call, client g
 	}
 }
 
+// upstream forwards the client's messages after the first one.
 func upstream(client grpc.ServerStream, server grpc.ClientStream) {
 	for {
 		var message []byte

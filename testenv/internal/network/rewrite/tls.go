@@ -104,6 +104,7 @@ func (s *stream) decrypt(from *tls.Conn, through link.Filter, to *tls.Conn) {
 	close(s.drained)
 }
 
+// finish ends a stream whose handshake has failed.
 func (s *stream) finish(through link.Filter) {
 	_ = s.Close()
 	through.End()
