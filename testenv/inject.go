@@ -184,6 +184,7 @@ func (e *Env) healAfterStall() {
 	}
 }
 
+// healActive heals the matching faults, the latest first.
 func (e *Env) healActive(condition func(*lifecycle.Injection) bool) {
 	e.t.Helper()
 	for _, i := range slices.Backward(e.faults.All()) {

@@ -219,8 +219,8 @@ func (t *Topic) signsOfDebt() verdict.Signs {
 	return verdict.Signs{Omission: commits.Omission}
 }
 
-// debts returns the partitions in which no message first handled after since is committed, or nil if the broker cannot
-// be read.
+// debts returns the outstanding commits: one for each partition that has shown a commit pattern, but in which no message
+// first handled after since is committed. It returns nil if the broker cannot be read.
 func (t *Topic) debts(since time.Time) []commits.Debt {
 	t.report.T.Helper()
 	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })

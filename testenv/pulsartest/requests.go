@@ -11,6 +11,7 @@ import (
 // command has the types of a request and of its response. Either may be empty.
 type command struct{ request, response string }
 
+// episodeWeights gives transactions the same weight as a producer.
 func episodeWeights(producer, consumer int) map[schedule.Kind]int {
 	return explore.Weights(producer, producer, consumer)
 }

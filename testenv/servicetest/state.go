@@ -298,6 +298,7 @@ func (s *startup) consumes(ctx context.Context) error {
 	return errors.New("the service has not asked for messages")
 }
 
+// settlesAfter sends the given number of messages per key, and waits for the verify command.
 func (s *startup) settlesAfter(messages int) error {
 	s.feed.sendNow(messages)
 	_ = s.awaitOptional(s.scaled(s.limit), s.feed.drained)

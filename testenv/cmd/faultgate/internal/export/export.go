@@ -65,7 +65,8 @@ type Folder struct {
 	// shownBy is the case that the test runs if Form is Case.
 	shownBy findings.Case
 	// rare means that a single run of a Program may pass.
-	rare   bool
+	rare bool
+	// source is the text of bug_test.go.
 	source string
 }
 

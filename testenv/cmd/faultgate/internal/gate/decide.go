@@ -36,8 +36,8 @@ type Policy struct {
 	Known  Known
 	// Shared lists the known intermittent data bugs that both sides have.
 	Shared []SharedBug
-	// ListedForBoth holds the cases that are known to fail on both sides. These failures need no repeats, and no run on
-	// the base if the bug is open.
+	// ListedForBoth holds the cases whose known failures on the head, if any, are also known for the base. These failures
+	// need no repeats, and no run on the base if the bug is open.
 	ListedForBoth map[string]bool
 	// ListedForHead holds the cases known to fail always with the head, and not with the base.
 	ListedForHead map[string]bool

@@ -30,7 +30,7 @@ const (
 	maxRepeatedFaults = 3
 )
 
-// suspect is a trait (an observed behavior) that has been worse in every head run of one case.
+// suspect is a trait (an observed behavior) that belongs to a family and has been worse in every head run of one case.
 type suspect struct {
 	Change
 	// trait identifies the trait across cases, and name is its display name.

@@ -19,6 +19,7 @@ type Suspect struct {
 // Takes returns how long a run on both sides takes.
 func (s Suspect) Takes() time.Duration { return max(s.BaseTakes, s.HeadTakes) }
 
+// suspects returns the suspects, the fastest first.
 func (c *Comparison) suspects() (all []Suspect) {
 	isDecided := c.has(Regressed)
 	for _, ch := range c.Changes {
