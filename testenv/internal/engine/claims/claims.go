@@ -233,6 +233,7 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	return name, nil
 }
 
+// cases counts the claims, trials and episodes of the process.
 var cases struct{ begun, ended atomic.Int64 }
 
 // Alone returns a function that reports whether the calling claim has been the only one in the process since Alone was

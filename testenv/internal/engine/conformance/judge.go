@@ -93,7 +93,7 @@ func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(contex
 	return w.finish(false)
 }
 
-// excuse marks records that a check has already reported. Later checks ignore them, and all earlier commits.
+// excuse marks records that a check has already covered. Later checks ignore them, and all earlier commits.
 func (r *Run) excuse(by check.Check, records []check.Violation) {
 	for _, v := range records {
 		r.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(v.ID)})

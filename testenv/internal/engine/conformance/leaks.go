@@ -19,7 +19,7 @@ import (
 type leaks struct {
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
-	// firstUse is the number of the last producer or consumer before warmUp replaced it, or zero.
+	// firstUse is the number of the last producer or consumer created before warmUp, or zero.
 	firstUse int64
 	// connections is the number of open connections that proves a leak at the end. Zero means unknown.
 	connections int
@@ -138,6 +138,7 @@ func warmUp(r *Run) {
 	r.Do(StartProducer, Resume)
 }
 
+// release closes the resources that outlive producers and consumers.
 func release(r *Run) {
 	if r.client.Release == nil || r.leaks.unclosed {
 		return

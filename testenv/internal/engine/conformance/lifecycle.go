@@ -28,6 +28,7 @@ func closeProducer(r *Run) {
 	}
 }
 
+// stopProducer closes the producer after its pending calls have returned.
 func stopProducer(r *Run) {
 	r.producer.Drain()
 	if r.Await(check.ProducerReturns, r.callsReturn()) {

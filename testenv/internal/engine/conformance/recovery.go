@@ -26,15 +26,15 @@ func producerResumes(r *Run) {
 // has no such producer or consumer.
 type Recovery func(*Run) *wait
 
-// Sending waits until every caller gets new acknowledgements ("producer/resumes").
+// Sending returns a Recovery that waits until every caller gets new acknowledgements ("producer/resumes").
 func Sending(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		return &wait{run: r, check: check.ProducerResumes.Within(limit), goal: r.producer.Acknowledges(2), stated: true}
 	}
 }
 
-// Consuming waits until a new record of every partition is handled ("consumer/resumes"). Unlike [Resume], it also fails
-// if Consume has returned.
+// Consuming returns a Recovery that waits until a new record of every partition is handled ("consumer/resumes").
+// Unlike [Resume], it also fails if Consume has returned.
 func Consuming(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {
@@ -47,7 +47,7 @@ func Consuming(limit time.Duration) Recovery {
 	}
 }
 
-// Committing waits until the committed offset of every partition advances ("consumer/commits").
+// Committing returns a Recovery that waits until the committed offset of every partition advances ("consumer/commits").
 func Committing(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {

@@ -70,6 +70,7 @@ func retireIfUnsupported(r *Run) {
 	}
 }
 
+// startSupportedProducer starts the client's producer, or the reference client's if the client's is unsupported.
 func startSupportedProducer(r *Run) {
 	StartProducer(r)
 	if r.lacks(workload.Closed(r.producer.Created, "Produce has not returned")) {

@@ -59,6 +59,7 @@ type Protocol struct {
 }
 
 const (
+	// callersEach is the number of goroutines that make each call.
 	callersEach = 2
 	// adminTries is how often each goroutine makes an admin call.
 	adminTries = 3
@@ -108,6 +109,7 @@ func (r *Run) CallWholeAPI(api WholeAPI, s episode.Setup, others ...Protocol) {
 	}
 }
 
+// failed is the result of an admin call that has never succeeded.
 const failed = "an error"
 
 // callAll returns the result of each admin call, and reports whether all calls have returned. It calls endProtocol when

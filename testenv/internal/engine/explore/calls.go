@@ -195,6 +195,7 @@ func noError(f func()) func() error {
 	}
 }
 
+// pendingCalls holds an episode's incomplete calls, the oldest first.
 type pendingCalls struct {
 	mu    sync.Mutex
 	calls []*call

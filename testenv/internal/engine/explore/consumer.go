@@ -31,9 +31,10 @@ type consumerRun struct {
 	*run
 	members [schedule.Actors + 1]member
 	// promises is the first consumer, whose promises apply to all because they have the same settings.
-	promises   atomic.Pointer[episode.Consumer]
-	instances  atomic.Int64
-	lastError  atomic.Pointer[error]
+	promises  atomic.Pointer[episode.Consumer]
+	instances atomic.Int64
+	lastError atomic.Pointer[error]
+	// catchingUp orders the events that copy the topic's records to the history.
 	catchingUp sync.Mutex
 	// owed is the last record whose handling counts as progress. Other episodes keep appending later records.
 	owed atomic.Int64

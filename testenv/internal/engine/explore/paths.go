@@ -15,6 +15,7 @@ type pathSet struct {
 	made []*Path
 }
 
+// of returns a member's path, which connect creates on first use. connect may return nil.
 func (s *pathSet) of(who int, connect func() *Path) *Path {
 	s.mu.Lock()
 	defer s.mu.Unlock()

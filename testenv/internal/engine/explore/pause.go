@@ -16,6 +16,7 @@ const (
 	pauseExtension = 500 * time.Millisecond
 )
 
+// pause pauses a consumer for the step's duration, unless the consumer is already paused.
 func (c *consumerRun) pause(i *instance, step schedule.Step) {
 	if !i.pausing.TryLock() {
 		return

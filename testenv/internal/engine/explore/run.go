@@ -94,7 +94,8 @@ type run struct {
 	triggers triggers
 	// denials counts the hits of faults with [Fault.Denies].
 	denials atomic.Int64
-	steps   atomic.Int64
+	// steps counts the unfinished steps.
+	steps atomic.Int64
 	// closesInOutage is set to [episode.Promises.ClosesInOutage] when a client begins to close.
 	closesInOutage atomic.Bool
 	// constructorFailed says that a constructor has returned an error, and so nothing that could be closed.

@@ -153,7 +153,8 @@ type consumption struct {
 	// handled counts the records that the handler has accepted, and highest is their highest number.
 	handled, highest atomic.Int64
 	// failing is the number of the record for which the handler is to fail once, or zero.
-	failing  atomic.Int64
+	failing atomic.Int64
+	// reported is the first error that the application has received.
 	reported atomic.Pointer[error]
 	// stopped is closed when Run has returned runErr.
 	stopped chan struct{}

@@ -150,6 +150,7 @@ func endingOf(err error) string {
 	return "an error: " + logkinds.Words(rootCause(err).Error(), errorWords)
 }
 
+// rootCause unwraps an error. Of several joined errors, it follows the first.
 func rootCause(err error) error {
 	if joined, is := err.(interface{ Unwrap() []error }); is && len(joined.Unwrap()) > 0 {
 		return rootCause(joined.Unwrap()[0])

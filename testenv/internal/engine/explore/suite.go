@@ -79,7 +79,8 @@ type explorer struct {
 	Suite
 	settings settings.Settings
 	// client is the last element of the case names.
-	client    string
+	client string
+	// patterns holds the compiled Fails of each KnownBad entry, in the same order.
 	patterns  []*regexp.Regexp
 	knownGood []testenv.Combination
 }
@@ -298,6 +299,7 @@ func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combi
 	return found, listed
 }
 
+// isKnown reports whether KnownBad lists a failure for the client's version.
 func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
 	bad, listed := e.entry(f, plan)
 	return listed && evidence.Combination(bad).Covers(e.Client.Client.Version())

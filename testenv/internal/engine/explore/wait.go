@@ -43,6 +43,7 @@ func (s *session) patienceFor(plan schedule.Schedule) time.Duration {
 	return time.Duration(float64(patience) * s.scale)
 }
 
+// limit returns how long the client may make no progress in this episode.
 func (r *run) limit() time.Duration {
 	var longest time.Duration // a delayed frame counts as a hit when it arrives, not when it is released
 	for _, step := range r.plan.Steps {

@@ -16,7 +16,8 @@ const (
 // Stopwatch measures how long a client has had for a recovery. A recovery takes many round trips, so it
 // runs slower while the broker itself is slow, as on an overloaded machine.
 type Stopwatch struct {
-	ping    func(context.Context)
+	ping func(context.Context)
+	// counted is the time measured up to the latest ping.
 	counted time.Duration
 	latest  time.Time
 }

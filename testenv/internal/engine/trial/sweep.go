@@ -189,6 +189,7 @@ func (w *sweeper[D]) fails(trial sweep.Trial) bool {
 	return once.(func() bool)()
 }
 
+// run runs a trial as a subtest, and reports whether it passed or was skipped.
 func (w *sweeper[D]) run(trial sweep.Trial) bool {
 	return w.t.Run(trial.String(), func(t *testing.T) {
 		t.Attr(evidence.KindAttr, string(evidence.TrialCase))
@@ -265,6 +266,7 @@ func (s Sweep[D]) randomStep(random *rand.Rand, wanted func(Request[D]) bool) sw
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }
 
+// reduce returns the shortest part of a failed sequence that also fails.
 func reduce(trial sweep.Trial, fails func(sweep.Trial) bool) sweep.Trial {
 	shorter := trial.Shorter()
 	if i := slices.IndexFunc(shorter, fails); i >= 0 {

@@ -68,6 +68,7 @@ type client struct {
 
 type connection struct {
 	client
+	// firstError is nil until a request has failed.
 	firstError atomic.Pointer[time.Time]
 	pause      time.Duration
 	// resets is the broker's reset count when the connection was opened.

@@ -40,9 +40,10 @@ const commitInterval = time.Second
 
 type consumer struct {
 	*connection
-	handle                 func(string) error
-	id                     *int
-	generation             int
+	handle     func(string) error
+	id         *int
+	generation int
+	// partitions is the number of partitions that the consumer knows of.
 	partitions             int
 	positions              map[int]int64
 	truncations            map[int]int
