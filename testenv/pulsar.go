@@ -214,7 +214,8 @@ func (p *Pulsar) Proxy() *Broker {
 	return p.part(pulsar.Proxy)
 }
 
-// Bypass is like [Broker.Bypass], but it also bypasses a Pulsar proxy and returns a broker's address.
+// Bypass returns the direct address of a broker behind a client address, like [Broker.Bypass]. If the cluster has a
+// Pulsar proxy, connections to the result bypass that too.
 func (p *Pulsar) Bypass(address string) (string, error) {
 	if !p.topology.Proxy {
 		return p.Broker.Bypass(address)

@@ -19,9 +19,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// Feed makes the reference client append up to twenty messages a second to each partition, until the test ends. The
-// feed stays about three seconds of work, or one batch, ahead of [Topic.Handled], and adds few messages during an
-// outage. For a large backlog, call [Topic.Append].
+// Feed makes the reference client append up to twenty messages a second to each partition, until the test ends. It
+// keeps a backlog of what the consumer reports to [Topic.Handled] in about three seconds, or of one batch if the
+// consumer waits for full batches. It adds few messages during an outage. For a large backlog, call [Topic.Append].
 //
 // Network faults do not affect the reference client. Injecting the first fault blocks until Handled has seen a message of
 // every partition.

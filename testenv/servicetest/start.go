@@ -349,9 +349,9 @@ func (s *startup) wrongGroup() error {
 var errMerges = errors.New("the service merges messages: some that were missing from the output arrived when they were sent again alone. " +
 	"Their IDs cannot show a loss, so check the service's state with -verify")
 
-// merges reports whether the service omits IDs when messages arrive together, as a counter does that writes one total
-// per batch. It resends only one missing message per key. A filter drops these again, and a slow service also writes
-// the earlier ones.
+// merges reports whether the service omits IDs when messages arrive together, like a counter that writes one total per
+// batch. To find out, it resends one missing message per key. A merging service then writes only these, whereas a
+// filter drops them again and a slow service also writes the earlier ones.
 func (s *startup) merges(asOf int) bool {
 	s.t.Helper()
 	if len(s.missing(s.mustRead(), asOf)) == 0 {

@@ -69,7 +69,7 @@ func (c Combination) Covers(client string) bool {
 // NamesCheck reports whether the entry says which check fails.
 func (c Combination) NamesCheck() bool { return c.Check != "" || c.Fails != "" }
 
-// Describes reports whether a failure has the entry's check and symptom, as far as it states them.
+// Describes reports whether f has the check and the symptom of c. An empty field of c matches every failure.
 func (c Combination) Describes(f FailedCheck) bool {
 	switch {
 	case c.Symptom != "" && c.Symptom != f.Symptom:

@@ -53,8 +53,8 @@ type Target interface {
 	Scaled(d time.Duration) time.Duration
 }
 
-// Finding is an error that reports what [Steps.Proof] observed instead of the fault. If it wraps a connection error,
-// that error is part of the observation, and does not mean that the probe could not run.
+// Finding is the error of a [Steps.Proof] that has run and has not seen the fault. It says what the proof saw. A
+// connection error that it wraps is part of that observation, and does not mean that the probe could not run.
 type Finding struct{ error }
 
 func (f Finding) Unwrap() error { return f.error }

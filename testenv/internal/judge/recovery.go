@@ -198,8 +198,8 @@ type Reading struct {
 	Counted, Limit time.Duration
 }
 
-// RecordRecovery reports the time from the latest heal to r.At. That time can exceed the limit if the client kept
-// making progress or the broker was slow, in which case it reports r.Counted instead.
+// RecordRecovery reports the time from the latest heal to r.At, or r.Counted if that time exceeds r.Limit. A wait can
+// succeed that late if the client kept making progress or the broker was slow.
 func (j *Judge) RecordRecovery(r Reading) {
 	j.t.Helper()
 	j.recordRecovery(r, true)

@@ -197,7 +197,7 @@ func Word(text string) string {
 	return cmp.Or(notWord.ReplaceAllString(strings.ToLower(text), "-"), "none")
 }
 
-// IsNamed reports whether text begins with a schedule's kind, whether or not the rest is valid.
+// IsNamed reports whether text looks like the name of a schedule: it begins with one of [Kinds]. The rest may be invalid.
 func IsNamed(text string) bool {
 	kind, _, _ := strings.Cut(text, "_")
 	return slices.Contains(Kinds, Kind(kind))

@@ -22,7 +22,7 @@ type Traffic struct {
 	Harmed time.Time
 }
 
-// Plus returns the later value of each field.
+// Plus merges two records by keeping the later time in each field.
 func (t Traffic) Plus(other Traffic) Traffic {
 	if other.Exchanged.After(t.Exchanged) {
 		t.Exchanged = other.Exchanged

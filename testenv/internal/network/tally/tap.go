@@ -58,7 +58,7 @@ func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 	}
 }
 
-// side is one direction of a connection. The request side is also the filter in front of next.
+// side decodes one direction of a connection. The request side is also a [link.Filter], which passes its data to s.next.
 type side struct {
 	conn *Conn
 	read Reader

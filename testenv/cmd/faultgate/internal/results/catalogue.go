@@ -176,7 +176,7 @@ func wasNamed(name string, pattern *regexp.Regexp) bool {
 	return inSuite && strings.HasSuffix(claim, "/franz-go") && namesFranzGoCopy(pattern) && pattern.MatchString("kafkaclients/"+claim)
 }
 
-// WasName reports whether the pattern may match the former name of a case.
+// WasName reports whether the pattern may refer to any renamed case by its former name.
 func WasName(pattern *regexp.Regexp) bool {
 	for former := range formerNames {
 		if pattern.MatchString(former) {

@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
-// CheckDirectories checks the tests' working directories before the build. If go test cannot run its binaries, no case
-// can report the problem.
+// CheckDirectories checks that the tests can write to their working directories and run programs from them. It runs
+// before the build, because no case can report the problem if go test cannot run its binaries.
 func (s *Suite) CheckDirectories(ctx context.Context, in settings.Settings) error {
 	temp, build := directory.Temp(), directory.Build(s.goTmpDir(ctx))
 	for _, check := range []func() error{

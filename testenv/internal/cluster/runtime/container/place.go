@@ -116,8 +116,7 @@ func numberOf(address string) (int, error) {
 	return strconv.Atoi(port)
 }
 
-// site describes a node's container. The node's name is also its host name for its peers, so all nodes agree on the
-// address that it advertises to them.
+// site describes a node's container. Nodes reach each other by node name, so a node's peer address is the same for all.
 func (p *placement) site(name string, advertised func(node, port string) string) broker.Site {
 	return broker.Site{
 		Node: name,

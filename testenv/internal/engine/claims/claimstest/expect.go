@@ -130,8 +130,8 @@ func (e expecting) Fatal(args ...any) { e.Skip(args...) }
 
 func (e expecting) Fatalf(format string, args ...any) { e.Skipf(format, args...) }
 
-// Reported runs a subtest and returns its attributes, which are complete only when it has ended. They are not
-// passed on, so the subtest is not a case. The result is nil if go test's -run leaves the subtest out.
+// Reported runs a subtest to its end and returns the attributes that it has set. It hides them from go test, so that
+// the subtest is not listed as a case. The result is nil if -run leaves the subtest out.
 func Reported(t *testing.T, name string, test func(testing.TB)) (reported map[string]string) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
