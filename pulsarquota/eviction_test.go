@@ -85,7 +85,7 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	// Messages that are evicted while a consumer reads leave a gap that no client can prevent.
 	f.endEviction(t, all.sendsAgain(producer))
 	env.Named("consumer/newest", "producer").Within("the subscription goes on with the newest, in order", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-		return newestOnly(ctx, client, f.topic, all.sent()-1)
+		return newestOnly(ctx, client, f.topic, all)
 	}))
 }
 
@@ -125,15 +125,15 @@ func (f *fixture) backlog(ctx context.Context) (int64, error) {
 	return stats.Subscriptions[subscription].MsgBacklog, err
 }
 
-// newestOnly receives until the last number. It fails if there is a gap or a reordering, or if the first message was
-// not evicted.
-func newestOnly(ctx context.Context, client pulsar.Client, topic string, last uint64) error {
+// newestOnly receives until the last number. It fails if the first message was not evicted, if messages are reordered,
+// or if an acknowledged one is skipped. Other numbers may be missing, because the end of a wait cancels its last send.
+func newestOnly(ctx context.Context, client pulsar.Client, topic string, all *outcomes) error {
 	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: subscription})
 	if err != nil {
 		return fmt.Errorf("subscribe: %w", err)
 	}
 	defer consumer.Close()
-	previous := uint64(0)
+	previous, last := uint64(0), all.sent()-1
 	for previous < last {
 		m, err := consumer.Receive(ctx)
 		if err != nil {
@@ -143,7 +143,7 @@ func newestOnly(ctx context.Context, client pulsar.Client, topic string, last ui
 		if n == 0 {
 			return errors.New("the oldest message was not evicted")
 		}
-		if previous != 0 && n != previous+1 {
+		if previous != 0 && (n <= previous || all.acknowledgedBetween(previous, n)) {
 			return fmt.Errorf("message %d comes after %d", n, previous)
 		}
 		previous = n

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -72,6 +73,13 @@ func (o *outcomes) acknowledged() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.acked)
+}
+
+// acknowledgedBetween reports whether a number above low and below high was acknowledged.
+func (o *outcomes) acknowledgedBetween(low, high uint64) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return slices.ContainsFunc(o.acked, func(n uint64) bool { return low < n && n < high })
 }
 
 func (o *outcomes) sent() uint64 {
