@@ -68,6 +68,7 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 			return nil
 		},
 		Bites: f.evicted(all),
+		Met:   f.evicted(all), // Eviction causes no error and no delay, so the links cannot see it.
 	})
 	env.Named("producer/uninterrupted").Holds("sends go on while the broker evicts", 3*time.Second, all.sendsAgain(producer))
 	env.Recovers("the broker has evicted the backlog down to its quota", 15*time.Second, func(ctx context.Context) error {
