@@ -61,6 +61,22 @@ func TestRocketMQRejectsAMasterThatIsConfiguredAsAReplica(t *testing.T) {
 	require.NoError(t, planWith("brokerRole", "SYNC_MASTER"))
 }
 
+// A probe whose message another probe has received gets it only after the invisible time of ten seconds. As a witness,
+// it would blame a healthy broker.
+func TestReadinessProbesOfConcurrentCasesKeepTheirMessages(t *testing.T) {
+	inEveryRuntime(t, map[string]int{"first": 1, "second": 2, "third": 3}, func(t *testing.T, _ string, n int) {
+		e := New(t, Case{Name: fmt.Sprint("testenv/readiness-", n), Claim: "the broker is ready", Concurrent: true, NoFault: true})
+		r := e.StartRocketMQ(RocketMQSpec{})
+		for range 30 {
+			e.Check("the probe receives its message at once", func(ctx context.Context) error {
+				ctx, cancel := context.WithTimeout(ctx, 9*time.Second)
+				defer cancel()
+				return r.control().Ready(ctx)
+			})
+		}
+	})
+}
+
 // TestRemotingClientsStayOnTheLinks asks the name server as a client of the remoting protocol does.
 func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 	inEveryRuntime(t, map[string]int{"one broker": 1, "two brokers": 2}, func(t *testing.T, _ string, brokers int) {

@@ -55,19 +55,18 @@ func (c Cluster) PrepareProxy(ctx context.Context) error {
 	return c.OnBrokers(func(s Server) error { return s.CreateGroup(ctx, Group{Name: Readiness}) })
 }
 
-// roundTrips holds a semaphore for each proxy's address, because concurrent round trips would receive each other's
-// messages.
+// roundTrips holds a semaphore for each cluster, because concurrent round trips would receive each other's messages.
+// The key is the name server's direct address: tests that share a cluster reach its proxies at different addresses.
 var roundTrips sync.Map
 
 func (c Cluster) roundTrip(ctx context.Context, proxy string) error {
-	turn, _ := roundTrips.LoadOrStore(proxy, make(chan struct{}, 1))
-	select {
-	case turn.(chan struct{}) <- struct{}{}:
-		defer func() { <-turn.(chan struct{}) }()
-	case <-ctx.Done():
-		return ctx.Err()
+	cluster, err := c.Direct(NameServer, NamesPort)
+	if err != nil {
+		return err
 	}
-	return RoundTrip(ctx, proxy, Destination{Topic: Readiness, Group: Readiness, Brokers: c.Brokers, Login: c.Login})
+	turn, _ := roundTrips.LoadOrStore(cluster, make(chan struct{}, 1))
+	to := Destination{Topic: Readiness, Group: Readiness, Brokers: c.Brokers, Login: c.Login}
+	return roundTripInTurn(ctx, proxy, to, turn.(chan struct{}))
 }
 
 // Ready is the readiness probe.

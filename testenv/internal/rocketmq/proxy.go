@@ -53,6 +53,12 @@ type Destination struct {
 // RoundTrip queries the topic's route through the proxy, sends a message and receives until that
 // message arrives.
 func RoundTrip(ctx context.Context, address string, to Destination) error {
+	return roundTripInTurn(ctx, address, to, make(chan struct{}, 1))
+}
+
+// roundTripInTurn is like [RoundTrip], but holds the semaphore turn while it sends and receives. It takes the semaphore
+// only after the proxy has responded, so that a caller whose link is cut does not delay the others.
+func roundTripInTurn(ctx context.Context, address string, to Destination, turn chan struct{}) error {
 	ctx, cancel := context.WithTimeout(ctx, popLimit)
 	defer cancel()
 	p, err := Connect(address, to)
@@ -66,6 +72,12 @@ func RoundTrip(ctx context.Context, address string, to Destination) error {
 	}
 	if err := p.sendSettings(ctx); err != nil {
 		return fmt.Errorf("send the settings: %w", err)
+	}
+	select {
+	case turn <- struct{}{}:
+		defer func() { <-turn }()
+	case <-ctx.Done():
+		return fmt.Errorf("wait for another round trip: %w", ctx.Err())
 	}
 	// The proxy sends round-robin, and receives from any broker. A receive from an empty broker would wait for seconds.
 	for range max(1, to.Brokers) {
