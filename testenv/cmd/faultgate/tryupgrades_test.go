@@ -100,9 +100,10 @@ func TestPrintedCommandNamesTheUpgradeThatEndsAFailure(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(strings.Join(lines, "\n")), &r))
 	assert.Equal(t, results.BrokerEndsIt, r.Experiment.Conclusion)
 	assert.Equal(t, results.Attempt{Versions: "kafka-go " + client, Failed: 1}, r.Experiment.Client)
-	assert.Equal(t, []string{
-		"faultgate bisect -own -packages . -case '^cases/broker$' -broker kafka -bad 3.5.1 -good " + broker + " -- -tags brokers",
-	}, r.Experiment.Bisect)
+	require.Len(t, r.Experiment.Bisect, 1)
+	inForce, arguments, _ := strings.Cut(r.Experiment.Bisect[0], "faultgate ") // The settings depend on how this test is run.
+	assert.NotContains(t, inForce, "BROKERFAULT_KAFKA=")
+	assert.Equal(t, "bisect -own -packages . -case '^cases/broker$' -broker kafka -bad 3.5.1 -good "+broker+" -- -tags brokers", arguments)
 
 	require.NoError(t, os.WriteFile("x_test.go", []byte(failsWithOldVersions+"\nconst _ = kafka.Removed\n"), 0o600))
 	_, lines = runPrinted(t, printed("cases/client"))
