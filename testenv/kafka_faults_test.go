@@ -221,7 +221,8 @@ func TestCompactedWaitsUntilObsoleteRecordsAreRemoved(t *testing.T) {
 	require.Equal(t, []int64{1, 3}, []int64{left[0].Offset, left[1].Offset})
 }
 
-// Broker 1 wins the first election. A voter that returns empty while the others still take it for their leader exits.
+// Broker 1 wins the first election. A voter exits if it restarts without data while the others still consider it
+// their leader.
 func TestControllerLeaderCanBeReplaced(t *testing.T) {
 	tier.Harness(t)
 	fullProfile(t)
@@ -234,7 +235,7 @@ func TestControllerLeaderCanBeReplaced(t *testing.T) {
 	e.Recovers("all replicas are in sync", 30*time.Second, k.InSync)
 }
 
-// The cases of the package kafkaaccess show that these faults take effect. This shows what they can tell apart.
+// Package kafkaaccess shows that these faults take effect. This test shows what their proofs can distinguish.
 func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
-// sendsTo returns the probe that a new client with these options sends an order.
+// sendsTo returns a probe that sends an order from a new client with these options.
 func sendsTo(k *Kafka, options ...kgo.Opt) Probe {
 	return func(ctx context.Context) error {
 		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(k.Addresses()...), kgo.DefaultProduceTopic("orders"))...)
@@ -75,7 +75,7 @@ func TestFaultsOfFramesAreRefusedWhereClientsUseTLS(t *testing.T) {
 	require.NoError(t, k.Hold(KafkaRequests(0)).Apply(t.Context()))
 }
 
-// logsIn returns the options of a client that has the secrets as they are now.
+// logsIn returns the options of a client that authenticates with the current credentials.
 func logsIn(k *Kafka, mechanism string) []kgo.Opt {
 	user, password := k.Credentials()
 	options := []kgo.Opt{kgo.DialTLSConfig(k.TLSConfig())}

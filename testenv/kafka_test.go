@@ -28,7 +28,7 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	t.Parallel()
 	e := New(t, Case{Name: "testenv/one-by-one", Claim: "a broker is ready while another one is still down", Shares: true})
 	k := e.StartKafka(KafkaSpec{Brokers: 3})
-	// Else it is the new topics' replicas that are missing.
+	// Without this wait, the missing replicas below could be those of new topics.
 	e.Within("all three are in sync at first", 30*time.Second, k.InSync)
 	second := e.Inject(k.Node(2).Kill())
 	e.Within("its replicas are missing", 20*time.Second, func(ctx context.Context) error {
@@ -44,8 +44,8 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	e.Recovers("all three are in sync", 60*time.Second, k.InSync)
 }
 
-// A broker that was paused for longer than its session is dead to the controller for a moment after that, and no topic
-// can be placed on it.
+// After a pause longer than its session timeout, the controller briefly considers a broker dead and places no
+// topic on it.
 func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
@@ -162,8 +162,8 @@ func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
 	e.Recovers("the topic takes requests", time.Minute, func(ctx context.Context) error { return k.control.AwaitLeaders(ctx, fresh) })
 }
 
-// A record without retries fails as long as the leader has not taken over its partition, which a
-// topic's metadata does not show.
+// Without retries, a record fails until the leader has taken over its partition. Topic metadata does not show
+// when that happens.
 func TestTopicTakesRecordsAsSoonAsItIsMade(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()

@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 // isFull reports whether the profile is the nightly one.
 func isFull() bool { return os.Getenv("BROKERFAULT_PROFILE") == "full" }
 
-// fullProfile skips a test that repeats, with a further version or variant, what others cover.
+// fullProfile skips a test outside the full profile. Such tests repeat others with another version or variant.
 func fullProfile(t *testing.T) {
 	t.Helper()
 	tier.Harness(t)

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// These adapters use parts of franz-go that the main one does not reach. Each runs the claims about that part.
+// These adapters use parts of franz-go that the main adapter does not. Each runs the claims about its part.
 
 func TestFranzGoManualCommits(t *testing.T) {
 	testAPI(t, "manual-commits", kafkatest.Client{Consume: consumeCommittingEachPoll},
@@ -107,7 +107,7 @@ func produceFlushing(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 		return nil, nil, err
 	}
 	return sendWith(c), func() {
-		_ = c.Flush(context.Background()) // it fails only for its context
+		_ = c.Flush(context.Background()) // Flush fails only if its context ends.
 		c.Close()
 	}, nil
 }

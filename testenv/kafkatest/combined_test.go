@@ -81,7 +81,7 @@ func produceCountingErrors(at kafkatest.Cluster) (kafkatest.Send, func(), error)
 	})(at)
 }
 
-// produceLeakingPermits limits its pending calls, and keeps the permit of one that is cancelled.
+// produceLeakingPermits limits its pending calls, and leaks the permit of a canceled call.
 func produceLeakingPermits(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
 	permits := make(chan struct{}, at.BufferLimit(10_000))
@@ -161,7 +161,8 @@ func (slowCommits) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, _ kgo.BrokerE2E)
 	}
 }
 
-// consumeWithSlowCommits is correct. It repeats each commit, because the response comes after its next tick.
+// consumeWithSlowCommits is correct. It repeats each commit, because the response arrives after the next
+// autocommit tick.
 func consumeWithSlowCommits(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	return consumeWith(ctx, at, group, topic, func(value string) error { handle(value); return nil }, kgo.WithHooks(slowCommits{}))
 }
@@ -205,7 +206,7 @@ func consumeRetryingLast(ctx context.Context, at kafkatest.Cluster, group, topic
 	})
 }
 
-// produceLeakingBytes loses a quarter of its room with the first call that outlasts its context.
+// produceLeakingBytes loses a quarter of its byte limit when a call first outlasts its context.
 func produceLeakingBytes(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
 	var leaked atomic.Bool

@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// Each client has a mistake that wrappers are known for. Its failure is listed only by the released text
-// of a wait, so this also tests the aliases.
+// Each client has a bug that is common in wrappers. Its expected failure is listed only by a wait's released
+// description, so this also tests those descriptions as aliases.
 func TestWrongClientsAreFound(t *testing.T) {
 	tier.Harness(t)
 	type client = kafkatest.Client
@@ -76,7 +76,7 @@ func produceWithGap(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// produceWith makes a producer with other settings.
+// produceWith creates a producer with additional options.
 func produceWith(at kafkatest.Cluster, more ...kgo.Opt) (kafkatest.Send, func(), error) {
 	c, err := kgo.NewClient(options(at, more...)...)
 	if err != nil {
@@ -85,7 +85,7 @@ func produceWith(at kafkatest.Cluster, more ...kgo.Opt) (kafkatest.Send, func(),
 	return sendWith(c), c.Close, nil
 }
 
-// produceToLeader is content with the leader's acknowledgement.
+// produceToLeader waits only for the leader's acknowledgment.
 func produceToLeader(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	return produceWith(at, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
 }
@@ -116,7 +116,7 @@ func produceUntilError(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// produceOrPanic takes an error for a mistake in the program.
+// produceOrPanic panics if a send fails.
 func produceOrPanic(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produceUntilError(at)
 	return func(ctx context.Context, topic string, values ...string) error {
@@ -127,7 +127,7 @@ func produceOrPanic(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// produceWithoutErrors reports what failed as sent.
+// produceWithoutErrors reports failed sends as successful.
 func produceWithoutErrors(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produceWith(at, kgo.RecordRetries(0), kgo.DisableIdempotentWrite())
 	return func(ctx context.Context, topic string, values ...string) error {
@@ -158,7 +158,7 @@ func produceImpatiently(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
 	var calls atomic.Int64
 	return func(ctx context.Context, topic string, values ...string) error {
-		if calls.Add(1) <= 32 { // so that it starts on a busy machine
+		if calls.Add(1) <= 32 { // The first calls have no timeout, so that the producer starts on a busy machine.
 			return send(ctx, topic, values...)
 		}
 		outcome := make(chan error, 1)
@@ -177,7 +177,7 @@ func produceRepeatedly(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	return produceWith(at, kgo.DisableIdempotentWrite())
 }
 
-// pretendToTransact sends at once, whether the transaction is committed or not.
+// pretendToTransact sends immediately, whether or not the transaction is committed.
 func pretendToTransact(at kafkatest.Cluster, _ string) (kafkatest.Transactions, error) {
 	send, stop, err := produce(at)
 	return kafkatest.Transactions{
@@ -188,7 +188,7 @@ func pretendToTransact(at kafkatest.Cluster, _ string) (kafkatest.Transactions, 
 	}, err
 }
 
-// consumeUntilError returns when a commit fails or has taken the time limit.
+// consumeUntilError returns when a commit fails or exceeds the time limit.
 func consumeUntilError(limit time.Duration) consumeFunc {
 	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 		ctx, cancel := context.WithCancel(ctx)
@@ -201,7 +201,7 @@ func consumeUntilError(limit time.Duration) consumeFunc {
 	}
 }
 
-// consumeCommitted commits records before it hands them over.
+// consumeCommitted commits records before it handles them.
 func consumeCommitted(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	return consumeBatches(ctx, at, group, topic, func(batch []*kgo.Record, commit func() error) error {
 		_ = commit()
@@ -210,12 +210,12 @@ func consumeCommitted(ctx context.Context, at kafkatest.Cluster, group, topic st
 	})
 }
 
-// consumeWithoutErrors does not look at the errors of what it polls.
+// consumeWithoutErrors ignores fetch errors.
 func consumeWithoutErrors(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	return consumeBatches(ctx, at, group, topic, handleThenCommit(handle))
 }
 
-// consumeFromStart reads each partition that it is given from its start, whatever was committed.
+// consumeFromStart reads each assigned partition from offset 0, ignoring committed offsets.
 func consumeFromStart(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	fromStart := kgo.AdjustFetchOffsetsFn(func(_ context.Context, all map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 		for _, partitions := range all {
@@ -234,7 +234,7 @@ func handleAll(batch []*kgo.Record, handle func(string)) {
 	}
 }
 
-// consumeBatches gives its commits no time limit, which would be a further fault on a busy machine.
+// consumeBatches commits without a timeout, because a timeout would add failures on a busy machine.
 func consumeBatches(ctx context.Context, at kafkatest.Cluster, group, topic string, take func(batch []*kgo.Record, commit func() error) error, more ...kgo.Opt) error {
 	c, err := kgo.NewClient(options(at, append(more, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)...)
 	if err != nil {

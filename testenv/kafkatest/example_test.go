@@ -13,7 +13,7 @@ import (
 // In a test, t is the parameter of the test function.
 var t *testing.T
 
-// ordersBus stands for the wrapper that a service has around its client.
+// ordersBus represents a service's wrapper around its client.
 type ordersBus struct{ *kgo.Client }
 
 func newOrdersBus(options ...kgo.Opt) (*ordersBus, error) {
@@ -32,7 +32,7 @@ func (b *ordersBus) subscribe(ctx context.Context, handle func(order string)) er
 	return ctx.Err()
 }
 
-// A wrapper of a service's own is held to every claim by one call with two functions.
+// One call with two functions tests a service's wrapper against every claim.
 func Example() {
 	kafkatest.Test(t, kafkatest.Client{
 		Client: testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient},

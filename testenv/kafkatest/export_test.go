@@ -8,7 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 )
 
-// WithstandUnaware is [Withstand] with a reference client that waits for a paused broker, as for a slow one.
+// WithstandUnaware is [Withstand] with a reference client that waits for a paused broker as if it were slow.
 func WithstandUnaware(t testing.TB, env *testenv.Env, k *testenv.Kafka, c Client, lasts time.Duration, f testenv.Fault) {
 	t.Helper()
 	d, addresses := (&fixture{t: t, env: env, kafka: k, client: c.guarded()}).newDriver(0), k.AdminAddresses()

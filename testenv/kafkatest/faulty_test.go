@@ -95,7 +95,7 @@ func produceMangled(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// produceUntilUnsupported gives up with an error that is errors.ErrUnsupported, as some of the operating system are.
+// produceUntilUnsupported gives up with an error that matches errors.ErrUnsupported, as some system call errors do.
 func produceUntilUnsupported(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produceUntilError(at)
 	return func(ctx context.Context, topic string, values ...string) error {
@@ -106,7 +106,7 @@ func produceUntilUnsupported(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 	}, stop, err
 }
 
-// produceLeakingOnError starts a goroutine before it connects, and leaves it running if that fails, as it does twice.
+// produceLeakingOnError fails its first two attempts to connect, and leaks a goroutine each time.
 func produceLeakingOnError(ctx context.Context) produceFunc {
 	attempts := 0
 	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
@@ -188,7 +188,7 @@ func consumeRewinding(ctx context.Context, at kafkatest.Cluster, group, topic st
 	return ctx.Err()
 }
 
-// consumeWithAttempts commits a record after this many errors, or after one if it is told to stop.
+// consumeWithAttempts commits a record after that many failed attempts, or after one if its context has ended.
 func consumeWithAttempts(attempts int) func(context.Context, kafkatest.Cluster, string, string, func(string) error) error {
 	return func(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string) error) error {
 		c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)
@@ -251,7 +251,7 @@ func consumeRefreshingUntilError(ctx context.Context, at kafkatest.Cluster, grou
 	return ctx.Err()
 }
 
-// produceAckingAtClose reports the calls that its stop function ends as successful.
+// produceAckingAtClose reports success for calls that its stop function interrupts.
 func produceAckingAtClose(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
 	return func(ctx context.Context, topic string, values ...string) error {
@@ -301,7 +301,7 @@ func reachable(at kafkatest.Cluster) bool {
 	return errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-// produceAfterSpinning waits for the cluster without a pause.
+// produceAfterSpinning polls for the cluster without a backoff.
 func produceAfterSpinning(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	for range 100_000 {
 		if reachable(at) {
@@ -311,7 +311,7 @@ func produceAfterSpinning(at kafkatest.Cluster) (kafkatest.Send, func(), error) 
 	return produce(at)
 }
 
-// produceWithoutContext drops the caller's context, and flushes without a limit.
+// produceWithoutContext ignores the caller's context, and flushes without a timeout.
 func produceWithoutContext(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	c, err := kgo.NewClient(options(at)...)
 	return func(_ context.Context, topic string, values ...string) error {

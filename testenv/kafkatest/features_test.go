@@ -83,7 +83,7 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 	})
 }
 
-// adminOnOldBrokers has a call that is replaced before Kafka 2.1.
+// adminOnOldBrokers replaces the metadata call on brokers older than Kafka 2.1.
 func adminOnOldBrokers(instead func() int64) feature.API[kafkatest.Cluster] {
 	return feature.API[kafkatest.Cluster]{Admin: func(at kafkatest.Cluster, topics, groups []string) (feature.Admin, error) {
 		admin, err := franzAdmin(at, topics, groups)

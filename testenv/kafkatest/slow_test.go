@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// The client is slow, and stores values in a form of its own.
+// The client is slow, and stores values in a custom encoding.
 func TestSlowClientsAreNotBlamed(t *testing.T) {
 	tier.Harness(t)
 	slow := kafkatest.Client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: traffictest.InJSON, Decode: traffictest.OfJSON}
@@ -25,8 +25,8 @@ func TestSlowClientsAreNotBlamed(t *testing.T) {
 	kafkatest.Expect(t, franzGo, all)
 }
 
-// produceOneByOne is called for one record at a time, and waits a second for more before it sends one, as
-// kafka-go does by default.
+// produceOneByOne sends one record at a time, and lingers for a second before each record, as kafka-go does by
+// default.
 func produceOneByOne(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
 	return func(ctx context.Context, topic string, values ...string) error {
@@ -40,14 +40,14 @@ func produceOneByOne(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// consumeOneByOne handles 30 records a second, and commits each by itself.
+// consumeOneByOne handles 30 records a second, and commits each separately.
 func consumeOneByOne(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())...)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	// What could not be committed is committed with the next record, or a second later.
+	// A failed commit is retried with the next record, or a second later.
 	within := func(limit time.Duration, do func(context.Context)) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()

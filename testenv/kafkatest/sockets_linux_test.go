@@ -21,7 +21,7 @@ func TestSocketsOfEndedConnectionsAreALeak(t *testing.T) {
 	})
 }
 
-// keptConn ends pending calls at Close, and keeps its socket.
+// keptConn interrupts pending calls on Close, but leaves its socket open.
 type keptConn struct{ net.Conn }
 
 func (c keptConn) Close() error { return c.SetDeadline(time.Now()) }

@@ -38,8 +38,8 @@ func handlesErrors(handle func(err error, resend func() error) error) func(kafka
 	}
 }
 
-// The loss shows that the broker has not applied a rejected request, and the duplicates that it has
-// applied one whose response was replaced. A trial fails if its listed failure does not occur.
+// Lost records show that the broker did not apply a rejected request. Duplicates show that it applied a request
+// whose response was replaced. A trial fails if its listed failure does not occur.
 func TestTrialsBlameFaultyErrorHandling(t *testing.T) {
 	tier.Harness(t)
 	if os.Getenv("BROKERFAULT_LIST") == "1" {

@@ -39,7 +39,7 @@ func TestClientsThatMissTopologyChangesAreFound(t *testing.T) {
 	kafkatest.Expect(t, franzGo, all)
 }
 
-// produceToFirstLeader cannot send records to another broker than the first one that it has sent any to.
+// produceToFirstLeader can send records only to the first broker that it produced to.
 func produceToFirstLeader(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	var leader atomic.Pointer[string]
 	return produceWith(at, kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -99,7 +99,7 @@ func produceUntilDialTimeout(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 	}))
 }
 
-// consumeRisingOffsets takes an offset that it has seen for a duplicate.
+// consumeRisingOffsets treats an offset that it has already seen as a duplicate.
 func consumeRisingOffsets(ctx context.Context, at kafkatest.Cluster, group, topic string, handle func(string)) error {
 	c, err := kgo.NewClient(options(at, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic))...)
 	if err != nil {

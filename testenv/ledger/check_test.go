@@ -30,7 +30,7 @@ func TestCheckFindsWhatBreaksAPromise(t *testing.T) {
 		name   string
 		read   []int
 		limits Limits
-		want   string // of the error, or empty
+		want   string // the error text, or empty
 	}{
 		{"all that was acknowledged", []int{1, 2, 3, 4, 5}, Limits{}, ""},
 		{"failed and pending ones too", []int{1, 2, 3, 4, 5, 6, 7}, Limits{}, ""},

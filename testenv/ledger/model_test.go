@@ -22,8 +22,8 @@ type history struct {
 	limits   Limits
 }
 
-// randomHistory has few messages, so that they often meet; some numbers are negative. Half of the histories begin as they
-// should, with each message once and in order.
+// randomHistory uses few messages, so that events often share one; some numbers are negative. Half of the
+// histories begin correctly, with each message once and in order.
 func randomHistory(r *rand.Rand) history {
 	h := history{outcomes: map[Message]outcome{}, limits: Limits{
 		Repeats:  Repeats(r.IntN(3)),
@@ -46,7 +46,7 @@ func randomHistory(r *rand.Rand) history {
 	return h
 }
 
-// expected says message by message what [Reader.Check] has to find, without regard to speed.
+// expected computes what [Reader.Check] must find, message by message and without regard to speed.
 func (h history) expected() (lost, repeated, late, neverSent map[Message]bool) {
 	lost, repeated, late, neverSent = map[Message]bool{}, map[Message]bool{}, map[Message]bool{}, map[Message]bool{}
 	for m, o := range h.outcomes {
@@ -54,7 +54,7 @@ func (h history) expected() (lost, repeated, late, neverSent map[Message]bool) {
 			lost[m] = true
 		}
 	}
-	var events []event // those that the limits are about
+	var events []event // the events that the limits apply to
 	for _, e := range h.events {
 		switch o := h.outcomes[e.Message]; {
 		case o == unknown && !e.commit:
@@ -67,7 +67,7 @@ func (h history) expected() (lost, repeated, late, neverSent map[Message]bool) {
 		if e.commit {
 			continue
 		}
-		var earlier []int // numbers of the key
+		var earlier []int // the numbers already read for this key
 		for _, other := range events[:i] {
 			if other.Key == e.Key && !other.commit {
 				earlier = append(earlier, other.Number)

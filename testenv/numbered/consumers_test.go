@@ -61,7 +61,7 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 	}{
 		"healthy": {expectation{}, func(ctx context.Context, b *batcher) { b.handle(); b.commit(ctx) }},
 		"commits first": {expectation{}, func(ctx context.Context, b *batcher) {
-			if b.afterFault.Swap(false) { // Its commit has failed, so the batch comes again.
+			if b.afterFault.Swap(false) { // This simulates a redelivery after a failed commit.
 				b.handle()
 			}
 			b.commit(ctx)
@@ -222,7 +222,7 @@ func consumePulsar(env *testenv.Env, p *testenv.Pulsar, options pulsar.ConsumerO
 	env.Go(func(ctx context.Context) {
 		for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
 			if handle(m) {
-				_ = consumer.Ack(m) // The message comes again.
+				_ = consumer.Ack(m) // If this fails, the message is redelivered.
 			}
 		}
 	})
@@ -266,7 +266,7 @@ func TestSlowPulsarConsumerHasToAcknowledgeAgain(t *testing.T) {
 			}))
 			orders.Feed()
 			fault := broker.ResetConnections()
-			if name == "acknowledgements are dropped" { // The gap stays, because the broker has no reason to deliver it again.
+			if name == "acknowledgements are dropped" { // The gap stays, because the broker has no reason to redeliver.
 				fault = broker.Drop(testenv.PulsarFromClients("ACK")).For(2 * time.Second)
 			}
 			env.Inject(fault)

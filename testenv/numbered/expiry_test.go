@@ -57,7 +57,8 @@ func TestBrokerIsBlamedForTheLossOfMessagesThatItHadStored(t *testing.T) {
 			return orders.Send(func(value []byte) error { return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr() })
 		}
 		env.Within("a message is sent", time.Minute, send)
-		// Without the proof of the expiry, the topic does not learn of it. A start script may empty a broker in this way.
+		// This fault omits the expiry's proof, so the topic is unaware of the expiry. A start script may wipe a
+		// broker in this way.
 		env.Inject(testenv.Fault{Name: "the data are wiped", Apply: kafka.ExpireRecords(orders.Name).Apply, Bites: send, Met: send})
 		orders.RequireStored()
 	})

@@ -1,4 +1,4 @@
 package numbered
 
-// SetLimit lowers the number of messages that a new topic takes.
+// SetLimit lowers the message limit of a new topic.
 func (t *Topic) SetLimit(messages int) { t.limit.messages = messages }

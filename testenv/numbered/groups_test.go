@@ -90,7 +90,7 @@ func TestShareGroupMustNotHandleAnAcceptedRecordAgain(t *testing.T) {
 			orders.Feed()
 			env.Inject(kafka.Cut().For(time.Second))
 			orders.RequireHandled(time.Minute)
-			// The record is younger than the first fault, so only its acknowledgement says that it must not come again.
+			// The record is appended after the first fault, so only its acknowledgment rules out a redelivery.
 			orders.Append(1)
 			orders.RequireHandled(time.Minute)
 			accepted := latest.Load()

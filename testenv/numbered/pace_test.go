@@ -14,13 +14,13 @@ import (
 
 // model describes a healthy consumer.
 type model struct {
-	// batch is the number of messages that it waits for.
+	// batch is the number of messages that the consumer waits for.
 	batch                       int
 	start, perMessage, perBatch time.Duration
 	beginsAtEnd                 bool
 }
 
-// simulation runs a feed and a model on a clock of its own.
+// simulation runs a feed and a model on a simulated clock.
 type simulation struct {
 	model
 	pace          *pace

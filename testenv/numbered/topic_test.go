@@ -26,7 +26,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// attributes is a test that keeps what its case reports.
+// attributes wraps a test and records the attributes that its case reports.
 type attributes struct {
 	testing.TB
 	values map[string]string
@@ -34,7 +34,7 @@ type attributes struct {
 
 func (a attributes) Attr(key, value string) { a.values[key] = value }
 
-// expectation is the check that a case has to fail, with the client at fault. The zero value has to pass.
+// expectation names the check that a case must fail, with the client at fault. The zero value expects a pass.
 type expectation struct {
 	check   string
 	symptom testenv.Symptom
@@ -58,12 +58,12 @@ func (want expectation) run(t *testing.T, name string, client any, c testenv.Cas
 	})
 }
 
-// skipping is a test that a mistake of its case ends without a failure.
+// skipping turns Fatal into Skip, so that an invalid case does not fail the test.
 type skipping struct{ attributes }
 
 func (s skipping) Fatal(args ...any) { s.Skip(args...) }
 
-// rejected runs a case that has to end with the verdict environment, and with a text in its reason.
+// rejected runs a case that must end with the verdict "environment" and a reason that contains says.
 func rejected(t *testing.T, name, says string, c testenv.Case, steps func(*testenv.Env)) {
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
@@ -117,7 +117,7 @@ func TestKafkaConsumerMeetsTheFaultsOfItsGroup(t *testing.T) {
 		expectation{}.run(t, name, kgo.NewClient, c, func(env *testenv.Env) {
 			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
-			// It begins at the end, so it misses the first messages.
+			// The consumer starts at the latest offset, so it misses the first messages.
 			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { orders.Handled(r.Value) }, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd())))
 			orders.Feed()
 			env.Inject(fault(kafka, orders))
@@ -220,7 +220,7 @@ func TestRebalanceOfAGroupThatBypassesTheLinksIsNotMet(t *testing.T) {
 		kafka := env.StartKafka(testenv.KafkaSpec{})
 		topic, group := env.UniqueName("orders"), env.UniqueName("other")
 		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
-		address := kafka.AdminAddresses()[1] // In a container, the broker advertises another one.
+		address := kafka.AdminAddresses()[1] // In a container, the broker advertises a different address.
 		direct := func(ctx context.Context, network, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, network, address)
 		}
@@ -254,7 +254,7 @@ func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {
 			env.Go(func(ctx context.Context) {
 				for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
 					if rows.Handled(m.Payload())%10 == 0 {
-						_ = tt.ack(consumer, m.ID()) // A later one makes up for it.
+						_ = tt.ack(consumer, m.ID()) // A later acknowledgment makes up for a failed one.
 					}
 				}
 			})
@@ -280,12 +280,12 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 	env.CloseAtEnd("the consumer", func() { _ = consumer.GracefulStop() })
 	env.Go(func(ctx context.Context) {
 		for ; ctx.Err() == nil; <-time.After(20 * time.Millisecond) {
-			messages, _ := consumer.Receive(ctx, 32, 10*time.Second) // It fails during the fault.
+			messages, _ := consumer.Receive(ctx, 32, 10*time.Second) // Receive fails during the fault.
 			for _, m := range messages {
 				assert.Equal(t, []string{orders.Key(m.GetBody())}, m.GetKeys())
-				time.Sleep(100 * time.Millisecond) // The feed has to follow.
+				time.Sleep(100 * time.Millisecond) // The feed must adapt to this pace.
 				orders.Handled(m.GetBody())
-				_ = consumer.Ack(ctx, m) // The message comes again.
+				_ = consumer.Ack(ctx, m) // If this fails, the message is redelivered.
 			}
 		}
 	})
@@ -326,7 +326,7 @@ func TestPulsarConsumerHasToCloseTheGapThatAFaultLeaves(t *testing.T) {
 				for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
 					if n := rows.Handled(m.Payload()); !seen[n] || want.check == "" {
 						seen[n] = true
-						_ = consumer.Ack(m) // The message comes again.
+						_ = consumer.Ack(m) // If this fails, the message is redelivered.
 					}
 				}
 			})

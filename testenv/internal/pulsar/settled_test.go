@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// threads stands for a broker that responds to CONNECT at once, and to PING when it may.
+// threads simulates a broker that responds to CONNECT immediately, and to PING after it receives from may.
 func threads(t *testing.T, may <-chan struct{}, pings *atomic.Int64) string {
 	t.Helper()
 	return linktest.Serve(t, func(conn *net.TCPConn) {

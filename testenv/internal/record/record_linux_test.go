@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A shell stands for the go command. It runs this test again, and discards its output.
+// A shell stands in for the go command. It runs this test again and discards the output.
 func TestWarningOfAPassingPackageGetsPastTheGoCommand(t *testing.T) {
 	if os.Getenv("PRINTS_WARNING") != "" {
 		printPastGoTest("warning: a client was raised\n")

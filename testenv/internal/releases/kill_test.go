@@ -80,7 +80,7 @@ func TestClientsSurviveAKillOnEachRelease(t *testing.T) {
 	}
 }
 
-// attributes is a test that remembers the runtime which its Env reports.
+// attributes wraps a test and records the runtime that its Env reports.
 type attributes struct {
 	testing.TB
 	runtime string

@@ -73,7 +73,7 @@ func TestBrokenStoredMessagesAreRefused(t *testing.T) {
 	for n := 1; n < len(whole); n++ {
 		_, err := decodeMessages(whole[:n])
 		require.ErrorIs(t, err, errCutShort, "%d bytes", n)
-		// The same with a size that fits.
+		// Decoding also fails if the size field matches the truncated length.
 		short := append([]byte(nil), whole[:n]...)
 		if n >= 4 && n < len(whole)-9 {
 			binary.BigEndian.PutUint32(short, uint32(n))

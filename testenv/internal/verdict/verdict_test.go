@@ -96,7 +96,8 @@ func TestVerdictWithoutFailedChecks(t *testing.T) {
 
 func TestSideIsNamedOnlyOnDirectEvidence(t *testing.T) {
 	const client, broker, nobody = evidence.Client, evidence.Broker, evidence.Unknown
-	// Each row has the side for a witness that is not asked, succeeds, succeeds elsewhere, fails too, fails independently, and hangs.
+	// Each row lists who is blamed if the witness is not asked, succeeds, succeeds elsewhere, fails too, fails
+	// independently, or hangs.
 	type sides = [6]evidence.Blame
 	always := func(b evidence.Blame) sides { return sides{b, b, b, b, b, b} }
 	for name, c := range map[string]struct {

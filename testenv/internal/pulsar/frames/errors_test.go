@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-// failing returns a connection on which the first such command fails.
+// failing returns a connection on which the first command of the given type fails.
 func failing(t *testing.T, command string, fromBroker bool, code, topic string) (*framingtest.Wire, *framing.Rule) {
 	action, err := Fail(command, fromBroker, code, topic)
 	require.NoError(t, err)
@@ -93,7 +93,7 @@ func TestFailedWriteFencesItsProducerUntilItRegistersAgain(t *testing.T) {
 	require.True(t, ok)
 	require.Regexp(t, `(?s)"sequenceId": +"5".*"PersistenceError"`, decoded(t, rest))
 
-	// A second close for a stale SEND would make the broker leave the registration without a response.
+	// If a stale SEND closed the producer a second time, the broker would not respond to the registration.
 	before, register := len(w.Server()), wire.Command{Type: wire.Producer, Fields: wire.Fields{}.WithUint(wire.ProducerID, 1).WithUint(wire.RequestID[wire.Producer], 9)}.Frame()
 	w.Up.Pass(slices.Concat(register, numbered(send, 1, 7)))
 	w.Down.Pass(numbered(wire.ProducerSuccess, 9, 0))

@@ -20,7 +20,7 @@ const (
 	notFound = 19
 )
 
-// frameOf returns a frame with a header of a serialization, and a body.
+// frameOf returns a frame with the given serialization type, header and body size.
 func frameOf(serialization byte, header []byte, body int) []byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(4+len(header)+body))
 	b = binary.BigEndian.AppendUint32(b, uint32(serialization)<<24|uint32(len(header)))
