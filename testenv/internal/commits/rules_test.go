@@ -14,9 +14,9 @@ import (
 
 var epoch = time.Unix(0, 0)
 
-// observe returns what a script shows of one partition. Its steps are 10 ms apart: "h3" handles offset 3, "c4" is a
-// reading, "wait" takes five seconds, "unconfirmed" says that the latest commit has no successful response, and "fault",
-// "reset" and "truncation" are faults that end immediately.
+// observe builds an observation of one partition from a script. The steps are 10 ms apart: "h3" handles offset 3, "c4"
+// reads committed offset 4, "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful
+// response, and "fault", "reset" and "truncation" are faults that end immediately.
 func observe(script string) Observation {
 	o, now := Observation{Began: epoch, Partitions: make([][]Message, 1)}, epoch
 	for step := range strings.FieldsSeq(script) {

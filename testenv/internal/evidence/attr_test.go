@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// joined reads attributes like a program that follows their order.
+// joined reassembles a value from its attributes, reading them in order.
 func joined(t testing.TB, name, key, value string) string {
 	t.Helper()
 	var all strings.Builder

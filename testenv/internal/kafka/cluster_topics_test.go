@@ -14,7 +14,7 @@ import (
 
 func TestTopicIsMadeWhileTheControllerChanges(t *testing.T) {
 	for name, test := range map[string]struct {
-		answers []error // of two brokers in turn, the last for ever
+		answers []error // the responses of two brokers in turn; the last response repeats
 		fails   error
 		asked   int
 	}{

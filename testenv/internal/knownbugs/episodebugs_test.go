@@ -38,7 +38,7 @@ func TestBugExplainsOnlyItsOwnFailures(t *testing.T) {
 
 		{franz, "v1.22.5", "calls/complete", stalled + "start.metadata.former-address.x3", "coordinator-address"},
 		{franz, "v1.22.5", "calls/complete", stalled + "0ms.produce.response-lost.x1", ""},
-		// An upgrade removes a fixed bug, so nothing excuses it.
+		// A fixed bug excuses no failure, because an upgrade removes the bug.
 		{franz, "v1.20.0", "calls/complete", "the callback of SendAsync is never called: producer_0ms.produce.unknown-producer-id.x1", ""},
 
 		{confluent, "v2.15.1", "topic/no-loss", lost + "producer_acks=idempotent_batch=1" + rejected, "not-leader-or-follower"},

@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 )
 
-// What fails for another reason than that nobody is there proves no cut and no kill.
+// An error proves a cut or a kill only if it shows that nothing is listening.
 func TestOnlyARefusalProvesThatABrokerIsGone(t *testing.T) {
 	for _, came := range []error{
 		fmt.Errorf("connect: %w", syscall.ECONNREFUSED), fmt.Errorf("read: %w", syscall.ECONNRESET), io.EOF, runtime.ErrNotRunning,

@@ -40,7 +40,7 @@ func startsAs(t *testing.T, s *Set, name, script string) *Lease {
 func TestStartKeepsItsTurnWhileItNeedsTheCPU(t *testing.T) {
 	t.Parallel()
 	const idleLimit = 3 * time.Second
-	works := fmt.Sprintf("while kill -0 %d; do :; done", os.Getpid()) // and ends with this process
+	works := fmt.Sprintf("while kill -0 %d; do :; done", os.Getpid()) // spins until this process exits
 	for script, lets := range map[string]bool{"exec sleep 60": true, works: false} {
 		t.Run(script, func(t *testing.T) {
 			t.Parallel()

@@ -44,7 +44,7 @@ func TestKafkaBlameRestsOnTheRequests(t *testing.T) {
 	)
 }
 
-// rewindsToLastCommit has a correct consumer that goes back to its last successful commit whenever a commit fails.
+// rewindsToLastCommit runs a correct consumer that rewinds to its last successful commit whenever a commit fails.
 func rewindsToLastCommit(fault func(*testenv.Kafka) testenv.Fault) func(testing.TB) {
 	return func(t testing.TB) {
 		env := testenv.Incident(t, "", kgo.NewClient, concurrent)
@@ -152,7 +152,7 @@ func TestPulsarBlameRestsOnTheRequests(t *testing.T) {
 	)
 }
 
-// seeksBackAfter has a consumer that goes back an hour after three seconds without a message.
+// seeksBackAfter runs a consumer that seeks back an hour after three seconds without a message.
 func seeksBackAfter(fault func(*testenv.Broker) testenv.Fault) func(testing.TB) {
 	return func(t testing.TB) {
 		env := testenv.Incident(t, "", pulsar.NewClient, testenv.Case{Shares: true})
@@ -216,7 +216,7 @@ func TestReferenceClientSaysNothingAboutAnExclusiveSubscription(t *testing.T) {
 	runRows(t, row{"the broker keeps a half-open consumer", halfOpenConsumer, "unknown", says("last SUBSCRIBE with ConsumerBusy"), nil})
 }
 
-// halfOpenConsumer gives up its connection long before the broker does. Pulsar 3.0.2 lets it in again.
+// halfOpenConsumer abandons its connection long before the broker does. Pulsar 3.0.2 would let it resubscribe.
 func halfOpenConsumer(t testing.TB) {
 	env := testenv.Incident(t, "", pulsar.NewClient)
 	p := env.StartPulsar(testenv.PulsarSpec{Version: "3.0.0", Config: map[string]string{"keepAliveIntervalSeconds": "120"}})

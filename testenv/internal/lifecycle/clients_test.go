@@ -53,7 +53,7 @@ func startKafka(f *fixture) {
 	f.useKafka(f.env.StartKafka(testenv.KafkaSpec{}))
 }
 
-// prepareKafkaWithTLS starts one broker to which all cases attach, because each would have its own for itself.
+// prepareKafkaWithTLS starts one broker to which all cases attach. Otherwise each would get a dedicated broker.
 func prepareKafkaWithTLS(t *testing.T) func(*fixture) {
 	env := testenv.New(t, testenv.Case{Client: testenv.NoClient, NoFault: true})
 	broker := env.StartKafka(testenv.KafkaSpec{Security: testenv.KafkaSecurity{TLS: true}})
@@ -170,7 +170,7 @@ func startRocketMQ(f *fixture) {
 	}
 }
 
-// untilFault returns an address that leads to another one until the fault. It is for a library that takes no dialer.
+// untilFault returns an address that forwards to address until the fault begins, for libraries that take no dialer.
 func (f *fixture) untilFault(address string) (string, error) {
 	l, err := link.Listen("planted")
 	if err != nil {

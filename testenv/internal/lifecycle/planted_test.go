@@ -16,7 +16,7 @@ type constructor = func() (testenv.Probe, io.Closer, error)
 // workTime is what a slow client spends on a message.
 const workTime = 300 * time.Millisecond
 
-// inEffect returns the behavior of a client that is opened now. A witness has not met the fault, so it has no bug.
+// inEffect returns the behavior of a client that is opened now. A witness is opened after the fault, so it has no bug.
 func (f *fixture) inEffect(b behavior) behavior {
 	if f.hurt.Load() {
 		return ""
@@ -24,7 +24,7 @@ func (f *fixture) inEffect(b behavior) behavior {
 	return b
 }
 
-// copies returns a function that begins the work on a message, and returns how often the client passes that message on.
+// copies returns a function that starts processing a message and returns how many copies the client passes on.
 func (f *fixture) copies(b behavior) func(context.Context) int {
 	sinceHealing := 0
 	return func(ctx context.Context) int {

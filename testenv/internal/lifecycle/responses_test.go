@@ -38,7 +38,7 @@ type row struct {
 	run  func(testing.TB)
 	// atFault is empty for a case that has to pass.
 	atFault string
-	// says and omits are texts that its log has to have and to lack.
+	// says lists the patterns that the log must contain, and omits lists those it must not.
 	says, omits []string
 }
 
@@ -67,7 +67,7 @@ func runRows(t *testing.T, rows ...row) {
 
 func says(patterns ...string) []string { return patterns }
 
-// forGood returns a fault of frames that no healing ends, as a broker with a bug would behave.
+// forGood makes a frame fault permanent, to simulate a broker bug.
 func forGood(f testenv.Fault) testenv.Fault {
 	f.Heal = nil
 	return f
@@ -116,7 +116,7 @@ func workersCommit(t testing.TB) {
 	orders.RequireHandled(25 * time.Second)
 }
 
-// commitIsHeld has a correct consumer give up one commit, and commit further on a new connection.
+// commitIsHeld makes a correct consumer abandon one commit and resume committing on a new connection.
 func commitIsHeld(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
 	k := env.StartKafka(testenv.KafkaSpec{})
@@ -128,7 +128,7 @@ func commitIsHeld(t testing.TB) {
 	orders.RequireHandled(30 * time.Second)
 }
 
-// queueing returns a producer whose calls only queue a record. It gets its options anew for the witness.
+// queueing returns a producer whose calls only queue a record. It calls options again for the witness.
 func queueing(k *testenv.Kafka, topic string, options func() []kgo.Opt) constructor {
 	return func() (testenv.Probe, io.Closer, error) {
 		client, err := kgo.NewClient(append(options(), kgo.SeedBrokers(k.Addresses()...), kgo.DefaultProduceTopic(topic),
@@ -167,7 +167,7 @@ func oldPassword(withTLS bool) func(testing.TB) {
 	}
 }
 
-// newCertificate has a healthy producer whose sends the links read only before the fault.
+// newCertificate runs a healthy producer whose requests the links can read only before the fault.
 func newCertificate(t testing.TB) {
 	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{ClientCertificate: true})
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -179,7 +179,7 @@ func newCertificate(t testing.TB) {
 	producer.Recovers(30 * time.Second)
 }
 
-// oldCertificate has a producer that no longer sends beside a client that keeps exchanging bytes with the broker.
+// oldCertificate runs a producer that stops sending while another client keeps exchanging bytes with the broker.
 func oldCertificate(t testing.TB) {
 	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{ClientCertificate: true})
 	stale, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.DefaultProduceTopic(topic), kgo.DialTLSConfig(k.TLSConfig()))
@@ -277,7 +277,7 @@ func shareConsumer(b behavior) func(testing.TB) {
 	}
 }
 
-// memberIsFenced meets KAFKA-19233: the member misses some epochs of its group, and the broker then rejects its rejoin.
+// memberIsFenced reproduces KAFKA-19233: the member misses some group epochs, and the broker then rejects its rejoin.
 func memberIsFenced(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient)
 	k := env.StartKafka(testenv.KafkaSpec{Version: "4.1.0"})
@@ -298,7 +298,7 @@ func memberIsFenced(t testing.TB) {
 	orders.RequireHandled(20 * time.Second)
 }
 
-// patternIsKept meets KAFKA-19720: a classic member inherits the pattern of the static member that it replaces.
+// patternIsKept reproduces KAFKA-19720: a classic member inherits the pattern of the static member that it replaces.
 func patternIsKept(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, testenv.Case{NoFault: true})
 	k := env.StartKafka(testenv.KafkaSpec{Version: "4.1.0"})
@@ -367,7 +367,7 @@ func readerSkipsToEnd(t testing.TB) {
 	orders.RequireHandled(20 * time.Second)
 }
 
-// compactedTopicIsReplayed meets https://github.com/apache/pulsar/issues/21074.
+// compactedTopicIsReplayed reproduces https://github.com/apache/pulsar/issues/21074.
 func compactedTopicIsReplayed(t testing.TB) {
 	env, p, orders, client := connectToPulsar(t, numbered.Spec{Keys: 1000})
 	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReadCompacted: true})

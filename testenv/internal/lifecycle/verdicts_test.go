@@ -40,17 +40,17 @@ const (
 	inProtobuf behavior = "protobuf"
 )
 
-// behaviors begins with those whose cases take longest.
+// behaviors is ordered with the slowest cases first.
 var behaviors = []behavior{stopsCommitting, neverReconnects, hangs, loses, repeats, slow, batching, inJSON, inProtobuf}
 
-// symptoms has what a case has to report of each bug.
+// symptoms maps each bug to the symptom that a case must report.
 var symptoms = map[behavior]testenv.Symptom{
 	neverReconnects: testenv.Stall, hangs: testenv.Stall, stopsCommitting: testenv.Stall, loses: testenv.Loss, repeats: testenv.Duplicates,
 }
 
-// ways are those to write a case.
+// ways lists the ways to write a case.
 var ways = map[string]struct {
-	// consumes says that the client commits, and weak that the waits of the case can pass during its stall.
+	// consumes means that the client commits. weak means that the case's waits can pass while the client is stalled.
 	consumes, weak bool
 	run            func(*fixture)
 }{
@@ -70,7 +70,7 @@ var ways = map[string]struct {
 	}},
 	"asynchronous beside another": {weak: true, run: func(f *fixture) {
 		producer := f.env.Busy(f.producer(f.behavior, false))
-		// If its queue is long, the links recognize it as the client with which the messages began.
+		// If this producer's queue is long, the links identify it as the client that sent first.
 		f.env.Within("it has sent a message", healthyBudget, f.hasStored)
 		f.env.Busy(f.producer("", true))
 		producer.Rounds(1).Survives(f.budget(), f.cut())
@@ -153,7 +153,7 @@ func assertVerdict(t *testing.T, r *result, symptom testenv.Symptom, weak bool) 
 	}
 }
 
-// result is a test that keeps the verdict of its case, which does not fail it.
+// result is a testing.TB that records the verdict of a case without failing the test.
 type result struct {
 	testing.TB
 	outer      *testing.T
@@ -209,7 +209,7 @@ func (f *fixture) budget() time.Duration {
 	return healthyBudget
 }
 
-// backlog outlasts the case if the client has to pass on what it has prefetched.
+// backlog returns a message count, large enough to outlast the case if the client must rely on prefetched messages.
 func (f *fixture) backlog() int {
 	if f.behavior == neverReconnects {
 		return 2000
@@ -217,7 +217,7 @@ func (f *fixture) backlog() int {
 	return 20
 }
 
-// requireNoStall ends a case whose stall has passed Survives, so that the checks of the topic do not hide that.
+// requireNoStall fails the case if Survives has missed a stall, so that the topic checks do not hide the miss.
 func (f *fixture) requireNoStall() {
 	if f.stalls() {
 		f.t.Fatal("Survives has passed")

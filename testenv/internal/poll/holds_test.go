@@ -82,7 +82,7 @@ func TestProbeInFlightAtTheEndOfHolds(t *testing.T) {
 					}
 					return test.last(ctx)
 				})
-				time.Sleep(time.Minute) // a bubble's goroutines must have ended, the hung probe's as well
+				time.Sleep(time.Minute) // all goroutines of a synctest bubble must exit, including the hung probe's
 				if test.want != "" {
 					require.EqualError(t, err, test.want)
 					return
@@ -95,10 +95,10 @@ func TestProbeInFlightAtTheEndOfHolds(t *testing.T) {
 	}
 }
 
-// A client reports the end of a context in an error of its own.
+// A client may return its own error when its context ends.
 func TestLastProbeOfHoldsIsRunAgainIfItsContextMayHaveFailedIt(t *testing.T) {
 	for name, test := range map[string]struct {
-		again time.Duration // how long the further probe takes to fail; zero is a success
+		again time.Duration // how long the retried probe takes to fail; zero means success
 		want  string
 	}{
 		"it was the end of the context": {},
@@ -143,11 +143,11 @@ func TestHoldsWantsOneSuccess(t *testing.T) {
 	})
 }
 
-// Most clients return once their context ends, also those that have stopped for good.
+// Most clients return when their context ends, even if they are permanently stalled.
 func TestClientThatStopsInTheMiddleDoesNotHold(t *testing.T) {
 	for name, test := range map[string]struct {
 		busy time.Duration // how long the last probes take
-		own  error         // what the client says when its context ends; nil is the context's error
+		own  error         // the client's error when its context ends; nil means the context's error
 		want string
 	}{
 		"it waits for ever":                       {busy: time.Hour, want: "held 10s of 10s (7 probes): neither of the last two probes was done after 7.4s: context deadline exceeded"},

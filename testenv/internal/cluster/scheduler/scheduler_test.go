@@ -138,7 +138,7 @@ func TestLeasesGoWhereTheyCostLeast(t *testing.T) {
 				asked[r.Test] = f.ask(r)
 			}
 			z.Release(true)
-			time.Sleep(45 * time.Second) // longer than any patience
+			time.Sleep(45 * time.Second) // longer than Limits.Patience makes any request wait
 			for who, done := range asked {
 				if len(done) > 0 {
 					granted += who

@@ -55,8 +55,8 @@ func TestSweepLeavesAloneWhatIsNoSession(t *testing.T) {
 	require.FileExists(t, filepath.Join(root, "session-file"))
 }
 
-// Only the engine file of a session leads to its containers: if the engine does not respond, the
-// file stays for a run that can reach the engine.
+// A session's containers can be found only through its engine file. If the engine does not respond, the file is kept
+// for a run that can reach the engine.
 func TestAbandonedSessionKeepsItsManifestUntilItsEngineAnswers(t *testing.T) {
 	root := newRoot(t)
 	abandoned, lock, err := newDir(root)

@@ -66,7 +66,7 @@ func TestTestBinaryEndsWithItsGoTest(t *testing.T) {
 	requireGone(t, state)
 }
 
-// The program that go test -exec names may exit while the test goes on.
+// The -exec program of go test may exit while the test is still running.
 func TestTestBinaryOutlivesAnotherParent(t *testing.T) {
 	parent, state := below(t, "PROGRAM &\nwait")
 	require.Equal(t, "program", programName(parent))

@@ -62,7 +62,7 @@ func help(how string) {
 	fail(err)
 	fail(os.WriteFile(filepath.Join(state.TempDir, "file"), nil, 0o600))
 	for range helperSize {
-		// The shell and its child stand for a start script and its java.
+		// The shell and its child simulate a start script and its JVM.
 		p, err := s.Start(Command{Args: []string{"sh", "-c", "sleep 300 & sleep 301; true"}, Dir: s.Dir, Log: filepath.Join(s.Dir, "log")})
 		fail(err)
 		state.PIDs = append(state.PIDs, p.PID)
@@ -115,8 +115,8 @@ func startHelper(t *testing.T, root, how string) (*exec.Cmd, helperState) {
 	return cmd, state
 }
 
-// awaitSupervisor waits for the supervisor of a program that has ended. Until it exits, it renames
-// directories, which the removal of the test's directory would miss.
+// awaitSupervisor waits for the supervisor of an ended program to exit. Until then the supervisor renames directories,
+// which the cleanup of the test's directory would miss.
 func awaitSupervisor(t *testing.T, state helperState) {
 	t.Helper()
 	require.Eventually(t, func() bool { return !runs(state.Supervisor) }, gone, 10*time.Millisecond, "the supervisor is left")

@@ -56,8 +56,8 @@ func TestSupervisorHeedsNoInterrupt(t *testing.T) {
 	requireGone(t, state)
 }
 
-// Only the kernel can kill the children then, and only Linux does. Processes that a leader forked
-// survive, and so does the directory, which the next session removes.
+// If the supervisor is killed, only the kernel can kill its children, and only Linux does. Processes that a group
+// leader forked survive, and so does the directory, which the next session removes.
 func TestLeadersDoNotOutliveAKilledSupervisor(t *testing.T) {
 	t.Parallel()
 	if !platform.Linux {
@@ -95,7 +95,7 @@ func TestLeadersDoNotOutliveAKilledSupervisor(t *testing.T) {
 }
 
 func runs(pid int) bool {
-	// An orphan that nobody has waited for yet is a zombie, but does not run.
+	// An orphan that has not been reaped is a zombie and does not count as running.
 	if _, err := os.Readlink(procFile(pid, "exe")); err != nil {
 		return false
 	}

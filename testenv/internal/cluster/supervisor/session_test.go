@@ -16,7 +16,7 @@ import (
 
 func procFile(pid int, name string) string { return filepath.Join("/proc", strconv.Itoa(pid), name) }
 
-// session is this test binary's own.
+// session returns the session of this test binary.
 func session(t *testing.T) *Session {
 	t.Helper()
 	s, err := Current()

@@ -83,7 +83,7 @@ var faulty = []faultyClient{
 	{memory.ReleaseHangs, "acks-lost-under-load", "client/closes"},
 }
 
-// Each client is not strict, so a check that is not required leaves it a warning.
+// The clients are not strict, so violating an optional check causes only a warning.
 func TestEachBugViolatesExactlyItsChecks(t *testing.T) {
 	t.Setenv("BROKERFAULT_SCALE", "1")
 	for _, f := range faulty {

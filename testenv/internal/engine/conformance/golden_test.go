@@ -47,7 +47,7 @@ func subjectOf(line string) string {
 	return what
 }
 
-// format lists the lines that most claims have once, and for each claim how it differs.
+// format prints the lines common to most claims once, and then how each claim differs.
 func (l listing) format(names []string) string {
 	counts := map[string]int{}
 	for _, line := range slices.Concat(slices.Collect(maps.Values(l))...) {

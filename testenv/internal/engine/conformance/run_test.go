@@ -36,7 +36,7 @@ type outcome struct {
 	failed   bool
 	skipped  bool
 	history  *history.History
-	// artifacts takes the evidence under go test -artifacts.
+	// artifacts is the evidence directory under go test -artifacts.
 	artifacts string
 }
 
@@ -117,8 +117,8 @@ func (o *outcome) checks(t *testing.T, attribute string) (all []evidence.FailedC
 	return all
 }
 
-// results returns the IDs of the checks with some kinds of result, as the saved history has them. It requires each
-// rule to reach the recorded result again.
+// results returns the IDs of the checks that have one of these results in the saved history. It requires each rule to
+// reproduce the recorded result.
 func (o *outcome) results(t *testing.T, kinds ...history.Kind) (ids []string) {
 	t.Helper()
 	var file bytes.Buffer

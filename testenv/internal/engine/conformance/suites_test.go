@@ -32,8 +32,8 @@ var (
 	varying = regexp.MustCompile(`(orders|test)-[a-z0-9]{8}\b|(kafka|pulsar)-\d|\[\[[\d\[\] ]+`)
 )
 
-// The claims in memory cannot show what a suite's table and driver leave out on a real broker. Which further checks
-// a claim reaches depends on timing, so those may come and go.
+// The in-memory tests cannot show what a suite's table and driver omit on a real broker. Checks beyond the golden file
+// are allowed, because timing decides whether a claim reaches them.
 func TestSuitesRunTheChecksOfEachClaim(t *testing.T) {
 	if *evidenceDir == "" {
 		t.Skip("it needs -evidence: see CONTRIBUTING.md")

@@ -43,7 +43,7 @@ func TestOnlyAFarHigherCostExceedsTheBase(t *testing.T) {
 
 func TestSuspectsOutlastACrashAndARestart(t *testing.T) {
 	dir, first := t.TempDir(), Suspect{Schedule: "producer", Head: Costs{"send-errors": 1}}
-	second := Suspect{Schedule: "consumer", Base: Costs{}} // a base without costs differs from none
+	second := Suspect{Schedule: "consumer", Base: Costs{}} // an empty Base differs from a nil one
 	for _, s := range []Suspect{first, second, {Schedule: first.Schedule}} {
 		require.NoError(t, Append(dir, "a/explore/b", s))
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 func spins(stop *atomic.Bool) {
-	for !stop.Load() { // It is the bug.
+	for !stop.Load() { // This busy loop is the bug.
 	}
 }
 
@@ -33,7 +33,7 @@ func TestBusyLoopPanicsWithItsScheduleAndAPollingOrProgressingLoopDoesNot(t *tes
 			time.Sleep(time.Millisecond)
 		}
 	})
-	start(oneLoss, func(*run) { profiler.Next(); profiler.Next(); spins(&stop) }) // the others would be found first
+	start(oneLoss, func(*run) { profiler.Next(); profiler.Next(); spins(&stop) }) // a false positive would be found first
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	defer func() {

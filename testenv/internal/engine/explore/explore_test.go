@@ -312,7 +312,7 @@ func TestSearchReportsEachCauseOnceWithItsSmallestSchedule(t *testing.T) {
 		found[f.check.ID+" "+f.plan.String()] = f.count
 	}
 	require.Equal(t, map[string]int{
-		"topic/no-duplicates producer_buffer=1_start.send.response-lost.x1": 2, // the last send is that of every episode
+		"topic/no-duplicates producer_buffer=1_start.send.response-lost.x1": 2, // every episode ends with a send anyway
 		"calls/once producer_0ms.close_300ms.send.a.x1":                     2,
 	}, found)
 }

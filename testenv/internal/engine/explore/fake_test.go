@@ -28,7 +28,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// fakeBroker has topics of one partition in memory, and a client with some bugs. It tests the episodes, never a client.
+// fakeBroker keeps single-partition topics in memory, and its client has the listed bugs. It is for testing episodes,
+// not clients.
 type fakeBroker struct {
 	bugs []string
 	// newProducer replaces the producer, unless it is nil.
@@ -53,7 +54,7 @@ var fakeRequests = []Request{{Name: "send", Weights: Weights(1, 1, 1), Faults: [
 	return nil
 }}}}}
 
-// newFakeSession returns a session whose client has these bugs. A stall is certain with a bug, and so need not be waited out.
+// newFakeSession returns a session whose client has these bugs. If a bug is certain to stall, the timeout is shortened.
 func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 	b, subject := &fakeBroker{bugs: bugs}, Subject{Kinds: schedule.Kinds, Strict: true}
 	if slices.ContainsFunc(bugs, func(bug string) bool { return slices.Contains(stalling, bug) }) {
@@ -127,7 +128,7 @@ func (b *fakeBroker) loses(p *Path) bool {
 	return true
 }
 
-// reconnect is the bug of a Close that waits for its broker.
+// reconnect simulates a buggy Close that waits for its broker.
 func (b *fakeBroker) reconnect(p *Path) {
 	if b.has("producer-reconnects") || b.has("member-reconnects") {
 		for p.Link("").Blocked() {

@@ -52,7 +52,7 @@ func TestFirstFailureMustFollowThePromisedRetries(t *testing.T) {
 			time.Sleep(time.Minute) // idle time does not count
 			first := send()
 			time.Sleep(retried)
-			send()(errLost) // it has joined the batch of the first
+			send()(errLost) // this send has joined the first one's batch
 			first(errLost)
 			send()(errClosed) // a consequence
 			require.Len(t, p.outcome.failures, failures, retried)

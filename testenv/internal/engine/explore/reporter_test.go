@@ -20,7 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// recordedTest keeps the attributes of a case, and is skipped where the case fails.
+// recordedTest records the attributes of a case, and skips instead of failing.
 type recordedTest struct {
 	testing.TB
 	attrs  map[string]string
@@ -42,7 +42,7 @@ func (r *recordedTest) Fatal(args ...any) {
 	r.Skip(args...)
 }
 
-// duplicating returns a producer that stores a record twice after a lost response, and always earns a warning.
+// duplicating returns a producer that stores a record twice after a lost response, and always causes a warning.
 func duplicating(b *fakeBroker, once bool) func(*Path, episode.Setup) (episode.Producer, error) {
 	return func(p *Path, s episode.Setup) (episode.Producer, error) {
 		var sends atomic.Int64
@@ -91,7 +91,7 @@ func TestSavedHistoryOfAnEpisodeHasTheVerdictOfItsTest(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		once, forgets bool
-		// searched makes it the case of the warning, which a search has found in an episode with both failures.
+		// searched reports only the warning, as if a search had found it in an episode with both failures.
 		searched bool
 		verdict  evidence.Verdict
 		checks   []string

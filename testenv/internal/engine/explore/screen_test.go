@@ -21,8 +21,8 @@ import (
 
 const oneLoss = "producer_start.send.response-lost.x1"
 
-// givingUp returns a session whose producer promises no retries, and fails the sends that givesUp selects among those
-// whose response is lost.
+// givingUp returns a session whose producer promises no retries. When a response is lost, givesUp decides whether the
+// send fails.
 func givingUp(t *testing.T, givesUp func(n int64) bool) *session {
 	s, b := newFakeSession(t)
 	var losses atomic.Int64

@@ -38,7 +38,7 @@ func (b unlinkedBroker) Ping(ctx context.Context) error {
 	return nil
 }
 
-// playSituations returns the endings of a client by their names. No denial ever hits it.
+// playSituations returns a client's outcomes by name. The client is never denied access.
 func playSituations(t *testing.T, api episode.API[*fakeBroker]) map[string]string {
 	t.Helper()
 	b, began := new(fakeBroker), time.Now()

@@ -37,9 +37,9 @@ func TestCaseInTheServicesModuleFailsIfBrokerfaultHasRaisedItsClient(t *testing.
 	for name, tt := range map[string]struct {
 		// committed is the last commit, and changed is what differs in the working tree.
 		committed, changed files
-		// dir has the service's module, and git runs after the commit.
+		// dir is the directory of the service's module, and git is a command to run after the commit.
 		dir, git string
-		// build is the test's, where it is not franz-go in brokerfault's versions.
+		// build is the test's build. It defaults to franz-go at brokerfault's versions.
 		build        Build
 		chosen, want string
 	}{

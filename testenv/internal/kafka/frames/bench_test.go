@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
-// ways are a link without rules, a link with rules that do nothing, a link with a rule for
-// another key, and a connection on which a frame was once held back.
+// ways benchmarks a link without rules, a link with an empty rule set, a link with a rule for another API key, and a
+// connection on which a frame was once held back.
 func ways(b *testing.B, handle func(*net.TCPConn), run func(*testing.B, net.Conn)) {
 	target := linktest.Serve(b, handle)
 	b.Run("plain", func(b *testing.B) { run(b, dial(b, open(b, nil, target).Address())) })

@@ -56,7 +56,7 @@ func answers(body int) func(*net.TCPConn) {
 	}
 }
 
-// open returns a link with rules, closed before its target is.
+// open returns a link with rules. The link is closed before its target.
 func open(t testing.TB, r *framing.Rules, target string) *link.Link {
 	t.Helper()
 	l, err := link.Listen(t.Name())

@@ -85,7 +85,7 @@ func TestCutAndCloseDoNotWaitForHeldFrames(t *testing.T) {
 	l := open(t, r, linktest.Serve(t, answers(100<<10)))
 	flood := func() (net.Conn, <-chan error) {
 		conn, ended := dial(t, l.Address()), make(chan error, 1)
-		go func() { // until the back pressure stops it, and then the reset
+		go func() { // blocks on backpressure, and ends at the reset
 			for id := int32(0); ; id++ {
 				if _, err := conn.Write(request(produce, id, 1000)); err != nil {
 					ended <- err
@@ -140,7 +140,7 @@ func TestRulesAndShapesWorkTogether(t *testing.T) {
 	write(t, conn, slices.Concat(request(produce, 1, 10), request(metadata, 2, 10)))
 	receives(t, conn, response(2, 50<<10))
 	require.GreaterOrEqual(t, time.Since(began), 3*d, "two ways and the answer's own")
-	// A delay that no test waits for: the response only comes if neither holds any longer.
+	// The delays outlast the test, so the response arrives only if both have been removed.
 	l.Delay(time.Hour)
 	l.Delay(0)
 	late.Remove()
@@ -157,8 +157,7 @@ func TestNothingIsLostOrReorderedWhileRulesChange(t *testing.T) {
 	r := New()
 	l := open(t, r, linktest.Serve(t, answers(64)))
 	conn := dial(t, l.Address())
-	// This is many more than any client has in flight, but not so many that the link forgets
-	// some.
+	// This is far more requests than any client has in flight, but few enough for the link to track.
 	inFlight := make(chan struct{}, framing.MaxInFlight/2)
 	stop, changed := make(chan struct{}), make(chan struct{})
 	go func() {

@@ -33,8 +33,8 @@ func TestServerRefusesClientsOfAnotherAuthority(t *testing.T) {
 	require.Error(t, err)
 }
 
-// handshake connects a client of the authority to a server that asks for a certificate, and
-// returns the name in the one that the server saw.
+// handshake connects a client that trusts the CA to a server that requires a client certificate, and returns the name
+// in the certificate that the server received.
 func handshake(t *testing.T, authority *Authority, server Pair, host string, client ...Pair) (string, error) {
 	t.Helper()
 	there, here := net.Pipe()
@@ -49,7 +49,7 @@ func handshake(t *testing.T, authority *Authority, server Pair, host string, cli
 		conn := tls.Client(here, config)
 		err := conn.Handshake()
 		if err == nil {
-			_, err = conn.Read(make([]byte, 1)) // with TLS 1.3, a refusal comes after the handshake
+			_, err = conn.Read(make([]byte, 1)) // with TLS 1.3, a rejection comes after the handshake
 		}
 		asked <- err
 	}()

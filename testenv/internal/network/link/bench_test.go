@@ -11,8 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
-// paths are the ways that a client's bytes can take through a link. Cleared is a connection that
-// once had a delay.
+// paths benchmarks each path that a client's bytes can take. "cleared" is a connection whose delay was removed.
 func paths(b *testing.B, handle func(*net.TCPConn), run func(*testing.B, *net.TCPConn)) {
 	target := linktest.Serve(b, handle)
 	b.Run("direct", func(b *testing.B) { run(b, dial(b, target)) })

@@ -141,8 +141,7 @@ func requireResetAfterBytes(t *testing.T, conn net.Conn) {
 	require.ErrorContains(t, err, "reset")
 }
 
-// A stopped broker does not read; it must still be possible to set and remove faults of its link
-// at once.
+// A stopped broker does not read, but setting and removing faults on its link must not block.
 func TestFaultsDoNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 	for name, first := range map[string]func(*Link){
 		"straight": func(*Link) {},

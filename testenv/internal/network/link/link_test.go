@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
-// patience bounds waits for something that should happen at once.
+// patience bounds waits for something that should happen immediately.
 const patience = 10 * time.Second
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

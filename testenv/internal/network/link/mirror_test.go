@@ -73,7 +73,7 @@ func TestServerResetReachesTheClient(t *testing.T) {
 }
 
 func TestRefusalBehindARelayIsAReset(t *testing.T) {
-	silent := linktest.Serve(t, func(*net.TCPConn) {}) // ends at once, as a relay does that finds nobody
+	silent := linktest.Serve(t, func(*net.TCPConn) {}) // closes immediately, like a relay whose target is down
 	l := open(t, silent)
 	_, err := dial(t, l.Address()).Read(make([]byte, 1))
 	require.ErrorIs(t, err, io.EOF, "without a relay the end is the target's own")

@@ -124,7 +124,7 @@ func TestEndIsSwallowedToo(t *testing.T) {
 	}
 }
 
-// A chain that holds bytes back must not keep waiting.
+// A connection whose bytes are delayed must not hang after a drop.
 func TestSwallowGoesWithADelay(t *testing.T) {
 	l := open(t, linktest.Serve(t, linktest.Echo))
 	conn := dial(t, l.Address())
@@ -140,7 +140,7 @@ func TestSwallowGoesWithADelay(t *testing.T) {
 	requireReset(t, conn)
 }
 
-// Deliver comes to one connection after the other, and their servers go on meanwhile.
+// Deliver resets connections one at a time, and their servers keep running meanwhile.
 func TestNothingPassesAfterAGap(t *testing.T) {
 	for name, next := range map[string]func(*net.TCPConn) error{
 		"bytes": func(conn *net.TCPConn) error { _, err := conn.Write([]byte("more")); return err },
@@ -162,7 +162,7 @@ func TestNothingPassesAfterAGap(t *testing.T) {
 	}
 }
 
-// requireSwallowed waits until n bytes on the way down are lost.
+// requireSwallowed waits until n downstream bytes have been dropped.
 func requireSwallowed(t *testing.T, l *Link, n int64) {
 	t.Helper()
 	require.Eventually(t, func() bool { return l.Counts().DroppedDown == n }, patience, time.Millisecond)

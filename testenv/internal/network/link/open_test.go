@@ -73,7 +73,7 @@ func TestLinkClosesWithEndedAndSilentConnections(t *testing.T) {
 	require.NoError(t, l.Close())
 }
 
-// A Kafka broker does not read a connection on which it owes a response.
+// A Kafka broker does not read from a connection while a response is pending.
 func TestEndedConnectionIsOpenOnlyUntilItsClientCloses(t *testing.T) {
 	l := open(t, linktest.Serve(t, func(conn *net.TCPConn) {
 		_, _ = io.CopyN(conn, conn, 4)

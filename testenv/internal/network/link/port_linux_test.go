@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
-// Docker publishes ports by their numbers, in the range from which the kernel assigns them too.
+// Docker publishes ports by number, within the kernel's ephemeral port range.
 func TestNoOtherProgramCanTakeThePortOfALinkThatIsDown(t *testing.T) {
 	l := open(t, linktest.Serve(t, linktest.Echo))
 	for range 2 {

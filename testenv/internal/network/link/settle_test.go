@@ -28,7 +28,7 @@ func TestNextConnectionWaitsUntilTargetHasDealtWithTheEnd(t *testing.T) {
 			require.Empty(t, asked, "nothing has ended yet")
 
 			end(l)
-			_, err := l.Echo(t.Context(), 1000) // which leads elsewhere
+			_, err := l.Echo(t.Context(), 1000) // Echo does not connect to the target.
 			require.NoError(t, err)
 			require.Empty(t, asked)
 			next := dial(t, l.Address())

@@ -17,7 +17,7 @@ func TestWritesBlockWhileTheLinkDoesNotReadAndNothingIsLost(t *testing.T) {
 	if !platform.Linux {
 		t.Skip("only Linux shrinks the buffers")
 	}
-	const size = 1 << 20 // the usual buffers would take it
+	const size = 1 << 20 // would fit in the default buffers
 	received := make(chan int64, 1)
 	l := open(t, linktest.Serve(t, func(conn *net.TCPConn) {
 		n, _ := io.Copy(io.Discard, conn)

@@ -53,7 +53,7 @@ func newFixture(t *testing.T) *fixture {
 	return f
 }
 
-// certificate borrows the one that httptest has for its own servers.
+// certificate returns httptest's server certificate.
 func certificate(t *testing.T) tls.Certificate {
 	t.Helper()
 	server := httptest.NewTLSServer(nil)
@@ -203,7 +203,7 @@ func TestRelayAcceptsClientsWithTLS(t *testing.T) {
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(Codec{})))
 	require.NoError(t, err)
 	defer encrypted.Close()
-	// A connection that never says anything keeps nobody waiting.
+	// A silent connection does not block other connections.
 	silent, err := net.Dial("tcp", f.relay.Address())
 	require.NoError(t, err)
 	defer silent.Close()

@@ -62,7 +62,7 @@ func fill(v reflect.Value, random *rand.Rand) {
 	}
 }
 
-// leadToLinks replaces the address of each broker in a decoded response. Those of controllers have other types.
+// leadToLinks replaces the address of each broker in a decoded response. Controller addresses have other types.
 func leadToLinks(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Slice:
@@ -116,7 +116,7 @@ func exchange(t *testing.T, requests, responses []byte, chunk int) (received []b
 	return client.Bytes(), conn.wasReset
 }
 
-// It covers every API of kmsg, so it fails if a release of kmsg adds an address anywhere.
+// This test covers every API of kmsg, so it fails if a release of kmsg adds an address anywhere.
 func TestAllAddressesOfKafkaAndNoOtherBytesChange(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for key := range int16(kmsg.MaxKey + 1) {

@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
-// On a busy machine the end of a process is noted late.
+// On a busy machine, the node notices the exit of a process late.
 func TestEndThatWasAskedForIsNoDeathOfTheNextProcess(t *testing.T) {
 	session, err := supervisor.Current()
 	require.NoError(t, err)
