@@ -61,8 +61,7 @@ func TestFaultsOfPulsarSecretsAreRefusedWhereThereAreNone(t *testing.T) {
 	}
 }
 
-// commands sends commands of these types from both sides, and returns how many bytes of each side
-// have passed.
+// exchange sends commands of these types in both directions, and returns how many bytes passed in each.
 func (p *Pulsar) exchange(commands ...byte) (up, down int) {
 	toBroker, toClient := p.wire.Inspect(nowhere{}, func(b []byte) { up += len(b) }, func(b []byte) { down += len(b) })
 	for _, c := range commands {

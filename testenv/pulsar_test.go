@@ -31,7 +31,7 @@ func TestUnloadedTopicIsOpenedAgain(t *testing.T) {
 	e.Recovers("it takes a subscription", 10*time.Second, asks)
 }
 
-// A full chunk and its headers exceed the bookie's built-in frame size, which the files that Pulsar ships raise.
+// A full chunk and its headers exceed the bookie's built-in frame size limit. Pulsar's stock configuration raises it.
 func TestPulsarStoresAMessageInChunksOfTheLargestSize(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
@@ -62,8 +62,8 @@ func TestPulsarStoresAMessageInChunksOfTheLargestSize(t *testing.T) {
 	require.Equal(t, size, received)
 }
 
-// A client that reconnects at once met its own old connection in some of 40 resets, which releases of
-// Pulsar before 3.0.7 may never get over.
+// A client that reconnected immediately collided with its own old connection in some of 40 resets. Pulsar releases
+// before 3.0.7 may never recover from that collision.
 func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
@@ -93,7 +93,7 @@ func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) 
 	}
 	e.Inject(p.ResetConnections())
 	for range 40 {
-		time.Sleep(50 * time.Millisecond) // most are back by then
+		time.Sleep(50 * time.Millisecond) // most producers have reconnected by then
 		for _, l := range p.nodes.Links() {
 			l.Reset()
 		}
@@ -104,7 +104,7 @@ func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) 
 	require.Zero(t, met.Load())
 }
 
-// oldConnections counts the lines of a client's log that tell of its old connection.
+// oldConnections counts the "already connected" lines in a client's log.
 type oldConnections struct{ atomic.Int64 }
 
 func (r *oldConnections) Write(line []byte) (int, error) {
@@ -139,7 +139,7 @@ func TestPulsarClusterOutlivesABookie(t *testing.T) {
 	require.Equal(t, "after", string(stored[len(stored)-1].Payload))
 }
 
-// BenchmarkPulsarCluster starts standalone and a cluster with two brokers by turns, as processes.
+// BenchmarkPulsarCluster alternately starts standalone Pulsar and a two-broker cluster, as processes.
 //
 //	go test -run '^$' -bench PulsarCluster -benchtime 3x ./testenv
 func BenchmarkPulsarCluster(b *testing.B) {
@@ -147,7 +147,7 @@ func BenchmarkPulsarCluster(b *testing.B) {
 	start := func(brokers int) started {
 		return measureStart(b, func(e *Env) *Broker { return e.StartPulsar(PulsarSpec{Brokers: brokers}).Broker }, nil)
 	}
-	// The first start records its classes, and the last creates the archive. With -short they must exist.
+	// The first start records its classes, and the last creates the archive. With -short, the archives must exist.
 	for i := 0; i <= headstart.StartsUntilArchive && !testing.Short(); i++ {
 		start(0)
 		start(2)

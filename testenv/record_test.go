@@ -66,13 +66,13 @@ func (n *fakeNode) say(text string) error {
 
 const wholeDump = "2026-01-02 03:04:05\nFull thread dump OpenJDK:\n\"main\" #1\n\nJNI global refs: 15, weak refs: 0\n"
 
-// withFake gives an Env a broker that consists of the fake.
+// withFake gives an Env a broker whose only node is n.
 func withFake(e *Env, n *fakeNode) {
 	adopt(e.holder, "kafka", lease.Plan{Version: "3.5.1", Setting: "BROKERFAULT_KAFKA=3.5.1"}, n)
 }
 
-// bundled runs a scenario with BROKERFAULT_KEEP=1 and returns its bundle's directory, which
-// is one of go test's own where that was asked for artifacts.
+// bundled runs a scenario with BROKERFAULT_KEEP=1 and returns its bundle's directory. With -artifacts, go test provides
+// that directory.
 func bundled(t *testing.T, run func(tb testing.TB)) (*double, string) {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
@@ -212,7 +212,7 @@ func TestPanicLeavesABundle(t *testing.T) {
 
 func TestTestIsGivenUpBeforeItsTimeoutAndLeavesABundle(t *testing.T) {
 	t.Parallel()
-	printed, dir := inOwnProcess(t, "slow", "-test.timeout=10s") // a second of it is the grace
+	printed, dir := inOwnProcess(t, "slow", "-test.timeout=10s") // this includes a one-second grace period
 	require.NotContains(t, printed, "panic: test timed out")
 	require.Contains(t, printed, "=== ATTR  TestBundleScenario verdict environment\n")
 	summary := file(t, dir, "summary.txt")

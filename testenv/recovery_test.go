@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
-// roundTrip is the call of a client that connects each time.
+// roundTrip returns a probe that opens a new connection for each call.
 func roundTrip(l *link.Link) Probe {
 	return func(context.Context) error {
 		conn, err := net.Dial("tcp", l.Address())

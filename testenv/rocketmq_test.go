@@ -61,8 +61,8 @@ func TestRocketMQRejectsAMasterThatIsConfiguredAsAReplica(t *testing.T) {
 	require.NoError(t, planWith("brokerRole", "SYNC_MASTER"))
 }
 
-// A probe whose message another probe has received gets it only after the invisible time of ten seconds. As a witness,
-// it would blame a healthy broker.
+// If one probe receives another's message, the owner gets the message only after the invisible duration of ten seconds.
+// As a witness, the delayed probe would blame a healthy broker.
 func TestReadinessProbesOfConcurrentCasesKeepTheirMessages(t *testing.T) {
 	inEveryRuntime(t, map[string]int{"first": 1, "second": 2, "third": 3}, func(t *testing.T, _ string, n int) {
 		e := New(t, Case{Name: fmt.Sprint("testenv/readiness-", n), Claim: "the broker is ready", Concurrent: true, NoFault: true})
@@ -113,8 +113,8 @@ func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 	})
 }
 
-// leadsToLinks returns an error unless a topic's route, as clients get it, leads to the links of
-// these brokers alone, and each of them answers there.
+// leadsToLinks returns an error unless the topic route that clients get lists exactly the links of these brokers, and
+// each broker responds on its link.
 func (r *RocketMQ) leadsToLinks(ctx context.Context, topic string, ids ...int) error {
 	got, err := rocketmq.Server{Address: r.NameServerAddress(), Limit: dial.Limit}.Route(ctx, topic)
 	if err != nil && len(ids) > 0 {

@@ -35,9 +35,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
 )
 
-// requireNoBareEnd wants no connection that is made while something happens to be ended
-// without a byte: a broker that does not listen yet refuses, in every runtime, and a client
-// may take such an end for a wrong configuration, as franz-go does.
+// requireNoBareEnd requires that no connection opened during happens gets EOF before its first byte. In every runtime,
+// a broker that is not listening yet must refuse connections, because a client may mistake such an EOF for a
+// misconfiguration, as franz-go does.
 func requireNoBareEnd(t *testing.T, b *Broker, happens func()) {
 	t.Helper()
 	ctx, over := context.WithCancel(t.Context())
@@ -53,7 +53,7 @@ func requireNoBareEnd(t *testing.T, b *Broker, happens func()) {
 				case errors.Is(err, syscall.ECONNREFUSED):
 					refused.Add(1)
 				}
-				// Without it each address takes a processor from the brokers that start.
+				// Without this sleep, each goroutine takes a CPU from the starting brokers.
 				time.Sleep(50 * time.Millisecond)
 			}
 		})
@@ -65,7 +65,7 @@ func requireNoBareEnd(t *testing.T, b *Broker, happens func()) {
 	require.NotZero(t, refused.Load(), "connections were refused while nobody listened")
 }
 
-// firstByte waits for a moment for a byte that a server sends before it has received anything.
+// firstByte waits briefly for a byte that a server sends before it has received anything.
 func firstByte(ctx context.Context, address string) error {
 	const moment = 20 * time.Millisecond
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
@@ -80,7 +80,7 @@ func firstByte(ctx context.Context, address string) error {
 	return err
 }
 
-// addresses are those of the links, in a fixed order.
+// addresses returns the addresses of the broker's links, in a fixed order.
 func addresses(b *Broker) []string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(b.nodes.Links())) {
@@ -100,15 +100,15 @@ func readLogs(t *testing.T, b *Broker) map[string]string {
 	return all
 }
 
-// requireLinesOnce wants the later log to go on where the earlier one ended,
-// and no line of the earlier one, which its time makes unique, to come again.
+// requireLinesOnce requires that the later log extends the earlier log and repeats none of its lines. Timestamps make
+// the lines unique.
 func requireLinesOnce(t *testing.T, earlier, later map[string]string) {
 	t.Helper()
 	for node, before := range earlier {
 		require.True(t, strings.HasPrefix(later[node], before), "the log of %s was written again", node)
 		seen := map[string]bool{}
 		for line := range strings.Lines(before) {
-			// Continuation lines, such as a stack's, have no time.
+			// Continuation lines, as in a stack trace, have no timestamp.
 			if len(line) > 10 && strings.HasPrefix(line, time.Now().Format("2006-")) {
 				seen[line] = true
 			}
@@ -120,7 +120,7 @@ func requireLinesOnce(t *testing.T, earlier, later map[string]string) {
 	}
 }
 
-// requireStarts wants that many starts of each node, beside those that it gave up.
+// requireStarts requires that each node has started want times, not counting aborted starts.
 func requireStarts(t *testing.T, b *Broker, text func(node string) string, want int) {
 	t.Helper()
 	var timeline strings.Builder
@@ -132,7 +132,7 @@ func requireStarts(t *testing.T, b *Broker, text func(node string) string, want 
 	}
 }
 
-// requireNothingLeft looks for what a clean-up has to have removed.
+// requireNothingLeft requires that cleanup has removed the session's resources.
 func requireNothingLeft(t *testing.T, place string) {
 	t.Helper()
 	session, err := supervisor.Current()
@@ -151,8 +151,8 @@ func requireNothingLeft(t *testing.T, place string) {
 	}
 }
 
-// places are the runtimes to test: the one that brokers run in here, by the setting or by
-// what there is, and with BROKERFAULT_PROFILE=full both. CI names each in turn.
+// places returns the runtimes to test: the configured runtime, or else the detected one. If none is configured and
+// BROKERFAULT_PROFILE=full, it returns both runtimes. CI configures each in turn.
 func places(t *testing.T) []string {
 	t.Helper()
 	s, err := settings.FromEnvironment()
@@ -169,7 +169,7 @@ func places(t *testing.T) []string {
 	return []string{r.Name()}
 }
 
-// requireLoopbackOnly looks at what the broker listens on. Its wide addresses are left out.
+// requireLoopbackOnly requires that the broker listens only on loopback, except for the ports in s.wide.
 func requireLoopbackOnly(t *testing.T, place string, s runningBroker) {
 	t.Helper()
 	if place == "container" {
@@ -201,12 +201,12 @@ func requireLoopbackOnly(t *testing.T, place string, s runningBroker) {
 	}
 }
 
-// processesOf are the processes that write the logs of the broker's nodes.
+// processesOf returns the processes that write the logs of the broker's nodes.
 func processesOf(t *testing.T, b *Broker) []int {
 	t.Helper()
 	var found []int
 	for _, pid := range sessionProcesses(t) {
-		output, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "fd", "1")) // it may have ended
+		output, _ := os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "fd", "1")) // the process may have exited
 		if slices.ContainsFunc(b.nodes.Processes(), func(n brokerruntime.Node) bool { return n.LogFile() == output }) {
 			found = append(found, pid)
 		}
@@ -214,7 +214,7 @@ func processesOf(t *testing.T, b *Broker) []int {
 	return found
 }
 
-// containersOf are the containers that publish an address of the broker's nodes.
+// containersOf returns the containers that publish an address of the broker's nodes.
 func containersOf(t *testing.T, b *Broker) []container.Summary {
 	t.Helper()
 	published := map[string]bool{}
@@ -235,7 +235,7 @@ func containersOf(t *testing.T, b *Broker) []container.Summary {
 	})
 }
 
-// sessionProcesses are the processes that work in the session's directory.
+// sessionProcesses returns the processes whose working directory is under the session's directory.
 func sessionProcesses(t *testing.T) []int {
 	t.Helper()
 	session, err := supervisor.Current()
@@ -246,7 +246,7 @@ func sessionProcesses(t *testing.T) []int {
 	for _, link := range links {
 		dir, err := os.Readlink(link)
 		if err != nil || !strings.HasPrefix(dir, session.Dir+"/") {
-			continue // it has ended, or is somebody else's
+			continue // the process has exited, or is not ours
 		}
 		pid, err := strconv.Atoi(filepath.Base(filepath.Dir(link)))
 		require.NoError(t, err)
@@ -255,8 +255,7 @@ func sessionProcesses(t *testing.T) []int {
 	return found
 }
 
-// listeners are the addresses, as /proc/net/tcp and tcp6 write them, that a
-// process listens on.
+// listeners returns the addresses that a process listens on, in the format of /proc/net/tcp and tcp6.
 func listeners(t *testing.T, pid int) []string {
 	t.Helper()
 	dir := filepath.Join("/proc", strconv.Itoa(pid))
@@ -286,7 +285,7 @@ func listeners(t *testing.T, pid int) []string {
 	return found
 }
 
-// portOf reads the port of an address in the kernel's words.
+// portOf returns the port of an address in /proc/net format.
 func portOf(t *testing.T, address string) string {
 	t.Helper()
 	_, hex, _ := strings.Cut(address, ":")
@@ -295,8 +294,8 @@ func portOf(t *testing.T, address string) string {
 	return strconv.FormatUint(port, 10)
 }
 
-// isLoopback reads an address in the kernel's words: host byte order within
-// each 32 bits, so 127.0.0.1 is 0100007F on the machines at hand.
+// isLoopback reports whether an address in /proc/net format is loopback. Each 32-bit word is in host byte order, so
+// 127.0.0.1 is 0100007F on little-endian machines.
 func isLoopback(address string) bool {
 	host, _, _ := strings.Cut(address, ":")
 	return host == "0100007F" || // 127.0.0.1
@@ -304,7 +303,7 @@ func isLoopback(address string) bool {
 		host == "0000000000000000FFFF00000100007F" // ::ffff:127.0.0.1
 }
 
-// sessionContainers are the containers, networks and volumes that carry the session's label.
+// sessionContainers returns the containers, networks and volumes that carry the session's label.
 func sessionContainers(t *testing.T) ([]container.Summary, []network.Summary, []volume.Volume) {
 	t.Helper()
 	session, err := supervisor.Current()
@@ -326,9 +325,8 @@ func sessionContainers(t *testing.T) ([]container.Summary, []network.Summary, []
 	return containers.Items, networks.Items, volumes.Items
 }
 
-// requireOwnFiles requires that the broker's processes map no files, native libraries above all,
-// from the machine's directory for temporary files, where a kill would leave them. A container
-// has its own such directory.
+// requireOwnFiles requires that the broker's processes map no files, especially native libraries, from the host's
+// temporary directory, where a kill would leave them behind. A container has its own temporary directory.
 func requireOwnFiles(t *testing.T, place string, b *Broker) {
 	t.Helper()
 	if place == "container" {
@@ -347,7 +345,7 @@ func requireOwnFiles(t *testing.T, place string, b *Broker) {
 		text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "maps"))
 		require.NoError(t, err)
 		for line := range strings.Lines(string(text)) {
-			const path = 5 // address, rights, offset, device, inode; a deleted file has one more
+			const path = 5 // the path follows address, permissions, offset, device and inode; a deleted file has an extra field
 			f := strings.Fields(line)
 			if len(f) != path+1 || !strings.HasPrefix(f[path], "/tmp/") {
 				continue
@@ -358,11 +356,10 @@ func requireOwnFiles(t *testing.T, place string, b *Broker) {
 	}
 }
 
-// inDirectory makes this test binary run one of the scenarios below, in a directory for
-// temporary files that a test has chosen.
+// inDirectory makes this test binary run one of the scenarios below, in a temporary directory that a test has chosen.
 const inDirectory = "DIRECTORY_SCENARIO"
 
-// TestScenarioInDirectory is run by the tests below in a process of its own.
+// TestScenarioInDirectory is run in a subprocess by the tests below.
 func TestScenarioInDirectory(t *testing.T) {
 	scenario, is := os.LookupEnv(inDirectory)
 	if !is {
@@ -376,7 +373,7 @@ func TestScenarioInDirectory(t *testing.T) {
 		return
 	}
 	e.Inject(Fault{Name: "a fault", Apply: nothing, Bites: nothing, Heal: nothing}).Heal()
-	// What a broker, or another program, writes until there is no room.
+	// Fill the disk, as a broker or another program might.
 	require.Error(t, os.WriteFile(filepath.Join(os.TempDir(), "data"), make([]byte, 8<<20), 0o600))
 	e.Witness("a fresh client sends", nothing)
 	e.Recovers("the client sends", 100*time.Millisecond, func(context.Context) error { return errors.New("timed out") })
@@ -396,8 +393,8 @@ func TestFullDiskIsNobodysFault(t *testing.T) {
 	require.NotContains(t, string(out), "at fault")
 }
 
-// Pulsar makes a URL, a list and a file of properties of its directory's path, and Java reads no
-// such name in the locale C.
+// Pulsar puts its directory's path into a URL, a list and a properties file, and Java cannot read a non-ASCII name in
+// the C locale.
 func TestBrokerRunsInADirectoryOfAnyName(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()

@@ -22,12 +22,12 @@ func startKafkaSubject(e *Env) runningBroker {
 	return s
 }
 
-// startOldKafkaSubject starts the oldest of all.
+// startOldKafkaSubject starts the oldest supported Kafka release.
 func startOldKafkaSubject(e *Env) runningBroker {
 	s := kafkaSubject(e, KafkaSpec{Version: "0.8.2.1"}, "KafkaServer - [Kafka Server 1], started")
 	s.asClients = true
 	s.further = []step{
-		// The others are stopped to be restarted.
+		// The other kinds of broker are stopped as part of a restart.
 		{"keeps address and data over a stop", func(t *testing.T) {
 			before := addresses(s.broker)
 			stopped := e.Inject(s.broker.Stop())
@@ -46,7 +46,7 @@ func startOldKafkaSubject(e *Env) runningBroker {
 	return s
 }
 
-// kafkaSubject stores the name of a topic, which a broker creates when it is asked for it.
+// kafkaSubject starts a Kafka whose stored test data is a topic name. A Metadata request auto-creates the topic.
 func kafkaSubject(e *Env, spec KafkaSpec, started string) runningBroker {
 	const topic = "conformance"
 	spec.Config = map[string]string{"auto.create.topics.enable": "true"}
@@ -60,7 +60,7 @@ func kafkaSubject(e *Env, spec KafkaSpec, started string) runningBroker {
 		broker: k.Broker,
 		put: func(ctx context.Context) error {
 			answer, err := asksFor(ctx, topic)
-			// The first request makes it, unless no broker is registered yet.
+			// The first request creates the topic, unless no broker is registered yet.
 			if err == nil && !names(answer.(*kmsg.MetadataResponse), topic) {
 				err = fmt.Errorf("the topic is not there yet")
 			}

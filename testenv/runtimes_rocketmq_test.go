@@ -69,18 +69,18 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (runningBroker, *RocketMQ) {
 			return r.roundTrip(ctx)
 		},
 		write: r.roundTrip,
-		// The JVM's -showversion writes it.
+		// The JVM's -showversion prints the text that started returns.
 		wide:    wide,
 		started: func(string) string { return "Runtime Environment" },
 	}, r
 }
 
-// outlivesSlowNameServer has the proxy start while the name server hangs, until it gives up.
+// outlivesSlowNameServer starts the proxy, and keeps the name server paused until the proxy gives up.
 func outlivesSlowNameServer(t *testing.T, e *Env, r *RocketMQ) {
 	t.Helper()
 	proxy := r.Proxy()
 	gives := proxy.nodes.Plan().Node(rocketmq.Proxy).GivesUp
-	// Else it is not started before the name server answers.
+	// Otherwise the proxy would not be started until the name server responds.
 	proxy.nodes.Plan().Before = nil
 	killed := e.Inject(proxy.Kill())
 	names := r.part(rocketmq.NameServer).nodes.Processes()[0]

@@ -20,24 +20,24 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// runningBroker is a running broker with what the suite has to know of its kind.
+// runningBroker holds a broker and the details that the suite needs about its kind.
 type runningBroker struct {
 	broker *Broker
-	// change is what it is restarted with; none is a plain restart.
+	// change is applied at the restart; zero means a plain restart.
 	change Change
 	// put stores something, and kept succeeds if it is still there.
 	put, kept Probe
-	// write writes something more to the disk, each time.
+	// write writes more data to disk on each call.
 	write Probe
-	// started is a text that each node logs exactly once a start.
+	// started returns the text that a node logs exactly once per start.
 	started func(node string) string
-	// wide are the nodes' own addresses of ports that are open on every interface,
-	// because the broker has no setting for them.
+	// wide lists the nodes' own addresses whose ports are open on every interface, because the broker has no setting to
+	// restrict them.
 	wide []string
-	// asClients says that the broker reaches itself where clients do, so that it cannot start while
-	// these are cut off.
+	// asClients means that the broker connects to itself at the address that clients use, so it cannot start while
+	// clients are cut off.
 	asClients bool
-	// further are steps that only this kind of broker has.
+	// further lists the steps specific to this kind of broker.
 	further []step
 }
 
@@ -47,12 +47,12 @@ type step struct {
 	run   func(t *testing.T)
 }
 
-// handshake returns a client's first round trip at every link.
+// handshake performs a client's first round trip on every link.
 func (s runningBroker) handshake(ctx context.Context) error {
 	return errors.Join(s.broker.nodes.Handshakes(ctx)...)
 }
 
-// kinds are the brokers there are.
+// kinds maps each kind of broker to its start function.
 var kinds = map[string]func(e *Env) runningBroker{
 	"pulsar":               startPulsarSubject,
 	"kafka":                startKafkaSubject,
@@ -60,8 +60,7 @@ var kinds = map[string]func(e *Env) runningBroker{
 	"rocketmq":             startRocketMQSubject,
 }
 
-// TestEveryRuntimeRunsEveryBrokerAlike is the promise that a verdict does not
-// depend on where the broker ran.
+// TestEveryRuntimeRunsEveryBrokerAlike checks that a verdict does not depend on where the broker ran.
 func TestEveryRuntimeRunsEveryBrokerAlike(t *testing.T) {
 	wanted := maps.Clone(kinds)
 	if !isFull() {
@@ -70,7 +69,7 @@ func TestEveryRuntimeRunsEveryBrokerAlike(t *testing.T) {
 	aloneInEveryRuntime(t, wanted, conforms)
 }
 
-// inEveryRuntime runs a test of each kind beside other tests. In the full profile, it is aloneInEveryRuntime.
+// inEveryRuntime tests each kind in parallel with other tests. In the full profile, it calls aloneInEveryRuntime.
 func inEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *testing.T, place string, kind K)) {
 	t.Helper()
 	if isFull() {
@@ -107,7 +106,7 @@ func aloneInEveryRuntime[K any](t *testing.T, kinds map[string]K, run func(t *te
 	}
 }
 
-// requireRuntime skips where the runtime is not there, unless everything has to run.
+// requireRuntime skips the test if the runtime is unavailable, or fails it with BROKERFAULT_REQUIRE=1.
 func requireRuntime(t *testing.T) {
 	t.Helper()
 	requirePlace(t, "")
@@ -127,8 +126,7 @@ func requirePlace(t *testing.T, place string) {
 	}
 }
 
-// conforms returns the suite. Its steps share one broker and stand in an order, so
-// the first that fails ends it.
+// conforms runs the suite. The steps share one broker and run in order, so the first failure ends the suite.
 func conforms(t *testing.T, place string, start func(*Env) runningBroker) {
 	e := New(t, Case{Name: "testenv/conformance", Claim: "a runtime does what scenarios rely on"})
 	s := start(e)
@@ -227,7 +225,7 @@ func conforms(t *testing.T, place string, start func(*Env) runningBroker) {
 	}
 	for _, step := range append(steps, s.further...) {
 		ok := t.Run(step.claim, func(inner *testing.T) {
-			// The Env fails the test that runs, on whose goroutine it is.
+			// The Env must fail the subtest on whose goroutine it is called.
 			e.t = inner
 			defer func() { e.t = t }()
 			step.run(inner)

@@ -103,7 +103,7 @@ func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {
 	}
 }
 
-// stopIdleBrokers stops what earlier tests have left for later ones.
+// stopIdleBrokers stops the brokers that earlier tests left for reuse.
 func stopIdleBrokers(t *testing.T) {
 	t.Helper()
 	for _, c := range processScheduler.Drain() {
@@ -111,7 +111,7 @@ func stopIdleBrokers(t *testing.T) {
 	}
 }
 
-// What is not closed would talk to the broker beside a later test.
+// A leaked client or goroutine would keep using the broker during a later test.
 func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 	t.Parallel()
 	for name, leave := range map[string]func(e *Env, until <-chan struct{}){
@@ -125,7 +125,7 @@ func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 			var e *Env
 			d, _ := scenario(t, func(tb testing.TB) {
 				e = New(tb, Case{})
-				e.scope.SetDeadline(time.Now().Add(2 * time.Second)) // the clean-up waits for nothing for long
+				e.scope.SetDeadline(time.Now().Add(2 * time.Second)) // this keeps the waits in cleanup short
 				leave(e, release)
 				e.Inject(harmless).Heal()
 				e.Recovers("it sends", short, succeeds)
@@ -139,12 +139,12 @@ func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 // roundTrips serializes RocketMQ's readiness probe, which has one topic.
 var roundTrips sync.Mutex
 
-// visitors start brokers for several tests at the same time. leads returns an error unless the
-// broker leads the test's clients to the test's own addresses.
+// visitors start brokers for several concurrent tests. The leads probe returns an error unless the broker directs the
+// test's clients to the test's own addresses.
 var visitors = map[string]func(e *Env) (b *Broker, leads Probe){
 	"pulsar": func(e *Env) (*Broker, Probe) {
 		p := e.StartPulsar(PulsarSpec{})
-		return p.Broker, succeeds // it leads them to where they came from
+		return p.Broker, succeeds // Pulsar directs clients to the address that they connected to
 	},
 	"rocketmq": func(e *Env) (*Broker, Probe) {
 		r := e.StartRocketMQ(RocketMQSpec{})
@@ -254,7 +254,7 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 	}
 }
 
-// addressesOf returns the broker that a test of its own gets.
+// addressesOf runs a separate test and returns the broker that the test got.
 func addressesOf(t *testing.T, c Case, start func(e *Env) (*Broker, Probe)) (b *Broker) {
 	t.Helper()
 	d, panicked := scenario(t, func(tb testing.TB) {
@@ -325,7 +325,7 @@ func TestOneKillServesACohortWhoseMembersHaveSeparateVerdicts(t *testing.T) {
 	require.EqualValues(t, 3, calls.Load(), "each member that injects makes its own call")
 }
 
-// A Kafka that is stopped in the middle of its start has the turn until it is seen to hang.
+// A Kafka broker that is suspended during startup blocks other starts until the hang is detected.
 func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 	fullProfile(t)
 	t.Setenv("BROKERFAULT_BACKEND", "process")
@@ -340,7 +340,7 @@ func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{Name: "testenv/hangs"})
 			k.holder = e.holder
-			e.settings.Scale = 10 // the other one may take long to start on a busy machine
+			e.settings.Scale = 10 // the other broker may start slowly on a busy machine
 			p.Ready = func(context.Context) error {
 				if err := syscall.Kill(k.nodes.Processes()[0].PID(), syscall.SIGSTOP); err != nil {
 					return err

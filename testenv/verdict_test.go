@@ -18,7 +18,7 @@ var errTimeout = errors.New("message send timeout")
 func succeeds(context.Context) error { return nil }
 func times(context.Context) error    { return errTimeout }
 
-// harmless is a fault that bites at once and can be healed.
+// harmless is a fault that takes effect immediately and can be healed.
 var harmless = Fault{Name: "the quota is exceeded", Apply: succeeds, Bites: succeeds, Heal: succeeds}
 
 const short = 200 * time.Millisecond
@@ -130,7 +130,7 @@ func TestRecoveryJustAfterTheBudgetIsNone(t *testing.T) {
 	require.Contains(t, d.attrs["reason"], "too late")
 }
 
-// Whoever spends the budget before the wait measures nothing, and blames nobody.
+// A test that uses up its budget before the wait measures nothing, so its verdict is "environment".
 func TestTimeBeforeTheWaitCounts(t *testing.T) {
 	d := timedScenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
@@ -143,7 +143,7 @@ func TestTimeBeforeTheWaitCounts(t *testing.T) {
 	require.Contains(t, d.attrs["reason"], "the budget of 200ms had expired")
 }
 
-// Until the fault nobody is judged, and a broker that has just started is slow on a busy machine.
+// The client is not judged before the fault, and a newly started broker is slow on a busy machine.
 func TestWaitHasMoreTimeBeforeTheFaultThanAfterIt(t *testing.T) {
 	late := func() Probe {
 		began := time.Now()
@@ -177,7 +177,7 @@ func TestKnownBadWithoutARemedyIsSkippedWithItsVerdict(t *testing.T) {
 	require.Equal(t, "0 of 60 sends", d.attrs["known_bad"])
 }
 
-// A defect that is over after a while must not look mended on a slow machine.
+// A bug with a temporary effect must not look fixed on a slow machine.
 func TestScaleLeavesTheWaitThatIsListedToFail(t *testing.T) {
 	t.Setenv("BROKERFAULT_SCALE", "3")
 	for claim, budget := range map[string]string{"it sends": "200", "it receives": "600"} {

@@ -85,7 +85,7 @@ func TestInARowFailsAtTheFirstFailure(t *testing.T) {
 	require.Error(t, InARow(0, flows(1))(t.Context()), "it never counts as none")
 }
 
-// The skeleton of a new case has these phases. Each that is written uncovers the next.
+// The skeleton of a new case has these phases. Implementing one phase reveals the next ToDo.
 func TestEachPhaseThatIsToDoEndsTheTestAtOnce(t *testing.T) {
 	written := map[string]bool{}
 	probe := func(phase string) Probe {
@@ -108,7 +108,7 @@ func TestEachPhaseThatIsToDoEndsTheTestAtOnce(t *testing.T) {
 		d, _ := scenario(t, skeleton)
 		require.True(t, d.Failed())
 		require.Contains(t, d.attrs["reason"], "to do: "+phase)
-		d.requireVerdict(t, "environment") // nobody is to blame for what is not written
+		d.requireVerdict(t, "environment") // nobody is to blame for an unimplemented phase
 		require.Less(t, time.Since(began), 10*time.Second, phase)
 		written[phase] = true
 	}

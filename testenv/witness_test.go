@@ -201,7 +201,7 @@ func TestListedFailureHasTheSideAndTheFixOfItsFinding(t *testing.T) {
 		side, says string
 	}{
 		"kafkatxn/hanging": {Combination{}, "broker", "fix: +fixed in Kafka 3"},
-		// An entry says with which versions a failure was seen, and not whose bug it is.
+		// An entry records the versions in which a failure was seen, not which side has the bug.
 		"orders/of-client": {Combination{Client: franzClient.Version()}, "unknown", "cannot be told apart"},
 		"orders/of-nobody": {Combination{}, "unknown", "cannot be told apart"},
 		"orders/unlisted":  {Combination{Check: "another"}, "unknown", `(?m)^stalled.*\n.*\n.*\n  next: .*faultgate run .*-try-upgrades`},

@@ -99,7 +99,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 			all = append(all, claimstest.Expectation[client]{Full: true, Claim: claim, Name: faulty.name, Client: faulty.client, Fails: ids(faulty.check)})
 		}
 	}
-	// The reference client reads what each codec stores. Old releases have no name for the last.
+	// The reference client can read every codec. Old releases have no constant for snappy.
 	for i, codec := range ids("lz4 zlib zstd snappy") {
 		all = append(all, claimstest.Expectation[client]{Claim: "unloaded", Name: codec, Client: producer(pulsar.ProducerOptions{CompressionType: pulsar.CompressionType(i + 1)})})
 	}
@@ -154,7 +154,7 @@ func readAgainAfterDisconnect(ctx context.Context, at pulsartest.Cluster, topic 
 	return read(ctx, at, topic, handle)
 }
 
-// consumeKeepingError never subscribes again after a failure, as behind a sync.Once.
+// consumeKeepingError never resubscribes after a failure, as if guarded by a sync.Once.
 func consumeKeepingError() func(context.Context, pulsartest.Cluster, string, string, func(string)) error {
 	var failed error
 	return func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {

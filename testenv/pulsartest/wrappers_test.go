@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 
-// It runs in a process of its own, since it has to fail.
+// The suite runs in a subprocess because it must fail.
 func TestValuesHaveToBeReadAsTheyAreStored(t *testing.T) {
 	const itself = "PULSARTEST_HALF_A_FORM"
 	if os.Getenv(itself) == "1" {
@@ -33,8 +33,8 @@ func TestValuesHaveToBeReadAsTheyAreStored(t *testing.T) {
 	require.Contains(t, string(out), `Client.Decode undoes what Client.Encode does: Decode("{\"id\":\"17\"}") returns`)
 }
 
-// givesUp is a wrapper that takes two seconds without a message for the end of its topic. No broker
-// restarts as quickly, whatever the client's own retries make of the outage.
+// givesUp is a wrapper that treats two seconds without a message as the end of its topic. No broker restarts that
+// quickly, regardless of how the client retries.
 var givesUp = pulsartest.Client{
 	Client: clientGo.Client, Name: "gives-up", Produce: produce,
 	Consume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error {
@@ -49,7 +49,7 @@ var givesUp = pulsartest.Client{
 	},
 }
 
-// slow is a wrapper that sends a message a second, and handles 30. It gives each value a form of its own.
+// slow is a wrapper that sends one message per second and handles 30 per second. It encodes values as JSON.
 var slow = pulsartest.Client{
 	Client: clientGo.Client, Name: "slow", Encode: traffictest.InJSON, Decode: traffictest.OfJSON,
 	Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
@@ -78,7 +78,7 @@ var slow = pulsartest.Client{
 	},
 }
 
-// halfAForm is a wrapper whose test does not say how what it stores is read.
+// halfAForm is a wrapper that sets Encode but not Decode.
 var halfAForm = pulsartest.Client{
 	Client: clientGo.Client, Name: "half-a-form", Produce: produce, Encode: traffictest.InJSON, Claims: []string{"unloaded"},
 }
@@ -153,7 +153,7 @@ func consumer(acksFirst bool, change func(*pulsar.ConsumerOptions)) pulsartest.C
 	}
 }
 
-// producer returns a wrapper with these options. A topic among them is used whatever it is given.
+// producer returns a wrapper with these options. If set, options.Topic overrides the topic argument.
 func producer(options pulsar.ProducerOptions) pulsartest.Client {
 	return pulsartest.Client{Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
 		own := options

@@ -51,7 +51,7 @@ func newOrdersBus(at rocketmqtest.Cluster, group string) ordersBus {
 	return ordersBus{&rmq.Config{Endpoint: at.Endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}}
 }
 
-// A wrapper of a service's own is held to every claim by one call with two functions.
+// One call with two functions tests a service's own wrapper against every claim.
 func Example() {
 	rocketmqtest.Test(t, rocketmqtest.Client{
 		Client: testenv.Client{Module: "github.com/apache/rocketmq-clients/golang/v5", Symbol: rmq.NewProducer},

@@ -18,12 +18,12 @@ func Expect(t *testing.T, library testenv.Client, all []claimstest.Expectation[C
 	}, all)
 }
 
-// CheckCoverage fails the test if no client is expected to fail some claim.
+// CheckCoverage fails the test if a claim has no client that is expected to fail it.
 func CheckCoverage(t *testing.T, expected []claimstest.Expectation[Client]) {
 	t.Helper()
 	for _, c := range all {
 		if c.Name == "feature-situations" {
-			continue // It expects no result, so only a comparison can fail it.
+			continue // This claim expects no result, so only a comparison can fail it.
 		}
 		if !slices.ContainsFunc(expected, func(e claimstest.Expectation[Client]) bool { return e.Claim == c.Name && len(e.Fails) > 0 }) {
 			t.Errorf("the claim %q has no faulty client", c.Name)

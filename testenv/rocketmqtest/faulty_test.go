@@ -105,7 +105,7 @@ func leaks(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), er
 	return send, nil, err
 }
 
-// breaks makes a producer without retries that fails for good after its first error.
+// breaks makes a producer without retries that fails permanently after its first error.
 func breaks(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
 	p, err := rocketmq.Connect(at.Endpoint, rocketmq.Destination{Topic: topic})
 	if err != nil {
@@ -142,7 +142,7 @@ func hangsAfterError(ctx context.Context, at rocketmqtest.Cluster, topic, group 
 	return err
 }
 
-// knowsThreeQueues ignores the messages of further queues.
+// knowsThreeQueues handles messages from only the first three queues.
 func knowsThreeQueues(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
 	return receiveEach(ctx, at, topic, group, func(c rmq.SimpleConsumer, m *rmq.MessageView) {
 		if queue := strings.Fields(m.GetReceiptHandle())[6]; queue >= "3" || handle(string(m.GetBody())) == nil {
@@ -219,8 +219,8 @@ func receiveEach(ctx context.Context, at rocketmqtest.Cluster, topic, group stri
 	return ctx.Err()
 }
 
-// ignoresErrors makes a producer that reports what failed as sent. Without a deadline, the client's
-// retries can outlast a broker that is away for three seconds, and nothing fails.
+// ignoresErrors makes a producer that reports failed sends as successful. Without a deadline, the client's retries
+// could outlast a three-second broker outage, and no send would fail.
 func ignoresErrors(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, func(), error) {
 	send, stop, err := produce(at, topic)
 	return func(ctx context.Context, values ...string) error {
@@ -231,7 +231,7 @@ func ignoresErrors(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, fu
 	}, stop, err
 }
 
-// version begins all that the slow wrapper stores.
+// version prefixes every value that the slow wrapper stores.
 const version = "v1|"
 
 func withVersion(value string) []byte { return []byte(version + value) }
@@ -258,7 +258,7 @@ func producesSlowly(at rocketmqtest.Cluster, topic string) (rocketmqtest.Send, f
 	}, stop, err
 }
 
-// consumesSlowly handles 30 messages a second, and acknowledges each by itself.
+// consumesSlowly handles 30 messages per second, and acknowledges each individually.
 func consumesSlowly(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
 	return consumeSimple(ctx, at, topic, group, func(stored string) error {
 		time.Sleep(time.Second / 30)

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// featureExpectations has a faulty client for each claim without a fault.
+// featureExpectations returns a faulty client for each claim that injects no fault.
 func featureExpectations() []expectation {
 	ids, lossy := strings.Fields, client{Produce: dropsEveryThirdCall, Strict: true}
 	return []expectation{

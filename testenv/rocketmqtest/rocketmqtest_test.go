@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// It runs in a process of its own, since such a client is no case.
+// The suite runs in a subprocess because this client is not a case.
 func TestWhatAClientCannotDoIsNotRun(t *testing.T) {
 	const itself = "ROCKETMQTEST_NOTHING"
 	if os.Getenv(itself) == "1" {

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/rocketmqtest"
 )
 
-// The check fails while the fault is active, so the reference client must not meet that fault.
+// The check fails while the fault is active, so that fault must not affect the reference client.
 func TestStormOfRejectedSendsBlamesTheClient(t *testing.T) {
 	tier.Harness(t)
 	if os.Getenv("BROKERFAULT_LIST") == "1" {

@@ -35,7 +35,7 @@ func forwardImage(t *testing.T) string {
 	}
 	program, err := buildForward()
 	require.NoError(t, err)
-	libraries, _ := exec.Command("ldd", program).Output() // It fails for a static program.
+	libraries, _ := exec.Command("ldd", program).Output() // ldd fails for a statically linked program.
 	var archive bytes.Buffer
 	files := tar.NewWriter(&archive)
 	for _, name := range append(strings.Fields(string(libraries)), program) {

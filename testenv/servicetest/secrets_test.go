@@ -53,7 +53,7 @@ func TestValueIsHiddenAsJavaScriptsEscapePrintsIt(t *testing.T) {
 	assert.Equal(t, "${V}", newSecrets([]string{"V=Zq é€😀w"}).hide("Zq%20%E9%u20AC%uD83D%uDE00w"))
 }
 
-// encoders print a text as libraries do.
+// encoders escape text as libraries do.
 var encoders = []func(string) string{
 	url.QueryEscape, url.PathEscape, html.EscapeString, strconv.Quote, strconv.QuoteToASCII,
 	func(text string) string { return url.UserPassword("", text).String() },
@@ -65,7 +65,7 @@ var encoders = []func(string) string{
 	},
 }
 
-// escapeAtRandom stands for any other library: it chooses anew for each character.
+// escapeAtRandom simulates any other library by choosing a random escape style for each character.
 func escapeAtRandom(random *rand.Rand, text string) string {
 	var printed strings.Builder
 	for _, c := range text {

@@ -20,10 +20,10 @@ func TestSilentMemberStaysInItsGroupOnlyWhileItsSessionIsKept(t *testing.T) {
 	})
 	k := startKafka(env, &spec{}, 1)
 	member := reference.Member{Client: k.reference, Group: "billing", Topic: "orders", Assignor: "range"}
-	for range 3 { // The generation is not the first.
+	for range 3 { // Advance the group past its first generation.
 		require.NoError(t, member.Join(env.Context()))
 	}
-	_, _ = member.Sync(env.Context()) // It has no assignment to read.
+	_, _ = member.Sync(env.Context()) // The member has no assignment to read.
 	hasMembers := func(want int) testenv.Probe {
 		return func(ctx context.Context) error {
 			n, err := k.members(ctx, names{group: member.Group})

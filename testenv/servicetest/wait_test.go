@@ -29,7 +29,7 @@ func TestOutputThatAdvancesWithPausesIsNoStall(t *testing.T) {
 	backlog.progressed = backlog.began
 	require.Error(t, backlog.done(t.Context()))
 	assert.False(t, backlog.working(), "the output is from before the wait")
-	write(1) // It repeats what it had not committed.
+	write(1) // The service repeats an uncommitted message.
 	require.Error(t, backlog.done(t.Context()))
 	assert.True(t, backlog.working())
 }
