@@ -24,16 +24,16 @@ type double struct {
 	failed, skipped bool
 }
 
-// scenario runs one on a double to its end, clean-up included. A panic of the
-// scenario is returned.
+// scenario calls run with a double, and then runs the cleanups. If the
+// scenario panics, it returns the panic value.
 func scenario(t testing.TB, run func(tb testing.TB)) (d *double, panicked any) {
 	t.Helper()
 	d = &double{TB: t, attrs: map[string]string{}}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		// As package testing does it: the clean-up of a test that panics comes before the
-		// panic is seen and the test has failed.
+		// As in package testing, the cleanups of a panicking test run before the
+		// panic is recovered and the test is marked as failed.
 		defer func() {
 			if panicked = recover(); panicked != nil {
 				d.Fail()
@@ -41,14 +41,14 @@ func scenario(t testing.TB, run func(tb testing.TB)) (d *double, panicked any) {
 		}()
 		defer func() {
 			for _, f := range d.cleanups {
-				defer f() // one may skip the test
+				defer f() // A cleanup may skip the test.
 			}
 		}()
 		run(d)
 	}()
 	select {
 	case <-done:
-	case <-time.After(5 * time.Minute): // some start brokers
+	case <-time.After(5 * time.Minute): // Some scenarios start brokers.
 		t.Fatal("the scenario did not end")
 	}
 	return d, panicked
@@ -62,12 +62,12 @@ func timedScenario(t *testing.T, run func(tb testing.TB)) (d *double) {
 		var panicked any
 		d, panicked = scenario(t, run)
 		require.Nil(t, panicked)
-		time.Sleep(time.Hour) // probes that were left behind end
+		time.Sleep(time.Hour) // Let abandoned probes finish.
 	})
 	return d
 }
 
-// Name is that of a subtest if the scenario runs in another one.
+// Name returns a subtest's name if the scenario is nested.
 func (d *double) Name() string {
 	if parent, is := d.TB.(*double); is {
 		return parent.Name() + "/double"

@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 
-// A client may be deaf to its context (pulsar-client-go v0.11.1 inside Send).
+// A client may ignore its context, as Send does in pulsar-client-go v0.11.1.
 func TestHungProbeIsToldAndLeftBehind(t *testing.T) {
 	closed := false
 	var took time.Duration
@@ -99,7 +99,7 @@ func TestPanicLeavesTimelineAndVerdict(t *testing.T) {
 	require.Contains(t, d.text(), "the quota is exceeded: took effect")
 }
 
-// It must not be taken for the recovery that came before it.
+// An earlier recovery must not hide the panic.
 func TestPanicAfterARecoveryIsNone(t *testing.T) {
 	d, panicked := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
@@ -196,7 +196,7 @@ func TestPanicOfACloseOrAHealFailsTheTest(t *testing.T) {
 	}
 }
 
-// A fresh client of a release with a fault may do what is claimed, and hang in its close (franz-go v1.21.2).
+// A fresh client of a buggy release may satisfy the claim and then hang in Close (franz-go v1.21.2).
 func TestWitnessIsClosedAfterItHasBlamedTheClient(t *testing.T) {
 	var closed string
 	d := timedScenario(t, func(tb testing.TB) {
@@ -216,7 +216,7 @@ func TestWitnessIsClosedAfterItHasBlamedTheClient(t *testing.T) {
 // settings of the broker (JSON).
 const badInputConfig = "BADINPUT_CONFIG"
 
-// TestBadInput is the scenario that the tests of bad input run in a process of their own.
+// TestBadInput is the scenario that the tests of bad input run in a subprocess.
 func TestBadInput(t *testing.T) {
 	given, is := os.LookupEnv(badInputConfig)
 	if !is {
@@ -229,8 +229,8 @@ func TestBadInput(t *testing.T) {
 	e.NotRun("the broker started")
 }
 
-// badInput runs the scenario with these environment variables on top and
-// returns what it printed. It has to fail within the limit.
+// badInput runs the scenario with these additional environment variables and
+// returns its output. The scenario must fail within the limit.
 func badInput(t *testing.T, limit time.Duration, config map[string]string, env ...string) string {
 	t.Helper()
 	given, err := json.Marshal(config)
@@ -247,7 +247,7 @@ func badInput(t *testing.T, limit time.Duration, config map[string]string, env .
 	return string(out)
 }
 
-// noEngine points at an engine that does not answer.
+// noEngine returns a DOCKER_HOST setting for a missing socket.
 func noEngine(t *testing.T) string {
 	t.Helper()
 	return "DOCKER_HOST=unix://" + filepath.Join(t.TempDir(), "no.sock")
@@ -356,7 +356,7 @@ func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {
 				fullProfile(t)
 			}
 			requirePlace(t, test.place)
-			// That the end was noticed, and not the limit of the readiness, the message says.
+			// The message shows that the broker's exit ended the wait, not the readiness timeout.
 			out := badInput(t, 5*time.Minute, map[string]string{"brokerServicePort": test.port}, "BROKERFAULT_BACKEND="+test.place)
 			require.Contains(t, out, "pulsar exited unexpectedly (exit status 1); its last lines:")
 			require.Contains(t, out, test.want)

@@ -24,7 +24,7 @@ var knownStall = Combination{Check: "consumer/resumes", Symptom: Stall, Evidence
 
 func stallConsumer(e *Env) { e.Named("consumer/resumes").Recovers("it reads", time.Minute, times) }
 
-// hasRead returns the data check of a reader that got these of the records 1 to 3.
+// hasRead returns the data check of a reader that received the given records out of records 1 to 3.
 func hasRead(numbers ...int) Probe {
 	var sent ledger.Ledger
 	for n := range 3 {

@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// echoes greets an echo.
+// echoes makes one round trip to an echo server.
 func echoes(conn net.Conn) error {
 	if _, err := conn.Write([]byte("ping")); err != nil {
 		return err
@@ -36,7 +36,7 @@ func echoes(conn net.Conn) error {
 	return nil
 }
 
-// echoBroker returns a broker of an Env that consists of echoes behind links.
+// echoBroker returns a broker whose nodes are echo servers behind links.
 func echoBroker(t *testing.T, e *Env, nodes ...string) *Broker {
 	t.Helper()
 	p := lease.Plan{Version: "1", Setting: "BROKERFAULT_ECHO=1", Handshakes: map[string]lease.Handshake{"client": echoes}}
@@ -50,7 +50,7 @@ func echoBroker(t *testing.T, e *Env, nodes ...string) *Broker {
 	return b
 }
 
-// addEcho gives a node a link that leads to an echo.
+// addEcho gives a node a link to an echo server.
 func addEcho(t *testing.T, b *Broker, node string) {
 	t.Helper()
 	address := linktest.Serve(t, linktest.Echo)
@@ -60,7 +60,7 @@ func addEcho(t *testing.T, b *Broker, node string) {
 	b.nodes.Links()[node+"/client"] = l
 }
 
-// connected returns a client's connection to a node that has been used.
+// connected connects to a node and makes one round trip before returning.
 func connected(t *testing.T, b *Broker, node string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", b.nodes.Links()[node+"/client"].Address())
@@ -71,7 +71,7 @@ func connected(t *testing.T, b *Broker, node string) net.Conn {
 	return conn
 }
 
-// linkHandshake makes a round trip through the link of an echo.
+// linkHandshake makes a round trip through an echo server's link.
 func linkHandshake(ctx context.Context, b *Broker, node string) error {
 	return lease.HandshakeAt(ctx, b.nodes.Links()[node+"/client"].Address(), echoes)
 }
@@ -82,7 +82,7 @@ func appliesAgain(ctx context.Context, f Fault) error { return poll.InOrder(f.Ap
 // long is far above what a round trip takes on a busy machine.
 const long = 200 * time.Millisecond
 
-// linkFaults are those of a broker's links.
+// linkFaults are the faults that act on a broker's links.
 var linkFaults = map[string]func(b *Broker) Fault{
 	"cut":            (*Broker).Cut,
 	"cut to broker":  (*Broker).CutToBroker,
@@ -153,7 +153,7 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 				e := New(tb, Case{})
 				b := echoBroker(t, e, "one", "two")
 				f, both := fault(b.part("one")), fault(b)
-				// The proof of a throttle takes a quarter of a second where the fault lies.
+				// Proving a throttle takes a quarter of a second on a link where it is active.
 				f.Bites, f.BitesWithin = both.Bites, 2*time.Second
 				e.Inject(f)
 			})
@@ -178,7 +178,7 @@ func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
 	}
 }
 
-// The pairs that docs/reference/faults.md says can be combined, the first one first.
+// These pairs can be combined, in this order, according to docs/reference/faults.md.
 func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 	all := maps.Clone(linkFaults)
 	all["reset"], all["close"], all["silence"] = (*Broker).ResetConnections, (*Broker).CloseConnections, (*Broker).SilenceConnections
@@ -199,7 +199,7 @@ func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 					connected(t, b, "one")
 					one := e.Inject(all[first](b))
 					if first == "silence" {
-						connected(t, b, "one") // which the second one finds
+						connected(t, b, "one") // Open a connection for the second fault.
 					}
 					two := e.Inject(all[second](b))
 					one.Heal()
@@ -289,7 +289,7 @@ func TestRefusalLeavesOpenConnectionsAlone(t *testing.T) {
 	d.requireVerdict(t, "recovered")
 }
 
-// A refusal that cuts open connections as well is something else.
+// RefuseConnections must leave open connections intact.
 func TestRefusalThatResetsOpenConnectionsDoesNotBite(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})

@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 )
 
-// process is a node that says no when it is asked for what a real one cannot do.
+// process is a fake node that rejects operations that a real node cannot perform.
 type process struct {
 	*fakeNode
 
@@ -148,7 +148,7 @@ func (n *changeable) Become(_ context.Context, next broker.Node, _ func(string, 
 	return nil
 }
 
-// changeableBroker returns a Kafka of one node that is gone whenever it is looked for.
+// changeableBroker returns a single-node Kafka whose node always appears to be down.
 func changeableBroker(t *testing.T, e *Env, says func(string) string) (*Broker, *changeable) {
 	t.Helper()
 	k := kafkaOn(nil, &kafka.Cluster{Version: "3.9.2", Topology: kafka.Topology{Brokers: 1}})
@@ -303,7 +303,7 @@ func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {
 	}
 }
 
-// fakeDisk is a disk without a file system. One that leaks never gets full.
+// fakeDisk is a disk without a file system. If leaks is set, it never fills up.
 type fakeDisk struct {
 	*fakeNode
 
@@ -322,7 +322,7 @@ func (d *fakeDisk) Full(context.Context) error {
 	return nil
 }
 
-// brokerOn returns a Kafka of one node with that disk.
+// brokerOn returns a single-node Kafka with disk d.
 func brokerOn(t *testing.T, e *Env, d *fakeDisk) *Broker {
 	t.Helper()
 	d.fakeNode = &fakeNode{log: filepath.Join(t.TempDir(), "log")}
@@ -384,7 +384,7 @@ func TestFullDiskIsRefusedWhereThereIsNone(t *testing.T) {
 	}
 }
 
-// A broker that ends of a full disk is what the test is about, until it was started again.
+// After its disk fills up, a broker may exit. An exit is unexpected only after a restart on the healed disk.
 func TestBrokerMayEndOfItsFullDiskUntilItIsStarted(t *testing.T) {
 	died := errors.New("exit status 1")
 	ended := errors.New("the scenario did not come so far")
@@ -435,8 +435,8 @@ func TestDataLimitIsThatOfTheNodesThatStoreData(t *testing.T) {
 	require.EqualValues(t, 7, changed.Nodes[0].DataLimit)
 }
 
-// limitedKinds are brokers whose data have a disk of their own, and which part of each to
-// hurt. There, 256 MiB are enough for a test.
+// limitedKinds start brokers with a dedicated data disk, and also return the part to inject the fault into.
+// For these brokers, 256 MiB is enough for a test.
 var limitedKinds = map[string]func(e *Env) (whole runningBroker, hurt *Broker){
 	"kafka": func(e *Env) (runningBroker, *Broker) {
 		s := kafkaSubject(e, KafkaSpec{Version: "4.4.0", DataLimit: 256 << 20}, "")
@@ -476,7 +476,7 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) 
 		err := s.write(ctx)
 		for _, n := range b.nodes.Processes() {
 			log, e := os.ReadFile(n.LogFile())
-			// BookKeeper looks at its disks now and then, and may see it before it writes.
+			// BookKeeper checks its disks periodically, and may detect the full disk before it writes.
 			if bytes.Contains(log, []byte("No space left on device")) || bytes.Contains(log, []byte("is out-of-space")) {
 				return nil
 			}
@@ -491,7 +491,7 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) 
 	e.Within("what was stored is there", 30*time.Second, s.kept)
 }
 
-// hasRoom wants a page to have been written to each disk.
+// hasRoom checks that a page can be written to each disk.
 func (b *Broker) hasRoom(ctx context.Context) error {
 	disks, err := b.nodes.Disks()
 	if err != nil {

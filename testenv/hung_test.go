@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// hangPlaces are the places where a call can wait for long. Only one of them is a hung call of the client.
+// hangPlaces are the places where a call can block. Only one counts as a hung client call.
 var hangPlaces = map[string]struct {
 	hang       func(t *testing.T, wait func() bool)
 	isOfClient bool

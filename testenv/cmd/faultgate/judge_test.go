@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// savedHistory has two acknowledged records, of which some are stored.
+// savedHistory saves a history with two acknowledged records and the given stored records.
 func savedHistory(t *testing.T, verdict evidence.Verdict, stored ...history.Stored) string {
 	t.Helper()
 	h := history.New(history.Promises{})

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
-// oneEndsOneHangs writes down, once its second case hangs, which process it is.
+// oneEndsOneHangs has two cases. The second writes its PID and parent PID to a file, then hangs.
 const oneEndsOneHangs = `package cases
 
 import (
@@ -48,10 +48,10 @@ func TestB(t *testing.T) {
 type hanging struct {
 	cmd           *exec.Cmd
 	dir, temp     string
-	binary, goCmd int // the processes of the test binary and of its go test
+	binary, goCmd int // the PIDs of the test binary and of go test
 }
 
-// hang starts a run after a shell's word, with nobody at the other end of its output.
+// hang starts a run in a shell that first executes before. The run's stdout is a broken pipe.
 func hang(t *testing.T, before string) hanging {
 	t.Helper()
 	h := hanging{dir: t.TempDir()}
@@ -97,7 +97,7 @@ func (h hanging) requireReport(t *testing.T) {
 
 func TestHangupEndsARunWithItsReports(t *testing.T) {
 	t.Parallel()
-	// Below nohup the command would inherit that it is ignored; one that is caught here is not.
+	// Under nohup the command would inherit an ignored SIGHUP. Catching the signal here prevents that.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP)
 	defer signal.Stop(caught)
@@ -134,7 +134,7 @@ func TestGoTestEndsWithAKilledRun(t *testing.T) {
 	require.NoError(t, h.cmd.Process.Kill())
 	require.Eventually(t, func() bool {
 		_, err := os.Readlink(filepath.Join("/proc", strconv.Itoa(h.goCmd), "exe"))
-		return err != nil // it is gone, or a zombie
+		return err != nil // The process is gone, or a zombie.
 	}, 5*time.Second, 10*time.Millisecond, "go test is left")
 }
 
@@ -162,7 +162,7 @@ func TestInterruptEndsACommandThatRunsNoTests(t *testing.T) {
 		cmd.Env = append(os.Environ(), asCommand+"=1")
 		require.NoError(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Process.Kill() })
-		// It is open for writing once the command reads; then nothing comes.
+		// Opening the pipe blocks until the command reads it. Nothing is written.
 		writer, err := os.OpenFile(pipe, os.O_WRONLY, 0)
 		require.NoError(t, err)
 		defer writer.Close()

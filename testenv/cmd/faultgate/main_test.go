@@ -90,7 +90,7 @@ func TestWrongCommandLineIsRefusedBeforeTheCasesAreListed(t *testing.T) {
 	}
 }
 
-// module is a small module in a directory of its own, which the test enters.
+// module creates a small module in a temporary directory and changes to it.
 func module(t *testing.T, test string) {
 	t.Helper()
 	tier.Harness(t)
@@ -120,7 +120,7 @@ func TestFlagThatTheTestsDoNotHaveIsAWrongCommandLine(t *testing.T) {
 		assert.Contains(t, words, "faultgate: the flags of go test after --: flag provided but not defined: -nonsense;", args)
 		assert.Empty(t, out, args)
 	}
-	// Where the tests of another package have it and ran, the report is printed.
+	// If another package defines the flag and its tests ran, the report is printed.
 	require.NoError(t, os.Mkdir("other", 0o755))
 	const takes = "package other\n\nimport (\"flag\"; \"testing\")\n\nvar _ = flag.Bool(\"nonsense\", false, \"\")\n\nfunc TestOther(*testing.T) {}\n"
 	require.NoError(t, os.WriteFile("other/x_test.go", []byte(takes), 0o600))

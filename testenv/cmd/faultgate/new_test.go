@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// checkout makes as much of one in dir as new looks at, and enters it.
+// checkout creates in dir the files that faultgate new reads, and changes to dir.
 func checkout(t *testing.T, dir string) {
 	t.Helper()
 	for name, text := range map[string]string{
@@ -30,7 +30,7 @@ func checkout(t *testing.T, dir string) {
 
 func TestNewWritesIntoTheCheckoutAndTellsWhatIsNext(t *testing.T) {
 	checkout(t, t.TempDir())
-	t.Chdir("testenv") // from anywhere in it
+	t.Chdir("testenv") // The command works anywhere in the checkout.
 	args := []string{"new", "-package", "pulsarquota", "-name", "twice-full", "-issue", "https://example.com/1", "-claim", "it comes back twice"}
 	var out, words bytes.Buffer
 	require.Zero(t, Main(args, &out, &words), words.String())
@@ -92,7 +92,7 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	require.NoError(t, err)
 	assert.Contains(t, string(text), "package orders\n")
 
-	// A package for broker tests is best a module of its own.
+	// Broker tests are best kept in a separate module.
 	require.NoError(t, os.Mkdir("apart", 0o755))
 	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.26\n"), 0o600))
 	out, _ = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "apart")

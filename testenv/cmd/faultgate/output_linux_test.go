@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminal is a terminal whose lines take so many characters.
+// terminal opens a pseudo-terminal with the given width in columns.
 func terminal(t *testing.T, width uint16) *os.File {
 	t.Helper()
 	controller, err := os.OpenFile("/dev/ptmx", os.O_RDWR, 0)

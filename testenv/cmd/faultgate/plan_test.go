@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// fourCases have names of which one begins another; two are of one test, and one names its own broker.
+// In fourCases, one case name is a prefix of another, one case has two subtests, and one pins its broker version.
 const fourCases = `package cases
 
 import (
@@ -45,7 +45,7 @@ func TestOwnBroker(t *testing.T) {
 func TestNoCase(t *testing.T) {}
 `
 
-// says runs the command, wants the exit code, and returns what it printed.
+// says runs the command, checks the exit code, and returns the output.
 func says(t *testing.T, code int, args ...string) (stdout, stderr string) {
 	t.Helper()
 	var out, words bytes.Buffer
@@ -60,7 +60,7 @@ func planned(t *testing.T, args ...string) (m matrix, stderr string) {
 	return m, words
 }
 
-// inShell are the words that a shell makes of a shard's args.
+// inShell splits a shard's args as a shell does.
 func inShell(t *testing.T, args string) []string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", "set -- "+args+`; for word in "$@"; do echo "$word"; done`).Output()
@@ -162,7 +162,7 @@ func TestMergeExitsAsTheWholeAndWritesWhatRunDoes(t *testing.T) {
 	assert.Contains(t, words, "all.md is not a report of faultgate run -json")
 }
 
-// onlyLists wants no word beside the progress of a listing.
+// onlyLists requires that stderr has only the progress lines of a listing.
 func onlyLists(t *testing.T, stderr string) {
 	t.Helper()
 	require.Regexp(t, `^find the cases and read the module versions\nbuild the tests and list the cases of example\.com/pulsarcases\n$`, stderr)

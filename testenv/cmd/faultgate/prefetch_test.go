@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// fakeMaven is first in PATH, with a java. It notes each run and copies one jar, the
-// smallest zip file there is, except of version 3.9.9.
+// fakeMaven goes first in PATH, along with a fake java. It records each run and writes one jar,
+// an empty zip file. It fails for version 3.9.9.
 const fakeMaven = `#!/bin/sh
 echo run >>"$MAVEN_RUNS"
 if grep -q 3.9.9 pom.xml; then
@@ -28,7 +28,7 @@ for a; do
 done
 `
 
-// runs counts the runs of the fake Maven.
+// fakeTools installs a fake Maven and Java. The returned function counts Maven's runs.
 func fakeTools(t *testing.T) (runs func() int) {
 	t.Helper()
 	dir := t.TempDir()
@@ -44,7 +44,7 @@ func fakeTools(t *testing.T) (runs func() int) {
 	}
 }
 
-// fetched runs prefetch and gives the items by what and of.
+// fetched runs prefetch and returns the items, keyed by "<What> of <Of>".
 func fetched(t *testing.T, code int, args ...string) (items map[string]prefetch.Item, words string) {
 	t.Helper()
 	var out, progress bytes.Buffer

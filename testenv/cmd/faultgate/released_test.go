@@ -114,7 +114,7 @@ func TestReleasedWaitTextsExist(t *testing.T) {
 	}
 }
 
-// stringLiterals returns those of a package below testenv, without its tests, in quotes.
+// stringLiterals returns the quoted string literals of a package under testenv, excluding its tests.
 func stringLiterals(t *testing.T, pkg string) (literals []string) {
 	t.Helper()
 	files, err := filepath.Glob(root + "testenv/" + pkg + "/*.go")

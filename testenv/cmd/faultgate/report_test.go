@@ -41,7 +41,7 @@ func TestPageOfARunAndOfItsDocumentShowItsArtifacts(t *testing.T) {
 	require.NoError(t, os.WriteFile("kept/run.json", []byte(out), 0o600))
 	_, words := says(t, results.ExitOK, "report", "-o", "kept/report.html", "kept/run.json")
 	assert.Contains(t, words, "wrote kept/report.html")
-	// The document of a run elsewhere, with its artifacts beside it.
+	// Simulate a report that was downloaded together with its artifacts.
 	require.NoError(t, os.Rename("kept", "downloaded"))
 	page, _ := says(t, results.ExitOK, "report", "-output=-", "downloaded")
 	require.NoError(t, os.WriteFile("stdout.html", []byte(page), 0o600))
@@ -57,7 +57,7 @@ func TestPageOfARunAndOfItsDocumentShowItsArtifacts(t *testing.T) {
 	assert.Contains(t, string(junit), `<testcase name="cases/one"`)
 }
 
-// Whoever asks for a verdict gets it, whatever cannot be written.
+// The command returns its verdict even if it cannot write a file.
 func TestVerdictOutlivesAFileThatCannotBeWritten(t *testing.T) {
 	module(t, leavesATimeline)
 	t.Setenv("GITHUB_STEP_SUMMARY", filepath.Join("none", "summary.md"))
@@ -151,7 +151,7 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 		_, words := says(t, results.ExitEnvironment, args...)
 		assert.Regexp(t, "^faultgate: environment: write the page: .*no space left on device; free some disk space", words)
 	}
-	// What is printed may go to a full disk as well.
+	// Stdout may go to a full disk too.
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	require.NoError(t, err)
 	defer full.Close()
@@ -163,7 +163,7 @@ func TestFullDiskIsNoWrongCommandLine(t *testing.T) {
 	}
 }
 
-// reportOf is what run -json prints of one case.
+// reportOf returns the output of run -json for one case.
 func reportOf(t *testing.T, name string, took int64) string {
 	t.Helper()
 	r := results.NewReport()
@@ -173,7 +173,7 @@ func reportOf(t *testing.T, name string, took int64) string {
 	return string(text) + "\n"
 }
 
-// powershell is how Windows PowerShell redirects: in UTF-16, with CRLF.
+// powershell encodes text as a Windows PowerShell redirection does: in UTF-16, with CRLF.
 func powershell(t *testing.T, text string) string {
 	t.Helper()
 	wide, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(text, "\n", "\r\n"))
@@ -245,7 +245,7 @@ func TestWhatIsNotedWhileControlsRunStays(t *testing.T) {
 func TestDirectoryThatTakesNoFileIsRefusedBeforeAnythingIsBuilt(t *testing.T) {
 	cases(t)
 	for _, command := range []string{"run", "controls"} {
-		_, words := says(t, exitUsage, command, "-artifacts", "/dev/fd") // not even root can make one there
+		_, words := says(t, exitUsage, command, "-artifacts", "/dev/fd") // Even root cannot create a file there.
 		require.Regexp(t, `^faultgate: --artifacts: open /dev/fd/.*; name a writable directory\n$`, words)
 	}
 }

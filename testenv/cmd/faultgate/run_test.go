@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
-// meetsTheOther passes if it runs at the same time as that of another version.
+// meetsTheOther passes only if it runs concurrently for two broker versions.
 const meetsTheOther = `package cases
 
 import (
@@ -134,7 +134,7 @@ func TestQuickCompareBeginsWithTheBaseWhileTheHeadGoesOn(t *testing.T) {
 	require.Contains(t, out, "1 regressed, 1 holds")
 }
 
-// heldToClaims is what a conformance suite does in a user's package: each claim is a subtest and a
+// heldToClaims imitates a conformance suite in a user's package: each claim is a subtest and a
 // case, named after the package's directory.
 const heldToClaims = `package orders
 

@@ -19,8 +19,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// inWorkspace puts the module of cases(t) into a workspace with a library that no proxy has,
-// requires the client in this version and is what the case gets it from. It enters the module.
+// inWorkspace moves the module of cases(t) into a workspace and changes to the module. The case gets the client
+// through an unpublished library in the workspace, which requires the given client version.
 func inWorkspace(t *testing.T, version string) (root string) {
 	t.Helper()
 	cases(t)
@@ -70,7 +70,7 @@ func TestClientOfAWorkspaceCanBeAnyRelease(t *testing.T) {
 	require.Equal(t, before, filesOf(t, root), "the checkout is only read")
 }
 
-// tellsWhatGoesWithIt has the version of the companion as its reason.
+// tellsWhatGoesWithIt reports the companion module's version as its reason.
 const tellsWhatGoesWithIt = `package cases
 
 import (
@@ -113,7 +113,7 @@ func TestCompanionOfAnOlderClientIsOlderInAWorkspaceToo(t *testing.T) {
 	require.Contains(t, out, `"reason": "v1.0.0"`)
 }
 
-// filesOf are the texts of the files below a directory.
+// filesOf returns the contents of the files under dir.
 func filesOf(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -142,7 +142,7 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 	out, _ := says(t, results.ExitOK, "run", "-json")
 	require.Contains(t, out, `"client_version": "v1.2.0"`)
 
-	// As a module cache below the root of a workspace.
+	// Simulate a module cache under the root of a workspace.
 	here, err := os.Getwd()
 	require.NoError(t, err)
 	require.NoError(t, os.Rename(here, filepath.Join(elsewhere, "cache")))
@@ -177,7 +177,7 @@ func TestCompareJudgesWhatTheWorkspaceIsBuiltWith(t *testing.T) {
 	require.Contains(t, string(markdown), origin)
 }
 
-// repositoryIn commits all that is in a directory to a branch main, and returns git there.
+// repositoryIn commits everything in dir to branch main, and returns a function that runs git there.
 func repositoryIn(t *testing.T, dir string) (git func(args ...string) string) {
 	t.Helper()
 	git = func(args ...string) string {
@@ -216,8 +216,8 @@ func TestCompareLeavesOutWhatCameToTheBranchSince(t *testing.T) {
 
 const clientModule = "example.com/client"
 
-// proxy makes a module proxy of files with versions of example.com/client, oldest
-// first. All but the first have a package newer.
+// proxy creates a file-based module proxy with these versions of example.com/client, oldest
+// first. All but the first have a package named "newer".
 func proxy(t *testing.T, versions ...string) {
 	t.Helper()
 	t.Setenv("GOPROXY", "file://"+filepath.ToSlash(t.TempDir()))
@@ -335,7 +335,7 @@ func writeFiles(t *testing.T, files map[string]string) {
 	}
 }
 
-// clientSource returns the source of a client that behaves as a release does, and is none.
+// clientSource returns the source of a patched client that behaves like the given release.
 func clientSource(like string) string {
 	return "package client\n\nconst Version = \"" + like + " patched\"\n"
 }
@@ -440,7 +440,7 @@ func TestOwnTestsHaveTheClientsDependenciesOfTheService(t *testing.T) {
 	release("codec", "v1.0.0", "", `const Works = false`)
 	release("codec", "v1.1.0", "", `const Works = true`)
 	release("codec", "v1.2.0", "", `const Works = true`)
-	// The harness needs a newer name of hash, and a newer package of text. The old sum does not build with the new hash.
+	// The harness needs hash.New and text/width from v1.2.0. The old sum module does not build with the new hash.
 	release("hash", "v1.0.0", "", `const Old = 1`)
 	release("hash", "v1.2.0", "", `const New = 1`)
 	release("sum", "v1.0.0", requiring("v1.0.0", "hash"), `import "example.com/hash"; const _ = hash.Old`)
@@ -485,7 +485,7 @@ func TestOwnTestsHaveTheClientsDependenciesOfTheService(t *testing.T) {
 	out, _ := says(t, results.ExitOK, "pin")
 	assert.NotContains(t, out+tests.goCommand("list", "-m", "example.com/codec"), "=> example.com/codec")
 
-	// A package with a mistake is no reason to give up a version.
+	// An unrelated compile error must not change the selected versions.
 	require.NoError(t, os.Mkdir("draft", 0o755))
 	require.NoError(t, os.WriteFile("draft/a.go", []byte(`package draft; import "example.com/codec"; const _ = codec.Typo`), 0o600))
 	_, stderr = says(t, results.ExitFailed, "run", "-own", "-at", "HEAD", "-case", "orders")

@@ -73,7 +73,7 @@ func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	assert.Regexp(t, `\n +first \$\{PASSWORD}\n +second \$\{URL}127`, stdout)
 	var names []string
 	require.NoError(t, filepath.WalkDir(".", func(path string, _ os.DirEntry, err error) error {
-		text, _ := os.ReadFile(path) // A directory has none.
+		text, _ := os.ReadFile(path) // Reading a directory returns no text.
 		assert.NotContains(t, string(text), "hunter", path)
 		names = append(names, filepath.Base(path))
 		return err

@@ -18,7 +18,7 @@ import (
 
 const badTrial = "run.produce.bad.once"
 
-// sweeps reports like a sweep of four concurrent trials, followed by a case. With v1.1.0, one trial goes wrong
+// sweeps imitates a sweep of four concurrent trials, followed by a case. With v1.1.0, one trial fails
 // as BUG specifies. With HANG, the case never ends.
 const sweeps = `package cases
 

@@ -80,7 +80,7 @@ func TestCaseTable(t *testing.T) {
 	sectionsUpToDate(t, docgen.CasesSection("cases", cases, record), docgen.ClaimsSection(cases))
 }
 
-// catalogue has all cases of this repository.
+// catalogue returns all cases of this repository.
 func catalogue(t *testing.T) results.Catalogue {
 	t.Helper()
 	tier.Harness(t)

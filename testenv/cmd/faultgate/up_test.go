@@ -86,7 +86,7 @@ func TestInjectWithoutABrokerListsTheFaults(t *testing.T) {
 	}
 }
 
-// faultgateProcess returns this test binary as the command.
+// faultgateProcess returns a command that runs this test binary as faultgate.
 func faultgateProcess(t testing.TB, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], args...)
 	cmd.Env = append(os.Environ(), asCommand+"=1")
@@ -244,7 +244,7 @@ func TestNothingIsLeftOfAKilledUp(t *testing.T) {
 	isolateUp(t)
 	marker, pidFile := "UP_TEST="+t.TempDir(), filepath.Join(t.TempDir(), "pid")
 	t.Setenv("UP_TEST", strings.TrimPrefix(marker, "UP_TEST="))
-	// One descendant leaves the process group, and one has none of the environment.
+	// One descendant leaves the process group, and another clears its environment.
 	process, _ := startUp(t, "-broker", "kafka", "--", "sh", "-c", `setsid sleep 600 & env -i sleep 600 & echo $! >"$0"; wait`, pidFile)
 	var pid []byte
 	require.Eventually(t, func() bool { pid, _ = os.ReadFile(pidFile); return len(pid) > 0 }, time.Minute, 10*time.Millisecond)
@@ -260,7 +260,7 @@ func TestNothingIsLeftOfAKilledUp(t *testing.T) {
 	}, time.Minute, 50*time.Millisecond)
 }
 
-// upSuite is the variable with which TestUpSuite plays the tests of a user.
+// upSuite is the environment variable that makes TestUpSuite act as a user's tests.
 const upSuite = "FAULTGATE_TEST_UP_SUITE"
 
 // TestUpSuite sends for a second, and does not reconnect.
@@ -301,8 +301,8 @@ func TestUpTellsWhetherACommandFailsOnlyWithFaults(t *testing.T) {
 	assert.Regexp(t, `run 1 stored [1-9]\d* records?\n.*run 2 stored 0 records\n`, stderr)
 }
 
-// BenchmarkUp reports what up adds to the start of its broker, and inject to the proof of a fault, in milliseconds.
-// The start is the one that the harness measures within the same process.
+// BenchmarkUp reports the milliseconds that up adds to a broker's startup, and that inject adds to a fault's proof.
+// The harness measures the startup time within the same process.
 func BenchmarkUp(b *testing.B) {
 	isolateUp(b)
 	var started, added, proof, addedToProof time.Duration

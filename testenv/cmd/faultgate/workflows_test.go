@@ -20,7 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// asCommand makes the test binary be faultgate.
+// asCommand makes the test binary run as faultgate.
 const asCommand = "TEST_BINARY_IS_FAULTGATE"
 
 func TestMain(m *testing.M) {
@@ -40,7 +40,7 @@ type workflowStep struct {
 	Env, With     map[string]string
 }
 
-// shellFlags are those that a runner gives to bash.
+// shellFlags returns the flags that a GitHub runner passes to bash.
 func (s workflowStep) shellFlags() []string {
 	if s.Shell == "bash" {
 		return []string{"-e", "-o", "pipefail"}
@@ -63,10 +63,10 @@ func stepNamed(t *testing.T, file, job, name string) workflowStep {
 	return steps[i]
 }
 
-// workflowsDir is absolute, for tests change the directory.
+// workflowsDir is absolute because tests change the working directory.
 var workflowsDir, _ = filepath.Abs("../../../.github/workflows")
 
-// ran is how a step has ended.
+// ran is the result of a step.
 type ran struct {
 	code    int
 	log     string
@@ -112,7 +112,7 @@ var (
 	property   = regexp.MustCompile(`^[a-z]\w*(\.[\w-]+)*$`)
 )
 
-// evaluated replaces the expressions of a text. It knows properties, literals and "||".
+// evaluated expands the workflow expressions in text. It supports properties, literals and "||".
 func evaluated(t *testing.T, text string, contexts map[string]any) string {
 	t.Helper()
 	return expression.ReplaceAllStringFunc(text, func(all string) string {
@@ -137,8 +137,8 @@ func evaluated(t *testing.T, text string, contexts map[string]any) string {
 	})
 }
 
-// installs puts a go command first in PATH that builds no faultgate: it installs the one given, and
-// notes in a file how it was called. Everything else is left to the real one.
+// installs puts a fake go command first in PATH. Instead of building faultgate, the fake installs the given script
+// and records the call in a file. It passes other calls to the real go.
 func installs(t *testing.T, faultgate string) (calls string) {
 	t.Helper()
 	goCommand, err := exec.LookPath("go")
@@ -172,8 +172,8 @@ func realFaultgate(t *testing.T) string {
 	return asCommand + "=1 exec '" + self + "' \"$@\"\n"
 }
 
-// downloaded lays artifacts out as actions/download-artifact does with a pattern: each in a folder
-// with its name, one alone without, and no folder at all for none.
+// downloaded arranges artifacts as actions/download-artifact does with a pattern. Each gets a subdirectory
+// with its name, unless there is only one. Without artifacts, no directory is created.
 func downloaded(t *testing.T, to string, artifacts map[string]string) {
 	t.Helper()
 	for name, from := range artifacts {

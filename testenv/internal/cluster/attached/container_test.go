@@ -51,7 +51,7 @@ func (e *scriptedEngine) ContainerInspect(context.Context, string, client.Contai
 	return result, nil
 }
 
-// inspection has the status of a container, and the port at which its broker is published, if any.
+// inspection returns a response with the container's status and the broker's published port, if any.
 func inspection(status api.ContainerState, ports ...int) api.InspectResponse {
 	published := network.PortMap{}
 	for _, port := range ports {
@@ -63,7 +63,7 @@ func inspection(status api.ContainerState, ports ...int) api.InspectResponse {
 	}
 }
 
-// newCluster has one node in a container, which is stopped if there are inspections for its next start.
+// newCluster returns a single-node cluster in a container, which is stopped if afterStart is not empty.
 // Any port that accepts connections counts as its broker.
 func newCluster(t *testing.T, afterStart ...api.InspectResponse) *Cluster {
 	c := &Cluster{options: Options{Limit: time.Minute}, container: &container{secrets: []string{"s3cret", ""}}}

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fakeMaven stands for mvn: it writes a line per run to Runs and three jars.
+// fakeMaven replaces mvn. Each run appends a line to the runs file and writes three jars.
 type fakeMaven struct {
 	// runs is a file, so that runs of other processes are counted too.
 	runs string
@@ -23,7 +23,7 @@ type fakeMaven struct {
 	before func(ctx context.Context, dir string) error
 	// spoil changes the bytes of one jar.
 	spoil func(name string, body []byte) []byte
-	// says is written to the log.
+	// says returns the text for the log.
 	says func(args []string) string
 }
 

@@ -19,8 +19,8 @@ const (
 	childRuns = "BROKERFAULT_TEST_DIST_RUNS"
 )
 
-// slowly keeps the first Maven running while the others arrive. The test does not depend on it:
-// without the delay it would only test less.
+// slowly keeps the first Maven running while the other callers arrive. Without the delay,
+// the test would still pass but cover less.
 func slowly(ctx context.Context, _ string) error {
 	select {
 	case <-ctx.Done():

@@ -15,7 +15,7 @@ import (
 
 const main = "a.Main"
 
-// java stands for Java: it counts its runs, and writes the requested archive.
+// java is a fake Java that counts its runs and writes the requested archive.
 type java struct {
 	runs int
 	fail error
@@ -128,7 +128,7 @@ func TestArchiveThatJavaCannotMakeIsTriedOnceAndIsNoError(t *testing.T) {
 	require.Equal(t, 1, j.runs)
 	require.Contains(t, said[len(said)-1], "starts slower", "each start reports it")
 
-	// Java may have been killed, or the disk full.
+	// The store retries later, because Java may have been killed or the disk may have been full.
 	failures, err := filepath.Glob(s.path("*" + failedSuffix))
 	require.NoError(t, err)
 	require.Len(t, failures, 1)
@@ -171,7 +171,7 @@ func TestSetupIsKeptByWhatItDependsOn(t *testing.T) {
 
 	kept, err := filepath.Glob(s.path("setup-*.json"))
 	require.NoError(t, err)
-	// Like a bad disk: other bytes, with the same size and time.
+	// Simulate disk corruption: change the bytes, but keep the size and modification time.
 	info, err := os.Stat(kept[0])
 	require.NoError(t, err)
 	content, err := os.ReadFile(kept[0])

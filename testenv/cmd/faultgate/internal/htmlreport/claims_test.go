@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// claimed is a report of two clients that were held to one claim, of which one did not hold it.
+// claimed returns a report of two clients that were tested against one claim. One client fails it.
 func claimed() *results.Report {
 	holds := results.Cell{
 		Case: "clients/leader-killed/franz-go", ClaimID: "leader-killed", Claim: "it sends on " + hostile, Subject: "franz-go",

@@ -18,7 +18,7 @@ import (
 
 const hostile = `<script>alert(1)</script> "quoted" & </style></pre><img src=x onerror=alert(2)>`
 
-// failing is the timeline of a client that does not come back while a fresh one can.
+// failing returns the timeline of a client that does not recover, although a fresh client works.
 func failing() []evidence.Entry {
 	ended := func(at int64, kind, name string, budget, took int64) evidence.Entry {
 		return evidence.Entry{AtMS: at, Kind: kind, Text: name + ": done", Wait: &evidence.Wait{Name: name, BudgetMS: budget, TookMS: &took}}
@@ -40,7 +40,7 @@ func failing() []evidence.Entry {
 	}
 }
 
-// keep makes a directory of artifacts.
+// keep writes the files to a new artifact directory.
 func keep(t testing.TB, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -92,7 +92,7 @@ func fixture(t testing.TB) *results.Report {
 	return r
 }
 
-// rendered is the page as a browser reads it.
+// rendered returns the text and the elements of the parsed page.
 func rendered(t *testing.T, p Page) (text string, elements []*html.Node) {
 	t.Helper()
 	var b bytes.Buffer

@@ -19,8 +19,8 @@ import (
 func TestWhatTheRunSaidIsShownAsText(t *testing.T) {
 	r := fixture(t)
 	text, elements := rendered(t, Page{Report: r, Title: hostile, Lead: hostile})
-	// Title, h1, lead, reason, known-bad, a count's name, the failure; then where there
-	// are artifacts: the timeline's chart and its entries, and a log.
+	// The text appears in the title, h1, lead, reason, known-bad note, a count's name and the failure.
+	// For a cell with artifacts, it also appears in the timeline's chart and entries, and in a log.
 	require.GreaterOrEqual(t, strings.Count(text, hostile), 10)
 	for _, n := range elements {
 		assert.NotContains(t, []string{"script", "img", "iframe", "object", "link", "base", "form"}, n.Data)
@@ -42,7 +42,7 @@ func TestPageTellsVerdictsTimelineEvidenceAndLogs(t *testing.T) {
 		"observation sends fail took 5.00 s of 5.00 s", "onerror=alert(2)> failed", "witness a fresh producer sends took 300 ms of 15 s",
 		"A fault was active from 10 s to 15.1 s", "will retry 3", "The end of client.log reconnecting", "12:00 ERROR red",
 		"cannot be read from here", "None were kept", "undefined: x", "duration: 17.6 s",
-		// Of a cell, and summed over nine of ten.
+		// These are the times of one cell, then their sums over nine of the ten cells.
 		"start: 5.20 s fault and observation: 0 ms recovery: 2.14 s clean-up: 800 ms",
 		"several run at a time. build: 61.5 s download, images and class archives: 0 ms waiting for other starts: 0 ms start: 46.8 s fault and observation: 0 ms recovery: 19.3 s clean-up: 7.20 s",
 	} {

@@ -111,7 +111,7 @@ func TestWhatStdoutGoesToIsContinued(t *testing.T) {
 	require.Equal(t, "the table\nthe page\n", read(t, f.Name()))
 }
 
-// One of several cases is a file whose name is too long for a temporary file beside it.
+// One example is a file whose name is too long to derive a temporary file's name from.
 func TestFileThatCannotBeReplacedIsWrittenInItsPlace(t *testing.T) {
 	path := filepath.Join(t.TempDir(), strings.Repeat("n", 250))
 	for _, text := range []string{"a longer text", "text"} {

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// claimed is a cell of a suite of claims.
+// claimed returns a passing cell of a conformance suite.
 func claimed(id, subject, version, broker string) results.Cell {
 	return results.Cell{
 		Case: "clients/" + id + "/" + subject, ClaimID: id, Claim: "the client survives " + id, Subject: subject,
@@ -26,12 +26,12 @@ func TestClaimGridHasARowForEachClaimAndAColumnForEachClient(t *testing.T) {
 	notRun := claimed("transactions", "kafka-go", "v0.4.51", "")
 	notRun.Verdict, notRun.RecoveryMS, notRun.BudgetMS = evidence.NotRun, nil, nil
 	r.Cells = []results.Cell{
-		{Case: "kafkatxn/hanging", Broker: "kafka", BrokerVersion: "3.9.2"}, // of no suite
+		{Case: "kafkatxn/hanging", Broker: "kafka", BrokerVersion: "3.9.2"}, // not part of a suite
 		claimed("leader-killed", "sarama", "v1.62.0", "3.9.2"),
 		claimed("leader-killed", "sarama", "v1.9.0", "3.9.2"),
 		claimed("leader-killed", "kafka-go", "v0.4.51", "3.9.2"),
 		claimed("bad-name", "sarama", "v1.62.0", "3.10.0"),
-		claimed("leader-killed", "sarama", "v1.62.0", "3.9.2"), // once more
+		claimed("leader-killed", "sarama", "v1.62.0", "3.9.2"), // a second run
 		notRun,
 	}
 	kafkaGo, sarama := Subject{"kafka-go", "example.com/kafka-go", "v0.4.51"}, Subject{"sarama", "example.com/sarama", "v1.62.0"}
@@ -115,7 +115,7 @@ func TestMarkdownOfClaimsLeadsFromAFailureToItsWorkaround(t *testing.T) {
 	assert.NotContains(t, ReportMarkdown(r), "# Which", "a summary has other titles above it")
 }
 
-// BenchmarkClaimPage has its time grow with the cells, not with their square.
+// BenchmarkClaimPage should take linear, not quadratic, time in the number of cells.
 func BenchmarkClaimPage(b *testing.B) {
 	for _, claims := range []int{1_000, 10_000} {
 		b.Run(fmt.Sprintf("claims=%d", claims), func(b *testing.B) {

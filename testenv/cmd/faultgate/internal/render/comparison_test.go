@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// An upgrade is allowed although a claim fails, so the output has to say why it does.
+// The upgrade is allowed although a claim fails, so the output must explain the failure.
 func TestClaimThatFailsWithBothIsExplainedUnlessItIsListed(t *testing.T) {
 	fails := results.Cell{Case: "orders/late", Verdict: evidence.NotRecovered, Result: failed, ReasonKind: evidence.WaitFailed, FailedWait: "it sends", Reason: "it sends: not within 5s"}
 	both := results.NewReport()
@@ -41,7 +41,7 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 	}
 }
 
-// upgrade returns a comparison of 100 cases, in the first of which the head loses data in some of five runs.
+// upgrade compares 100 cases of five runs each. The head loses data in the given numbers of cases and runs.
 func upgrade(failing, runs int) *gate.Comparison {
 	b, h := results.NewReport(), results.NewReport()
 	for i := range 100 {

@@ -10,8 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// trouble is what a reason may hold: a command for GitHub's runner, a line like the report's
-// own, a color, a mention, a table's border.
+// trouble is a reason that needs escaping. It has a GitHub workflow command, a fake report line,
+// a color code, a mention and a table border.
 const trouble = "want <nil> | @name #12\r\n::error::x\np/c: recovered\x1b[31m\x00 [x](y)"
 
 func TestWhatWasSaidStaysTextInATerminalAndOnAPage(t *testing.T) {

@@ -16,14 +16,14 @@ import (
 
 const passed, failed, skipped = "pass", "fail", "skip"
 
-// collect reads recorded streams; those under testdata are of real go test -json runs.
+// collect reads streams that were recorded from real go test -json runs.
 func collect(t *testing.T, names ...string) *results.Collector {
 	t.Helper()
 	var c results.Collector
 	for _, name := range names {
 		b, err := os.ReadFile(filepath.Join("../results/testdata", name+".jsonl"))
 		require.NoError(t, err)
-		// In pieces that end within lines, as a pipe delivers them.
+		// Write chunks that end mid-line, as a pipe does.
 		for len(b) > 0 {
 			n := min(100, len(b))
 			_, err := c.Write(b[:n])

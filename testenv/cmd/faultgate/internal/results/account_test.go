@@ -20,7 +20,7 @@ func TestTestThatRanLessOftenThanItShouldHasNoVerdict(t *testing.T) {
 	require.Contains(t, r.Environment[0].Output, "the case p/new was not named when the cases were listed")
 }
 
-// A case that is shown on several versions has one subtest where a version is chosen.
+// A case that covers several versions runs only one subtest if the user chooses a version.
 func TestOneVersionIsEnoughWhereItIsChosen(t *testing.T) {
 	listed := Catalogue{{Case: "p/a", Tests: []string{"T/3.9.2", "T/4.4.0", "U"}}}
 	for chosen, want := range map[bool]int{true: 2, false: 3} {

@@ -13,14 +13,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// collect reads recorded streams; those under testdata are of real go test -json runs.
+// collect reads streams that were recorded from real go test -json runs.
 func collect(t *testing.T, names ...string) *Collector {
 	t.Helper()
 	var c Collector
 	for _, name := range names {
 		b, err := os.ReadFile(filepath.Join("testdata", name+".jsonl"))
 		require.NoError(t, err)
-		// In pieces that end within lines, as a pipe delivers them.
+		// Write chunks that end mid-line, as a pipe does.
 		for len(b) > 0 {
 			n := min(100, len(b))
 			_, err := c.Write(b[:n])
@@ -105,7 +105,7 @@ func TestCutOffRunIsEnvironmentAndPanicIsAFinding(t *testing.T) {
 	}
 }
 
-// stream makes events of one test, where a recorded stream would say no more.
+// stream generates the events of one test, for checks that need no recorded stream.
 func stream(result string, attrs ...string) *Collector {
 	var c Collector
 	e := json.NewEncoder(&c)

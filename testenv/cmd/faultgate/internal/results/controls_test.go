@@ -16,7 +16,7 @@ func TestOnlyTheListedFailureIsAsListed(t *testing.T) {
 	of := func(kind evidence.ReasonKind) Cell {
 		return Cell{Case: "p/c", Verdict: evidence.NotRecovered, ReasonKind: kind, Result: failed}
 	}
-	// Of a testenv that names no wait, and whose texts begin with its claim.
+	// An older testenv does not report the failed wait, but begins the reason with the wait's claim.
 	older := func(reason string) Cell {
 		return Cell{Case: "p/c", Verdict: evidence.NotRecovered, Reason: reason, Result: failed}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// write writes what run -json prints of the cells.
+// write saves the cells in the format of run -json.
 func write(t *testing.T, path string, cells ...Cell) string {
 	t.Helper()
 	r := NewReport()
@@ -82,7 +82,7 @@ func TestWhatIsNoReportIsRefusedWithTheReason(t *testing.T) {
 	require.ErrorContains(t, err, "none.json: no such file")
 }
 
-// Two runs that were appended to one file are as two files.
+// Two reports in one file are read like two files.
 func TestReportsInOneFileAreJoined(t *testing.T) {
 	dir := t.TempDir()
 	var both []byte
@@ -156,7 +156,7 @@ func TestShardsWithTheSameCellAreRefused(t *testing.T) {
 	require.ErrorContains(t, err, "both have the cell")
 }
 
-// A case that names its own broker shows the same broker whatever the run was asked for.
+// A case that pins its broker version reports that version, whichever one the run requested.
 func TestSameCellOfRunsThatWereAskedForOtherVersionsIsNoDouble(t *testing.T) {
 	dir := t.TempDir()
 	old, latest, otherRuntime := on("3.5.1"), on("3.5.1"), on("3.5.1")

@@ -14,7 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-// service is a module of a service, built on the testenv of this checkout.
+// service creates a service module that uses this checkout's testenv.
 func service(t *testing.T) string {
 	t.Helper()
 	checkout, err := filepath.Abs(repository)

@@ -19,7 +19,7 @@ import (
 // repository is the checkout that this package is in.
 const repository = "../../../../.."
 
-// copied is a checkout with these packages, and nothing else.
+// copied returns a minimal copy of the checkout with these packages.
 func copied(t *testing.T, packages ...string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -58,7 +58,7 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	require.NoError(t, err)
 	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
-	// The skeletons import libraries that the module does not, so go may complete a copy of its requirements.
+	// The skeletons import libraries that the module does not, so let go update copies of go.mod and go.sum.
 	for _, name := range []string{"go.mod", "go.sum"} {
 		text, err := os.ReadFile(filepath.Join(clients, name))
 		require.NoError(t, err)

@@ -43,7 +43,7 @@ func TestListingRunsNoTestsOfOtherPackages(t *testing.T) {
 	require.Equal(t, "cases/own", c[0].Case, "a case may record itself")
 }
 
-// suiteOf is a module with a package testenv, a wrapper of it, and a package for each of these
+// suiteOf creates a module with a testenv package, a wrapper around testenv, and a package for each of these
 // tests.
 func suiteOf(t *testing.T, tests map[string]string) *Suite {
 	t.Helper()
@@ -119,12 +119,12 @@ func TestListingBuildsOnlyPackagesThatCanNameTheWantedCases(t *testing.T) {
 	for _, name := range []string{"one", "other"} {
 		require.NoError(t, os.WriteFile(filepath.Join(s.Dir, name, "x_test.go"), []byte(direct(name+"/it")), 0o600))
 	}
-	// A suite of claims makes the names of its cases, and its caller names the client with testenv.
+	// A conformance suite generates its case names, and its caller imports testenv to name the client.
 	both := strings.Replace(direct("both"), "\n\t\"example.com/suite/testenv\"\n",
 		"\n\t\"example.com/suite/ours/v2\"\n\t\"example.com/suite/testenv\"\n", 1) + "\nvar _ = brokertest.Start\n"
 	require.NoError(t, os.MkdirAll(filepath.Join(s.Dir, "both"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(s.Dir, "both", "x_test.go"), []byte(both), 0o600))
-	// Brokerfault's own name them after the packages that call them.
+	// Brokerfault's own suites name their cases after the calling package.
 	for name, text := range map[string]string{
 		"brokerfault/testenv/kafkatest/k.go":      "package kafkatest\n\nimport \"example.com/suite/testenv\"\n\nvar Test = testenv.New\n",
 		"brokerfault/testenv/wrong/w.go":          "package wrong\n\nimport \"example.com/suite/testenv\"\n\nvar Client = testenv.New\n",
@@ -138,7 +138,7 @@ func TestListingBuildsOnlyPackagesThatCanNameTheWantedCases(t *testing.T) {
 		"one/":  {"example.com/suite/both", "example.com/suite/one", "example.com/suite/wrapped"},
 		"":      {"example.com/suite/both", "example.com/suite/brokerfault/testenv/kafkatest", "example.com/suite/bus/v2", "example.com/suite/one", "example.com/suite/other", "example.com/suite/wrapped"},
 		"bus/":  {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"},
-		"none/": {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"}, // a claim, perhaps
+		"none/": {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"}, // may name a claim
 	} {
 		s.Named = named
 		src, err := s.read(t.Context())
@@ -183,7 +183,7 @@ func TestBrokerOfACaseIsTheOneItNames(t *testing.T) {
 	for want, e := range map[string]results.Entry{
 		"kafka":  {Package: "example.com/shop/orders", Broker: "kafka"},
 		"pulsar": {Package: "example.com/shop/pulsarfaults"},
-		// A case about both is run with versions of the one it names.
+		// The Broker field takes precedence over the package name.
 		"rocketmq": {Package: "example.com/shop/pulsarfaults", Broker: "rocketmq"},
 	} {
 		require.Equal(t, []Broker{{want, "3.9.2"}}, SetOf(e, at).Brokers)

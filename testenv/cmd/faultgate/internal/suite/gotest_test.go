@@ -57,7 +57,7 @@ func TestPackagesGetAnHourUnlessGOFLAGSSetsALimit(t *testing.T) {
 
 func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	var lines []string
-	// The upgrade changes the clients of two brokers, and the wrapper is one of Kafka.
+	// The upgrade changes a Kafka client and a Pulsar client. The wrapper is for Kafka.
 	set := Set{Clients: []Client{{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"}}}
 	tell := set.namingBuiltOn(func(p results.Progress) { lines = append(lines, render.ProgressLine(p)) })
 	for _, client := range []string{"github.com/orders/bus", "github.com/IBM/sarama"} {

@@ -15,15 +15,15 @@ import (
 
 // onlyInCases are the faults that the table leaves out.
 var onlyInCases = []string{
-	// They would move Kafka away from its fixed ports, or need a resolver within the client's process.
+	// These faults would move Kafka off its fixed ports, or need a resolver in the client's process.
 	"AddBroker", "RemoveBroker", "RotateBrokers", "MoveBrokers", "Redirect", "MoveHosts", "FailLookups",
-	// They take a function or a token of the case.
+	// These faults take a function or a token from the case.
 	"ElectUnclean", "ExpireToken",
-	// They are narrower forms of Fail.
+	// These faults are narrower forms of Fail.
 	"FailPartition", "FailTopic",
-	// They need a consumer that a case has brought into a certain state.
+	// These faults need a consumer that a case has put in a specific state.
 	"ExpireRecords", "OmitLeaderEpochs",
-	// The tools of Kafka do the same.
+	// Kafka's own tools do this.
 	"AddPartitions",
 }
 

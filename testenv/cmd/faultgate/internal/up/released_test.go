@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The file has what tests in other languages can rely on. Add to it; never remove from it.
+// The file lists the API that tests in other languages can rely on. Add to it; never remove from it.
 func TestReleasedAPIExists(t *testing.T) {
 	present := []string{"variable " + apiVariable, "variable " + tokenVariable}
 	for code, status := range statusOf {

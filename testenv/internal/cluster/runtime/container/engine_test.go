@@ -50,7 +50,7 @@ func stuck(t *testing.T) string {
 	return "unix://" + socket
 }
 
-// testcontainers-go looks for the engine once a process, so each case runs in its own process.
+// testcontainers-go looks for the engine once per process, so each case runs in its own process.
 func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
 	for name, c := range map[string]struct{ host, want string }{
 		"stuck":   {stuck(t), "timed out"},

@@ -17,8 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
-// registry is one of this machine that has no image, and lets only this user in. It returns its
-// host:port. An engine needs no certificate of a registry on loopback.
+// registry starts an empty local registry that authenticates only this user, and returns its
+// host:port. A container engine requires no certificate from a registry on loopback.
 func registry(t *testing.T, user, password string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

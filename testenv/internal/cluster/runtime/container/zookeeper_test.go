@@ -127,7 +127,7 @@ func newRuntime(t *testing.T) *Runtime {
 	return r
 }
 
-// place places an ensemble, and checks at the end of the test that nothing of it is left.
+// place sets up an ensemble, and checks that it leaves nothing behind after the test.
 func place(t *testing.T, r *Runtime, nodes int) ([]*node, *deaths) {
 	t.Helper()
 	var all []broker.Node
