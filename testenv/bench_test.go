@@ -22,10 +22,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// The flags that the brokers' official images start them with: Kafka's
-// bin/kafka-run-class.sh, Pulsar's conf/pulsar_env.sh, and RocketMQ's
-// image-build/scripts of apache/rocketmq-docker, whose heap is a part of the
-// machine's memory and here the least that it comes to, 1 GB.
+// officialFlags are the JVM flags of the official images, from Kafka's bin/kafka-run-class.sh, Pulsar's
+// conf/pulsar_env.sh, and image-build/scripts of apache/rocketmq-docker. RocketMQ's heap depends on the machine's
+// memory; the benchmark uses the minimum, 1 GB.
 var officialFlags = map[string][]string{
 	"kafka": {
 		"-Xms1g", "-Xmx1g", "-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
@@ -41,21 +40,20 @@ var officialFlags = map[string][]string{
 	},
 }
 
-// tuning are the flags of ours that the official ones take the place of, and the properties
-// that are there for a short start.
+// tuning matches the JVM flags that officialFlags replaces, and the properties that shorten startup.
 var tuning = regexp.MustCompile(`^-X(ms|mx|mn|ss)|^-XX:|^-Djersey\.|^-Dkeystore\.|^-Dunlogged=|^-Dlog4j2.loggerContextFactory`)
 
-// BenchmarkStart starts each broker by turns as its official image does and as testenv does, and
-// reports the time until it is ready, the resident memory then, and the ratios. Jars, class
-// archives and formatted directories exist already. It starts processes;
-// BROKERFAULT_BACKEND=container starts containers, whose memory is not reported.
+// BenchmarkStart starts each broker alternately as its official image does and as testenv does. It reports the time
+// until the broker is ready, its resident memory then, and the ratios. Jars, class archives and formatted directories
+// already exist. Brokers run as processes; with BROKERFAULT_BACKEND=container they run in containers, whose memory is
+// not reported.
 //
 //	go test -run '^$' -bench Start -benchtime 3x ./testenv
 func BenchmarkStart(b *testing.B) {
 	brokers := []struct {
 		name  string
 		start func(e *Env, config map[string]string) *Broker
-		// added are settings of ours for a short or small start, which the image has not.
+		// added lists the settings that only testenv sets, to save startup time or memory.
 		added []string
 	}{
 		{"kafka-4.4.0", func(e *Env, config map[string]string) *Broker {
@@ -63,7 +61,7 @@ func BenchmarkStart(b *testing.B) {
 		}, []string{"num.network.threads", "num.io.threads", "log.cleaner.dedupe.buffer.size", "log.index.size.max.bytes", "broker.heartbeat.interval.ms"}},
 		{"pulsar-3.0.2", func(e *Env, config map[string]string) *Broker {
 			p := e.StartPulsar(PulsarSpec{Version: "3.0.2", Config: config})
-			// As shipped it answers before it has a namespace for clients.
+			// As shipped, Pulsar responds before the namespace for clients exists.
 			e.Within("there is a namespace", time.Minute, func(ctx context.Context) error {
 				return p.Admin(ctx, http.MethodGet, "/admin/v2/namespaces/public/default", nil, nil)
 			})
@@ -89,7 +87,7 @@ func BenchmarkStart(b *testing.B) {
 			for range 1 + headstart.StartsUntilArchive {
 				measureStart(b, tuned, nil)
 			}
-			// What its setup makes is there for the official one, too.
+			// This start caches the setup output, which the official starts reuse.
 			measureStart(b, asShipped, nil)
 			var official, ours []started
 			for b.Loop() {
@@ -112,7 +110,7 @@ func BenchmarkStart(b *testing.B) {
 	}
 }
 
-// leftOut has these settings left out, so that the broker's own defaults hold.
+// leftOut returns a config that unsets these settings, so that the broker's defaults apply.
 func leftOut(names []string) map[string]string {
 	config := map[string]string{}
 	for _, name := range names {
@@ -121,7 +119,7 @@ func leftOut(names []string) map[string]string {
 	return config
 }
 
-// started is one start.
+// started holds the measurements of one start.
 type started struct {
 	took     time.Duration
 	resident float64 // bytes
@@ -134,8 +132,8 @@ func median(all []started) started {
 	return started{byTime[len(all)/2].took, byMemory[len(all)/2].resident}
 }
 
-// pairwise returns the median of the ratios of two starts that came one after the other: a machine's
-// speed changes while many are measured.
+// pairwise returns the median ratio of startup times. It pairs consecutive starts because the machine's speed drifts
+// during the benchmark.
 func pairwise(ours, official []started) float64 {
 	ratios := make([]float64, len(ours))
 	for i := range ours {
@@ -152,7 +150,7 @@ func measureStart(b *testing.B, start func(e *Env) *Broker, relaunch func(name s
 	quiet := &double{TB: b, attrs: map[string]string{}}
 	up, done := make(chan struct{}), make(chan struct{})
 	go func() {
-		defer close(up) // also where it does not start
+		defer close(up) // even if the broker fails to start
 		e := New(quiet, Case{Name: "testenv/start", Claim: "a broker starts"})
 		e.leases.Relaunch(relaunch)
 		began := time.Now()
@@ -174,8 +172,8 @@ func measureStart(b *testing.B, start func(e *Env) *Broker, relaunch func(name s
 	return s
 }
 
-// officially starts a broker with its image's flags and the jars of the cache, but without class
-// archives. The directory of a Kafka is formatted already.
+// officially starts a broker with its image's flags and the cached jars, but without class archives. Kafka's log
+// directory is already formatted.
 func officially(b *testing.B, cache string, start func(e *Env) *Broker) started {
 	b.Helper()
 	bare := b.TempDir()
@@ -198,8 +196,8 @@ func officially(b *testing.B, cache string, start func(e *Env) *Broker) started 
 	})
 }
 
-// residentMemory is what the JVMs of this process have in memory, in bytes; 0 for
-// containers, which are other processes' children.
+// residentMemory returns the resident memory of this process's JVMs, in bytes. It returns 0 for containers, which are
+// children of other processes.
 func residentMemory(b *testing.B) float64 {
 	b.Helper()
 	session, err := supervisor.Current()
@@ -227,8 +225,8 @@ func residentMemory(b *testing.B) float64 {
 	return kib * 1024
 }
 
-// BenchmarkOneMoreCell measures one more scenario of a cut link, from its New to the end of its
-// clean-up: with a Kafka of its own, and with the Kafka of an earlier scenario (Case.Shares).
+// BenchmarkOneMoreCell measures one additional scenario that cuts a link, from New to the end of cleanup, both with a
+// dedicated Kafka broker and with an earlier scenario's broker (Case.Shares).
 //
 //	go test -run '^$' -bench OneMoreCell -benchtime 5x ./testenv
 func BenchmarkOneMoreCell(b *testing.B) {
@@ -237,7 +235,7 @@ func BenchmarkOneMoreCell(b *testing.B) {
 		cutKafka(b, Case{Name: "testenv/cell", Claim: "a cell", Shares: shares})
 		return started{took: time.Since(began)}
 	}
-	cell(true) // this one starts what the later ones share
+	cell(true) // This call starts the shared broker.
 	var own, shared []started
 	for b.Loop() {
 		own, shared = append(own, cell(false)), append(shared, cell(true))
@@ -250,7 +248,7 @@ func BenchmarkOneMoreCell(b *testing.B) {
 	b.ReportMetric(s.Seconds()/o.Seconds(), "ratio-time")
 }
 
-// cutKafka runs a test that cuts its links.
+// cutKafka runs a test that cuts the links to Kafka.
 func cutKafka(t testing.TB, c Case) {
 	t.Helper()
 	d, panicked := scenario(t, func(tb testing.TB) {

@@ -28,7 +28,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
-// fakeBroker returns a broker of these nodes that the judge of its Env does not know. The Env may be nil.
+// fakeBroker returns a broker with these nodes. The broker is unknown to the Env's judge. The Env may be nil.
 func fakeBroker(e *Env, name string, p lease.Plan, nodes ...runtime.Node) *Broker {
 	if e != nil {
 		return adopt(newHolder(e.holder.Options, e.endIf), name, p, nodes...)
@@ -39,7 +39,7 @@ func fakeBroker(e *Env, name string, p lease.Plan, nodes ...runtime.Node) *Broke
 	}, func(err error) { panic(err) }), name, p, nodes...)
 }
 
-// adopt gives a holder a broker of these nodes, which is always ready.
+// adopt adds an always-ready broker with these nodes to h.
 func adopt(h *holder, name string, p lease.Plan, nodes ...runtime.Node) *Broker {
 	p.Name, p.Ready = name, succeeds
 	b := &Broker{holder: h}
@@ -47,7 +47,7 @@ func adopt(h *holder, name string, p lease.Plan, nodes ...runtime.Node) *Broker 
 	return b
 }
 
-// firstBroker returns the whole of an Env's first cluster.
+// firstBroker returns a Broker for all nodes of the Env's first cluster.
 func firstBroker(e *Env) *Broker {
 	b := &Broker{holder: e.holder}
 	b.bind(e.leases.All()[0].Whole())
@@ -152,15 +152,15 @@ func privateScheduler(t *testing.T) *scheduler.Scheduler {
 	return s
 }
 
-// official are the steps that put the jars where the official image of a broker has them.
+// official has the Dockerfile steps that copy the jars to their location in each official image.
 var official = map[string]string{
 	"kafka":    "COPY --from=%s /opt/brokerfault/lib /opt/kafka/libs",
 	"pulsar":   "COPY --from=%s /opt/brokerfault/lib /pulsar/lib",
 	"rocketmq": "COPY --from=%s /opt/brokerfault/lib /home/rocketmq/rocketmq-5/lib",
 }
 
-// officialImage builds an image with the layout of a broker's official one, of the jars that tests use
-// anyway, and returns its name. Like that one it has a user without rights, and an entry point.
+// officialImage builds an image from the jars that tests already use, and returns its name. The image imitates the
+// broker's official image: it has the same layout, an unprivileged user and an entry point.
 func officialImage(t *testing.T, broker, version string) string {
 	t.Helper()
 	s, err := settings.FromEnvironment()
@@ -179,7 +179,7 @@ func officialImage(t *testing.T, broker, version string) string {
 		"USER 1000", `ENTRYPOINT ["/bin/false"]`)
 }
 
-// buildImage builds an image that goes with the test, and returns its name.
+// buildImage builds an image that is removed when the test ends, and returns its name.
 func buildImage(t *testing.T, name string, steps ...string) string {
 	t.Helper()
 	engine, err := client.New(client.FromEnv)
@@ -231,7 +231,7 @@ func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 				fullProfile(t)
 			}
 			t.Parallel()
-			// Before New, so that they are removed after the containers.
+			// Build the images before New, so that they are removed after the containers.
 			images := make([]string, len(of.versions))
 			for i, version := range of.versions {
 				images[i] = officialImage(t, broker, version)
@@ -243,14 +243,14 @@ func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 	}
 }
 
-// pausesAndFlows has a message sent and received, which is a part of what is kept.
+// pausesAndFlows pauses and resumes the broker. The probe s.kept also sends and receives a message.
 func pausesAndFlows(e *Env, s runningBroker) {
 	e.Within("something is stored", 30*time.Second, s.put)
 	e.Inject(s.broker.Pause()).Heal()
 	e.Recovers("messages flow", 30*time.Second, s.kept)
 }
 
-// runsKafkaFromImages also has the broker killed, and upgraded to the second image.
+// runsKafkaFromImages also kills the broker and upgrades it to the second image.
 func runsKafkaFromImages(t *testing.T, e *Env, images []string) {
 	t.Helper()
 	k := e.StartKafka(KafkaSpec{Image: images[0]})

@@ -16,7 +16,7 @@ import (
 
 // simulated is a fault and its clients, without a socket, so that a case runs on a virtual clock.
 type simulated struct {
-	// outcome is that of a call of the n-th client, so long after the latest fault. It may block.
+	// outcome returns the result of a call that the n-th client makes sinceFault after the latest fault. It may block.
 	outcome               func(ctx context.Context, client int, sinceFault time.Duration) error
 	faultAt               atomic.Pointer[time.Time]
 	opened, closed, calls atomic.Int64

@@ -138,7 +138,7 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 	root := t.TempDir()
 	tests := root + "/broker tests"
 	const kafkaGo = "github.com/segmentio/kafka-go"
-	setService := func(version string) { // Its franz-go is older than the harness's, and not under test.
+	setService := func(version string) { // The service's franz-go is older than the harness's, and is not under test.
 		writeSettled(t, root+"/go.mod", "module example.com/orders\ngo 1.26\nrequire "+franzModule+" v1.20.6\n"+
 			"require "+franzModule+"/pkg/kmsg v1.12.0\n"+
 			"require "+kafkaGo+" "+version+"\n")

@@ -24,16 +24,15 @@ import (
 )
 
 const (
-	// chaosSuite makes this test binary run the suite that is killed: "victim", which
-	// goes round until it is ended, or "bystander", which ends when its input does.
+	// chaosSuite makes this test binary run a suite in one of two roles: "victim" loops until it is killed, and
+	// "bystander" ends when its stdin is closed.
 	chaosSuite = "CHAOS_SUITE"
-	// chaosPanics is when a victim panics by itself.
+	// chaosPanics sets the delay before a victim panics.
 	chaosPanics = "CHAOS_PANICS"
-	// goneWithin is how soon after the end nothing may be left. It takes a second or two, but
-	// an engine that is short of processors needs seconds for each container.
+	// goneWithin is the time limit for cleanup after a suite exits. Cleanup takes a second or two, but a CPU-starved
+	// engine needs seconds for each container.
 	goneWithin = time.Minute
-	// longestLife is when at the latest a suite is ended: its broker is up and has
-	// been through its faults by then.
+	// longestLife is a victim's maximum lifetime. By then its broker has started and been through its faults.
 	longestLife = 8 * time.Second
 )
 
@@ -54,7 +53,7 @@ func TestChaosSuite(t *testing.T) {
 	e := New(t, Case{Name: "testenv/chaos", Claim: "a broker comes back", Shares: role == "victim"})
 	spec := KafkaSpec{}
 	if os.Getenv("BROKERFAULT_BACKEND") == "container" {
-		spec.DataLimit = 256 << 20 // there is more to be left behind then
+		spec.DataLimit = 256 << 20 // The limit adds resources that could leak.
 	}
 	k := e.StartKafka(spec)
 	ready := func(ctx context.Context) error { return k.control.Ready(ctx) }
@@ -72,9 +71,8 @@ func TestChaosSuite(t *testing.T) {
 	}
 }
 
-// TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched ends suites at random moments of
-// their lives, in every way, while another one goes on beside them. Each way once
-// by default, fifty suites in all with BROKERFAULT_PROFILE=full.
+// TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched kills suites at random times while another suite keeps running.
+// By default it uses each of the endings once; with BROKERFAULT_PROFILE=full it kills fifty suites in total.
 func TestNothingIsLeftOfAKilledSuiteAndAnotherIsUntouched(t *testing.T) {
 	if _, err := os.Stat("/proc/self/environ"); err != nil {
 		t.Skip("it needs /proc to find leftover processes")
@@ -117,14 +115,14 @@ type suite struct {
 	input   io.Closer
 	lines   chan string
 	printed strings.Builder
-	session string // its directory, once it has said so
+	session string // the session directory, once the suite has printed it
 }
 
 var signals = map[string]os.Signal{"kill": syscall.SIGKILL, "interrupt": syscall.SIGINT, "terminate": syscall.SIGTERM}
 
 var chaosFlags = []string{"-test.run", "^TestChaosSuite$", "-test.v"}
 
-// startVictim starts a suite that is ended after a while.
+// startVictim starts a suite that dies after the given delay.
 func startVictim(t *testing.T, ending string, after time.Duration, place, tmp string) *suite {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], chaosFlags...)
@@ -160,7 +158,7 @@ func startSuite(t *testing.T, cmd *exec.Cmd, role, place, tmp string) *suite {
 	return s
 }
 
-// next returns the next line that it prints, until it has ended.
+// next returns the suite's next output line, or false when the output ends.
 func (s *suite) next(t *testing.T) (line string, more bool) {
 	t.Helper()
 	select {
@@ -175,7 +173,7 @@ func (s *suite) next(t *testing.T) (line string, more bool) {
 	return line, more
 }
 
-// await reads until it prints a line.
+// await reads until the suite prints the line want.
 func (s *suite) await(t *testing.T, want string) {
 	t.Helper()
 	for line, more := s.next(t); line != want; line, more = s.next(t) {
@@ -183,7 +181,7 @@ func (s *suite) await(t *testing.T, want string) {
 	}
 }
 
-// ends reads until it has ended, and returns how it did.
+// ends drains the suite's output and returns its exit error.
 func (s *suite) ends(t *testing.T) error {
 	t.Helper()
 	for _, more := s.next(t); more; {
@@ -192,7 +190,7 @@ func (s *suite) ends(t *testing.T) error {
 	return s.cmd.Wait()
 }
 
-// requireGone wants no process, directory, container, network or volume of a suite that has ended.
+// requireGone waits until no process, directory, container, network or volume of an exited suite remains.
 func requireGone(t *testing.T, s *suite, place, how string) {
 	t.Helper()
 	ended := time.Now()
@@ -219,7 +217,7 @@ func leftOf(t *testing.T, s *suite, place string) []string {
 		}
 	}
 	if s.session == "" {
-		return left // it had none yet
+		return left // The suite had no session yet.
 	}
 	if _, err := os.Stat(s.session); err == nil {
 		left = append(left, "directory "+s.session)

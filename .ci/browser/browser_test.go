@@ -1,4 +1,4 @@
-// Package browser looks at the HTML report in Chromium. It is a module, so that users do not inherit chromedp.
+// Package browser checks the HTML report in Chromium. It is a separate module so that users do not inherit chromedp.
 // TestPageInABrowser of package htmlreport runs it.
 package browser
 
@@ -46,7 +46,7 @@ func start(t *testing.T) context.Context {
 	t.Helper()
 	allocator, cancel := chromedp.NewExecAllocator(t.Context(), append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(*chromium),
-		// The page is our own, and root has no sandbox.
+		// The page is our own, and the sandbox does not work as root.
 		chromedp.NoSandbox,
 		chromedp.UserDataDir(t.TempDir()),
 	)...)
@@ -86,7 +86,7 @@ func open(browser context.Context, t *testing.T) *tab {
 	return b
 }
 
-// in runs steps and returns what a JavaScript expression is after them.
+// in runs steps and then evaluates a JavaScript expression.
 func in[T any](t *testing.T, b *tab, expression string, steps ...chromedp.Action[chromedp.Void]) T {
 	t.Helper()
 	require.NoError(t, chromedp.Do(b.ctx, steps...))
@@ -95,7 +95,7 @@ func in[T any](t *testing.T, b *tab, expression string, steps ...chromedp.Action
 	return got
 }
 
-// prefer is the media that the page is shown for.
+// prefer sets the CSS media that the tab emulates.
 func prefer(t *testing.T, b *tab, media emulation.SetEmulatedMediaParams) {
 	t.Helper()
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, media)
@@ -120,7 +120,7 @@ func failureFirst(t *testing.T, b *tab) {
 
 func fitsAPhone(t *testing.T, b *tab) {
 	t.Helper()
-	// Not innerWidth: a phone zooms out until all is in it.
+	// innerWidth would not work, because a phone zooms out until the page fits.
 	const width, wide = 360, `document.documentElement.scrollWidth`
 	require.LessOrEqual(t, in[int](t, b, wide, chromedp.EmulateViewport(width, 740, chromedp.EmulateMobile)), width)
 	require.LessOrEqual(t, in[int](t, b, wide, chromedp.Evaluate[chromedp.Void](unfold)), width, "with everything unfolded")
@@ -128,7 +128,7 @@ func fitsAPhone(t *testing.T, b *tab) {
 		"the fixture's grid is wider than a phone, or this proves nothing")
 }
 
-// contrasts are the ratios of text to background below 4.5, as WCAG 2 reckons them.
+// contrasts lists the elements whose text has a WCAG 2 contrast ratio below 4.5.
 const contrasts = `(() => {
 	const rgb = s => s.match(/[\d.]+/g).map(Number);
 	const light = c => { const [r, g, b] = c.slice(0, 3).map(v => v / 255).map(v => v <= .03928 ? v / 12.92 : ((v + .055) / 1.055) ** 2.4); return .2126 * r + .7152 * g + .0722 * b };

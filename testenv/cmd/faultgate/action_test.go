@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// actionDir is absolute, for tests change the directory.
+// actionDir is absolute because tests change the working directory.
 var actionDir, _ = filepath.Abs(root)
 
 type action struct {
@@ -34,8 +34,8 @@ func readYAML[T any](t *testing.T, file string) (value T) {
 	return value
 }
 
-// runAction runs the action's scripts in order until one fails, and returns the last with the outputs of all. The
-// steps that use other actions, for Go, caches and artifacts, need GitHub.
+// runAction runs the action's scripts in order until one fails, and returns the last result with the outputs of all
+// steps. It skips steps that use other actions (Go, caches, artifacts), because they need GitHub.
 func runAction(t *testing.T, with map[string]string, env ...string) (last ran) {
 	t.Helper()
 	a := readYAML[action](t, "action.yml")
@@ -61,7 +61,7 @@ func runAction(t *testing.T, with map[string]string, env ...string) (last ran) {
 	return last
 }
 
-// echoes is a faultgate that prints its arguments, and exits with $CODE, or for the base with $BASE_CODE.
+// echoes is a fake faultgate that prints its arguments and exits with $CODE ($BASE_CODE for the base command).
 const echoes = `if [ "$1" = base ]; then [ -z "$BASE_CODE" ] || exit "$BASE_CODE"; echo "of-${3:-event}"; exit; fi
 echo "in ${PWD##*/}: ${*/#$RUNNER_TEMP*/TEMP}"; exit "${CODE:-0}"
 `
@@ -211,7 +211,7 @@ func KeepsRecords() bool { return fixed && lib.Works && retry.Works && client.Wo
 `
 
 // ordersRepository returns a service with a submodule, a private module, and a tests module that pins the client.
-// Of the client and of the codec that it imports, v1.2.0 is bad.
+// Both the client and the codec that it imports are broken in v1.2.0.
 func ordersRepository(t *testing.T) (service, library remote) {
 	t.Helper()
 	tier.Harness(t)

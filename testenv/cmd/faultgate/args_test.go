@@ -40,7 +40,7 @@ func TestNoRepeatedFlagIsDropped(t *testing.T) {
 	assert.NoError(t, rejectRepeated([]string{"run", "--json", "--json", "--", "--case=a", "--case=b"}))
 }
 
-// A script may have a variable without a value behind any flag.
+// A script may pass an empty variable to any flag.
 func TestEmptyValueIsRefusedByEveryFlagThatNeedsOne(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range newRoot().Commands() {
@@ -58,11 +58,11 @@ func TestEmptyValueIsRefusedByEveryFlagThatNeedsOne(t *testing.T) {
 		_, words := says(t, exitUsage, args...)
 		assert.Contains(t, words, "faultgate: an argument is empty; ", args)
 	}
-	out, _ := says(t, results.ExitOK, "__complete", "report", "") // a shell asks so what may come next
+	out, _ := says(t, results.ExitOK, "__complete", "report", "") // Shell completion passes an empty argument.
 	assert.Contains(t, out, ":0\n")
 }
 
-// positional returns a command line with what the command needs beside flags.
+// positional returns the command's name and its required positional arguments.
 func positional(c *cobra.Command) []string {
 	if c.Name() == "report" || c.Name() == "merge" {
 		return []string{c.Name(), "run.json"}
@@ -70,7 +70,7 @@ func positional(c *cobra.Command) []string {
 	return []string{c.Name()}
 }
 
-// Workflows pass inputs on that may be left out, and a Makefile its variables.
+// Workflows forward optional inputs and Makefiles forward variables, which may be empty.
 func TestEmptyValueThatMeansTheDefaultIsTaken(t *testing.T) {
 	tier.Harness(t)
 	module(t, recordsItsSettings)

@@ -56,7 +56,7 @@ func (r remote) commit(path, text string) string {
 	return r.git("rev-parse", "HEAD")
 }
 
-// checkout enters what actions/checkout makes by default, with submodules: one commit, and no branch.
+// checkout creates and enters a clone like the default of actions/checkout (one commit, no branch), plus submodules.
 func (r remote) checkout(t *testing.T, commit string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -70,7 +70,7 @@ func (r remote) checkout(t *testing.T, commit string) {
 	t.Chdir(dir)
 }
 
-// onGitHub returns the variables of a job on a branch. fields are those of the event, in JSON.
+// onGitHub returns the environment of a job on a branch. fields holds the event's JSON fields.
 func onGitHub(t *testing.T, event, branch, fields string) []string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "event.json")
@@ -78,7 +78,7 @@ func onGitHub(t *testing.T, event, branch, fields string) []string {
 	return []string{"GITHUB_EVENT_PATH=" + file, "GITHUB_EVENT_NAME=" + event, "GITHUB_REF_TYPE=branch", "GITHUB_REF_NAME=" + branch}
 }
 
-// pullRequest is the field of an event of a pull request for main.
+// pullRequest is the event field for a pull request against main.
 const pullRequest = `"pull_request": {"base": {"ref": "main"}}, `
 
 func TestBaseIsWhatTheEventChangesAndIsFetched(t *testing.T) {

@@ -21,8 +21,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
-// healsAtTwo is a case that recovers with v1.2.0 and newer, as it lists. Older versions lose data, or with
-// STALL they stall.
+// healsAtTwo is a case that recovers with v1.2.0 and newer, as it declares. Older versions lose data, or stall if STALL
+// is set.
 const healsAtTwo = `package cases
 
 import (
@@ -57,7 +57,7 @@ func TestCase(t *testing.T) {
 }
 `
 
-// cases creates a module with that case and four releases of its client.
+// cases creates a module with healsAtTwo and four releases of its client.
 func cases(t *testing.T) {
 	t.Helper()
 	proxy(t, "v1.0.0", "v1.1.0", "v1.2.0", "v1.3.0")
@@ -143,7 +143,7 @@ func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(out), &c))
 	require.Equal(t, gate.Fixed, c.Changes[0].Kind)
 
-	// The module of the cases may fix a release as well.
+	// The cases' module may also pin a release.
 	text, err := os.ReadFile("go.mod")
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile("go.mod", append(text, "\nreplace example.com/client v1.2.0 => example.com/client v1.0.0\n"...), 0o600))
@@ -299,7 +299,7 @@ func TestRunTakesSeveralVersions(t *testing.T) {
 	assert.Contains(t, r.Environment[0].Output, "v9.9.9")
 }
 
-// The import path of another major version is that of another module.
+// A new major version has a different import path, so it is a different module.
 func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
@@ -319,7 +319,7 @@ func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	assert.Contains(t, words, "example.com/client is not compared (v1.2.0, none)")
 }
 
-// decision runs compare, which has to end with the exit code, and returns its result.
+// decision runs compare, checks its exit code, and returns its result.
 func decision(t *testing.T, code int, args ...string) compared {
 	t.Helper()
 	out, _ := says(t, code, append([]string{"compare", "-json"}, args...)...)

@@ -75,7 +75,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	service("v1.1.0")
 	t.Chdir("brokertests")
 
-	// A program is built with what its own go.mod says.
+	// A program is built with the versions in its own go.mod.
 	require.NoError(t, os.Mkdir("cmd", 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join("cmd", "main.go"), []byte("package main\n\nfunc main() {}\n"), 0o600))
 	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
@@ -116,7 +116,7 @@ func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 	git("add", "-A")
 
-	// No test covers the driver, which is no reason to be undecided, because the driver has not changed.
+	// No test covers the driver, but the driver is unchanged, so the gate can still decide.
 	out, _ := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
 	require.Contains(t, out, "allow: your code\n")
 
@@ -199,7 +199,7 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 	require.Contains(t, result.Untested[0].Reason, "undefined: client.Version", "a fork that changes is built")
 }
 
-// What the source does not name would be allowed without a run.
+// If the source did not name a client, its upgrade would be allowed without a run.
 func TestSourceNamesTheClientsOfAllCases(t *testing.T) {
 	clients := catalogue(t).Clients()
 	s := suite.Suite{Dir: root, Packages: []string{"./..."}}
@@ -208,7 +208,7 @@ func TestSourceNamesTheClientsOfAllCases(t *testing.T) {
 	require.Equal(t, []string{"github.com/twmb/franz-go/pkg/kmsg"}, parts["github.com/twmb/franz-go"])
 }
 
-// Only packages that are named after a client's broker are built for it.
+// For each client, only the packages named after its broker are built.
 func TestCasesOfALibraryAreInPackagesNamedAfterItsBroker(t *testing.T) {
 	for _, e := range catalogue(t) {
 		if e.Client != "" {
@@ -294,7 +294,7 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 }
 
-// franz-go is built of pkg/kmsg, which has releases of its own.
+// franz-go depends on pkg/kmsg, which is released separately.
 func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 	const part = clientModule + "/protocol"
 	proxy(t)
@@ -337,8 +337,8 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 // driverModule is a client that a wrapper is built on.
 const driverModule = "example.com/kafka-driver"
 
-// wraps makes a module whose case names a client, and is about a wrapper, which go.mod may have to require. It heals
-// with v1.2.0 of the driver below it: go.mod has that one, and old.mod v1.1.0.
+// wraps creates a module whose case names client and tests wrapper, which go.mod may have to require. The case recovers
+// with v1.2.0 of the underlying driver. go.mod requires v1.2.0, and old.mod requires v1.1.0.
 func wraps(t *testing.T, client, wrapper, requires string) {
 	t.Helper()
 	proxy(t, "v1.2.0")
@@ -389,13 +389,14 @@ func TestUpgradeOfTheClientBelowAWrapperIsJudged(t *testing.T) {
 
 const featurePackage = "example.com/pulsarcases/feature"
 
-// Releases of the client with and without the constant Feature. The case cases/one fails with those that are named bad.
+// These client releases have or lack the constant Feature. cases/one fails with those whose names end in IsBad.
 const (
 	lacks, lacksToo, lacksAndIsBad = "v1.4.0", "v1.5.0", "v1.1.0"
 	has, hasAndIsBad               = "v1.6.0", "v1.1.6"
 )
 
-// casesWithFeature is cases with a second package, which compiles only with some releases. Each release has a file VERSION.mod.
+// casesWithFeature calls cases and adds a second package, which compiles only with some releases. Each release has a
+// file VERSION.mod.
 func casesWithFeature(t *testing.T) {
 	t.Helper()
 	cases(t)

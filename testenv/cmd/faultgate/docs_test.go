@@ -24,13 +24,13 @@ func documents(t *testing.T) []string {
 	return all
 }
 
-// called is the command in a line of a document, with what is said to it.
+// called matches a faultgate command and its arguments in a document.
 var called = regexp.MustCompile("(?:faultgate(?:@\\S+)?|\\$gate) ([a-z]+)([^`|\n]*)")
 
-// named is a flag alone: "`-record FILE`".
+// named matches a standalone flag: "`-record FILE`".
 var named = regexp.MustCompile("`(-[a-z]+)")
 
-// folded is where a line of a workflow goes on with a flag.
+// folded matches a workflow's continuation line that starts with a flag.
 var folded = regexp.MustCompile(`\n +-([a-z])`)
 
 func TestFlagsInTheDocumentsAreThoseOfTheCommands(t *testing.T) {
@@ -86,7 +86,7 @@ var (
 	fenced  = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 	linked  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	heading = regexp.MustCompile(`(?m)^#+ +(.+)$`)
-	// unslugged is what GitHub leaves out of a heading's anchor.
+	// unslugged matches the characters that GitHub omits from a heading's anchor.
 	unslugged = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
@@ -134,7 +134,7 @@ func TestPagesThatTheOutputNamesAreThere(t *testing.T) {
 // formerHeading is the anchor that a renamed heading leaves behind for released links.
 var formerHeading = regexp.MustCompile(`<a id="([^"]+)"></a>`)
 
-// anchors are those of a page's headings, former ones included.
+// anchors returns the anchors of a page's current and former headings.
 func anchors(t *testing.T, page string) []string {
 	t.Helper()
 	text, err := os.ReadFile(page)
@@ -149,8 +149,8 @@ func anchors(t *testing.T, page string) []string {
 	return all
 }
 
-// exported is a name of package testenv in a document, as testenv.Case or env.Inject, and
-// declared is where one is declared, but for the fields of a struct.
+// exported matches a testenv identifier in a document, such as testenv.Case or env.Inject. declared matches the
+// declaration of an exported identifier, except for struct fields.
 var (
 	exported = regexp.MustCompile(`\b(?:testenv|env)\.([A-Z]\w+)`)
 	declared = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const )([A-Z]\w+)|^\t([A-Z]\w+) +(?:\w+ +)?= `)
@@ -179,7 +179,7 @@ func TestNamesOfTestenvInTheDocumentsAreThere(t *testing.T) {
 	}
 }
 
-// reasonKind is where a kind of reason is declared.
+// reasonKind matches the declaration of a reason kind.
 var reasonKind = regexp.MustCompile(`ReasonKind = "([^"]+)"`)
 
 func TestKindsOfReasonsAreInTheDocuments(t *testing.T) {
@@ -194,7 +194,7 @@ func TestKindsOfReasonsAreInTheDocuments(t *testing.T) {
 	}
 }
 
-// located is a file or a directory of the repository, named in a document.
+// located matches a repository file or directory named in a document.
 var located = regexp.MustCompile("`((?:testenv|docs)/[\\w./-]+)`")
 
 func TestFilesNamedInTheDocumentsAreThere(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// brokenCase is a case that lists itself well and then breaks: %NAME% is its package, %MAIN%
-// runs before the tests, %TEST% before the test names its case, and %CASE% after that.
+// brokenCase is a case that is listed correctly but breaks when run. %NAME% is its package. %MAIN% runs before the
+// tests, %TEST% before the test names its case, and %CASE% afterward.
 const brokenCase = `package cases
 
 import (
@@ -59,8 +59,7 @@ func TestCase(t *testing.T) {
 }
 `
 
-// broken are the steps between a case that was asked for and its verdict, each of them killed,
-// emptied or broken.
+// broken lists the ways in which a requested case can end without a valid verdict.
 var broken = map[string]string{
 	"mainpanics":  `MAIN:panic("no region")`,
 	"maingivesup": `MAIN:println("no docker"); os.Exit(0)`,
@@ -75,7 +74,7 @@ var broken = map[string]string{
 	"nonsense":    `CASE:t.Attr("verdict", "fine"); return`,
 }
 
-// brokenCases is a module with a package for each of them.
+// brokenCases creates a module with a package for each entry of broken.
 func brokenCases(t *testing.T) {
 	t.Helper()
 	proxy(t, "v1.0.0", "v1.1.0")
@@ -153,7 +152,7 @@ func TestEveryCommandEndsWithWhatKeptTheCasesFromBeingListed(t *testing.T) {
 	}
 }
 
-// A client or a service may print without an end of line, right before its verdict is reported.
+// A client or a service may print without a trailing newline, right before its verdict is reported.
 func TestVerdictIsReadBehindOutputWithoutAnEndOfLine(t *testing.T) {
 	tier.Harness(t)
 	cases(t)

@@ -15,8 +15,9 @@ import (
 
 const badSchedule = "producer_buffer=1_1ms.close_1ms.send.a.x3"
 
-// explorations reports like an exploration. It finds one schedule that fails with the versions in BAD. The schedules
-// in CRASH crash the versions in CRASHES. With SUSPECT, that schedule passes every screening, and fails the versions in COSTLY.
+// explorations is a fake exploration. It finds one schedule that fails with the versions in BAD. The schedules in CRASH
+// crash the versions in CRASHES. If SUSPECT is set, its schedule passes every screening but fails with the versions in
+// COSTLY.
 const explorations = `package cases
 
 import (

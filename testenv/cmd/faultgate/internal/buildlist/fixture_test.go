@@ -63,7 +63,7 @@ func newRepository(t *testing.T) repository {
 	r := repository{t, t.TempDir()}
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	t.Setenv("GIT_CONFIG_COUNT", "1")
-	t.Setenv("GIT_CONFIG_KEY_0", "protocol.file.allow") // a submodule that is a directory
+	t.Setenv("GIT_CONFIG_KEY_0", "protocol.file.allow") // This allows submodules from local directories.
 	t.Setenv("GIT_CONFIG_VALUE_0", "always")
 	for _, who := range []string{"AUTHOR", "COMMITTER"} {
 		t.Setenv("GIT_"+who+"_NAME", "a")

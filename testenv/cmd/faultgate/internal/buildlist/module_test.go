@@ -142,7 +142,7 @@ func TestBranchWithTheNameOfADirectoryIsTheBranch(t *testing.T) {
 		assert.Equal(t, Version{Release: "v1.1.0"}, h, head)
 	}
 
-	// A checkout of CI has the branches of the remote only.
+	// A CI checkout has only remote-tracking branches.
 	r.git("update-ref", "refs/remotes/origin/main", "main")
 	r.git("branch", "-q", "-D", "main")
 	require.ErrorContains(t, refusal(t.Context(), "main", "go.mod"), `--base: "main" can be a path or origin/main; name ./main or origin/main`)

@@ -193,7 +193,7 @@ func TestInterruptLeavesNoCopies(t *testing.T) {
 	begun := filepath.Join(t.TempDir(), "begun")
 	t.Setenv("BEGUN", begun)
 	t.Setenv("PATH", filepath.Join(r.dir, "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
-	_, err := supervisor.Current() // it has files of its own where it is called first
+	_, err := supervisor.Current() // The first call creates temporary files, so it precedes the change of TMPDIR.
 	require.NoError(t, err)
 	t.Setenv("TMPDIR", t.TempDir())
 	m, _, err := Open(t.Context(), "go.mod", "go.mod")
@@ -251,7 +251,7 @@ func TestWhatStandsInPlaceOfAReleaseCanBeTheSame(t *testing.T) {
 func TestTidiedGoModLeavesOutWhatIsNotBuilt(t *testing.T) {
 	proxy(t)
 	r := newRepository(t)
-	// Nobody can read the private module, but go.mod lists all that is built.
+	// The private module cannot be downloaded, but go.mod lists every module in the build.
 	put(t, r.dir, map[string]string{"go.mod": "module example.com/svc\n\ngo 1.24\n\nrequire example.com/private v1.0.0\nrequire example.com/other v1.0.0 // indirect\n"})
 	_, head := versions(t, "go.mod", "go.mod")
 	require.Equal(t, Version{}, head)
@@ -271,7 +271,7 @@ func TestTestsInAWorkspaceDoNotLiftTheVersionsOfAService(t *testing.T) {
 	_, head = versions(t, "tests/go.mod", "tests/go.mod")
 	require.Equal(t, Version{Release: "v1.2.0"}, head)
 
-	// A service that takes something from that module is built with what it requires.
+	// A service that depends on the tests module inherits that module's requirements.
 	put(t, r.dir, map[string]string{"svc/go.mod": gomod("svc", "v1.0.0", "\nrequire example.com/tests v0.0.0\n\nreplace example.com/tests => ../tests")})
 	_, head = versions(t, "svc/go.mod", "svc/go.mod")
 	require.Equal(t, Version{Release: "v1.2.0"}, head)

@@ -44,7 +44,7 @@ type machine struct {
 	stalls bool
 	// overloads reports whether the broker of a job stalls all its cases. It may be nil.
 	overloads func(*job) bool
-	// more are further claims.
+	// more lists additional claims.
 	more []string
 	// flags changes the plan. It may be nil.
 	flags func(*Plan)
@@ -58,7 +58,7 @@ type machine struct {
 	// beside has, for each "SIDE CLAIM", the runs that it has overlapped with. active has those that are running.
 	beside map[string][]string
 	active []string
-	// busy counts the CPU seconds until since.
+	// busy is the CPU time in seconds, last updated at since.
 	busy  float64
 	since time.Time
 }

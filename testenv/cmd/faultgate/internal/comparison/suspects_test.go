@@ -16,7 +16,7 @@ func TestShortestWayToABlock(t *testing.T) {
 	for name, test := range map[string]struct {
 		machine   *machine
 		regressed string
-		// runs is how often each side has run it. within leaves out the three quick tests before the core.
+		// runs is how often each side ran the regressed claim. within excludes the three quick tests before the core.
 		runs   int
 		within time.Duration
 	}{

@@ -21,7 +21,7 @@ import (
 )
 
 // envExamine turns this test binary into a program that examines the machine and prints JSON,
-// because testcontainers-go looks for an engine once a process.
+// because testcontainers-go looks for an engine once per process.
 const envExamine = "DOCTOR_TEST_EXAMINE"
 
 func TestMain(m *testing.M) {
@@ -349,6 +349,6 @@ func TestInvalidTrialIsAnInvalidSetting(t *testing.T) {
 	t.Setenv("BROKERFAULT_TRIALS", "nonsense")
 	t.Setenv("PATH", t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
-	cancel() // It asks no engine and no program then.
+	cancel() // With a canceled context, look queries no engine or program.
 	require.ErrorContains(t, look(ctx).badSettings, `BROKERFAULT_TRIALS="nonsense"`)
 }

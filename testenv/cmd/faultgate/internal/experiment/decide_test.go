@@ -59,7 +59,8 @@ func TestDecisionFollowsFromTheRunsSoFar(t *testing.T) {
 	}
 }
 
-// chanceOfNamingClient returns how likely the client's upgrade is named if every run fails at the same rate.
+// chanceOfNamingClient returns the probability that Decide credits the client upgrade if all runs fail at the same
+// rate.
 func chanceOfNamingClient(rate float64, today, client results.Attempt) float64 {
 	d := Decide(today, client, results.Attempt{NoUpgrade: "it is current"})
 	failing, passing := [2]results.Attempt{today, client}, [2]results.Attempt{today, client}

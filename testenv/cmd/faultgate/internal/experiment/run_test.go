@@ -21,7 +21,7 @@ var products = findings.Database{
 	{Broker: "Kafka", Recommended: "4.4.0"},
 }
 
-// change alters the cell of a run, which has failed with today's failure unless the change says otherwise.
+// change modifies the cell of a run. By default, the cell fails as it does before any upgrade.
 type change = func(*results.Cell)
 
 func fails(*results.Cell)    {}
@@ -35,7 +35,8 @@ func failsAt(checks ...evidence.FailedCheck) change {
 	return func(c *results.Cell) { c.FailedChecks = checks }
 }
 
-// scripted returns the runs of a case. today sets up its versions, and the other changes follow each upgrade.
+// scripted fakes the runs of a case. today sets the current versions; withClient and withBroker apply after the
+// respective upgrade.
 func scripted(today, withClient, withBroker change) func(suite.Set) *results.Report {
 	return func(set suite.Set) *results.Report {
 		c := results.Cell{
@@ -59,7 +60,7 @@ func scripted(today, withClient, withBroker change) func(suite.Set) *results.Rep
 	}
 }
 
-// repeating returns a runner that stops after any run in which a test does not pass, if it may.
+// repeating returns a runner that, with failFast, stops after any run in which a test does not pass.
 func repeating(once func(suite.Set) *results.Report) Runner {
 	return func(set suite.Set, n int, failFast bool) *results.Report {
 		all := results.NewReport()

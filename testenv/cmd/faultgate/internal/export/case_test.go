@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
-// It builds the command and the cases of kafka-go, and takes about a minute.
+// This test builds the command and the kafka-go cases, and takes about a minute.
 func TestExportedCaseOfAnOpenBugFails(t *testing.T) {
 	tier.Harness(t)
 	_, db := load(t)

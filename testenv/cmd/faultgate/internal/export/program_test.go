@@ -69,7 +69,7 @@ func TestProgramIsEmptyUnlessItHasEverySettingAndCall(t *testing.T) {
 	}
 }
 
-// Each takes a build and a broker, about 40 s, so only the full profile runs them all.
+// Each program needs a build and a broker (about 40 s), so only the full profile runs them all.
 func TestProgramsFailForTheirFindings(t *testing.T) {
 	tier.Harness(t)
 	for f, folder := range scheduled(t) {

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// Otherwise the case fails in the pull request of a bump, although the new release is no worse.
+// Without such an entry, the case would fail on a version bump, although the new release is no worse.
 func TestBugWithoutAFixIsListedForFutureReleases(t *testing.T) {
 	const future = "v999.0.0"
 	db := load(t)

@@ -101,7 +101,7 @@ func TestIncompleteOrContradictoryFindingsAreRejected(t *testing.T) {
 	}
 }
 
-// A range that ends before the fix would excuse too little in the cases, and one that ends after it too much.
+// A range that ends before the fix would excuse too few failures; a range that ends after the fix, too many.
 func TestDeclaredRangesEndAtTheFix(t *testing.T) {
 	for _, p := range load(t) {
 		for _, f := range p.Findings {

@@ -21,7 +21,7 @@ func TestChangeIsJudgedByMoreThanItsVerdicts(t *testing.T) {
 	asListed.Result = "skip"
 	untold, leftOut := results.Cell{Verdict: evidence.Environment}, results.Cell{Verdict: evidence.NotRun, Result: "skip"}
 	early := results.Cell{Verdict: evidence.Environment, Result: "fail", ReasonKind: evidence.BeforeFault}
-	// Listed as failing at times: a run that held, and one that did not.
+	// These runs are listed as flaky: one passed and one failed.
 	holdsNow, failsNow := recovered, asListed
 	holdsNow.Sometimes, failsNow.Sometimes = "it reads", "it reads"
 	for name, test := range map[string]struct {

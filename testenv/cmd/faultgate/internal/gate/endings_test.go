@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// endingOfLetter returns a run in which a call ends as a letter says. Capitals are endings of the constructor.
+// endingOfLetter returns a run with the call outcome that letter encodes. Capitals stand for constructor outcomes.
 func endingOfLetter(letter byte) results.Cell {
 	ending := func(call, value string, ms float64) []evidence.Trait {
 		name := "the topic is missing, producer: " + call

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// observations returns the traits of a run of a claim, which is counted from 0.
+// observations returns the traits of one run of a claim. Runs are numbered from 0.
 type observations func(claim string, run int) []evidence.Trait
 
 // settleFamilies compares claims with all repeats, and returns the differences and the runs of each side.

@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// settleTraits compares two cases with all repeats. The last trait of a side is that of all further runs.
+// settleTraits compares two cases with all repeats. Each side's last trait applies to all later runs.
 func settleTraits(base, head []evidence.Trait) (c *Comparison, runs int) {
 	b, h := results.NewReport(), results.NewReport()
 	add := func(r *results.Report, name string, traits []evidence.Trait) {

@@ -44,7 +44,7 @@ func sweepBoth(trials int, base, head client) (result *Comparison, baseRuns int)
 	}
 }
 
-// firstTrial returns a client whose first trial has these verdicts, the last one forever. Its other trials pass.
+// firstTrial returns a client whose first trial has these verdicts; the last verdict repeats. Its other trials pass.
 func firstTrial(verdicts ...evidence.Verdict) client {
 	n := -1
 	return func(trial string) evidence.Verdict {
