@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 
 var franzGo = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}
 
-// startsBrokers skips a test where only short ones are wanted.
+// startsBrokers skips the test under -short.
 func startsBrokers(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

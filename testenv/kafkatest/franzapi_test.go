@@ -136,7 +136,7 @@ func franzProducer(at kafkatest.Cluster, s episode.Setup) (episode.Producer, err
 	}
 	p.Flush, p.Close = c.Flush, c.Close
 
-	// Aborts and purges fail buffered records, so only a producer that may give up records gets them.
+	// Aborts and purges fail buffered records, so they are used only with a producer that is allowed to fail records.
 	p.Others = franzNeighbors(c, s)
 	if !p.Retries {
 		p.Others["abort-buffered"] = func(ctx context.Context) { _ = c.AbortBufferedRecords(ctx) }

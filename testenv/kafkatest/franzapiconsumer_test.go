@@ -58,7 +58,7 @@ func franzStatic(at kafkatest.Cluster, s episode.Setup) bool {
 	return episode.Pick(s, "static", false, false, false, true) && !at.Before(2, 3)
 }
 
-// franzDiscovers reports whether a new partition is consumed soon. A static member that returns starts no rebalance.
+// franzDiscovers reports whether a new partition is consumed soon. A static member rejoins without a rebalance.
 func franzDiscovers(at kafkatest.Cluster, s episode.Setup, inGroup bool) bool {
 	return franzRefresh(s) < time.Second && (!inGroup || !franzStatic(at, s))
 }
@@ -144,7 +144,7 @@ func franzConsumer(at kafkatest.Cluster, s episode.Setup, app episode.Applicatio
 	if blocks {
 		all = append(all, kgo.OnPartitionsAssigned(owner.assign), kgo.OnPartitionsRevoked(owner.revoke), kgo.OnPartitionsLost(owner.lose))
 	}
-	// SetOffsets must not meet a rebalance or a commit.
+	// SetOffsets must not run concurrently with a rebalance or a commit.
 	seeks := (commits == "no-group" || commits == "manual" && blocks) && episode.Pick(s, "seeks", false, true)
 	c, err := kgo.NewClient(franzOptions(at, s, all...)...)
 	if err != nil {
@@ -231,13 +231,13 @@ func franzRewind(c *kgo.Client, records []*kgo.Record) {
 	c.SetOffsets(map[string]map[int32]kgo.EpochOffset{records[0].Topic: first})
 }
 
-// franzOwner follows the callbacks of a member with BlockRebalanceOnPoll, as a service does that keeps state for each partition.
+// franzOwner tracks the callbacks of a member with BlockRebalanceOnPoll, like a service with per-partition state.
 type franzOwner struct {
 	topic string
 	app   episode.Application
 	// polled is set from a poll until AllowRebalance.
 	polled atomic.Bool
-	// purged says that the member has given up partitions, which needs no callback.
+	// purged means that the member has purged its partitions, which does not require a callback.
 	purged     atomic.Bool
 	partitions sync.Map
 }

@@ -99,7 +99,7 @@ func TestPulsarClientGoSweep(t *testing.T) {
 		"run.message.response-truncated.once", "reconnect.producer-lookup.service-not-ready.lasting-one-partition")
 }
 
-// startsBrokers skips a test where only short ones are wanted.
+// startsBrokers skips the test under -short.
 func startsBrokers(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

@@ -75,13 +75,13 @@ func clientGoPromises(s episode.Setup) episode.Promises {
 	return episode.Promises{CloseAnytime: true, ClosesInOutage: clientGoTimeout(s) <= time.Second, Cancels: true, Releases: true}
 }
 
-// clientGoKept has the clients with which services make all their attempts, by group and URL.
+// clientGoKept holds the clients that services reuse across attempts, keyed by group and URL.
 var clientGoKept sync.Map
 
 // clientGoClient is the client of one producer, consumer or reader.
 type clientGoClient struct {
 	pulsar.Client
-	// kept says that the client outlives its handle, which shows what the handle leaves behind.
+	// kept means that the client outlives its handle, which exposes leaks in the handle.
 	kept bool
 	// closesHandle says that the service closes only the client.
 	closesHandle bool
@@ -102,7 +102,8 @@ func (c clientGoClient) closer(handle interface{ Close() }) func() {
 	return func() { handle.Close(); c.release() }
 }
 
-// withNeighbors adds the calls of a kept client's other users. All episodes share their topic, and ignore their errors.
+// withNeighbors adds the calls of a kept client's other users. These calls use the same topic in all episodes, and their errors
+// are ignored.
 func (c clientGoClient) withNeighbors(s episode.Setup, calls episode.Calls) episode.Calls {
 	if !c.kept {
 		return calls
@@ -138,7 +139,7 @@ func clientGoConnect(at pulsartest.Cluster, s episode.Setup, options any) (c cli
 	if o.KeepAliveInterval = 0; !s.Defaults {
 		o.ConnectionTimeout, o.OperationTimeout = time.Second, clientGoTimeout(s)
 		o.KeepAliveInterval = episode.Pick(s, "keep-alive", 0, 500*time.Millisecond)
-		// Zero keeps the library's own, which doubles.
+		// Zero keeps the library's default back-off, which doubles.
 		if backoff := clientGoBackoff(episode.Pick(s, "backoff", 10*time.Millisecond, 50*time.Millisecond, 0, 0)); backoff > 0 {
 			for _, name := range []string{"BackOffPolicyFunc", "BackoffPolicyFunc", "BackoffPolicy"} {
 				clientGoSet(options, name, backoff)
@@ -180,7 +181,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 	switch limit {
 	case "timeout":
 		o.SendTimeout = episode.Pick(s, "send-timeout", 300*time.Millisecond, 60*time.Millisecond)
-		// A producer that has used up its attempts lets all later sends time out, which only a fatal error excuses.
+		// A producer with no reconnect attempts left lets all later sends time out. That is acceptable only after a fatal error.
 		if episode.Pick(s, "reconnects", "unlimited", "1") == "1" && s.Fatal {
 			o.MaxReconnectToBroker = new(uint(1))
 		}
@@ -236,7 +237,7 @@ func clientGoProducer(at pulsartest.Cluster, s episode.Setup) (episode.Producer,
 		ByDesign: func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") },
 		Promises: clientGoPromises(s),
 	}
-	// Calls that race with Close have open bugs, which would hide those of any other Close.
+	// Calls that race with Close trigger open bugs, which would hide bugs in the other ways of closing.
 	switch api {
 	case "orderly":
 		made.CloseAnytime, made.ClosesInOutage = false, false
@@ -371,7 +372,8 @@ func clientGoPostpones(m pulsar.Message) bool {
 	return postponed < n%3
 }
 
-// clientGoFromChannel receives through Chan. An idle consumer turns to Receive, since the channel does not report that it has closed itself.
+// clientGoFromChannel receives through Chan. When idle, it falls back to Receive, because the channel does not report that the
+// consumer has closed itself.
 func clientGoFromChannel(c pulsar.Consumer) func(context.Context) (pulsar.Message, error) {
 	return func(ctx context.Context) (pulsar.Message, error) {
 		select {

@@ -38,7 +38,7 @@ var logFile = sync.OnceValue(func() string {
 	return filepath.Join(dir, "client.log")
 })
 
-// copyLog returns a function that copies what the clients of the process have logged since.
+// copyLog returns a function that copies everything the process's clients have logged since copyLog was called.
 func copyLog(to io.Writer) func() {
 	from := int64(0)
 	if info, err := os.Stat(logFile()); err == nil {
@@ -56,7 +56,7 @@ func copyLog(to io.Writer) func() {
 	}
 }
 
-// startsBrokers skips a test where only short ones are wanted.
+// startsBrokers skips the test under -short.
 func startsBrokers(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
@@ -147,8 +147,7 @@ func TestRocketMQClientsOrdered(t *testing.T) {
 	rocketmqtest.Test(t, c)
 }
 
-// The simple consumer leaves to the service when to receive, and its proxy does not extend the
-// time in which a message is invisible.
+// With the simple consumer, the service decides when to receive, and the proxy does not extend a message's invisible duration.
 func TestRocketMQClientsSimple(t *testing.T) {
 	startsBrokers(t)
 	t.Parallel()

@@ -28,7 +28,8 @@ func officialWithAPI() rocketmqtest.Client {
 var officialPromises = episode.Promises{CloseAnytime: true, Releases: true, Retains: []string{"golang.org/grpc", "ticker.Tick", "(*defaultClientManager)"}}
 
 func officialProducer(at rocketmqtest.Cluster, s episode.Setup) (episode.Producer, error) {
-	// The broker asks only after a minute. By then an episode has ended its transactions, or does not know their outcome.
+	// The broker checks a transaction only after a minute. By then an episode has ended its transactions, or does not know their
+	// outcome.
 	checker := &rmq.TransactionChecker{Check: func(*rmq.MessageView) rmq.TransactionResolution { return rmq.ROLLBACK }}
 	p, err := rmq.NewProducer(config(at, ""), rmq.WithTopics(s.Topic), rmq.WithMaxAttempts(episode.Pick[int32](s, "attempts", 3, 1, 10)), rmq.WithTransactionChecker(checker))
 	if err != nil {
@@ -125,9 +126,9 @@ func officialConsumer(at rocketmqtest.Cluster, s episode.Setup, app episode.Appl
 			}
 			for _, m := range messages {
 				if app.Handle(string(m.GetBody())) == nil {
-					app.ByDesign(c.Ack(ctx, m)) // the message comes again
+					app.ByDesign(c.Ack(ctx, m)) // if Ack fails, the message is redelivered
 				} else {
-					app.ByDesign(c.ChangeInvisibleDuration(m, time.Second)) // otherwise it comes again later
+					app.ByDesign(c.ChangeInvisibleDuration(m, time.Second)) // if this fails, the message is redelivered later
 				}
 			}
 		}
