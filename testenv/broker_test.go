@@ -206,7 +206,8 @@ func buildImage(t *testing.T, name string, steps ...string) string {
 	return ref
 }
 
-// The settings of the other tests hold for these as well: BROKERFAULT_KAFKA=IMAGE runs them on one.
+// This test builds its own images. Tests that specify no Kafka release or image can also run on an image, with
+// BROKERFAULT_KAFKA=IMAGE.
 func TestBrokersRunFromImagesLaidOutAsTheOfficialOnes(t *testing.T) {
 	tier.Harness(t)
 	if places(t)[0] != "container" {

@@ -36,7 +36,7 @@ func echoes(conn net.Conn) error {
 	return nil
 }
 
-// echoBroker returns a broker whose nodes are echo servers behind links.
+// echoBroker adds a broker to e and returns it. The broker's nodes are echo servers behind links.
 func echoBroker(t *testing.T, e *Env, nodes ...string) *Broker {
 	t.Helper()
 	p := lease.Plan{Version: "1", Setting: "BROKERFAULT_ECHO=1", Handshakes: map[string]lease.Handshake{"client": echoes}}

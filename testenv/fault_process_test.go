@@ -491,7 +491,7 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) 
 	e.Within("what was stored is there", 30*time.Second, s.kept)
 }
 
-// hasRoom checks that a page can be written to each disk.
+// hasRoom returns an error if any of the broker's disks is proven to be full.
 func (b *Broker) hasRoom(ctx context.Context) error {
 	disks, err := b.nodes.Disks()
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 )
 
-// hangPlaces are the places where a call can block. Only one counts as a hung client call.
+// hangPlaces are the places where a call can block for a long time. Only one counts as a hung client call.
 var hangPlaces = map[string]struct {
 	hang       func(t *testing.T, wait func() bool)
 	isOfClient bool

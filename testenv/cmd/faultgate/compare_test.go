@@ -131,8 +131,8 @@ func TestCompareOfTheSameVersionsRunsNothingAndAllows(t *testing.T) {
 	assert.NotContains(t, progress.String(), "TestCase")
 }
 
-// A module's build may have a newer version than its own requirement, because another dependency
-// requires it.
+// A module may require a newer release than it is built with: another dependency can raise the requirement while a
+// replace directive pins the older release.
 func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 	tier.Harness(t)
 	cases(t)

@@ -162,7 +162,7 @@ func TestInterruptEndsACommandThatRunsNoTests(t *testing.T) {
 		cmd.Env = append(os.Environ(), asCommand+"=1")
 		require.NoError(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Process.Kill() })
-		// Opening the pipe blocks until the command reads it. Nothing is written.
+		// Opening the pipe for writing blocks until the command opens it for reading. Nothing is written.
 		writer, err := os.OpenFile(pipe, os.O_WRONLY, 0)
 		require.NoError(t, err)
 		defer writer.Close()

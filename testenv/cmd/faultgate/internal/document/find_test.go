@@ -68,8 +68,8 @@ func FuzzReportIsFoundBehindAnyLines(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// An open bracket would include the following text, so only text without one is put in
-		// front.
+		// An unclosed bracket in text could absorb the appended report, so the report is checked only if the
+		// documents of text alone have no errors.
 		front := find(text)
 		behind := find(append(text, "\n"+report...))
 		last := 0

@@ -41,7 +41,8 @@ func TestInterruptedBaseIsNotExplainedByTheFailureOfTheHead(t *testing.T) {
 	}
 }
 
-// upgrade compares 100 cases of five runs each. The head loses data in the given numbers of cases and runs.
+// upgrade compares 100 cases of five runs each. The head loses data in the first runs of the first cases;
+// failing is the number of those cases, and runs is the number of those runs.
 func upgrade(failing, runs int) *gate.Comparison {
 	b, h := results.NewReport(), results.NewReport()
 	for i := range 100 {

@@ -183,7 +183,7 @@ func TestBrokerOfACaseIsTheOneItNames(t *testing.T) {
 	for want, e := range map[string]results.Entry{
 		"kafka":  {Package: "example.com/shop/orders", Broker: "kafka"},
 		"pulsar": {Package: "example.com/shop/pulsarfaults"},
-		// The Broker field takes precedence over the package name.
+		// A case about two brokers runs with versions of the one in its Broker field, whatever its package name.
 		"rocketmq": {Package: "example.com/shop/pulsarfaults", Broker: "rocketmq"},
 	} {
 		require.Equal(t, []Broker{{want, "3.9.2"}}, SetOf(e, at).Brokers)
