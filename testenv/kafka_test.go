@@ -44,8 +44,8 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	e.Recovers("all three are in sync", 60*time.Second, k.InSync)
 }
 
-// After a pause longer than its session timeout, the controller briefly considers a broker dead and places no
-// topic on it.
+// If a broker was paused for longer than its session timeout, the controller still considers it dead for a moment after
+// it resumes, and can place no topic on it.
 func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()

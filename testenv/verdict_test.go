@@ -130,7 +130,7 @@ func TestRecoveryJustAfterTheBudgetIsNone(t *testing.T) {
 	require.Contains(t, d.attrs["reason"], "too late")
 }
 
-// A test that uses up its budget before the wait measures nothing, so its verdict is "environment".
+// A test that uses up its budget before the wait measures nothing, so it blames nobody: its verdict is "environment".
 func TestTimeBeforeTheWaitCounts(t *testing.T) {
 	d := timedScenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})

@@ -116,7 +116,7 @@ func produceUntilError(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	}, stop, err
 }
 
-// produceOrPanic panics if a send fails.
+// produceOrPanic treats a failed send as a programming error, so it panics.
 func produceOrPanic(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produceUntilError(at)
 	return func(ctx context.Context, topic string, values ...string) error {

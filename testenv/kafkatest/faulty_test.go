@@ -106,7 +106,8 @@ func produceUntilUnsupported(at kafkatest.Cluster) (kafkatest.Send, func(), erro
 	}, stop, err
 }
 
-// produceLeakingOnError fails its first two attempts to connect, and leaks a goroutine each time.
+// produceLeakingOnError simulates a producer that starts a goroutine before it connects, and leaks the goroutine if
+// connecting fails. Its first two attempts fail.
 func produceLeakingOnError(ctx context.Context) produceFunc {
 	attempts := 0
 	return func(at kafkatest.Cluster) (kafkatest.Send, func(), error) {

@@ -46,7 +46,7 @@ func TestLookupLoopIsAStorm(t *testing.T) {
 	})
 }
 
-// withSlowLookups rejects Metadata requests, and pauses the broker after every few requests.
+// withSlowLookups rejects Metadata requests, and pauses the broker after every few Metadata requests.
 func withSlowLookups(t testing.TB, env *testenv.Env, _ claims.Claim, c kafkatest.Client) {
 	t.Helper()
 	k, metadata := env.StartKafka(testenv.KafkaSpec{}), kmsg.Metadata.Int16()

@@ -13,7 +13,7 @@ import (
 // In a test, t is the parameter of the test function.
 var t *testing.T
 
-// ordersBus stands for the wrapper that a service has around its client.
+// ordersBus represents a service's wrapper around its client.
 type ordersBus struct{ pulsar.Client }
 
 func newOrdersBus(url string) (*ordersBus, error) {
@@ -52,7 +52,7 @@ func (b *ordersBus) subscribe(ctx context.Context, topic, service string, handle
 	}
 }
 
-// A service's own wrapper is tested with one call and two functions.
+// One call with two functions tests a service's wrapper against every claim.
 func Example() {
 	pulsartest.Test(t, pulsartest.Client{
 		Client: testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},

@@ -14,7 +14,7 @@ import (
 // In a test, t is the parameter of the test function.
 var t *testing.T
 
-// ordersBus stands for the wrapper that a service has around its client.
+// ordersBus represents a service's wrapper around its client.
 type ordersBus struct{ config *rmq.Config }
 
 func (b ordersBus) publisher(topic string) (publish func(ctx context.Context, order string) error, stop func() error, err error) {
@@ -51,7 +51,7 @@ func newOrdersBus(at rocketmqtest.Cluster, group string) ordersBus {
 	return ordersBus{&rmq.Config{Endpoint: at.Endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}}
 }
 
-// One call with two functions tests a service's own wrapper against every claim.
+// One call with two functions tests a service's wrapper against every claim.
 func Example() {
 	rocketmqtest.Test(t, rocketmqtest.Client{
 		Client: testenv.Client{Module: "github.com/apache/rocketmq-clients/golang/v5", Symbol: rmq.NewProducer},

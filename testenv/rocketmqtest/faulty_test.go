@@ -158,8 +158,9 @@ func acknowledgesFirst(ctx context.Context, at rocketmqtest.Cluster, topic, grou
 	})
 }
 
-// retriesInMemory leaves an acknowledged message unhandled only for an instant. So does a slow broker,
-// which delivers a message again if its acknowledgement comes late.
+// retriesInMemory acknowledges a message first, and immediately retries the handler once if it fails. The suite must
+// detect the early acknowledgement although the message stays unhandled only for an instant. acknowledgesFirst can have
+// the same timing on a slow broker, which redelivers a message if its acknowledgement arrives late.
 func retriesInMemory(ctx context.Context, at rocketmqtest.Cluster, topic, group string, handle func(string) error) error {
 	return acknowledgesFirst(ctx, at, topic, group, func(value string) error {
 		if handle(value) != nil {

@@ -83,7 +83,7 @@ type expectation struct {
 	flags            []string
 	adjust           func(*Service)
 	fails, cause     string // fails is the first failed check, as "loss in output/no-loss"
-	mistake, setting string // mistake is a substring of an "environment" verdict's reason; setting, of the details
+	mistake, setting string // mistake is in the reason for "environment"; setting is in the details of "recovered"
 	says             string // a part of the reason for a failure
 	reports          string // a pattern of the attributes of a claim that holds
 	green            bool   // the test passes although a check fails
