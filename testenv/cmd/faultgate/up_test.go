@@ -186,6 +186,7 @@ func TestUpKeepsItsBrokerThroughFaultsAndMistakes(t *testing.T) {
 
 	_, stderr = says(t, results.ExitFailed, "inject", "restart", "-within", "200ms")
 	assert.Contains(t, stderr, "not within 200ms")
+	assert.Contains(t, stderr, "is not undone")
 	says(t, results.ExitOK, "heal")
 	require.NoError(t, produce(t.Context(), client), "the restart was finished")
 

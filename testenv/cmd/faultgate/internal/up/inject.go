@@ -23,7 +23,7 @@ const (
 	// Conflict is a request that conflicts with an active fault.
 	Conflict Code = "conflict"
 	// NoEffect is a fault that could not be applied or verified, or an armed fault (see [Request.Arm]) that matched no
-	// frame. It has been undone.
+	// frame. It is undone, unless it is a one-shot fault.
 	NoEffect Code = "no_effect"
 	// NotHealed is a fault that is still active.
 	NotHealed Code = "not_healed"
@@ -81,7 +81,7 @@ type injected struct {
 }
 
 // Inject applies a fault, and returns once it has verifiably taken effect or is armed (see [Request.Arm]). If ctx ends
-// before that, the fault is undone.
+// before that, the fault is undone, unless it is a one-shot fault.
 func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	if err := b.spec.Check(r); err != nil {
 		return Injection{}, failure(Invalid, "%v", err)
@@ -115,11 +115,23 @@ func (b *Broker) Inject(ctx context.Context, r Request) (Injection, error) {
 	}
 	abandon(fmt.Errorf("not within %s", r.Within))
 	if r.row().changesProcesses() && !b.isActive(f) {
-		const background = "a stop or start that has begun continues, and heal waits until the broker is back"
-		return Injection{}, failure(NoEffect, "%s did not take effect: %v; %s", r, context.Cause(ctx), background)
+		return Injection{}, unfinished(r, context.Cause(ctx))
 	}
 	err := <-done
 	return result, err
+}
+
+// unfinished returns the error for a fault that may still be stopping or starting a node when its time limit expires.
+func unfinished(r Request, cause error) error {
+	outcome := "is then undone"
+	if r.row().oneShot {
+		outcome = "is not undone"
+	}
+	advice := "heal waits until the broker is back"
+	if r.row().newSecrets {
+		advice += ", and GET /status then has the current secret"
+	}
+	return failure(NoEffect, "%s was not proven: %v; if it has begun, it continues and %s; %s", r, cause, outcome, advice)
 }
 
 // reserve adds a fault, unless it conflicts with one that is active or is being injected.
