@@ -216,3 +216,29 @@ func TestListedFailureHasTheSideAndTheFixOfItsFinding(t *testing.T) {
 		require.Equal(t, name == "orders/unlisted", strings.Contains(d.text(), "next:"), d.text())
 	}
 }
+
+func TestHintAboutAnUntriedProbeIsOnlyForPlainWaits(t *testing.T) {
+	for name, tt := range map[string]struct{ isTried, isNamed, wantsHint bool }{
+		"an untried probe": {wantsHint: true},
+		"a tried probe":    {isTried: true},
+		"a named check":    {isNamed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := timedScenario(t, func(tb testing.TB) {
+				e := New(tb, Case{Client: testify})
+				e.Witness("a fresh client sends", succeeds)
+				if tt.isTried {
+					e.Within("it sends", time.Minute, succeeds)
+				}
+				e.Inject(harmless).Heal()
+				if tt.isNamed {
+					e.Named("producer/resumes").Within("it sends again", time.Minute, times)
+				} else {
+					e.Within("it sends again", time.Minute, times)
+				}
+			})
+			require.Equal(t, "client", d.attrs["at_fault"], d.text())
+			require.Equal(t, tt.wantsHint, strings.Contains(d.text(), "may never have worked"), d.text())
+		})
+	}
+}

@@ -101,12 +101,14 @@ func (j *Judge) hint(f failure) string {
 	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
 	bug := f.Symptom == evidence.Panic || f.Symptom == evidence.Loss && f.component != "" && len(hints) == 0
 	alone := j.libraryCommand()
+	// The probe of a named check may belong to a workload, such as package numbered, so that the case cannot try it.
+	isUntried := j.faults.Unprepared() && f.component == ""
 	switch {
 	case f.AtFault == evidence.Broker:
 		hints = append(hints, "read the broker's log, which -artifacts keeps")
 	case f.AtFault == evidence.Unknown && j.c.Client.IsProgram:
 		hints = append(hints, "read the broker's log, and try a newer release of the broker")
-	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && j.faults.Unprepared() && j.c.Help == "":
+	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && isUntried && j.c.Help == "":
 		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
 	case j.c.Client.IsProgram:
