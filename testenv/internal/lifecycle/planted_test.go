@@ -46,6 +46,18 @@ func (f *fixture) copies(b behavior) func(context.Context) int {
 	}
 }
 
+// copiesOfDelivery is like copies, for a consumer. A message is lost only if all of its deliveries are skipped, so a
+// consumer that loses one treats each redelivery like the first delivery.
+func (f *fixture) copiesOfDelivery(b behavior) func(context.Context, []byte) int {
+	copies, decided := f.copies(b), map[string]int{}
+	return func(ctx context.Context, value []byte) int {
+		if _, isRedelivery := decided[string(value)]; !isRedelivery || b != loses {
+			decided[string(value)] = copies(ctx)
+		}
+		return decided[string(value)]
+	}
+}
+
 func (f *fixture) producer(planted behavior, synchronous bool) constructor {
 	return func() (testenv.Probe, io.Closer, error) {
 		b := f.inEffect(planted)
@@ -99,7 +111,7 @@ func (f *fixture) consumer() constructor {
 	return func() (testenv.Probe, io.Closer, error) {
 		b := f.inEffect(f.behavior)
 		c, err := f.connect(b, true)
-		copies := f.copies(b)
+		copies := f.copiesOfDelivery(b)
 		var first []byte
 		var batch []message
 		return func(ctx context.Context) error {
@@ -114,7 +126,7 @@ func (f *fixture) consumer() constructor {
 				return nil
 			}
 			for _, m := range batch {
-				for _, value := range [][]byte{m.value, first}[:copies(ctx)] {
+				for _, value := range [][]byte{m.value, first}[:copies(ctx, m.value)] {
 					f.topic.Handled(value)
 				}
 				if b != stopsCommitting || !f.hurt.Load() {
