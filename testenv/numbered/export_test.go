@@ -2,3 +2,6 @@ package numbered
 
 // SetLimit lowers the message limit of a new topic.
 func (t *Topic) SetLimit(messages int) { t.limit.messages = messages }
+
+// HasSeenCommit reports whether the topic's latest reading of the group's position covers an offset of partition 0.
+func (t *Topic) HasSeenCommit(offset int64) bool { return t.group.Reaches([]int64{offset + 1}) }

@@ -94,12 +94,12 @@ func TestShareGroupMustNotHandleAnAcceptedRecordAgain(t *testing.T) {
 			orders.Append(1)
 			orders.RequireHandled(time.Minute)
 			accepted := latest.Load()
-			env.Within("the record is accepted", 30*time.Second, testenv.InARow(20, func(ctx context.Context) error {
-				if starts, err := orders.Committed(ctx); err != nil || starts[0] <= accepted.Offset {
-					return errors.Join(err, errors.New("the start offset has not passed it"))
+			env.Within("the record is accepted", 30*time.Second, func(context.Context) error {
+				if !orders.HasSeenCommit(accepted.Offset) {
+					return errors.New("the start offset has not passed it")
 				}
 				return nil
-			}))
+			})
 			env.Inject(kafka.Cut().For(time.Second))
 			if want.check != "" {
 				orders.Handled(accepted.Value)
