@@ -93,6 +93,7 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 		row{"a queueing producer is rejected for good", sendsAreRejected, "unknown",
 			says(`\[check requests/work-again\]`, `Produce got NOT_ENOUGH_REPLICAS \d+ times, and still does`,
 				"next: .* -try-upgrades"), nil},
+		row{"an earlier send succeeds late", earlierSendSucceedsLate, "unknown", says(`\[check requests/work-again\]`), nil},
 		row{"an old password", oldPassword(false), "client", says("SASL_AUTHENTICATION_FAILED .* still does"), nil},
 		row{"an old password with TLS", oldPassword(true), "client", says("SASL_AUTHENTICATION_FAILED .* still does"), nil},
 		row{"a new certificate", newCertificate, "", says("work-again is not checked"), nil},
@@ -150,6 +151,15 @@ func startWithTopic(t testing.TB, security testenv.KafkaSecurity) (*testenv.Env,
 func sendsAreRejected(t testing.TB) {
 	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{})
 	producer := env.Busy(queueing(k, topic, func() []kgo.Opt { return nil }))
+	env.Inject(forGood(k.Fail(testenv.KafkaRequests(kmsg.Produce.Int16()), kerr.NotEnoughReplicas.Code)))
+	producer.Recovers(10 * time.Second)
+}
+
+// earlierSendSucceedsLate is like sendsAreRejected, but a send from before the rejections gets its response after they begin.
+func earlierSendSucceedsLate(t testing.TB) {
+	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{})
+	producer := env.Busy(queueing(k, topic, func() []kgo.Opt { return nil }))
+	env.Inject(forGood(k.Delay(testenv.KafkaResponses(kmsg.Produce.Int16()).Only(1), time.Second)))
 	env.Inject(forGood(k.Fail(testenv.KafkaRequests(kmsg.Produce.Int16()), kerr.NotEnoughReplicas.Code)))
 	producer.Recovers(10 * time.Second)
 }

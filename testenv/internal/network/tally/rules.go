@@ -29,6 +29,7 @@ func (r Reading) Of(role Role) (latest Entry) {
 	for _, e := range r.Entries {
 		if e.Role == role {
 			latest.Asked, latest.Succeeded = Later(latest.Asked, e.Asked), Later(latest.Succeeded, e.Succeeded)
+			latest.Worked = Later(latest.Worked, e.Worked)
 		}
 	}
 	return latest
@@ -69,7 +70,7 @@ const (
 // holding has not failed, and a member need not send heartbeats while the broker holds its join.
 func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broken Errors) {
 	for _, e := range r.Errors {
-		worked := r.Of(e.Kind.Role).Succeeded
+		worked := r.Of(e.Kind.Role).Worked // A late response to an earlier request proves no recovery.
 		hasOnlyFailed := worked.Before(w.Ended) && e.Latest().At.After(Later(worked, w.Began))
 		if e.Kind.Role == Other || worked.IsZero() || !hasOnlyFailed {
 			continue

@@ -20,7 +20,7 @@ func at(second int) time.Time { return time.Unix(1000+int64(second), 0) }
 
 // play returns the reading and the window of a script. The fault lasts from second 10 to 20. A step such as "beat:12-30"
 // succeeds in each of those seconds, "beat=BUSY:12" fails, "beat>MOVED:12" is redirected, "join?:21" gets no response,
-// and "records:12" delivers messages.
+// "send<9:21" is the success of a request from second 9, and "records:12" delivers messages.
 func play(script string, now int) (Reading, Window) {
 	var t Tally
 	for second := range now + 1 {
@@ -38,7 +38,7 @@ func play(script string, now int) (Reading, Window) {
 }
 
 func (t *Tally) play(what string, now time.Time) {
-	i := strings.IndexAny(what+".", "=>?.")
+	i := strings.IndexAny(what+".", "=><?.")
 	if what == "records" {
 		t.summary.Delivered = now
 		return
@@ -47,7 +47,10 @@ func (t *Tally) play(what string, now time.Time) {
 	t.noteRequest(kind, now)
 	switch {
 	case i == len(what):
-		t.noteSuccess(kind, now)
+		t.noteSuccess(kind, now, now)
+	case what[i] == '<':
+		asked, _ := strconv.Atoi(what[i+1:])
+		t.noteSuccess(kind, at(asked), now)
 	case what[i] == '?':
 		t.open[&request{kind: kind, asked: now}] = true
 	default:
@@ -72,6 +75,10 @@ func TestWhatWorkedBeforeTheFaultWorksAgain(t *testing.T) {
 		"it works again":                   {"send:1-9 send=BUSY:11-24 send:25", 25, Working},
 		"it still has time":                {"send:1-9 send=BUSY:11-25", 25, Failing},
 		"it has only failed":               {"send:1-9 send=BUSY:11-31", 31, Overdue},
+		"an earlier request succeeds late": {"send:1-8 send<9:21 send=BUSY:20-31", 31, Overdue},
+		"that success comes last":          {"send:1-8 send=BUSY:20-31 send<9:31", 31, Overdue},
+		"no error follows that success":    {"send:1-8 send=BUSY:11-19 send<19:21", 21, Working},
+		"that success follows a recovery":  {"send:1-8 send:21 send<9:22 send=BUSY:20-31", 31, Working},
 		"it is only redirected":            {"beat:1-9 beat>MOVED:11-31", 31, Overdue},
 		"it backs off":                     {"send:1-9 send=BUSY:20 send=BUSY:24 send=BUSY:32", 45, Overdue},
 		"the client is done":               {"send:1-9 send=BUSY:11-22", 35, Working},

@@ -57,6 +57,8 @@ type Entry struct {
 	Kind
 	// Asked and Succeeded are the times of the latest request and of the latest success. Zero is never.
 	Asked, Succeeded time.Time
+	// Worked is when the latest of the successful requests was sent, or zero.
+	Worked time.Time
 	// Unanswered is the time of the oldest request that waits for its response on an open connection, or zero.
 	Unanswered time.Time
 }
@@ -161,8 +163,10 @@ func (t *Tally) noteRequest(kind Kind, now time.Time) {
 	}
 }
 
-func (t *Tally) noteSuccess(kind Kind, now time.Time) {
-	t.entry(kind).Succeeded = now
+func (t *Tally) noteSuccess(kind Kind, asked, now time.Time) {
+	e := t.entry(kind)
+	e.Succeeded = now
+	e.Worked = Later(e.Worked, asked)
 }
 
 // maxCodes bounds the memory for a peer that invents codes.

@@ -2,6 +2,7 @@ package tally
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"sync"
 	"time"
@@ -109,6 +110,8 @@ type Conn struct {
 	mu         sync.Mutex
 	open       map[uint64]*request
 	unreadable bool
+	// asked is when the request whose response is being read was sent. It is zero outside of [Conn.Respond].
+	asked time.Time
 }
 
 type request struct {
@@ -154,7 +157,9 @@ func (c *Conn) Await(id uint64, kind Kind, respond func(response []byte)) {
 func (c *Conn) Respond(id uint64, response []byte) bool {
 	q := c.take(id)
 	if q != nil {
+		c.asked = q.asked
 		q.respond(response)
+		c.asked = time.Time{}
 	}
 	return q != nil
 }
@@ -177,8 +182,11 @@ func (c *Conn) forgetRequests() {
 }
 
 // Succeed notes that a request has succeeded, at least in part.
-func (c *Conn) Succeed(kind Kind) {
-	c.update(func(t *Tally, now time.Time) { t.noteSuccess(kind, now) })
+func (c *Conn) Succeed(kind Kind) { c.SucceedAskedAt(kind, c.asked) }
+
+// SucceedAskedAt is like [Conn.Succeed], for a request that the decoder tracks itself. A zero time means now.
+func (c *Conn) SucceedAskedAt(kind Kind, asked time.Time) {
+	c.update(func(t *Tally, now time.Time) { t.noteSuccess(kind, cmp.Or(asked, now), now) })
 }
 
 // Fail notes an error in a response.

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -257,6 +258,31 @@ func TestEmptyPullIsNoRocketMQError(t *testing.T) {
 	for code, want := range map[string]string{"0": "PULL_MESSAGE", "19": "PULL_MESSAGE", "2": "PULL_MESSAGE=SYSTEM_BUSY"} {
 		counted := exchange(t, rocketmqframes.Tally, frame(`{"code":11,"opaque":4}`), frame(`{"code":`+code+`,"opaque":4,"flag":1}`))
 		assert.Equal(t, []string{want}, outcomes(counted))
+	}
+}
+
+func TestSuccessIsDatedByItsRequest(t *testing.T) {
+	remoting := func(header string) []byte { return sized(sized([]byte(header))) }
+	for name, tt := range map[string]struct {
+		decode            tally.Decoder
+		request, response []byte
+	}{
+		"Kafka":    {kafkaframes.Tally, kafkaRequest(&kmsg.ProduceRequest{Acks: -1}), kafkaResponse(&kmsg.ProduceResponse{})},
+		"Pulsar":   {pulsarframes.Tally, wire.Command{Type: wire.Send}.Frame(), wire.Command{Type: wire.SendReceipt}.Frame()},
+		"RocketMQ": {rocketmqframes.Tally, remoting(`{"code":11,"opaque":4}`), remoting(`{"code":0,"opaque":4,"flag":1}`)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				counted := new(tally.Tally)
+				w := framingtest.Through(t, counted.Tap(tt.decode, link.Unchanged))
+				w.Up.Pass(tt.request)
+				time.Sleep(time.Second)
+				w.Down.Pass(tt.response)
+				entries := counted.Read().Entries
+				require.Len(t, entries, 1)
+				assert.Equal(t, time.Second, entries[0].Succeeded.Sub(entries[0].Worked))
+			})
+		})
 	}
 }
 

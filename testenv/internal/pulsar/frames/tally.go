@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
@@ -34,9 +35,9 @@ type counter struct {
 	*tally.Conn
 	// consumers maps consumer IDs to subscriptions. Readers are omitted.
 	consumers map[uint64]subscription
-	// producers maps producer IDs to topics. sends holds the message count of each SEND that awaits its receipt.
+	// producers maps producer IDs to topics. sends holds each SEND that awaits its receipt.
 	producers map[uint64]string
-	sends     map[[2]uint64]int64
+	sends     map[[2]uint64]pendingSend
 }
 
 type subscription struct {
@@ -47,7 +48,7 @@ type subscription struct {
 
 // Tally is the [tally.Decoder] of Pulsar.
 func Tally(conn *tally.Conn) (up, down tally.Reader) {
-	c := counter{conn, map[uint64]subscription{}, map[uint64]string{}, map[[2]uint64]int64{}}
+	c := counter{conn, map[uint64]subscription{}, map[uint64]string{}, map[[2]uint64]pendingSend{}}
 	parsed := func(note func(string, wire.Command, []byte)) tally.Reader {
 		return tally.Whole(read, func(frame []byte, _ framing.Frame) {
 			if command, err := wire.Parse(frame); err == nil {
@@ -93,6 +94,11 @@ func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
 	}
 }
 
+type pendingSend struct {
+	messages int64
+	asked    time.Time
+}
+
 func sendOf(command wire.Command) [2]uint64 {
 	return [2]uint64{command.Uint(wire.Handle), command.Uint(wire.Sequence)}
 }
@@ -102,7 +108,7 @@ func (c counter) noteSend(command wire.Command) {
 		clear(c.sends)
 	}
 	messages := max(1, int64(command.Uint(wire.SendCount)))
-	c.sends[sendOf(command)] = messages
+	c.sends[sendOf(command)] = pendingSend{messages, time.Now()}
 	c.Sequence(c.producers[command.Uint(wire.Handle)], int64(command.Uint(wire.Sequence)), messages)
 }
 
@@ -156,8 +162,9 @@ func (c counter) noteResponse(name string, command wire.Command, frame []byte) {
 	case name == "CONNECTED":
 		c.Succeed(kindOf("CONNECT"))
 	case name == "SEND_RECEIPT":
-		c.Succeed(kindOf("SEND"))
-		c.Confirm(c.sends[sendOf(command)])
+		send := c.sends[sendOf(command)]
+		c.SucceedAskedAt(kindOf("SEND"), send.asked)
+		c.Confirm(send.messages)
 		delete(c.sends, sendOf(command))
 	case name == "SEND_ERROR":
 		c.Fail(kindOf("SEND"), codeOf(command.Uint(wire.SendErrorCode), ""))
