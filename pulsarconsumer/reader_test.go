@@ -50,7 +50,9 @@ func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOpt
 	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic})
 	require.NoError(t, err)
 	options.Topic, options.StartMessageID = s.topic, pulsar.EarliestMessageID()
-	reader, err := client.CreateReader(options)
+	named := options
+	named.SubscriptionName = "scan"
+	reader, err := client.CreateReader(named)
 	require.NoError(t, err)
 	copies := map[string]int{}
 	reads := func(order string) testenv.Probe {
@@ -85,6 +87,14 @@ func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOpt
 	})
 
 	env.Within("the reader gets a message before the fault", 30*time.Second, testenv.NoRetry(reads("first")))
+	// The client groups acknowledgements for 100 ms, and drops a repeated message while its acknowledgement is pending.
+	env.Within("the broker has the reader's acknowledgement", 10*time.Second, func(ctx context.Context) error {
+		stats, err := s.broker.TopicStats(ctx, s.topic)
+		if scan, exists := stats.Subscriptions[named.SubscriptionName]; err == nil && (!exists || scan.MsgBacklog > 0) {
+			return fmt.Errorf("the subscriptions are %+v", stats.Subscriptions)
+		}
+		return err
+	})
 	env.Inject(s.broker.Unload(s.topic))
 	env.Recovers("the same reader gets the next message", 30*time.Second, reads("second"))
 	env.Named("consumer/no-replay").Check("the reader has returned the first message once", func(context.Context) error {
