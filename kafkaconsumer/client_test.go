@@ -3,6 +3,7 @@ package kafkaconsumer
 import (
 	"context"
 	"fmt"
+	"net"
 	"os"
 	"reflect"
 	"sync"
@@ -48,6 +49,18 @@ func startKafka4(env *testenv.Env, spec testenv.KafkaSpec, minor int) *testenv.K
 		env.Unsupported("the case needs Kafka 4.%d", minor)
 	}
 	return kafka
+}
+
+// newDirectClient creates a helper client that bypasses the links, so that network faults do not affect it.
+func newDirectClient(kafka *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, error) {
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		direct, err := kafka.Bypass(address)
+		if err != nil {
+			return nil, err
+		}
+		return new(net.Dialer).DialContext(ctx, network, direct)
+	}
+	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(kafka.Addresses()...), kgo.Dialer(dial)}, options...)...)
 }
 
 // orders is a topic and its cluster.

@@ -2,6 +2,8 @@ package kafkaconsumer
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"testing"
 	"time"
 
@@ -48,12 +50,28 @@ func TestFencedMemberRejoins(t *testing.T) {
 	orders.Feed()
 	lost := env.Inject(kafka.Lose(testenv.KafkaResponses(consumerGroupHeartbeat)))
 	for range 4 { // Members of another topic raise the group's epoch, and take no partition away.
-		member, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]),
-			kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(other), kip848)
+		member, err := newDirectClient(kafka, kgo.ConsumerGroup(orders.Group), kip848)
 		require.NoError(t, err)
+		leave := sync.OnceFunc(member.Close)
+		env.CloseAtEnd("another member", leave)
+		env.Inject(joins(member, other))
 		lost.Last(2 * time.Second)
-		member.Close()
+		leave()
 	}
 	lost.Heal()
 	orders.RequireHandled(20 * time.Second)
+}
+
+// joins returns the fault that a member subscribes to its first topic, and so raises the epoch of its group.
+func joins(member *kgo.Client, topic string) testenv.Fault {
+	return testenv.Fault{
+		Name:  "another member joins the group",
+		Apply: func(context.Context) error { member.AddConsumeTopics(topic); return nil },
+		Bites: func(context.Context) error {
+			if _, epoch := member.GroupMetadata(); epoch <= 0 {
+				return errors.New("the member has no epoch")
+			}
+			return nil
+		},
+	}
 }

@@ -28,8 +28,10 @@ func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
 	o := orders{env, kafka, env.UniqueName("orders")}
 	require.NoError(t, kafka.CreateTopicOn(env.Context(), o.topic, []int{2, 3}))
-	send := func(ctx context.Context, value string) error { // This producer bypasses the links.
-		producer, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.DefaultProduceTopic(o.topic))
+	send := func(ctx context.Context, value string) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		producer, err := newDirectClient(kafka, kgo.DefaultProduceTopic(o.topic))
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func TestShareGroupReadsAnAddedPartitionFromItsStart(t *testing.T) {
 	}
 	// newProducer returns a function that sends with a new client, which knows the topic's present partitions.
 	newProducer := func(partition int32) func(context.Context, string) error {
-		producer, err := kgo.NewClient(kgo.SeedBrokers(kafka.AdminAddresses()[1]), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		producer, err := newDirectClient(kafka, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		require.NoError(t, err)
 		env.CloseAtEnd("the producer", producer.Close)
 		return func(ctx context.Context, value string) error {

@@ -101,6 +101,9 @@ func (k *Kafka) InSync(ctx context.Context) error { return k.control.InSync(ctx)
 // AdminAddresses returns the inter-broker address of each running broker, by ID. These need neither TLS
 // nor authentication, and no network fault affects them. They may change when a broker restarts.
 // Those of an attached broker require the same TLS and authentication as [Kafka.Addresses].
+//
+// Do not bootstrap a client from them: in containers, their metadata names hosts that only the brokers can resolve. Give
+// a helper client [Kafka.Addresses] and a dialer that calls [Broker.Bypass].
 func (k *Kafka) AdminAddresses() map[int]string {
 	k.holder.leases.OfferBypass()
 	return k.control.AdminAddresses()

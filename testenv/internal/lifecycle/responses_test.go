@@ -297,9 +297,12 @@ func memberIsFenced(t testing.TB) {
 	orders.Feed()
 	require.NoError(t, k.CreateTopic(env.Context(), "other", 1))
 	lost := env.Inject(k.Lose(testenv.KafkaResponses(kmsg.ConsumerGroupHeartbeat.Int16())))
+	address := k.AdminAddresses()[1] // In a container, the broker advertises a different address.
+	direct := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
 	for range 4 {
-		other, err := kgo.NewClient(kgo.SeedBrokers(k.AdminAddresses()[1]), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics("other"),
-			kgo.ServerSideBalancer())
+		other, err := kgo.NewClient(kgo.Dialer(direct), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics("other"), kgo.ServerSideBalancer())
 		require.NoError(t, err)
 		lost.Last(2 * time.Second)
 		other.Close()
