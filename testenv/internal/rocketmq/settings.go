@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"cmp"
 	"maps"
 	"net"
 	"path"
@@ -79,7 +80,9 @@ func (c Topology) launchBroker(at broker.Site, id int) broker.Launch {
 // brokerDefaults returns settings for tests: small files, long timeouts for slow machines, and no
 // automatic creation of topics.
 func brokerDefaults(at broker.Site, id int) map[string]string {
-	host := hostOf(at.Peer(at.Node, RemotingPort))
+	// The proxy drops a transaction check unless it comes from the address that the broker has registered. It compares
+	// the addresses as text, so a host name never matches.
+	host := cmp.Or(at.IP, hostOf(at.Peer(at.Node, RemotingPort)))
 	return map[string]string{
 		"brokerClusterName":           ClusterName,
 		"brokerName":                  BrokerName(id),

@@ -69,6 +69,9 @@ type Site struct {
 	// Peer returns the host:port at which the other nodes of the broker reach a node; the node
 	// itself can be one of them.
 	Peer func(node, port string) string
+	// IP is the address to which the other nodes resolve this node's host name. It is empty if Peer returns IP
+	// addresses, or if there is no other node.
+	IP string
 	// Advertised returns the host:port of the link in front of one of the node's client ports:
 	// the address that the broker advertises.
 	Advertised func(port string) string

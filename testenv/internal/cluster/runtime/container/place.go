@@ -104,6 +104,9 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 		if err := shared.connect(ctx, p.Nodes); err != nil {
 			return nil, err
 		}
+		for _, each := range placed {
+			each.(*node).site.IP = shared.fixed[each.Name()].String()
+		}
 	}
 	return placed, nil
 }
