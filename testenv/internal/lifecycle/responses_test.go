@@ -302,7 +302,8 @@ func memberIsFenced(t testing.TB) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
 	for range 4 {
-		other, err := kgo.NewClient(kgo.Dialer(direct), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics("other"), kgo.ServerSideBalancer())
+		other, err := kgo.NewClient(kgo.Dialer(direct), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics("other"),
+			kgo.ServerSideBalancer())
 		require.NoError(t, err)
 		lost.Last(2 * time.Second)
 		other.Close()
