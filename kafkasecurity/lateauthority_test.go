@@ -16,25 +16,28 @@ import (
 // franz-go can do that only with kgo.Dialer, which it calls for each connection. With kgo.DialTLSConfig it keeps the
 // CAs that it started with.
 func TestClientsResumeOnceTheyTrustTheNewCA(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "", kgo.NewClient, lateAuthority)
+
 	// Setup: a producer and a group consumer read their CAs from a store whenever they connect. An idempotent producer
 	// does not fail a record that may have been sent, which includes every record that it accepts before it notices
 	// that its connection has ended.
-	s := newScene(t, lateAuthority, kgo.DisableIdempotentWrite())
+	f := newFixture(t, env, kgo.DisableIdempotentWrite())
 
 	// Fault: the CA is replaced, and the store keeps the old one.
-	replaced := s.env.Inject(s.untilStored(s.kafka.ReplaceAuthority()))
-	s.env.Inject(s.kafka.ResetConnections()) // Open connections keep the old certificate.
+	replaced := env.Inject(f.untilStored(f.Kafka.ReplaceAuthority()))
+	env.Inject(f.Kafka.ResetConnections()) // Open connections keep the old certificate.
 
 	// Expectation: both clients report the error and open few connections. They resume once the store is updated.
-	s.reportsWithoutFlood("both clients return that they do not know the authority", authorityUnknown)
+	f.reportsWithoutFlood("both-clients-return-that-they-do-not-know-the-authority",
+		"both clients report an unknown CA", authorityUnknown)
 	replaced.Heal()
-	s.env.Recovers("orders pass", 20*time.Second, s.ordersPass)
+	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var lateAuthority = testenv.Case{
 	Name:      "kafkasecurity/late-authority",
 	Claim:     "clients that do not trust the brokers' CA report it, open few connections, and resume once they trust it",
-	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,
 }

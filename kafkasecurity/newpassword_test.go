@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,23 +13,25 @@ import (
 // (KIP-368), without failing a record. franz-go asks for the password at each authentication if it is given a function,
 // as with scram.Sha256, but not with scram.Auth.AsSha256Mechanism.
 func TestClientsReauthenticateWithTheNewPassword(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "", kgo.NewClient, newPassword)
+
 	// Setup: a producer and a group consumer read their password from a store whenever they authenticate.
-	s := newScene(t, newPassword)
+	f := newFixture(t, env)
 
 	// Fault: the password is changed on the brokers and in the store.
-	s.env.Inject(s.kafka.ChangePassword().Then(func(context.Context) error {
-		s.updateStore()
+	env.Inject(f.Kafka.ChangePassword().Then(func(context.Context) error {
+		f.updateStore()
 		return nil
 	}))
 
 	// Expectation: every record is delivered for the length of two sessions.
-	s.env.Holds("orders pass over two sessions", 2*session, s.ordersPass)
+	env.Named("orders-pass-over-two-sessions").Holds("records are delivered for two SASL sessions", 2*session, f.delivers)
 }
 
 var newPassword = testenv.Case{
 	Name:      "kafkasecurity/new-password",
 	Claim:     "clients that read the new password deliver all records while their SASL sessions expire",
-	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,21 +13,23 @@ import (
 // opened, so the renewal takes effect at the next reconnect. The clients must accept the new certificates without a
 // change of their settings.
 func TestClientsConnectToBrokersWithRenewedCertificates(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "", kgo.NewClient, renewedCertificate)
+
 	// Setup: a producer and a group consumer are connected with TLS.
-	s := newScene(t, renewedCertificate)
+	f := newFixture(t, env)
 
 	// Fault: the certificates are renewed, and all connections are reset.
-	s.env.Inject(s.kafka.RenewCertificates())
-	s.env.Inject(s.kafka.ResetConnections()) // Open connections keep the old certificate.
+	env.Inject(f.Kafka.RenewCertificates())
+	env.Inject(f.Kafka.ResetConnections()) // Open connections keep the old certificate.
 
 	// Expectation: records are delivered again within 20 s.
-	s.env.Recovers("orders pass", 20*time.Second, s.ordersPass)
+	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var renewedCertificate = testenv.Case{
 	Name:      "kafkasecurity/renewed-certificate",
 	Claim:     "clients reconnect to brokers whose certificates were renewed by the same CA",
-	Client:    underTest,
 	Shares:    true,
 	KnownGood: knownGood,
 }
