@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,27 +23,28 @@ func TestSendsBlockedByMaxBufferedBytesResumeAfterBrokerHung(t *testing.T) {
 		small = 10   // records
 		room  = 1000 // bytes: one large record, or all small ones
 	)
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/777", underTest, bytesFull)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/777", kgo.NewClient, bytesFull)
 
 	// Setup: a producer has a buffer of 1,000 bytes.
-	o := newOrders(t, env, kgo.MaxBufferedBytes(room))
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	f := newFixture(franzkit.NewTopic(t, env, kafka), kgo.MaxBufferedBytes(room))
 
 	// Fault: the broker hangs. One large record fills the buffer, and ten small ones wait for space.
-	hung := env.Inject(o.broker.Pause())
+	hung := env.Inject(kafka.Pause())
 	var acknowledged atomic.Int64
 	send := func(size int) {
 		env.Go(func(ctx context.Context) {
-			if err := o.client.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", size))).FirstErr(); err == nil {
+			if err := f.client.ProduceSync(ctx, kgo.StringRecord(strings.Repeat("x", size))).FirstErr(); err == nil {
 				acknowledged.Add(1)
 			}
 		})
 	}
 	send(room)
-	env.Within("a large record fills the buffer", 5*time.Second, o.buffers(1))
+	env.Within("a large record fills the buffer", 5*time.Second, f.buffers(1))
 	for range small {
 		send(room / (2 * small))
 	}
-	env.Within("small ones wait for room", 5*time.Second, o.buffers(1+small))
+	env.Named("small-ones-wait-for-room").Within("the small records wait for buffer space", 5*time.Second, f.buffers(1+small))
 	hung.Heal()
 
 	// Expectation: all eleven records are acknowledged within 30 s, and the same client sends again.
@@ -52,7 +54,7 @@ func TestSendsBlockedByMaxBufferedBytesResumeAfterBrokerHung(t *testing.T) {
 		}
 		return nil
 	})
-	env.Recovers("the same client sends again", 30*time.Second, o.sends)
+	env.Recovers("the same client sends again", 30*time.Second, franzkit.Sends(f.client, "order"))
 }
 
 var bytesFull = testenv.Case{
@@ -72,9 +74,9 @@ const (
 )
 
 // buffers returns the probe "at least n records are buffered or waiting for buffer space".
-func (o orders) buffers(n int64) testenv.Probe {
+func (f *fixture) buffers(n int64) testenv.Probe {
 	return func(context.Context) error {
-		if got := o.client.BufferedProduceRecords(); got < n {
+		if got := f.client.BufferedProduceRecords(); got < n {
 			return fmt.Errorf("%d of %d records are buffered", got, n)
 		}
 		return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,23 +17,24 @@ import (
 func TestProducerResumesAfterBlockedSendsWereCanceled(t *testing.T) {
 	t.Parallel()
 	const bursts = 20 // The deadlock needs a send to be canceled just as buffer space frees up.
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/831", underTest, canceledWhileFull)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/831", kgo.NewClient, canceledWhileFull)
 
 	// Setup: a producer has a buffer of one record.
-	o := newOrders(t, env, kgo.MaxBufferedRecords(1))
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	f := newFixture(franzkit.NewTopic(t, env, kafka), kgo.MaxBufferedRecords(1))
 
 	// Fault: the broker hangs, and a burst of ten sends blocks. The first acknowledgement cancels the other sends.
-	hung := env.Inject(o.broker.Pause())
-	env.Go(o.burst)
-	env.Within("sends wait for room", 5*time.Second, o.buffers(2))
+	hung := env.Inject(kafka.Pause())
+	env.Go(f.burst)
+	env.Within("sends wait for room", 5*time.Second, f.buffers(2))
 	// The records are buffered before the first of them is written, so the broker has to hang until that request waits.
-	env.Holds("the sends stay blocked while the broker hangs", time.Second, o.buffers(2))
+	env.Holds("the sends stay blocked while the broker hangs", time.Second, f.buffers(2))
 	hung.Heal()
 
 	// Expectation: the same client sends again, also after each of 20 more bursts.
 	env.Recovers(sendsAfterBursts, 30*time.Second, testenv.InARow(bursts, func(ctx context.Context) error {
-		o.burst(ctx)
-		return o.sends(ctx)
+		f.burst(ctx)
+		return franzkit.Sends(f.client, "order")(ctx)
 	}))
 }
 
@@ -42,7 +44,7 @@ var canceledWhileFull = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client: "v1.17.1", Fails: sendsAfterBursts,
-			Evidence: "no send returns for 30 s, and contexts that end do not help",
+			Evidence: "no send returns for 30 s, even after its context has ended",
 			Symptom:  testenv.Stall, Versions: ">=v1.17.1 <v1.18.0",
 		},
 	},
@@ -54,14 +56,14 @@ const sendsAfterBursts = "the same client sends again, also after more such burs
 
 // burst sends records concurrently, and cancels the others when one is acknowledged. It returns when all have their
 // outcomes.
-func (o orders) burst(ctx context.Context) {
+func (f *fixture) burst(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var open sync.WaitGroup
 	for range 10 {
 		open.Go(func() {
 			over := make(chan struct{})
-			o.client.Produce(ctx, kgo.StringRecord("order"), func(*kgo.Record, error) {
+			f.client.Produce(ctx, kgo.StringRecord("order"), func(*kgo.Record, error) {
 				cancel()
 				close(over)
 			})

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -25,23 +26,21 @@ func TestFirstBatchToANewPartitionCanBeRetried(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/kafka/pull/23234", testenv.NoClient, firstBatch)
 
 	// Setup: a new partition is empty, and an idempotent producer has its ID.
-	kafka, topic := env.StartKafka(testenv.KafkaSpec{}), env.UniqueName("orders")
+	kafka := env.StartKafka(testenv.KafkaSpec{})
 	if kafka.Before(0, 11) {
 		env.Unsupported("idempotence needs Kafka 0.11")
 	}
-	require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
+	topic := franzkit.NewTopic(t, env, kafka)
 	byName := kversion.Stable()
 	byName.SetMaxKeyVersion(kmsg.Produce.Int16(), 9) // Later versions may need the topic's ID.
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.MaxVersions(byName))
-	require.NoError(t, err)
-	env.CloseAtEnd("the producer", client.Close)
+	client := topic.NewClient("producer", kgo.MaxVersions(byName))
 	var batch kmsg.RecordBatch
 	env.Within("the producer gets an ID", 10*time.Second, func(ctx context.Context) (err error) {
 		batch.ProducerID, batch.ProducerEpoch, err = client.ProducerID(ctx)
 		return err
 	})
 	produce := func(ctx context.Context, sequence int32) error {
-		return produceBatch(ctx, client, nil, topic, batch, sequence)
+		return produceBatch(ctx, client, nil, topic.Name, batch, sequence)
 	}
 
 	// Fault: the first batch is rejected with NOT_LEADER_OR_FOLLOWER, and the second batch arrives before its retry.

@@ -2,15 +2,15 @@ package kafkaproducer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/background"
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -19,42 +19,31 @@ import (
 // treats that next record as a duplicate, and acknowledges it without storing it. No error is reported.
 func TestRecordAfterACanceledOneIsStored(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md", underTest, givenUp)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md", kgo.NewClient, givenUp)
 
 	// Setup: an idempotent producer sends to a partition with two replicas.
 	const leader, follower = 1, 2
-	o := orders{env: env, broker: env.StartKafka(testenv.KafkaSpec{Brokers: 3}), topic: env.UniqueName("orders")}
+	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
 	// Both replicas have to be in sync for a write, so the new leader rejects records until the killed broker is back.
-	require.NoError(t, o.broker.CreateTopicOn(env.Context(), o.topic, []int{leader, follower}))
-	o.begin(t)
-	env.Witness("a record of a fresh client is stored", o.fresh(o.stores))
+	f := newFixture(franzkit.NewTopic(t, env, kafka, leader, follower))
+	env.Witness("a record of a fresh client is stored", f.Fresh(f.stores))
 
 	// Fault: the response to a record is dropped, the leader is killed, and the caller cancels the record.
 	caller, giveUp := context.WithCancel(env.Context())
 	defer giveUp()
-	outcome := make(chan error, 1)
-	unanswered := env.Inject(o.broker.Drop(testenv.KafkaResponses(kmsg.Produce.Int16()).Only(1)).Then(func(context.Context) error {
-		o.client.Produce(caller, kgo.StringRecord("given up"), func(_ *kgo.Record, err error) { outcome <- err })
+	canceled := background.NewCall()
+	dropped := env.Inject(kafka.Drop(testenv.KafkaResponses(kmsg.Produce.Int16()).Only(1)).Then(func(context.Context) error {
+		f.client.Produce(caller, kgo.StringRecord("given up"), func(_ *kgo.Record, err error) { canceled.Finish(err) })
 		return nil
 	}))
-	killed := env.Inject(o.broker.Node(leader).Kill())
+	killed := env.Inject(kafka.Node(leader).Kill())
 	giveUp()
-	env.Within("the client gives the record up", 30*time.Second, func(ctx context.Context) error {
-		select {
-		case err := <-outcome:
-			if err == nil {
-				return testenv.Permanent(errors.New("it was acknowledged"))
-			}
-			return nil
-		case <-ctx.Done():
-			return errors.New("the client still retries the record")
-		}
-	})
-	unanswered.Heal()
+	env.Named("the-client-gives-the-record-up").Within("the client fails the canceled record", 30*time.Second, canceled.Fails)
+	dropped.Heal()
 	killed.Heal()
 
 	// Expectation: the next record is stored at the offset that its acknowledgement names.
-	env.Recovers(nextIsStored, 30*time.Second, o.stores(o.client))
+	env.Recovers(nextIsStored, 30*time.Second, f.stores(f.client))
 }
 
 var givenUp = testenv.Case{
@@ -72,18 +61,18 @@ var givenUp = testenv.Case{
 
 const (
 	nextIsStored = "the next record is stored where its acknowledgement says"
-	nextIsLost   = "the first record after the outage is acknowledged with the offset of the given up one, and is not stored"
+	nextIsLost   = "the first record after the outage is acknowledged with the offset of the canceled record, and is not stored"
 )
 
 // stores returns the probe "a record is stored at the offset in its acknowledgement".
-func (o orders) stores(client *kgo.Client) testenv.Probe {
+func (f *fixture) stores(client *kgo.Client) testenv.Probe {
 	return func(ctx context.Context) error {
-		order := o.env.UniqueName("order")
+		order := f.Env.UniqueName("order")
 		sent, err := client.ProduceSync(ctx, kgo.StringRecord(order)).First()
 		if err != nil {
 			return err
 		}
-		reader, err := kgo.NewClient(kgo.SeedBrokers(o.broker.Addresses()...), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
+		reader, err := kgo.NewClient(kgo.SeedBrokers(f.Kafka.Addresses()...), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
 			sent.Topic: {sent.Partition: kgo.NewOffset().At(sent.Offset)},
 		}))
 		if err != nil {

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,24 +17,24 @@ import (
 // usable partitions".
 func TestRecordsWaitForALeader(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md", underTest, leaderless)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md", kgo.NewClient, leaderless)
 
 	// Setup: a producer sends to a topic whose only replica is on one of three brokers.
 	const home = 2 // the broker that has the only replica
-	o := orders{env: env, broker: env.StartKafka(testenv.KafkaSpec{Brokers: 3}), topic: env.UniqueName("orders")}
-	require.NoError(t, o.broker.CreateTopicOn(env.Context(), o.topic, []int{home}))
-	o.begin(t)
+	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+	f := newFixture(franzkit.NewTopic(t, env, kafka, home))
 
 	// Fault: that broker is killed. For 2 s the producer refreshes its metadata and sends records.
-	killed := env.Inject(o.broker.Node(home).Kill())
-	env.Within("the topic has no leader", 30*time.Second, o.broker.Leaderless(o.topic, 0))
+	killed := env.Inject(kafka.Node(home).Kill())
+	env.Within("the topic has no leader", 30*time.Second, kafka.Leaderless(f.Name, 0))
 	sent, acknowledged, outcomes := 0, 0, make(chan error, 1000)
-	env.Holds("it has none while records are sent", 2*time.Second, func(ctx context.Context) error {
-		o.client.ForceMetadataRefresh() // The client also refreshes periodically.
-		o.client.Produce(env.Context(), kgo.StringRecord("order"), func(_ *kgo.Record, err error) { outcomes <- err })
-		sent++
-		return o.broker.Leaderless(o.topic, 0)(ctx)
-	})
+	env.Named("it-has-none-while-records-are-sent").
+		Holds("the topic still has no leader while records are sent", 2*time.Second, func(ctx context.Context) error {
+			f.client.ForceMetadataRefresh() // The client also refreshes periodically.
+			f.client.Produce(env.Context(), kgo.StringRecord("order"), func(_ *kgo.Record, err error) { outcomes <- err })
+			sent++
+			return kafka.Leaderless(f.Name, 0)(ctx)
+		})
 	killed.Heal()
 
 	// Expectation: all of those records are acknowledged within 30 s after the broker is back.
@@ -43,7 +43,7 @@ func TestRecordsWaitForALeader(t *testing.T) {
 			select {
 			case err := <-outcomes:
 				if err != nil {
-					return testenv.Permanent(fmt.Errorf("a record was refused: %w", err))
+					return testenv.Permanent(fmt.Errorf("a record has failed: %w", err))
 				}
 			case <-ctx.Done():
 				return fmt.Errorf("%d of %d are acknowledged", acknowledged, sent)
@@ -59,7 +59,7 @@ var leaderless = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client: "v1.21.2", Fails: allAcknowledged,
-			Evidence: "records fail at once: unable to partition record due to no usable partitions",
+			Evidence: "the records fail immediately: unable to partition record due to no usable partitions",
 			Symptom:  testenv.Violation, Versions: ">=v1.21.2 <v1.21.3",
 		},
 	},

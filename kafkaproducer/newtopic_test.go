@@ -2,13 +2,13 @@ package kafkaproducer
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/background"
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,46 +17,30 @@ import (
 // gets no more metadata, so a record to a new topic is neither acknowledged nor failed.
 func TestClientWithConsumeRegexSendsToANewTopicAfterAnOutage(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", underTest, newTopic)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", kgo.NewClient, newTopic)
 
 	// Setup: a client with both options sends to an existing topic.
-	o := orders{
-		env:    env,
-		broker: env.StartKafka(testenv.KafkaSpec{Config: map[string]string{"auto.create.topics.enable": "true"}}),
-		topic:  env.UniqueName("orders"),
-	}
-	require.NoError(t, o.broker.CreateTopic(env.Context(), o.topic, 1))
-	pattern := []kgo.Opt{kgo.AllowAutoTopicCreation(), kgo.ConsumeRegex(), kgo.ConsumeTopics("^" + o.topic)}
-	o.begin(t, pattern...)
-	env.Witness("a fresh client sends to the new topic", o.fresh(sendsTo(o.topic+"-new"), pattern...))
+	kafka := env.StartKafka(testenv.KafkaSpec{Config: map[string]string{"auto.create.topics.enable": "true"}})
+	existing := franzkit.NewTopic(t, env, kafka)
+	added := existing.Name + "-new"
+	pattern := []kgo.Opt{kgo.AllowAutoTopicCreation(), kgo.ConsumeRegex(), kgo.ConsumeTopics("^" + existing.Name)}
+	f := newFixture(existing, pattern...)
+	sendsToAdded := func(client *kgo.Client) testenv.Probe { return franzkit.SendsTo(client, added, "witness") }
+	env.Witness("a fresh client sends to the new topic", f.Fresh(sendsToAdded, pattern...))
 
 	// Fault: the broker is killed. During the outage the client sends its first record to a new topic.
-	killed := env.Inject(o.broker.Kill())
-	outcome := make(chan error, 1)
-	record := &kgo.Record{Topic: o.topic + "-new", Value: []byte("order")}
+	killed := env.Inject(kafka.Kill())
+	send := background.NewCall()
+	record := &kgo.Record{Topic: added, Value: []byte("order")}
 	env.Go(func(ctx context.Context) {
-		o.client.Produce(ctx, record, func(_ *kgo.Record, err error) { outcome <- err })
+		f.client.Produce(ctx, record, func(_ *kgo.Record, err error) { send.Finish(err) })
 	})
 	// The client abandons a metadata request after 2 s.
-	env.Holds("the record waits for the broker", 5*time.Second, func(context.Context) error {
-		select {
-		case err := <-outcome:
-			return errors.Join(errors.New("it does not wait"), err)
-		default:
-			return nil
-		}
-	})
+	env.Holds("the record waits for the broker", 5*time.Second, send.IsPending)
 	killed.Heal()
 
 	// Expectation: that record is acknowledged within 30 s after the broker is back.
-	env.Recovers(recordAcknowledged, 30*time.Second, func(ctx context.Context) error {
-		select {
-		case err := <-outcome:
-			return err
-		case <-ctx.Done():
-			return errors.New("the record is neither acknowledged nor refused")
-		}
-	})
+	env.Recovers(recordAcknowledged, 30*time.Second, send.Succeeds)
 }
 
 var newTopic = testenv.Case{

@@ -2,13 +2,12 @@ package kafkaproducer
 
 import "testing"
 
-// secondTier lists the tests that plain go test skips.
+// secondTier lists the tests that plain go test skips: those that need three brokers or another release.
 var secondTier = []func(*testing.T){
-	TestSendsBlockedByMaxBufferedBytesResumeAfterBrokerHung,
-	TestProducerResumesAfterBlockedSendsWereCanceled,
+	// These share three brokers, and each restarts one of them.
 	TestRecordAfterACanceledOneIsStored,
 	TestRecordsWaitForALeader,
-	TestClientWithConsumeRegexSendsToANewTopicAfterAnOutage,
-	TestFirstBatchToANewPartitionCanBeRetried,
+
+	// This is the only case on Kafka 4.
 	TestFirstBatchOfATransactionCanBeRetried,
 }

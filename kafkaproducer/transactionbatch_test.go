@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -27,26 +28,24 @@ func TestFirstBatchOfATransactionCanBeRetried(t *testing.T) {
 	// Setup: a transactional producer has its ID, and uses transaction version 2.
 	const produceOfVersion2, transactional = 12, 1 << 4
 	releases := testenv.KafkaVersions("4.4.0")
-	kafka, topic := env.StartKafka(testenv.KafkaSpec{Version: releases[len(releases)-1]}), env.UniqueName("orders")
+	kafka := env.StartKafka(testenv.KafkaSpec{Version: releases[len(releases)-1]})
 	if kafka.Before(4, 0) || new(kmsg.ProduceRequest).MaxVersion() < produceOfVersion2 {
 		env.Unsupported("transaction version 2 needs Kafka 4.0, and a release of kmsg with Produce v12")
 	}
-	require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
+	topic := franzkit.NewTopic(t, env, kafka)
 	versions, id := kversion.Stable(), env.UniqueName("billing")
 	versions.SetMaxKeyVersion(kmsg.Produce.Int16(), produceOfVersion2)
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.MaxVersions(versions), kgo.TransactionalID(id))
-	require.NoError(t, err)
-	env.CloseAtEnd("the producer", client.Close)
+	client := topic.NewClient("producer", kgo.MaxVersions(versions), kgo.TransactionalID(id))
 	batch := kmsg.RecordBatch{Attributes: transactional}
 	env.Within("the producer gets an ID", 10*time.Second, func(ctx context.Context) (err error) {
 		batch.ProducerID, batch.ProducerEpoch, err = client.ProducerID(ctx)
 		return err
 	})
 	produce := func(ctx context.Context, sequence int32) error {
-		return produceBatch(ctx, client, &id, topic, batch, sequence)
+		return produceBatch(ctx, client, &id, topic.Name, batch, sequence)
 	}
 	// Another producer has written to the partition, so a broker cannot reject the batch merely because the log is empty.
-	require.NoError(t, produceBatch(env.Context(), client, nil, topic, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1}, -1))
+	require.NoError(t, produceBatch(env.Context(), client, nil, topic.Name, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1}, -1))
 
 	// Fault: the first batch is rejected with NOT_LEADER_OR_FOLLOWER, and the second batch arrives before its retry.
 	notLeader := kafka.Fail(testenv.KafkaRequests(kmsg.Produce.Int16()).Only(1), kerr.NotLeaderForPartition.Code)
