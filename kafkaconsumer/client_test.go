@@ -2,26 +2,23 @@ package kafkaconsumer
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"os"
 	"reflect"
-	"sync"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
 	os.Exit(tier.Cases(m, secondTier...))
 }
-
-var underTest = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}
 
 // newerOption returns the option that sets a field of franz-go's configuration, and skips the case if the release lacks
 // that field. It uses reflection, because the package has to compile with such releases.
@@ -63,83 +60,20 @@ func newDirectClient(kafka *testenv.Kafka, options ...kgo.Opt) (*kgo.Client, err
 	return kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(kafka.Addresses()...), kgo.Dialer(dial)}, options...)...)
 }
 
-// orders is a topic and its cluster.
-type orders struct {
-	env    *testenv.Env
-	broker *testenv.Kafka
-	topic  string
-}
-
-// connect creates a client that is closed when the test ends.
-func (o orders) connect(name string, options ...kgo.Opt) (*kgo.Client, error) {
-	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(o.broker.Addresses()...),
-		kgo.DefaultProduceTopic(o.topic),
-		kgo.WithLogger(kgo.BasicLogger(o.env.Log(name), kgo.LogLevelInfo, func() string {
-			return time.Now().Format("15:04:05.000 ")
-		})),
-	}, options...)...)
-	if err == nil {
-		o.env.CloseAtEnd(name, client.Close)
-	}
-	return client, err
-}
-
-// consumer records the values that it has read.
-type consumer struct {
-	lock sync.Mutex
-	read map[string]bool
-}
-
-// consume starts a consumer that reads the topic from its start, without a group.
-func (o orders) consume(name string, options ...kgo.Opt) (*consumer, error) {
-	client, err := o.connect(name, append([]kgo.Opt{kgo.ConsumeTopics(o.topic)}, options...)...)
-	if err != nil {
-		return nil, err
-	}
-	c := &consumer{read: map[string]bool{}}
-	o.env.Go(func(ctx context.Context) {
+// handleAll polls a client until the test ends, and reports each record to the topic's checks. In a share group, each
+// poll accepts the records of the previous one.
+func handleAll(env *testenv.Env, client *kgo.Client, topic *numbered.Topic) {
+	env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			c.poll(ctx, client)
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { topic.Handled(r.Value) })
 		}
 	})
-	return c, nil
-}
-
-func (c *consumer) poll(ctx context.Context, client *kgo.Client) {
-	client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
-		c.lock.Lock()
-		defer c.lock.Unlock()
-		c.read[string(r.Value)] = true
-	})
-}
-
-// hasRead returns the probe "a record with this value was read".
-func (c *consumer) hasRead(value string) testenv.Probe {
-	return func(context.Context) error {
-		c.lock.Lock()
-		defer c.lock.Unlock()
-		if !c.read[value] {
-			return fmt.Errorf("%q was not read", value)
-		}
-		return nil
-	}
 }
 
 // freshReads returns the probe "a fresh consumer reads the first record that remains".
-func (o orders) freshReads(options ...kgo.Opt) testenv.Probe {
-	return func(ctx context.Context) error {
-		fresh, err := o.connect("witness", append([]kgo.Opt{kgo.ConsumeTopics(o.topic)}, options...)...)
-		if err != nil {
-			return err
-		}
-		return fresh.PollRecords(ctx, 1).Err()
+func freshReads(topic *franzkit.Topic, options ...kgo.Opt) testenv.Probe {
+	reads := func(client *kgo.Client) testenv.Probe {
+		return func(ctx context.Context) error { return client.PollRecords(ctx, 1).Err() }
 	}
-}
-
-// sends returns the probe "a record is sent", with at as the record's timestamp.
-func sends(producer *kgo.Client, value string, at time.Time) testenv.Probe {
-	return func(ctx context.Context) error {
-		return producer.ProduceSync(ctx, &kgo.Record{Value: []byte(value), Timestamp: at}).FirstErr()
-	}
+	return topic.Fresh(reads, append([]kgo.Opt{kgo.ConsumeTopics(topic.Name)}, options...)...)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,53 +23,51 @@ import (
 // The failure is flaky: it does not occur if a heartbeat is the first request to find the coordinator gone.
 func TestMemberThatCommitsEachRecordResumesAfterItsCoordinatorMoves(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/650", underTest, coordinatorMoved)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/650", kgo.NewClient, coordinatorMoved)
 
 	// Setup: on three brokers, a group member commits after each poll.
-	o := orders{env, env.StartKafka(testenv.KafkaSpec{Brokers: 3}), env.UniqueName("orders")}
-	if o.broker.Before(2, 4) {
-		env.NotRun("a coordinator is moved by a request that is new in Kafka 2.4: set BROKERFAULT_KAFKA to that or a later one")
+	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
+	if kafka.Before(2, 4) {
+		env.NotRun("moving a coordinator needs Kafka 2.4: set BROKERFAULT_KAFKA to that release or a later one")
 	}
 	billing := env.UniqueName("billing")
-	coordinator, err := o.broker.GroupCoordinator(env.Context(), billing)
+	coordinator, err := kafka.GroupCoordinator(env.Context(), billing)
 	require.NoError(t, err)
-	require.NoError(t, o.broker.CreateTopic(env.Context(), o.topic, 1))
-	producer, err := o.connect("producer")
-	require.NoError(t, err)
-	client, err := o.connect("client", kgo.ConsumeTopics(o.topic), kgo.ConsumerGroup(billing), kgo.DisableAutoCommit())
-	require.NoError(t, err)
-	member := &consumer{read: map[string]bool{}}
+	orders := franzkit.NewTopic(t, env, kafka)
+	producer := orders.NewClient("producer")
+	client := orders.NewClient("client", kgo.ConsumeTopics(orders.Name), kgo.ConsumerGroup(billing), kgo.DisableAutoCommit())
+	member := new(franzkit.Consumer)
 	env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
-			member.poll(ctx, client)
+			member.Poll(ctx, client)
 			client.CommitOffsets(ctx, client.UncommittedOffsets(), nil)
 		}
 	})
-	env.Witness("a fresh member of another group reads", o.freshReads(kgo.ConsumerGroup(env.UniqueName("witness"))))
+	env.Witness("a fresh member of another group reads", freshReads(orders, kgo.ConsumerGroup(env.UniqueName("witness"))))
 
-	env.Within("a record is sent", 10*time.Second, sends(producer, "first", time.Now()))
-	env.Within("the member reads it", 20*time.Second, member.hasRead("first"))
+	env.Within("a record is sent", 10*time.Second, franzkit.Sends(producer, "first"))
+	env.Within("the member reads it", 20*time.Second, member.HasRead("first"))
 	// The member commits each of these records, which cancels a commit that still waits for the coordinator.
 	env.Go(func(ctx context.Context) {
 		tick := time.NewTicker(100 * time.Millisecond)
 		defer tick.Stop()
 		for ctx.Err() == nil {
-			_ = sends(producer, "order", time.Now())(ctx)
+			_ = franzkit.Sends(producer, "order")(ctx)
 			<-tick.C
 		}
 	})
 
 	// Fault: the coordinator moves to another broker, and the responses to FindCoordinator are held for 5 s.
-	held := env.Inject(o.broker.Hold(testenv.KafkaResponses(kmsg.FindCoordinator.Int16())).Then(func(ctx context.Context) error {
+	held := env.Inject(kafka.Hold(testenv.KafkaResponses(kmsg.FindCoordinator.Int16())).Then(func(ctx context.Context) error {
 		return moveLeader(ctx, producer, "__consumer_offsets", coordinator)
 	}))
 	// A heartbeat is due every 3 s, and has to wait for the coordinator as well.
-	env.Holds("records are sent while the member looks for its coordinator", 5*time.Second, sends(producer, "order", time.Now()))
+	env.Holds("records are sent while the member looks for its coordinator", 5*time.Second, franzkit.Sends(producer, "order"))
 	held.Heal()
 
 	// Expectation: the same member reads the next record within 20 s.
-	env.Within("the next record is sent", 10*time.Second, sends(producer, "next", time.Now()))
-	env.Recovers(memberReadsNext, 20*time.Second, member.hasRead("next"))
+	env.Within("the next record is sent", 10*time.Second, franzkit.Sends(producer, "next"))
+	env.Recovers(memberReadsNext, 20*time.Second, member.HasRead("next"))
 }
 
 var coordinatorMoved = testenv.Case{

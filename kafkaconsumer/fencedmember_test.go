@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -25,15 +26,8 @@ func TestFencedMemberRejoins(t *testing.T) {
 	kafka := startKafka4(env, testenv.KafkaSpec{}, 0)
 	orders, other := numbered.NewTopic(env, kafka, numbered.Spec{}), env.UniqueName("other")
 	require.NoError(t, kafka.CreateTopic(env.Context(), other, 1))
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
-		kip848)
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	client := franzkit.NewClient(t, env, kafka, "consumer", kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kip848)
+	handleAll(env, client, orders)
 	orders.Feed()
 
 	// Fault: the responses to its heartbeats are lost, while other members join and leave.

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -23,14 +24,11 @@ func TestStaticMemberRejoinsItsFullGroup(t *testing.T) {
 	kafka := startKafka4(env, testenv.KafkaSpec{Config: map[string]string{"group.consumer.max.size": "1"}}, 0)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
 	start := func(name string) *kgo.Client {
-		client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
-			kgo.InstanceID("billing-1"), kip848)
-		require.NoError(t, err)
-		env.CloseAtEnd(name, client.Close)
-		return client
+		return franzkit.NewClient(t, env, kafka, name,
+			kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.InstanceID("billing-1"), kip848)
 	}
 	orders.Append(10)
-	former := start("the former instance")
+	former := start("former instance")
 	env.Within("the former instance reads", 30*time.Second, func(ctx context.Context) error { return former.PollFetches(ctx).Err() })
 
 	// Trigger: the member stops, and a new client with the same instance ID starts.
@@ -39,12 +37,8 @@ func TestStaticMemberRejoinsItsFullGroup(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, members, "a static member keeps its place when it stops")
 
-	client := start("the consumer")
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	client := start("consumer")
+	handleAll(env, client, orders)
 
 	// Expectation: the new client gets every record within 15 s.
 	orders.RequireHandled(15 * time.Second)

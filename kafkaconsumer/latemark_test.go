@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -23,10 +23,8 @@ func TestLateMarkDoesNotRewindTheGroup(t *testing.T) {
 	// Setup: a consumer of two partitions marks every record immediately, except the first of each partition.
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+	client := franzkit.NewClient(t, env, kafka, "consumer", kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
 		kgo.AutoCommitMarks(), kgo.AutoCommitInterval(time.Second))
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
 	var late sync.Map // The application marks the first record of each partition late.
 	env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -19,28 +20,26 @@ func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
 
 	// Setup: a consumer that refreshes its metadata every 200 ms reads a partition with two replicas.
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
-	o := orders{env, kafka, env.UniqueName("orders")}
-	require.NoError(t, kafka.CreateTopicOn(env.Context(), o.topic, []int{2, 3}))
+	orders := franzkit.NewTopic(t, env, kafka, 2, 3)
 	send := func(ctx context.Context, value string) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
-		producer, err := newDirectClient(kafka, kgo.DefaultProduceTopic(o.topic))
+		producer, err := newDirectClient(kafka, kgo.DefaultProduceTopic(orders.Name))
 		if err != nil {
 			return err
 		}
 		defer producer.Close()
-		return producer.ProduceSync(ctx, kgo.StringRecord(value)).FirstErr()
+		return franzkit.Sends(producer, value)(ctx)
 	}
-	client, err := o.connect("client", kgo.ConsumeTopics(o.topic),
+	client := orders.NewClient("client", kgo.ConsumeTopics(orders.Name),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(200*time.Millisecond))
-	require.NoError(t, err)
-	c := &consumer{read: map[string]bool{}}
+	c := new(franzkit.Consumer)
 	reads := func(value string) testenv.Probe {
 		return func(ctx context.Context) error {
-			for c.hasRead(value)(ctx) != nil && ctx.Err() == nil {
-				c.poll(ctx, client)
+			for c.HasRead(value)(ctx) != nil && ctx.Err() == nil {
+				c.Poll(ctx, client)
 			}
-			return c.hasRead(value)(ctx)
+			return c.HasRead(value)(ctx)
 		}
 	}
 	require.NoError(t, send(env.Context(), "kept"))
@@ -50,25 +49,25 @@ func TestConsumerDetectsATruncationWhileMetadataHasNoEpoch(t *testing.T) {
 	// has read, and a new record gets its offset.
 	omitted := env.Inject(kafka.OmitLeaderEpochs())
 	omitted.Last(2 * time.Second)
-	env.Inject(kafka.ElectUnclean(o.topic, 0, func(ctx context.Context) error {
+	env.Inject(kafka.ElectUnclean(orders.Name, 0, func(ctx context.Context) error {
 		if err := send(ctx, "truncated"); err != nil {
 			return err
 		}
 		// A consumer that saw the shorter log would find its offset out of range, and rewind by luck.
-		defer client.PauseFetchTopics(o.topic)
+		defer client.PauseFetchTopics(orders.Name)
 		return reads("truncated")(ctx)
 	}))
 	require.NoError(t, send(env.Context(), "reuses the offset"))
 	require.NoError(t, send(env.Context(), "later"))
-	client.ResumeFetchTopics(o.topic)
+	client.ResumeFetchTopics(orders.Name)
 	omitted.Last(2 * time.Second)
 	omitted.Heal()
 
 	// Expectation: the consumer resumes, and has also read the record at the reused offset.
-	env.Witness("a fresh consumer reads the topic", o.freshReads())
+	env.Witness("a fresh consumer reads the topic", freshReads(orders))
 	env.Recovers("the same consumer reads again", 30*time.Second, reads("later"))
 	env.Named("consumer/detects-truncation").Check("it has read the record that reuses an offset", func(ctx context.Context) error {
-		return testenv.WithSymptom(testenv.Loss, c.hasRead("reuses the offset")(ctx))
+		return testenv.WithSymptom(testenv.Loss, c.HasRead("reuses the offset")(ctx))
 	})
 }
 

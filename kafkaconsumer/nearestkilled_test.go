@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,25 +17,23 @@ import (
 // nothing until that broker is back, or until RecheckPreferredReplicaInterval, half an hour, has passed.
 func TestConsumerResumesAfterItsNearestReplicaIsKilled(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", underTest, nearestKilled)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", kgo.NewClient, nearestKilled)
 
 	// Setup: three brokers are in three racks, and the consumer fetches from the follower in its rack.
 	const leader, nearest, other = 1, 2, 3
-	o := orders{env, env.StartKafka(testenv.KafkaSpec{
+	kafka := env.StartKafka(testenv.KafkaSpec{
 		Brokers: 3,
 		Config:  map[string]string{"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"},
 		BrokerConfig: map[int]map[string]string{
 			leader: {"broker.rack": "a"}, nearest: {"broker.rack": "b"}, other: {"broker.rack": "c"},
 		},
-	}), env.UniqueName("orders")}
-	require.NoError(t, o.broker.CreateTopicOn(env.Context(), o.topic, []int{leader, nearest, other}))
-	producer, err := o.connect("producer")
-	require.NoError(t, err)
-	consumer, err := o.consume("client", kgo.Rack("b"))
-	require.NoError(t, err)
+	})
+	orders := franzkit.NewTopic(t, env, kafka, leader, nearest, other)
+	producer := orders.NewClient("producer")
+	consumer := orders.NewConsumer("client", kgo.Rack("b"))
 
-	env.Within("a record is sent", 10*time.Second, sends(producer, "first", time.Now()))
-	env.Within("the consumer reads it", 10*time.Second, consumer.hasRead("first"))
+	env.Within("a record is sent", 10*time.Second, franzkit.Sends(producer, "first"))
+	env.Within("the consumer reads it", 10*time.Second, consumer.HasRead("first"))
 	env.Within("the leader has sent the consumer to the nearest replica", 10*time.Second, func(context.Context) error {
 		if env.Log("client").Count("returned preferred replicas") == 0 {
 			return errors.New("it still reads from the leader")
@@ -44,12 +42,12 @@ func TestConsumerResumesAfterItsNearestReplicaIsKilled(t *testing.T) {
 	})
 
 	// Fault: that follower is killed, and stays down.
-	env.Inject(o.broker.Node(nearest).Kill().Lasting())
-	env.WitnessUnderFault("a fresh consumer of the same rack reads", o.freshReads(kgo.Rack("b")))
+	env.Inject(kafka.Node(nearest).Kill().Lasting())
+	env.WitnessUnderFault("a fresh consumer of the same rack reads", freshReads(orders, kgo.Rack("b")))
 
 	// Expectation: the same consumer reads the next record from another replica within 30 s.
-	env.Within("the next record is sent", 20*time.Second, sends(producer, "next", time.Now()))
-	env.Recovers(consumerReadsNext, 30*time.Second, consumer.hasRead("next"))
+	env.Within("the next record is sent", 20*time.Second, franzkit.Sends(producer, "next"))
+	env.Recovers(consumerReadsNext, 30*time.Second, consumer.HasRead("next"))
 }
 
 var nearestKilled = testenv.Case{

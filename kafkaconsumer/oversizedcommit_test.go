@@ -1,7 +1,6 @@
 package kafkaconsumer
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -26,9 +26,7 @@ func TestConsumerStartsAfterAnOversizedCommit(t *testing.T) {
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
 	orders.Append(10)
 
-	previous, err := kadm.NewOptClient(kgo.SeedBrokers(kafka.Addresses()...))
-	require.NoError(t, err)
-	env.CloseAtEnd("the previous owner", previous.Close)
+	previous := kadm.NewClient(franzkit.NewClient(t, env, kafka, "previous owner"))
 
 	// Trigger: the group commits both partitions, one of them with 5,000 bytes of metadata, which the broker rejects.
 	var offsets kadm.Offsets
@@ -40,15 +38,9 @@ func TestConsumerStartsAfterAnOversizedCommit(t *testing.T) {
 	require.ErrorIs(t, results[orders.Name][1].Err, kerr.OffsetMetadataTooLarge)
 
 	// Expectation: a consumer that asks for stable offsets gets every record within 15 s.
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+	client := franzkit.NewClient(t, env, kafka, "consumer", kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
 		kgo.RequireStableFetchOffsets()) //nolint:staticcheck // Older releases need the option.
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	handleAll(env, client, orders)
 	orders.RequireHandled(15 * time.Second)
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -32,9 +33,7 @@ func TestOffsetOfATransactionOutlastsTheExpiryOfGroups(t *testing.T) {
 	topic, group, idle, id := env.UniqueName("orders"), env.UniqueName("billing"), env.UniqueName("idle"), env.UniqueName("billing-1")
 	ctx := env.Context()
 	require.NoError(t, kafka.CreateTopic(ctx, topic, 1))
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.TransactionalID(id), kgo.TransactionTimeout(5*time.Minute))
-	require.NoError(t, err)
-	env.CloseAtEnd("the producer", client.Close)
+	client := franzkit.NewClient(t, env, kafka, "producer", kgo.TransactionalID(id), kgo.TransactionTimeout(5*time.Minute))
 	admin := kadm.NewClient(client)
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, 1, -1)

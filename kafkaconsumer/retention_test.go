@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -20,34 +20,33 @@ import (
 // skips them without an error.
 func TestConsumerReadsRemainingRecordsAfterRetentionDeletedItsPosition(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1416", underTest, retention)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/pull/1416", kgo.NewClient, retention)
 
 	// Setup: a consumer has read the first record of a topic.
-	o := orders{env, env.StartKafka(testenv.KafkaSpec{}), env.UniqueName("orders")}
-	require.NoError(t, o.broker.CreateTopic(env.Context(), o.topic, 1))
-	producer, err := o.connect("producer")
-	require.NoError(t, err)
-	consumer, err := o.consume("client", kgo.FetchMaxWait(500*time.Millisecond)) // This makes the next fetch, which is held, come soon.
-	require.NoError(t, err)
-	env.Witness("a fresh consumer reads it", o.freshReads())
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := franzkit.NewTopic(t, env, kafka)
+	producer := orders.NewClient("producer")
+	consumer := orders.NewConsumer("client", kgo.FetchMaxWait(500*time.Millisecond)) // The fetch to be held comes soon.
+	env.Witness("a fresh consumer reads it", freshReads(orders))
 
 	now := time.Now()
-	env.Within("a record is sent", 10*time.Second, sends(producer, "read", now))
-	env.Within("the consumer reads it", 10*time.Second, consumer.hasRead("read"))
+	env.Within("a record is sent", 10*time.Second, sendsAt(producer, "read", now))
+	env.Within("the consumer reads it", 10*time.Second, consumer.HasRead("read"))
 
 	// Fault: the consumer's fetches are held. Meanwhile two records arrive, and all but the last are deleted. The last
 	// one is backdated by a minute, so that it is older than the record that the consumer has read.
-	held := env.Inject(o.broker.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
-	env.Within("a record is sent that will be deleted", 10*time.Second, sends(producer, "deleted", now))
+	held := env.Inject(kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
+	env.Within("a record is sent that will be deleted", 10*time.Second, sendsAt(producer, "deleted", now))
 	slow := now.Add(-time.Minute)
-	env.Within("a sender with a slow clock sends one that will be left", 10*time.Second, sends(producer, "left", slow))
+	env.Named("a-sender-with-a-slow-clock-sends-one-that-will-be-left").
+		Within("a backdated record is sent, which will remain", 10*time.Second, sendsAt(producer, "left", slow))
 	env.Within("the others are deleted", 10*time.Second, func(ctx context.Context) error {
-		return deleteFirst(ctx, producer, o.topic, 2)
+		return deleteFirst(ctx, producer, orders.Name, 2)
 	})
 	held.Heal()
 
 	// Expectation: the same consumer reads the backdated record within 20 s.
-	env.Recovers(readsRemaining, 20*time.Second, consumer.hasRead("left"))
+	env.Recovers(readsRemaining, 20*time.Second, consumer.HasRead("left"))
 }
 
 var retention = testenv.Case{
@@ -65,6 +64,13 @@ const (
 	readsRemaining = "the same consumer reads the record that is left"
 	skipsRemaining = "the record is not read for 20 s; a fresh consumer reads it"
 )
+
+// sendsAt returns the probe "a record with this timestamp is acknowledged".
+func sendsAt(producer *kgo.Client, value string, at time.Time) testenv.Probe {
+	return func(ctx context.Context) error {
+		return producer.ProduceSync(ctx, &kgo.Record{Value: []byte(value), Timestamp: at}).FirstErr()
+	}
+}
 
 // deleteFirst deletes the first n records of a topic with one partition, as retention does.
 func deleteFirst(ctx context.Context, client *kgo.Client, topic string, n int64) error {

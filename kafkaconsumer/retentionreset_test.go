@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -25,9 +26,7 @@ func TestRetentionOutlastsAChangeOfAnotherSetting(t *testing.T) {
 		"log.retention.hours": "8760", "log.retention.check.interval.ms": "200", "log.initial.task.delay.ms": "0",
 	}})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...))
-	require.NoError(t, err)
-	env.CloseAtEnd("the producer", client.Close)
+	client := franzkit.NewClient(t, env, kafka, "producer")
 	store := func(ctx context.Context, topic string, value []byte, age time.Duration) error {
 		return client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: value, Timestamp: time.Now().Add(-age)}).FirstErr()
 	}

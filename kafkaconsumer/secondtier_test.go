@@ -2,23 +2,22 @@ package kafkaconsumer
 
 import "testing"
 
-// secondTier lists the tests that plain go test skips.
+// secondTier lists the tests that plain go test skips: it runs only the known bugs that share a single default
+// broker or a single Kafka 4.
 var secondTier = []func(*testing.T){
+	// These need several brokers.
 	TestMemberThatCommitsEachRecordResumesAfterItsCoordinatorMoves,
-	TestLateMarkDoesNotRewindTheGroup,
-	TestConsumerResumesAfterItsNearestReplicaIsKilled,
-	TestConsumerReadsRemainingRecordsAfterRetentionDeletedItsPosition,
-	TestFencedMemberRejoins,
-	TestConsumerStartsAfterAnOversizedCommit,
-	TestGroupResumesAfterItsFirstStaticMemberJoins,
-	TestRetentionOutlastsAChangeOfAnotherSetting,
 	TestConsumerDetectsATruncationWhileMetadataHasNoEpoch,
+	TestConsumerResumesAfterItsNearestReplicaIsKilled,
 	TestShareConsumerFollowsItsCoordinator,
 	TestShareConsumerOutlastsAKilledLeader,
-	TestShareConsumerOutlastsALostAcknowledgement,
-	TestShareGroupReadsAnAddedPartitionFromItsStart,
+
+	// Each of these needs a broker with settings that no other case has.
+	TestRetentionOutlastsAChangeOfAnotherSetting,
 	TestGroupCommitsAfterAnotherBecameAStreamsGroup,
 	TestStaticMemberRejoinsItsFullGroup,
-	TestGroupForgetsThePatternOfAReplacedMember,
 	TestOffsetOfATransactionOutlastsTheExpiryOfGroups,
+
+	// This one has no known bug.
+	TestShareConsumerOutlastsALostAcknowledgement,
 }

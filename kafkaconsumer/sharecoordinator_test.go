@@ -1,13 +1,12 @@
 package kafkaconsumer
 
 import (
-	"context"
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -24,14 +23,8 @@ func TestShareConsumerFollowsItsCoordinator(t *testing.T) {
 	shareGroup := newerOption(env, "shareGroup", group)
 	kafka := startKafka4(env, testenv.KafkaSpec{Brokers: 2}, 2)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group})
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name))
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil { // Each poll accepts the records of the previous one.
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	client := franzkit.NewClient(t, env, kafka, "consumer", shareGroup, kgo.ConsumeTopics(orders.Name))
+	handleAll(env, client, orders)
 	orders.Feed()
 
 	// Fault: the group's coordinator moves to the other broker.

@@ -1,13 +1,13 @@
 package kafkaconsumer
 
 import (
-	"context"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -23,15 +23,9 @@ func TestShareConsumerOutlastsAKilledLeader(t *testing.T) {
 	shareGroup := newerOption(env, "shareGroup", group)
 	kafka := startKafka4(env, testenv.KafkaSpec{Brokers: 3}, 2)
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Group: group, Partitions: 2})
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(orders.Name),
+	client := franzkit.NewClient(t, env, kafka, "consumer", shareGroup, kgo.ConsumeTopics(orders.Name),
 		kgo.MetadataMinAge(100*time.Millisecond)) // No refresh from startup is still pending at the kill.
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil { // Each poll accepts the records of the previous one.
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	handleAll(env, client, orders)
 	orders.Feed()
 
 	// Fault: the leader of a partition is killed, and stays down. It must not be the group's coordinator, because a

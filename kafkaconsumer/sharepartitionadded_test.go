@@ -3,14 +3,13 @@ package kafkaconsumer
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,42 +21,28 @@ func TestShareGroupReadsAnAddedPartitionFromItsStart(t *testing.T) {
 
 	// Setup: a share group reads a topic with one partition.
 	shareGroup := newerOption(env, "shareGroup", env.UniqueName("billing"))
-	kafka, topic := startKafka4(env, testenv.KafkaSpec{}, 2), env.UniqueName("orders")
-	require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), shareGroup, kgo.ConsumeTopics(topic))
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", client.Close)
-	var handled sync.Map
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { handled.Store(string(r.Value), true) })
-		}
-	})
-	isHandled := func(value string) error {
-		if _, is := handled.Load(value); !is {
-			return fmt.Errorf("the record %q was not delivered", value)
-		}
-		return nil
-	}
+	kafka := startKafka4(env, testenv.KafkaSpec{}, 2)
+	orders := franzkit.NewTopic(t, env, kafka)
+	consumer := orders.NewConsumer("consumer", shareGroup)
 	// newProducer returns a function that sends with a new client, which knows the topic's present partitions.
 	newProducer := func(partition int32) func(context.Context, string) error {
 		producer, err := newDirectClient(kafka, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		require.NoError(t, err)
 		env.CloseAtEnd("the producer", producer.Close)
 		return func(ctx context.Context, value string) error {
-			return producer.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition, Value: []byte(value)}).FirstErr()
+			return producer.ProduceSync(ctx, &kgo.Record{Topic: orders.Name, Partition: partition, Value: []byte(value)}).FirstErr()
 		}
 	}
 	sendToOld := newProducer(0)
 	env.Within("the group reads the first partition", 20*time.Second, func(ctx context.Context) error {
-		return cmp.Or(sendToOld(ctx, "before"), isHandled("before"))
+		return cmp.Or(sendToOld(ctx, "before"), consumer.HasRead("before")(ctx))
 	})
 
 	// Fault: while the consumer's heartbeats are held, a partition is added and gets its first record.
 	const shareGroupHeartbeat = 76 // Older releases of kmsg lack this API key.
 	held := env.Inject(kafka.Hold(testenv.KafkaRequests(shareGroupHeartbeat)))
-	added := kafka.AddPartitions(topic, 1)
-	added.Met = func(context.Context) error { return isHandled("later") }
+	added := kafka.AddPartitions(orders.Name, 1)
+	added.Met = consumer.HasRead("later")
 	env.Inject(added)
 	sendToNew := newProducer(1)
 	require.NoError(t, sendToNew(env.Context(), "first"))
@@ -65,11 +50,12 @@ func TestShareGroupReadsAnAddedPartitionFromItsStart(t *testing.T) {
 
 	// Expectation: the group reads the new partition, including that first record.
 	env.Recovers("the group reads the new partition", 30*time.Second, func(ctx context.Context) error {
-		return cmp.Or(sendToNew(ctx, "later"), isHandled("later"))
+		return cmp.Or(sendToNew(ctx, "later"), consumer.HasRead("later")(ctx))
 	})
-	env.Named("consumer/complete").Within("the first record of the new partition is delivered", 5*time.Second, func(context.Context) error {
-		return testenv.WithSymptom(testenv.Loss, isHandled("first"))
-	})
+	env.Named("consumer/complete").Within("the first record of the new partition is delivered", 5*time.Second,
+		func(ctx context.Context) error {
+			return testenv.WithSymptom(testenv.Loss, consumer.HasRead("first")(ctx))
+		})
 }
 
 var sharePartitions = testenv.Case{

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -27,24 +28,17 @@ func TestGroupForgetsThePatternOfAReplacedMember(t *testing.T) {
 	orders, refunds := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 4}), env.UniqueName("refunds")
 	require.NoError(t, kafka.CreateTopic(env.Context(), refunds, 1))
 	start := func(name string, options ...kgo.Opt) *kgo.Client {
-		client, err := kgo.NewClient(append(options, kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group))...)
-		require.NoError(t, err)
-		env.CloseAtEnd(name, client.Close)
-		return client
+		return franzkit.NewClient(t, env, kafka, name, append(options, kgo.ConsumerGroup(orders.Group))...)
 	}
 	orders.Append(10)
 	static, noCommits := kgo.InstanceID("billing-1"), kgo.DisableAutoCommit()
-	former := start("the former instance", kip848, static, noCommits, kgo.ConsumeRegex(), kgo.ConsumeTopics(orders.Name+".*"))
+	former := start("former instance", kip848, static, noCommits, kgo.ConsumeRegex(), kgo.ConsumeTopics(orders.Name+".*"))
 	env.Within("the former instance reads", 30*time.Second, func(ctx context.Context) error { return former.PollFetches(ctx).Err() })
 	former.Close()
 	require.Zero(t, kafka.Requests(kmsg.JoinGroup.Int16()), "the former instance has used the classic protocol")
 
-	client := start("the consumer", kip848, kgo.ConsumeTopics(orders.Name))
-	env.Go(func(ctx context.Context) {
-		for ctx.Err() == nil {
-			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-		}
-	})
+	client := start("consumer", kip848, kgo.ConsumeTopics(orders.Name))
+	handleAll(env, client, orders)
 	env.Within("the group has the consumer and the stopped static member", 10*time.Second, func(ctx context.Context) error {
 		n, err := kafka.Members(ctx, orders.Group)
 		if err == nil && n != 2 {
@@ -54,7 +48,7 @@ func TestGroupForgetsThePatternOfAReplacedMember(t *testing.T) {
 	})
 
 	// Trigger: a classic member that subscribes to another topic takes over the static member's instance ID.
-	start("the classic instance", static, noCommits, kgo.ConsumeTopics(refunds), kgo.HeartbeatInterval(500*time.Millisecond))
+	start("classic instance", static, noCommits, kgo.ConsumeTopics(refunds), kgo.HeartbeatInterval(500*time.Millisecond))
 
 	// Expectation: the consumer gets the records of all four partitions within 20 s.
 	orders.RequireHandled(20 * time.Second)

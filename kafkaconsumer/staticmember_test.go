@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -28,28 +29,23 @@ func TestGroupResumesAfterItsFirstStaticMemberJoins(t *testing.T) {
 	}
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
 	join := func(name string, option kgo.Opt) error {
-		client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+		client, err := franzkit.Connect(env, kafka, name, kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
 			kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(500*time.Millisecond), kgo.AutoCommitInterval(time.Second), option)
 		if err != nil {
 			return err
 		}
-		env.CloseAtEnd(name, client.Close)
-		env.Go(func(ctx context.Context) {
-			for ctx.Err() == nil {
-				client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
-			}
-		})
+		handleAll(env, client, orders)
 		return nil
 	}
 	older := kversion.Stable()
 	older.SetMaxKeyVersion(kmsg.JoinGroup.Int16(), 4)
-	require.NoError(t, join("the leader", kgo.MaxVersions(older)))
+	require.NoError(t, join("leader", kgo.MaxVersions(older)))
 	orders.Feed()
 
 	// Fault: a static member joins the group.
 	env.Inject(testenv.Fault{
 		Name:  "a static member joins",
-		Apply: func(context.Context) error { return join("the static member", kgo.InstanceID("billing-1")) },
+		Apply: func(context.Context) error { return join("static member", kgo.InstanceID("billing-1")) },
 		Bites: func(ctx context.Context) error {
 			n, err := kafka.Members(ctx, orders.Group)
 			if err == nil && n < 2 {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -39,9 +40,7 @@ func TestGroupCommitsAfterAnotherBecameAStreamsGroup(t *testing.T) {
 		"log.cleaner.min.cleanable.ratio": "0", "log.cleaner.delete.retention.ms": "0",
 	}}, 2)
 	require.NoError(t, kafka.CreateTopic(env.Context(), "orders", 1))
-	client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.RequestRetries(1), kgo.MaxVersions(nil))
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
+	client := franzkit.NewClient(t, env, kafka, "client", kgo.RequestRetries(1), kgo.MaxVersions(nil))
 	admin := kadm.NewClient(client)
 	var offsets kadm.Offsets
 	offsets.AddOffset("orders", 0, 0, -1)
@@ -50,7 +49,7 @@ func TestGroupCommitsAfterAnotherBecameAStreamsGroup(t *testing.T) {
 	}
 
 	env.Within("the classic group commits", 20*time.Second, commits("totals"))
-	_, err = client.Broker(1).Request(env.Context(), join)
+	_, err := client.Broker(1).Request(env.Context(), join)
 	require.NoError(t, err)
 	groups, err := admin.ListGroups(env.Context())
 	require.NoError(t, err)
