@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,9 +17,7 @@ type admin struct{ *kadm.Client }
 func newAdmin(t *testing.T, env *testenv.Env, kafka *testenv.Kafka) admin {
 	t.Helper()
 	// The client caches the metadata of topics for this long.
-	c, err := newClient(env, kafka, "admin", kgo.MetadataMinAge(10*time.Millisecond))
-	require.NoError(t, err)
-	env.CloseAtEnd("the admin client", c.Close)
+	c := newClient(t, env, kafka, "admin", kgo.MetadataMinAge(10*time.Millisecond))
 	return admin{kadm.NewClient(c.Client)}
 }
 
@@ -38,7 +35,7 @@ func (a admin) topic(ctx context.Context, name string) (kadm.TopicDetail, error)
 func (a admin) recreated(kafka *testenv.Kafka, topic string) testenv.Fault {
 	var old kadm.TopicID
 	return testenv.Fault{
-		Name: baseName(topic) + " is deleted and made again",
+		Name: baseName(topic) + " is deleted and created again",
 		Apply: func(ctx context.Context) error {
 			d, err := a.topic(ctx, topic)
 			if err != nil {

@@ -12,7 +12,7 @@ import (
 // 0.8.2.1 rejects only the illegal name, and the client's valid topics are not affected.
 func TestBadNameFailsAloneOnOldBrokerWithoutAutoCreation(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-1884", underTest, badNameWithoutCreation)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-1884", kgo.NewClient, badNameWithoutCreation)
 
 	// Setup: the broker of the incident runs without auto-creation.
 	kafka := env.StartKafka(testenv.KafkaSpec{Version: "0.8.2.1", Config: autoCreation(false)})

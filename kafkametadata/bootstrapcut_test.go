@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -13,26 +13,25 @@ import (
 // already has metadata or starts during the outage and has none.
 func TestClientResumesAfterItsOnlyBootstrapBrokerWasCutOff(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, bootstrapCut)
+	env := testenv.Incident(t, "", kgo.NewClient, bootstrapCut)
 
 	// Setup: one client sends a stream of records.
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders)
 
 	// Fault: the broker is cut off for 3 s. Meanwhile a second client starts, and sends a record.
 	cut := env.Inject(kafka.Cut())
-	late, err := newClient(env, kafka, "late")
-	require.NoError(t, err)
-	env.CloseAtEnd("the client that starts while the broker is cut off", late.Close)
+	late := newClient(t, env, kafka, "late")
 	first := newFlush(invoices)
 	first.start(env.Context(), late)
-	env.Holds("nothing is taken meanwhile", 3*time.Second, first.isOpen())
+	env.Named("nothing-is-taken-meanwhile").Holds("the record has no outcome during the outage", 3*time.Second, first.isOpen())
 	cut.Heal()
 
 	// Expectation: the records of both clients are acknowledged within 15 s, and none of the stream is lost.
 	streams[0].resetGap()
-	env.Recovers("the first record of the client that started meanwhile is taken", 15*time.Second, first.ends(isStored))
+	env.Named("the-first-record-of-the-client-that-started-meanwhile-is-taken").
+		Recovers("the first record of the second client is acknowledged", 15*time.Second, first.ends(isStored))
 	env.Recovers("the stream flows again", 15*time.Second, streams[0].advances())
 	readBack(env, kafka, streams...)
 }

@@ -5,64 +5,46 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
-	os.Exit(tier.Cases(m))
+	os.Exit(tier.Cases(m, secondTier...))
 }
 
-var underTest = testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}
-
+// client is a franz-go client without a default topic, so that a record to the empty name keeps that name.
 type client struct{ *kgo.Client }
 
-// newClient returns a client that logs to the evidence under its name. The caller closes it.
-func newClient(env *testenv.Env, kafka *testenv.Kafka, name string, options ...kgo.Opt) (client, error) {
-	all := []kgo.Opt{
-		kgo.SeedBrokers(kafka.Addresses()...),
-		kgo.WithLogger(kgo.BasicLogger(env.Log(name), kgo.LogLevelInfo, func() string {
-			return time.Now().Format("15:04:05.000 ")
-		})),
-	}
-	// Brokers before 0.10 do not know ApiVersions, and close the connection.
-	switch {
-	case kafka.Before(0, 9):
-		all = append(all, kgo.MaxVersions(kversion.V0_8_2()))
-	case kafka.Before(0, 10):
-		all = append(all, kgo.MaxVersions(kversion.V0_9_0()))
-	}
-	c, err := kgo.NewClient(append(all, options...)...)
-	if err != nil {
-		return client{}, fmt.Errorf("make the client: %w", err)
-	}
-	return client{c}, nil
+// newClient returns a client that is closed when the test ends.
+func newClient(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, logName string, options ...kgo.Opt) client {
+	t.Helper()
+	return client{franzkit.NewClient(t, env, kafka, logName, withVersionsOf(kafka, options...)...)}
 }
 
-// newClientUnderTest returns the client under test, which is closed at the end of the scenario.
-func newClientUnderTest(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, options ...kgo.Opt) client {
-	t.Helper()
-	c, err := newClient(env, kafka, "client", options...)
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", c.Close)
-	return c
+// withVersionsOf adds the request versions of a broker before 0.10, which closes the connection when it gets ApiVersions.
+func withVersionsOf(kafka *testenv.Kafka, options ...kgo.Opt) []kgo.Opt {
+	switch {
+	case kafka.Before(0, 9):
+		return append([]kgo.Opt{kgo.MaxVersions(kversion.V0_8_2())}, options...)
+	case kafka.Before(0, 10):
+		return append([]kgo.Opt{kgo.MaxVersions(kversion.V0_9_0())}, options...)
+	}
+	return options
 }
 
 func (c client) send(ctx context.Context, topic, value string) error {
-	return c.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr()
+	return franzkit.SendsTo(c.Client, topic, value)(ctx)
 }
 
 // sends returns the probe "a send to the topic succeeds".
-func (c client) sends(topic string) testenv.Probe {
-	return func(ctx context.Context) error { return c.send(ctx, topic, "probe") }
-}
+func (c client) sends(topic string) testenv.Probe { return franzkit.SendsTo(c.Client, topic, "probe") }
 
 // sendsNumbers returns the probe "a record with each of these numbers is stored".
 func (c client) sendsNumbers(topic string, first, last int) testenv.Probe {
@@ -77,17 +59,6 @@ func (c client) sendsNumbers(topic string, first, last int) testenv.Probe {
 
 // freshSends returns the witness: a fresh client sends to the topic.
 func freshSends(env *testenv.Env, kafka *testenv.Kafka, topic string) testenv.Probe {
-	return fresh(env, kafka, func(ctx context.Context, c client) error { return c.send(ctx, topic, "witness") })
-}
-
-// fresh returns a probe that uses a new client.
-func fresh(env *testenv.Env, kafka *testenv.Kafka, probe func(context.Context, client) error) testenv.Probe {
-	return func(ctx context.Context) error {
-		c, err := newClient(env, kafka, "witness")
-		if err != nil {
-			return err
-		}
-		defer c.Close()
-		return probe(ctx, c)
-	}
+	sends := func(c *kgo.Client) testenv.Probe { return franzkit.SendsTo(c, topic, "witness") }
+	return franzkit.Fresh(env, kafka, sends, withVersionsOf(kafka)...)
 }

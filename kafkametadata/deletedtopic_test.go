@@ -19,13 +19,13 @@ import (
 // failed record or poll floods the brokers. The deleted topic must not slow down the client's other topic either.
 func TestDeletedTopicCausesNoMetadataFloodAndDoesNotSlowOtherTopic(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/434", underTest, deletedTopic)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/434", kgo.NewClient, deletedTopic)
 
 	// Setup: one client sends a stream of records to each of two topics, and consumes both.
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	env.Witness("a fresh client sends to the other topic", freshSends(env, kafka, invoices))
 	a := newAdmin(t, env, kafka)
-	c := newClientUnderTest(t, env, kafka, kgo.ConsumeTopics(orders, invoices))
+	c := newClient(t, env, kafka, "client", kgo.ConsumeTopics(orders, invoices))
 	streams := startStreams(env, c, orders, invoices)
 	deleted, spared := streams[0], streams[1]
 	r := startReader(env, c)
@@ -44,7 +44,7 @@ func TestDeletedTopicCausesNoMetadataFloodAndDoesNotSlowOtherTopic(t *testing.T)
 
 	// Expectation: records to the deleted topic fail, and the client sends at most two metadata requests a second. The
 	// other topic is as fast as before, and loses nothing.
-	env.Holds("the other topic's records go on", observed, spared.neverPauses)
+	env.Named("the-other-topic-s-records-go-on").Holds("the stream to the other topic never pauses", observed, spared.neverPauses)
 	// By default the client requests the topic's metadata four more times, 5 s apart.
 	env.Within("a record to the deleted topic fails", 30*time.Second, func(context.Context) error {
 		if n, _ := deleted.failures(); n == 0 {
@@ -71,7 +71,7 @@ func TestDeletedTopicCausesNoMetadataFloodAndDoesNotSlowOtherTopic(t *testing.T)
 		}
 		return nil
 	}))
-	env.Holds("the other topic is read on", time.Second, r.keepsReading(invoices))
+	env.Named("the-other-topic-is-read-on").Holds("the consumer keeps reading the other topic", time.Second, r.keepsReading(invoices))
 	env.RecordCount("longest_gap_ms_read_"+baseName(invoices), int(r.longestGap(invoices).Milliseconds()))
 	readBack(env, kafka, spared)
 	env.Within("all of the other topic is read", 10*time.Second, r.hasRead(invoices, 1, spared.sent()))

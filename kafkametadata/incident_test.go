@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -45,9 +46,9 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	for _, topic := range []string{orders, invoices, "mixed"} {
 		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
 	}
-	env.Witness("a fresh client that asks for a good topic beside a bad one gets its metadata",
+	env.Witness("a fresh client gets the metadata of a valid topic that it requests together with an illegal name",
 		freshGetsMetadata(env, kafka, orders, poison))
-	c := newClientUnderTest(t, env, kafka, options...)
+	c := newClient(t, env, kafka, "client", options...)
 	streams := startStreams(env, c, orders, invoices)
 
 	// Faults: the same client sends to each illegal name, and then to all of them and to the valid topic "mixed" in one
@@ -62,7 +63,8 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	}
 	mixed := newFlush(append(all, "mixed")...)
 	env.Inject(mixed.asFault(env, kafka, c, "good and bad names in one flush"))
-	env.Within("of a mixed flush the bad names fail promptly and the good ones do not", promptBudget, mixed.ends(expectedOutcome(kafka)))
+	env.Named("of-a-mixed-flush-the-bad-names-fail-promptly-and-the-good-ones-do-not").
+		Within(onlyBadNamesFail, promptBudget, mixed.ends(expectedOutcome(kafka)))
 
 	// Expectation: the valid topics need no recovery. No stream has paused for more than maxGap, 4 s, and their
 	// acknowledged records are stored in order.
@@ -75,9 +77,9 @@ var badNameAlone = testenv.Case{
 	Claim: "with auto-creation a record to an illegal topic name fails alone and promptly, and the client's other topics never pause",
 	KnownBad: []testenv.Combination{
 		{
-			Broker: "0.8.2.1", Evidence: "of a mixed flush a good topic's record fails with INVALID_TOPIC_EXCEPTION; " +
-				"a client that asks for a good topic beside a bad one gets metadata of neither",
-			Fails: "of a mixed flush the bad names fail promptly and the good ones do not", Symptom: testenv.Violation,
+			Broker: "0.8.2.1", Evidence: "in a mixed flush, a record to a valid topic fails with INVALID_TOPIC_EXCEPTION; " +
+				"a request for a valid topic and an illegal name gets the metadata of neither",
+			Fails: onlyBadNamesFail, Symptom: testenv.Violation,
 		},
 	},
 	KnownGood: []testenv.Combination{
@@ -86,6 +88,7 @@ var badNameAlone = testenv.Case{
 }
 
 const (
+	onlyBadNamesFail = "in a mixed flush only the illegal names fail, and promptly"
 	// promptBudget is how long a record to a bad name may take to fail.
 	promptBudget = 3 * time.Second
 	// maxGap is the longest allowed time between two records of a stream. A client that waits for metadata pauses for 5
@@ -128,7 +131,7 @@ func (f *flush) asFault(env *testenv.Env, kafka *testenv.Kafka, c client, what s
 			if kafka.Requests(kmsg.Metadata.Int16()) > before || f.over() {
 				return nil
 			}
-			return errors.New("nobody was asked for metadata")
+			return errors.New("the client has not requested metadata")
 		},
 		// The client rejects some names by itself, without an error response.
 		Met: func(context.Context) error {
@@ -152,7 +155,7 @@ func expectedOutcome(kafka *testenv.Kafka) func(topic string, err error) error {
 		case !bad:
 			return err
 		case err == nil:
-			return errors.New("it was taken")
+			return errors.New("it was acknowledged")
 		case topic == "" || rejectsName(err) || strings.Contains(err.Error(), "invalid long topic name"):
 			// The client itself rejects the empty name, and a name of over 249 characters that
 			// Kafka 0.9 accepts, with untyped errors.
@@ -175,22 +178,25 @@ func neverPaused(env *testenv.Env, streams []*stream) {
 // distinguishes a client that gives up on good topics because of a bad one from a broker that returns errors for all of
 // them.
 func freshGetsMetadata(env *testenv.Env, kafka *testenv.Kafka, good, bad string) testenv.Probe {
-	return fresh(env, kafka, func(ctx context.Context, c client) error {
-		r := kmsg.NewPtrMetadataRequest()
-		for _, name := range []string{good, bad} {
-			topic := kmsg.NewMetadataRequestTopic()
-			topic.Topic = kmsg.StringPtr(name)
-			r.Topics = append(r.Topics, topic)
-		}
-		response, err := r.RequestWith(ctx, c)
-		if err != nil {
-			return err
-		}
-		for _, topic := range response.Topics {
-			if topic.Topic != nil && *topic.Topic == good {
-				return kerr.ErrorForCode(topic.ErrorCode)
+	getsMetadata := func(c *kgo.Client) testenv.Probe {
+		return func(ctx context.Context) error {
+			r := kmsg.NewPtrMetadataRequest()
+			for _, name := range []string{good, bad} {
+				topic := kmsg.NewMetadataRequestTopic()
+				topic.Topic = kmsg.StringPtr(name)
+				r.Topics = append(r.Topics, topic)
 			}
+			response, err := r.RequestWith(ctx, c)
+			if err != nil {
+				return err
+			}
+			for _, topic := range response.Topics {
+				if topic.Topic != nil && *topic.Topic == good {
+					return kerr.ErrorForCode(topic.ErrorCode)
+				}
+			}
+			return fmt.Errorf("the response does not name %q", good)
 		}
-		return fmt.Errorf("the answer does not name %q", good)
-	})
+	}
+	return franzkit.Fresh(env, kafka, getsMetadata, withVersionsOf(kafka)...)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -15,13 +16,13 @@ import (
 func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 	t.Parallel()
 	const late = time.Second
-	env := testenv.Incident(t, "", underTest, delayedMetadata)
+	env := testenv.Incident(t, "", kgo.NewClient, delayedMetadata)
 
 	// Setup: one client sends a stream of records to one topic.
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	receipts := env.UniqueName("receipts")
 	require.NoError(t, kafka.CreateTopic(env.Context(), receipts, 1))
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders)
 
 	// Fault: metadata responses are delayed by 1 s, and the client sends its first record to a second topic.
@@ -32,11 +33,14 @@ func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 	}))
 
 	// Expectation: that record is acknowledged soon after the delay, and the stream never pauses.
-	env.Within("the first record to a new topic is taken, though late", late+2*time.Second, first.ends(isStored))
-	env.Within("it was not taken before the answer came", time.Second, testenv.NoRetry(first.tookAtLeast(late)))
+	env.Named("the-first-record-to-a-new-topic-is-taken-though-late").
+		Within("the first record to a new topic is acknowledged after the delay", late+2*time.Second, first.ends(isStored))
+	env.Named("it-was-not-taken-before-the-answer-came").
+		Within("it was not acknowledged before the metadata response", time.Second, testenv.NoRetry(first.tookAtLeast(late)))
 	neverPaused(env, streams)
 	delayed.Heal()
-	env.Recovers("the first record to another topic is taken", 3*time.Second, c.sends(receipts))
+	env.Named("the-first-record-to-another-topic-is-taken").
+		Recovers("the first record to another topic is acknowledged", 3*time.Second, c.sends(receipts))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }

@@ -15,11 +15,11 @@ import (
 // records to the topics that the client already knows.
 func TestClientResumesAfterItsMetadataResponsesWereDropped(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, droppedMetadata)
+	env := testenv.Incident(t, "", kgo.NewClient, droppedMetadata)
 
 	// Setup: one client sends a stream of records to one topic.
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
-	c := newClientUnderTest(t, env, kafka, kgo.RequestTimeoutOverhead(timeout(env)))
+	c := newClient(t, env, kafka, "client", kgo.RequestTimeoutOverhead(timeout(env)))
 	streams := startStreams(env, c, orders)
 
 	// Fault: metadata responses are dropped, and the client sends its first record to a second topic.
@@ -29,12 +29,14 @@ func TestClientResumesAfterItsMetadataResponsesWereDropped(t *testing.T) {
 		return nil
 	}))
 	// The wait exceeds maxGap, so that a pause of the known topic is detected.
-	env.Holds("the first record to a new topic is not taken meanwhile", max(timeout(env), maxGap)+time.Second, first.isOpen())
+	env.Named("the-first-record-to-a-new-topic-is-not-taken-meanwhile").
+		Holds("the first record to a new topic waits", max(timeout(env), maxGap)+time.Second, first.isOpen())
 	dropped.Heal()
 
 	// Expectation: that record is acknowledged once the responses arrive again, and the stream has never paused. The
 	// client may have sent a request just before the heal, and its back-off grows to 5 s.
-	env.Recovers("the first record to a new topic is taken", timeout(env)+10*time.Second, first.ends(isStored))
+	env.Named("the-first-record-to-a-new-topic-is-taken").
+		Recovers("the first record to a new topic is acknowledged", timeout(env)+10*time.Second, first.ends(isStored))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -21,15 +21,15 @@ import (
 func TestPipelinedRecordsAreStoredOnceAndInOrder(t *testing.T) {
 	t.Parallel()
 	const records = 1000
-	env := testenv.Incident(t, "", underTest, pipelined)
+	env := testenv.Incident(t, "", kgo.NewClient, pipelined)
 
 	// Setup: a producer sends bursts of 1,000 records to one partition, in small batches.
-	kafka, orders := env.StartKafka(testenv.KafkaSpec{}), env.UniqueName("orders")
-	require.NoError(t, kafka.CreateTopic(env.Context(), orders, 1))
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := franzkit.NewTopic(t, env, kafka).Name
 	env.Witness("a fresh client sends", freshSends(env, kafka, orders))
 	// Small batches make the client pipeline requests; with a short timeout it soon detects a
 	// dropped response.
-	c := newClientUnderTest(t, env, kafka, kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(512),
+	c := newClient(t, env, kafka, "client", kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(512),
 		kgo.ProduceRequestTimeout(time.Second), kgo.RequestTimeoutOverhead(time.Second))
 	b := &burst{topic: orders}
 	b.start(env.Context(), c, records)
@@ -41,14 +41,16 @@ func TestPipelinedRecordsAreStoredOnceAndInOrder(t *testing.T) {
 		b.start(env.Context(), c, records)
 		return nil
 	}))
-	env.Within("the client pipelines: four requests are on their way without an answer", 5*time.Second, func(context.Context) error {
-		if n := kafka.Requests(kmsg.Produce.Int16()) - before; n < 4 {
-			return fmt.Errorf("%d requests are", n)
-		}
-		return nil
-	})
+	env.Named("the-client-pipelines-four-requests-are-on-their-way-without-an-answer").
+		Within("four Produce requests are in flight", 5*time.Second, func(context.Context) error {
+			if n := kafka.Requests(kmsg.Produce.Int16()) - before; n < 4 {
+				return fmt.Errorf("%d requests are in flight", n)
+			}
+			return nil
+		})
 	held.Heal()
-	env.Recovers("all records are acknowledged after the answers' release", 20*time.Second, b.acknowledged)
+	env.Named("all-records-are-acknowledged-after-the-answers-release").
+		Recovers("all records are acknowledged after the responses are released", 20*time.Second, b.acknowledged)
 
 	// Fault: during each further burst, the responses are delayed, or the third response or request is held, dropped,
 	// or lost with its connection. Each burst has to be acknowledged within 20 s.

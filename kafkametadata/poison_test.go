@@ -49,7 +49,7 @@ func (c client) isPoisonedFor(topic string) testenv.Probe {
 func isInvalidTopic(err error) error {
 	switch {
 	case err == nil:
-		return errors.New("the record was taken")
+		return errors.New("the record was acknowledged")
 	case errors.Is(err, kerr.InvalidTopicException):
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,11 +18,11 @@ import (
 // creates every topic that is requested.
 func TestOneIllegalNameFailsValidTopicsReproduces(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, poisonReproduces)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", kgo.NewClient, poisonReproduces)
 
 	// Setup: one client sends a stream of records to each of two valid topics.
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders, invoices)
 
 	// Fault: the same client sends a record to an illegal name, and subscribes to that name.
@@ -44,6 +46,6 @@ var poisonReproduces = testenv.Case{
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 	KnownGood: []testenv.Combination{
-		{Broker: "0.8.2.1", Evidence: "4004 of 4004 records to each good topic failed in 20 s; a fresh client sent"},
+		{Broker: "0.8.2.1", Evidence: "every record to a valid topic fails with INVALID_TOPIC_EXCEPTION; a fresh client sends"},
 	},
 }

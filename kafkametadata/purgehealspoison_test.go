@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -13,11 +15,11 @@ import (
 // restores the client. The records that have failed meanwhile are lost unless the service sends them again.
 func TestPurgingTheIllegalNameRestoresValidTopics(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, purgeHeals)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", kgo.NewClient, purgeHeals)
 
 	// Setup: one client sends a stream of records to each of two valid topics.
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders, invoices)
 
 	// Fault: the same client uses an illegal name until its valid topics fail. The fault heals by purging the name.

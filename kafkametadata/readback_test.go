@@ -7,14 +7,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 // readAll reads a topic's only partition from its start to its end with a fresh client.
 func readAll(ctx context.Context, env *testenv.Env, kafka *testenv.Kafka, topic string) ([]string, error) {
-	c, err := newClient(env, kafka, "reader",
+	options := withVersionsOf(kafka,
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}),
 		kgo.FetchMaxWait(time.Second))
+	c, err := kgo.NewClient(franzkit.Options(env, kafka, "reader", options...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +46,10 @@ func readBack(env *testenv.Env, kafka *testenv.Kafka, streams ...*stream) {
 	once := !kafka.Before(0, 11)
 	for _, s := range streams {
 		env.Within("the last record to "+baseName(s.topic)+" has its outcome", 30*time.Second, testenv.NoRetry(s.stop))
-		claim := "what was acknowledged of " + baseName(s.topic) + " is there once and in order"
-		env.Within(claim, 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+		// If a recreated topic has stalled the producer, there may be nothing to read.
+		check := env.Named("what-was-acknowledged-of-"+baseName(s.topic)+"-is-there-once-and-in-order", hasOutcomeID)
+		claim := "the acknowledged records of " + baseName(s.topic) + " are stored once and in order"
+		check.Within(claim, 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 			read, err := readAll(ctx, env, kafka, s.topic)
 			if err != nil {
 				return err

@@ -115,7 +115,7 @@ func (r *reader) getsErrorOrReads(topic string, first, last int) testenv.Probe {
 			return nil
 		}
 		if err := read(ctx); err != nil {
-			return fmt.Errorf("no error came, and %w", err)
+			return fmt.Errorf("no error was returned, and %w", err)
 		}
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -36,10 +35,10 @@ func startGroup(t *testing.T, env *testenv.Env, version string) *group {
 	t.Helper()
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{Version: version})
 	g := &group{kafka: kafka, admin: newAdmin(t, env, kafka), name: env.UniqueName("readers"), orders: orders}
-	writer := otherClient(t, env, kafka, "writer")
+	writer := newClient(t, env, kafka, "writer")
 	g.invoices = startStreams(env, writer, invoices)[0]
 	env.Within("the old topic has its records", 30*time.Second, testenv.NoRetry(writer.sendsNumbers(orders, 1, oldRecords)))
-	g.client = newClientUnderTest(t, env, kafka, kgo.ConsumeTopics(orders, invoices), kgo.ConsumerGroup(g.name),
+	g.client = newClient(t, env, kafka, "client", kgo.ConsumeTopics(orders, invoices), kgo.ConsumerGroup(g.name),
 		kgo.DisableAutoCommit(), kgo.FetchMaxWait(500*time.Millisecond))
 	g.reader = startReader(env, g.client)
 	env.Within("the group has read the old topic", 20*time.Second, g.hasRead(orders, 1, oldRecords))
@@ -47,15 +46,6 @@ func startGroup(t *testing.T, env *testenv.Env, version string) *group {
 	env.Within("the group reads the other topic", 20*time.Second, g.hasRead(invoices, 1, 20))
 	g.resetGap()
 	return g
-}
-
-// otherClient returns a client that is not under test.
-func otherClient(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, name string) client {
-	t.Helper()
-	c, err := newClient(env, kafka, name)
-	require.NoError(t, err)
-	env.CloseAtEnd("the client "+name, c.Close)
-	return c
 }
 
 // recreate deletes and recreates the topic between two fetches. If a fetch came in between, chance would decide whether
@@ -70,7 +60,7 @@ func (g *group) recreate(env *testenv.Env) {
 // fills sends the records of the new topic.
 func (g *group) fills(t *testing.T, env *testenv.Env) {
 	t.Helper()
-	fresh := otherClient(t, env, g.kafka, "fresh")
+	fresh := newClient(t, env, g.kafka, "fresh")
 	env.Within("a fresh client sends to the new topic", 10*time.Second,
 		testenv.NoRetry(fresh.sendsNumbers(g.orders, firstNewNumber, firstNewNumber+newRecords-1)))
 }
@@ -80,7 +70,7 @@ func (g *group) fills(t *testing.T, env *testenv.Env) {
 func (g *group) hasUncommitted(t *testing.T, env *testenv.Env) {
 	t.Helper()
 	g.commits.Lock()
-	writer := otherClient(t, env, g.kafka, "late writer")
+	writer := newClient(t, env, g.kafka, "late writer")
 	env.Within("the old topic has more records", 10*time.Second,
 		testenv.NoRetry(writer.sendsNumbers(g.orders, oldRecords+1, oldRecords+10)))
 	env.Within("the group has read what it has not committed", 10*time.Second, g.hasRead(g.orders, oldRecords+1, oldRecords+10))
@@ -91,7 +81,8 @@ func (g *group) keepsOldOffsets(t *testing.T, env *testenv.Env) {
 	t.Helper()
 	g.fills(t, env)
 	sent := int64(g.invoices.sent())
-	env.Within("the other topic's offsets are committed on", 10*time.Second, g.admin.committedAtLeast(g.name, g.invoices.topic, sent))
+	env.Named("the-other-topic-s-offsets-are-committed-on").
+		Within("the group keeps committing the other topic", 10*time.Second, g.admin.committedAtLeast(g.name, g.invoices.topic, sent))
 	env.Holds(noOldOffset, env.ByProfile(6*time.Second, 30*time.Second), g.admin.committedAtMost(g.name, g.orders, newRecords))
 	readBack(env, g.kafka, g.invoices)
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,7 +16,7 @@ import (
 // from the client and added it again.
 func TestConsumerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, recreatedConsumer.Issue, recreatedConsumer.Client, recreatedConsumer)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1426", kgo.NewClient, recreatedConsumer)
 
 	// Setup: a group consumer has read and committed 300 records of one topic, and keeps reading a second topic.
 	g := startGroup(t, env, "")
@@ -24,9 +26,10 @@ func TestConsumerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 	g.fills(t, env)
 
 	// Expectation: the consumer gets an error or the new records, and keeps reading the second topic.
-	env.Recovers("the consumer has an error or the new records", env.ByProfile(15*time.Second, time.Minute),
+	env.Recovers(hasErrorOrRecords, env.ByProfile(15*time.Second, time.Minute),
 		g.getsErrorOrReads(g.orders, firstNewNumber, firstNewNumber+newRecords-1))
-	env.Holds("the other topic is read on", time.Second, g.keepsReading(g.invoices.topic))
+	env.Named("the-other-topic-is-read-on").
+		Holds("the consumer keeps reading the other topic", time.Second, g.keepsReading(g.invoices.topic))
 	env.RecordCount("longest_gap_ms_read_"+baseName(g.invoices.topic), int(g.longestGap(g.invoices.topic).Milliseconds()))
 
 	// Expectation: after the topic was purged and added again, the same client reads and commits the new records.
@@ -43,31 +46,34 @@ var recreatedConsumer = testenv.Case{
 	Name: "kafkametadata/recreated-topic-consumer",
 	Claim: "a group consumer of a recreated topic reads the new records or reports an error, " +
 		"keeps consuming its other topic, and reads the new topic after purging and adding it",
-	Issue:      "https://github.com/twmb/franz-go/issues/1426",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v1.21.7",
-		Evidence: "silent: neither an error nor a new record within 15 s",
-		Fails:    "the consumer has an error or the new records",
+		Evidence: staysSilent,
+		Fails:    hasErrorOrRecords,
 		Symptom:  testenv.Stall,
 	}, {
 		Client:   "v1.21.5",
-		Evidence: "silent: on 3.9.2 neither an error nor a new record within 15 s",
-		Fails:    "the consumer has an error or the new records",
+		Evidence: staysSilent,
+		Fails:    hasErrorOrRecords,
 		Symptom:  testenv.Stall,
 	}, {
 		Client:   "v1.20.6",
-		Evidence: "neither an error nor a record arrives",
-		Fails:    "the consumer has an error or the new records",
+		Evidence: staysSilent,
+		Fails:    hasErrorOrRecords,
 		Symptom:  testenv.Stall,
 		Versions: ">=v1.20.6 <v1.22.0",
 	}, {
 		Client:   "v1.20.7",
 		Broker:   "3.5.1",
-		Evidence: "silent within 15 s; it fetches again and again, and is answered INCONSISTENT_TOPIC_ID",
-		Fails:    "the consumer has an error or the new records",
+		Evidence: staysSilent + "; each fetch gets INCONSISTENT_TOPIC_ID",
+		Fails:    hasErrorOrRecords,
 		Symptom:  testenv.Stall,
 	}},
 	KnownGood: []testenv.Combination{{Client: "v1.22.0"}, {Client: "v1.22.4"}},
 }
+
+const (
+	hasErrorOrRecords = "the consumer has an error or the new records"
+	staysSilent       = "neither an error nor a new record arrives within 15 s"
+)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,7 +16,7 @@ import (
 // that offset.
 func TestConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, recreatedOffsets.Issue, recreatedOffsets.Client, recreatedOffsets)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/908", kgo.NewClient, recreatedOffsets)
 
 	// Setup: a group consumer has read 310 records, and has committed 300 of them. Its commits are suspended.
 	g := startGroup(t, env, "")
@@ -25,12 +27,13 @@ func TestConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	began := time.Now()
 	// A commit contains only the topic's name, so the client commits old offsets until it notices the change. A client
 	// that never notices it gets five seconds.
-	env.Within("the consumer has an error, or had its time to have one", 10*time.Second, func(context.Context) error {
-		if !g.hasError(g.orders) && time.Since(began) < 5*time.Second {
-			return errors.New("no error came yet")
-		}
-		return nil
-	})
+	env.Named("the-consumer-has-an-error-or-had-its-time-to-have-one").
+		Within("the consumer returns an error, or 5 s have passed", 10*time.Second, func(context.Context) error {
+			if !g.hasError(g.orders) && time.Since(began) < 5*time.Second {
+				return errors.New("no error was returned yet")
+			}
+			return nil
+		})
 
 	// Expectation: when the consumer commits again, the group gets no offset beyond the 20 records of the new topic.
 	g.commits.Unlock()
@@ -40,8 +43,6 @@ func TestConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 var recreatedOffsets = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-offsets",
 	Claim:      "a consumer that has learned that its topic was recreated commits no offset of the old topic to the new one",
-	Issue:      "https://github.com/twmb/franz-go/issues/908",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v1.21.7",

@@ -3,6 +3,8 @@ package kafkametadata
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,7 +19,7 @@ func TestPausedConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run("on "+version, func(t *testing.T) {
 			t.Parallel()
-			env := testenv.Incident(t, pausedOffsets.Issue, pausedOffsets.Client, pausedOffsets)
+			env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/908", kgo.NewClient, pausedOffsets)
 
 			// Setup: a group consumer has read 310 records, and has committed 300 of them. It suspends its commits, and
 			// pauses the topic.
@@ -39,14 +41,12 @@ func TestPausedConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 var pausedOffsets = testenv.Case{
 	Name:       "kafkametadata/recreated-topic-offsets-paused",
 	Claim:      "a consumer whose paused topic is recreated commits no offset of the old topic to the new one",
-	Issue:      "https://github.com/twmb/franz-go/issues/908",
-	Client:     underTest,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client: "v1.22.3",
 		Broker: "3.9.2",
 		Evidence: "the offset 310 of the old topic is stored for the new one, which ends at 20; " +
-			"from 4.4.0 on the commit names the topic's ID and is refused with UNKNOWN_TOPIC_ID",
+			"from 4.4.0 on the commit names the topic's ID and is rejected with UNKNOWN_TOPIC_ID",
 		Fails:    noOldOffset,
 		Open:     "https://github.com/twmb/franz-go/issues/908",
 		Symptom:  testenv.Violation,

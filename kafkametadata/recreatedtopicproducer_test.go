@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,12 +16,12 @@ import (
 // From v1.22.0 on, the records fail with UNKNOWN_TOPIC_ID until the service purges the topic from the client.
 func TestProducerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1426", underTest, recreatedProducer)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/1426", kgo.NewClient, recreatedProducer)
 
 	// Setup: one client sends a stream of records to each of two topics.
 	kafka, orders, invoices := withTwoTopics(t, env, testenv.KafkaSpec{})
 	a := newAdmin(t, env, kafka)
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders, invoices)
 	lost, spared := streams[0], streams[1]
 
@@ -27,8 +29,9 @@ func TestProducerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 	env.Inject(a.recreated(kafka, orders))
 
 	// Expectation: its records are acknowledged or fail within 10 s, and the other topic never pauses.
-	env.Recovers("a record to the new topic is taken or fails", 10*time.Second, lost.hasNewOutcome())
-	env.Within("and goes on being taken or failing", 5*time.Second, lost.hasNewOutcome())
+	env.Named(hasOutcomeID).Recovers(hasOutcome, 10*time.Second, lost.hasNewOutcome())
+	env.Named("and-goes-on-being-taken-or-failing", hasOutcomeID).
+		Within("the next record is also acknowledged or fails", 5*time.Second, lost.hasNewOutcome())
 	_, latest := lost.failures()
 	env.Note("the latest error of the recreated topic: %v", latest)
 	env.Holds("the other topic never pauses", time.Second, spared.neverPauses)
@@ -50,23 +53,22 @@ var recreatedProducer = testenv.Case{
 		"the producer's other topic never pauses, and after a purge the same client sends",
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client: "v1.21.5",
-		Broker: "4.4.0",
-		Evidence: "silent: neither an acknowledgement nor an error of the new topic within 10 s; " +
-			"3.9.2 takes the records, by the topic's name",
-		Fails:   "a record to the new topic is taken or fails",
-		Symptom: testenv.Stall,
+		Client:   "v1.21.5",
+		Broker:   "4.4.0",
+		Evidence: staysUnresolved,
+		Fails:    hasOutcome,
+		Symptom:  testenv.Stall,
 	}, {
 		Client:   "v1.21.7",
 		Broker:   "4.4.0",
-		Evidence: "silent within 10 s, as v1.21.5",
-		Fails:    "a record to the new topic is taken or fails",
+		Evidence: staysUnresolved,
+		Fails:    hasOutcome,
 		Symptom:  testenv.Stall,
 	}, {
 		Client:   "v1.20.0",
 		Broker:   "4.4.0",
-		Evidence: "silent within 10 s, as v1.21.5",
-		Fails:    "a record to the new topic is taken or fails",
+		Evidence: staysUnresolved,
+		Fails:    hasOutcome,
 		Symptom:  testenv.Stall,
 		Versions: ">=v1.20.0 <v1.22.0",
 	}},
@@ -74,3 +76,9 @@ var recreatedProducer = testenv.Case{
 		{Client: "v1.22.4", Broker: "4.4.0"}, {Client: "v1.22.0", Broker: "4.4.0"}, {Client: "v1.19.5", Broker: "4.4.0"},
 	},
 }
+
+const (
+	hasOutcomeID    = "a-record-to-the-new-topic-is-taken-or-fails"
+	hasOutcome      = "a record to the new topic is acknowledged or fails"
+	staysUnresolved = "a record to the new topic is neither acknowledged nor failed within 10 s"
+)

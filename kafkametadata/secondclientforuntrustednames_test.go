@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -13,13 +15,13 @@ import (
 // with a separate client for names that nobody has checked.
 func TestSecondClientForUntrustedNamesKeepsTheFirstHealthy(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", underTest, secondClient)
+	env := testenv.Incident(t, "https://issues.apache.org/jira/browse/KAFKA-2393", kgo.NewClient, secondClient)
 
 	// Setup: one client sends a stream of records to each of two valid topics. A second client is for untrusted names.
 	kafka, orders, invoices := withTwoTopics(t, env, poisonous())
-	c := newClientUnderTest(t, env, kafka)
+	c := newClient(t, env, kafka, "client")
 	streams := startStreams(env, c, orders, invoices)
-	untrusted := otherClient(t, env, kafka, "untrusted")
+	untrusted := newClient(t, env, kafka, "untrusted")
 	env.Within("the client for untrusted names sends", promptBudget, untrusted.sends(orders))
 
 	// Fault: the second client uses an illegal name, so that its records to valid topics fail too.

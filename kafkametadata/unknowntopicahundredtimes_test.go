@@ -25,7 +25,7 @@ import (
 func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 	t.Parallel()
 	const rounds = 100
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/675", underTest, unknownTopic)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/issues/675", kgo.NewClient, unknownTopic)
 
 	// Setup: a producer with strictRetries sends to an existing topic. Auto-creation is off by default.
 	kafka := env.StartKafka(testenv.KafkaSpec{})
@@ -35,13 +35,13 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 	// A record to a topic whose last record failed waits for the next metadata: with the default
 	// of 5 s this test takes ten minutes.
 	minAge := kgo.MetadataMinAge(env.ByProfile(50*time.Millisecond, 5*time.Second))
-	c := newClientUnderTest(t, env, kafka, append(strictRetries(), minAge)...)
+	c := newClient(t, env, kafka, "client", append(strictRetries(), minAge)...)
 	env.Within("the client sends before the fault", 10*time.Second, c.sends(known))
 
 	fails := func(ctx context.Context, topic string) error {
 		err := c.send(ctx, topic, "lost")
 		if err == nil {
-			return fmt.Errorf("a record to the unknown topic %q was taken", topic)
+			return fmt.Errorf("a record to the unknown topic %q was acknowledged", topic)
 		}
 		if !errors.Is(err, kerr.UnknownTopicOrPartition) {
 			return fmt.Errorf("a record to %q failed, but not for the topic: %w", topic, err)
@@ -56,7 +56,7 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 		Apply: func(ctx context.Context) error { return fails(ctx, later) },
 		Bites: func(context.Context) error {
 			if kafka.Requests(kmsg.Metadata.Int16()) == before {
-				return errors.New("nobody was asked for metadata")
+				return errors.New("the client has not requested metadata")
 			}
 			return nil
 		},
@@ -84,17 +84,18 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 			}
 			return nil
 		}))
-	env.Within("what was acknowledged is there once and in order", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-		read, err := readAll(ctx, env, kafka, known)
-		if err != nil {
-			return err
-		}
-		var all ledger.Ledger
-		for n := range 2 * rounds {
-			all.Acknowledged(known, n+1)
-		}
-		return checkStored(&all, known, 0, read, true)
-	}))
+	env.Named("what-was-acknowledged-is-there-once-and-in-order").
+		Within("the acknowledged records are stored once and in order", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+			read, err := readAll(ctx, env, kafka, known)
+			if err != nil {
+				return err
+			}
+			var all ledger.Ledger
+			for n := range 2 * rounds {
+				all.Acknowledged(known, n+1)
+			}
+			return checkStored(&all, known, 0, read, true)
+		}))
 
 	// Expectation: once the unknown topic is created, the same client sends to it.
 	require.NoError(t, kafka.CreateTopic(env.Context(), later, 1))
