@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,13 +22,13 @@ import (
 // v1.21.4, a response that arrives after the seek undoes it, and the session skips those records without an error.
 func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md", underTest, abortedWhileMoved)
+	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.4/CHANGELOG.md", kgo.NewClient, abortedWhileMoved)
 
 	// Setup: on three brokers, a session has committed the record "first", and has read "second" in an open
 	// transaction.
 	f := newFixture(t, env, threeBrokers(env))
-	session, err := kgo.NewGroupTransactSession(f.options("client",
-		kgo.TransactionalID(f.id("billing")), kgo.ConsumerGroup(f.id("billing")), kgo.ConsumeTopics(f.orders),
+	session, err := kgo.NewGroupTransactSession(f.orders.Options("client",
+		kgo.TransactionalID(f.id("billing")), kgo.ConsumerGroup(f.id("billing")), kgo.ConsumeTopics(f.orders.Name),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	require.NoError(t, err)
 	env.CloseAtEnd("the session", session.Close)
@@ -54,11 +55,11 @@ func TestRecordOfAnAbortedTransactionIsReadAgainFromItsNextLeader(t *testing.T) 
 	}
 	env.Witness("a fresh reader reads it", f.freshReads("first", "second"))
 
-	env.Within("a record is stored", 10*time.Second, produces(f.plain, "first"))
+	env.Within("a record is stored", 10*time.Second, franzkit.Sends(f.plain, "first"))
 	require.NoError(t, session.Begin())
 	env.Within("the session reads it", 20*time.Second, reads("first"))
 	env.Within("the session commits", 10*time.Second, testenv.NoRetry(ends(kgo.TryCommit)))
-	env.Within("another record is stored", 10*time.Second, produces(f.plain, "second"))
+	env.Within("another record is stored", 10*time.Second, franzkit.Sends(f.plain, "second"))
 	require.NoError(t, session.Begin())
 	env.Within("the session reads it too", 10*time.Second, reads("second"))
 
@@ -84,18 +85,18 @@ var abortedWhileMoved = testenv.Case{
 
 const (
 	readsAbortedAgain = "the same session reads the record of the aborted transaction again"
-	skipsAborted      = "the record is not read again for 20 s: the session goes on behind it"
+	skipsAborted      = "the record is not read again for 20 s: the session resumes after it"
 )
 
 // moveLeader reassigns the topic's partition away from its leader.
 func (f *fixture) moveLeader(ctx context.Context) error {
-	leader, err := f.kafka.Leader(ctx, f.orders, 0)
+	leader, err := f.kafka.Leader(ctx, f.orders.Name, 0)
 	if err != nil {
 		return err
 	}
 	others := slices.DeleteFunc([]int32{1, 2, 3}, func(id int32) bool { return id == int32(leader) })
 	var moves kadm.AlterPartitionAssignmentsReq
-	moves.Assign(f.orders, 0, others)
+	moves.Assign(f.orders.Name, 0, others)
 	moved, err := f.admin.AlterPartitionAssignments(ctx, moves)
-	return errors.Join(err, moved[f.orders][0].Err)
+	return errors.Join(err, moved[f.orders.Name][0].Err)
 }

@@ -3,10 +3,12 @@ package kafkatxn
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/internal/background"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,34 +19,29 @@ import (
 // The workaround is a SessionTimeout and a RebalanceTimeout a little above the broker's session timeout.
 func TestCloseReturnsWhileMemberJoinsAtHungCoordinator(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, closeWhileJoining)
+	env := testenv.Incident(t, "", kgo.NewClient, closeWhileJoining)
 
 	// Setup and fault: on three brokers, the group's coordinator is paused, and then a member starts.
 	j := newJoining(t, env)
 	// Close has nothing to wait for if the member has not begun to join.
-	env.Within("the member asks to be let in", 12*time.Second, func(context.Context) error {
+	env.Named("the-member-asks-to-be-let-in").Within("the member begins to join", 12*time.Second, func(context.Context) error {
 		if env.Log("member").Count("joining group") == 0 {
-			return errors.New("its log does not say so")
+			return errors.New("its log does not show a join")
 		}
 		return nil
 	})
 
 	// Expectation: after leaving with a canceled context, Close returns within 20 s.
-	var closed atomic.Bool
+	closing := background.NewCall()
 	env.Go(func(ctx context.Context) {
 		ended, cancel := context.WithCancel(ctx)
 		cancel()
 		_ = j.member.LeaveGroupContext(ended) // It returns the context's error.
 		j.member.CloseAllowingRebalance()
-		closed.Store(true)
+		closing.Finish(nil)
 	})
-	env.Witness("a fresh member of another group is let in and reads", j.freshJoins("other"))
-	env.Recovers(isClosed, 20*time.Second, func(context.Context) error {
-		if !closed.Load() {
-			return errors.New("it has not returned")
-		}
-		return nil
-	})
+	env.Witness("a fresh member of another group joins and reads", j.freshJoins("other"))
+	env.Recovers(isClosed, 20*time.Second, closing.Returns)
 }
 
 var closeWhileJoining = testenv.Case{
@@ -62,7 +59,7 @@ var closeWhileJoining = testenv.Case{
 			Symptom: testenv.Stall, Versions: ">=v1.22.2",
 		},
 		{
-			Client: "v1.22.4", Broker: "3.9.2", Versions: ">=v1.22.4", Evidence: "returns after 46.1 s",
+			Client: "v1.22.4", Broker: "3.9.2", Versions: ">=v1.22.4", Evidence: waitsForJoin,
 			Fails: isClosed, Open: notReported, Symptom: testenv.Stall,
 		},
 	},
@@ -70,6 +67,5 @@ var closeWhileJoining = testenv.Case{
 
 const (
 	isClosed     = "the close returns"
-	waitsForJoin = "returns 46.1 s after it was called: it waits for the join that was left, " +
-		"and the join for the coordinator that hangs, for the session timeout of 45 s"
+	waitsForJoin = "Close does not return within 20 s, because it waits for a JoinGroup request to the hung coordinator"
 )

@@ -3,6 +3,8 @@ package kafkatxn
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -27,7 +29,7 @@ func withoutResponse(t *testing.T, k testenv.Case, fault func(*testenv.Kafka, te
 	t.Helper()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.Incident(t, commitIssue, underTest, k)
+			env := testenv.Incident(t, commitIssue, kgo.NewClient, k)
 
 			// Setup: a producer has an open transaction with three records.
 			c := newCommitting(t, env, testenv.KafkaSpec{Version: version})

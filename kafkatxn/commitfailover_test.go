@@ -3,6 +3,8 @@ package kafkatxn
 import (
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -10,13 +12,13 @@ import (
 // the old broker, and its result must be true: consumers see all of the records once, or none of them.
 func TestCommitFailsOverAfterCoordinatorIsKilled(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, commitIssue, underTest, commitFailover)
+	env := testenv.Incident(t, commitIssue, kgo.NewClient, commitFailover)
 
 	// Setup: on three brokers, a producer has an open transaction with three records.
 	c := newCommitting(t, env, threeBrokers(env))
 
 	// Fault: the coordinator is killed, and the commit begins.
-	failover := c.kafka.Node(c.coordinator(ofTransaction, c.id(commitID))).Kill().Then(c.begins)
+	failover := c.coordinator(c.kafka.TransactionCoordinator, commitID).Kill().Then(c.begins)
 	env.Inject(failover.Lasting()) // the others take over
 
 	// Expectation: the commit returns, consumers see what it has reported, and the next transaction is committed.

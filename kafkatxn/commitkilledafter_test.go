@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -15,7 +17,7 @@ import (
 // check what a read_committed consumer sees, or to make the repetition idempotent.
 func TestCommitReportsOutcomeWhenCoordinatorDiesAfterAccepting(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, commitIssue, underTest, commitKilledAfter)
+	env := testenv.Incident(t, commitIssue, kgo.NewClient, commitKilledAfter)
 
 	// Setup: a producer has an open transaction with three records.
 	c := newCommitting(t, env, testenv.KafkaSpec{})
@@ -62,4 +64,4 @@ var commitKilledAfter = testenv.Case{
 
 const reportedAsAborted = "the commit returns an error while the coordinator is down, " +
 	"the abort that the client's documentation asks for returns none, " +
-	"and the records are committed: whoever repeats them has them twice"
+	"and the records are committed: a service that sends them again has them twice"

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,7 +13,7 @@ import (
 // the coordinator is back, and its result must be true: consumers see all of the records once, or none of them.
 func TestCommitOutlastsPausedCoordinator(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, commitIssue, underTest, commitPaused)
+	env := testenv.Incident(t, commitIssue, kgo.NewClient, commitPaused)
 
 	// Setup: a producer has an open transaction with three records.
 	c := newCommitting(t, env, testenv.KafkaSpec{})

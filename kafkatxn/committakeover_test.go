@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -15,14 +17,14 @@ import (
 // The workaround for v1.22.3 is a RetryTimeout a little above the broker's session timeout.
 func TestCommitFailsOverWhileCoordinatorHangs(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, takeover)
+	env := testenv.Incident(t, "", kgo.NewClient, takeover)
 
 	// Setup: on three brokers, a producer has an open transaction with three records.
 	c := newCommitting(t, env, threeBrokers(env))
 
 	// Fault: the coordinator is paused for the rest of the test, and the commit begins. The hung broker is fenced after
 	// 5 s, and one more request to it may take 2 s to time out.
-	env.Inject(c.kafka.Node(c.coordinator(ofTransaction, c.id(commitID))).Pause().Then(c.begins).Lasting())
+	env.Inject(c.coordinator(c.kafka.TransactionCoordinator, commitID).Pause().Then(c.begins).Lasting())
 
 	// Expectation: the commit returns within 20 s, and consumers see what it has reported. If it does not return, the
 	// witness commits with the same transactional ID, which fences the client.
@@ -45,7 +47,7 @@ var takeover = testenv.Case{
 			Fails: returnsInTime, Open: notReported, Symptom: testenv.Stall, Versions: ">=v1.22.2",
 		},
 		{
-			Client: "v1.22.4", Broker: "3.9.2", Evidence: "has not returned after 60 s; a rebuilt client commits",
+			Client: "v1.22.4", Broker: "3.9.2", Evidence: keepsRetrying,
 			Fails: returnsInTime, Open: notReported,
 			Symptom: testenv.Stall, Versions: ">=v1.22.4",
 		},
@@ -53,9 +55,7 @@ var takeover = testenv.Case{
 }
 
 const (
-	returnsInTime = "the commit returns while two brokers are there"
-	keepsRetrying = "returns after 31.4 s, an error: a broker was elected 4 s after the pause, " +
-		"but the client asks the one that hangs for all of its RetryTimeout, 30 s by default; " +
-		"it forgets a coordinator when a dial fails or another broker's answer says so, " +
-		"not when a request times out; a rebuilt client commits"
+	returnsInTime = "the commit returns while the other two brokers are running"
+	keepsRetrying = "the commit does not return within 20 s, because the client keeps retrying the hung coordinator " +
+		"after another broker has taken over; a rebuilt client commits"
 )

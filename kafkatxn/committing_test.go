@@ -19,7 +19,7 @@ const (
 	witnessValue = "witness"
 	// commitBound is how long a commit may take to return after the end of its fault.
 	commitBound = 30 * time.Second
-	asReported  = "what shows is what was reported: all or nothing, once"
+	asReported  = "the visible records match the result of the commit: all or none, once"
 )
 
 // inTransaction are the records of the transaction whose commit a fault hits.
@@ -46,7 +46,7 @@ func newCommitting(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *comm
 	c := &committing{
 		fixture:   f,
 		client:    f.committer("client"),
-		committed: f.reader("read_committed", kgo.ReadCommitted(), f.orders),
+		committed: f.reader("read_committed", kgo.ReadCommitted()),
 	}
 	f.healthy("the client commits", testenv.NoRetry(commits(c.client, "before")), c.committed)
 	env.Within("a transaction is open", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
@@ -56,7 +56,9 @@ func newCommitting(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *comm
 }
 
 // committer returns a client that notices a silent broker after two seconds.
-func (f *fixture) committer(name string) *kgo.Client { return f.client(name, f.committing()...) }
+func (f *fixture) committer(name string) *kgo.Client {
+	return f.orders.NewClient(name, f.committing()...)
+}
 
 func (f *fixture) committing() []kgo.Opt {
 	// The transaction must not time out while the broker's restart waits for its turn on a busy machine.
@@ -66,7 +68,7 @@ func (f *fixture) committing() []kgo.Opt {
 // rebuiltCommits is the witness for a client that does not commit. It commits with a new client that has the same
 // transactional ID.
 func (f *fixture) rebuiltCommits(ctx context.Context) error {
-	c, err := kgo.NewClient(f.options("witness", f.committing()...)...)
+	c, err := kgo.NewClient(f.orders.Options("witness", f.committing()...)...)
 	if err != nil {
 		return err
 	}
@@ -120,9 +122,10 @@ func (c *committing) settles() {
 		shows, reported = append(shows, inTransaction...), 1
 	} else if !c.fenced {
 		c.env.Note("the commit returned: %v", err)
-		c.env.Within("what was not committed is aborted", commitBound, testenv.NoRetry(func(ctx context.Context) error {
-			return aborts(ctx, c.client)
-		}))
+		c.env.Named("what-was-not-committed-is-aborted").
+			Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
+				return aborts(ctx, c.client)
+			}))
 	}
 	if reported == 0 || c.fenced {
 		next = c.rebuilt()
@@ -132,7 +135,8 @@ func (c *committing) settles() {
 	if c.allShow != nil {
 		c.env.Witness("the coordinator had committed: a fresh consumer reads the records", c.allShow)
 	}
-	c.env.Within(asReported, 15*time.Second, c.committed.hasRead(append(shows, "next")...))
+	c.env.Named("what-shows-is-what-was-reported-all-or-nothing-once", "commit/returns").
+		Within(asReported, 15*time.Second, c.committed.hasRead(append(shows, "next")...))
 }
 
 // rebuilt returns a client rebuilt with the same transactional ID.

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,7 +16,7 @@ import (
 // broker after another has taken over. committakeover_test.go isolates that bug.
 func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, exactlyOncePipeline)
+	env := testenv.Incident(t, "", kgo.NewClient, exactlyOncePipeline)
 
 	// Setup: on three brokers, a GroupTransactSession copies numbered records from one topic to another.
 	f := newFixture(t, env, threeBrokers(env))
@@ -27,7 +29,7 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 		faults = append(faults, faults...)
 	}
 	for _, fault := range faults {
-		hit := env.Inject(fault(f.kafka.Node(f.coordinator(ofTransaction, f.id(pipelineID)))))
+		hit := env.Inject(fault(f.coordinator(f.kafka.TransactionCoordinator, pipelineID)))
 		env.Within(flowsWithTwoBrokers, 60*time.Second, p.reaches(p.out.Distinct()+ahead/2))
 		hit.Heal()
 		env.Recovers("records flow again", 60*time.Second, p.reaches(p.out.Distinct()+ahead))
@@ -36,9 +38,9 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	}
 
 	// Expectation: at least 10,000 records have passed, and the output has each of them once.
-	env.Within("ten thousand have come out", 2*time.Minute, p.reaches(atLeast))
+	env.Named("ten-thousand-have-come-out").Within("the output has 10,000 records", 2*time.Minute, p.reaches(atLeast))
 	p.feeding.Store(false)
-	env.Within("each record that was fed has come out, once", 60*time.Second, p.exactlyOnce)
+	env.Named("each-record-that-was-fed-has-come-out-once").Within("the output has each input record once", 60*time.Second, p.exactlyOnce)
 	env.RecordCount("records", p.out.Distinct())
 	env.RecordCount("sessions", int(p.sessions.Load()))
 	env.RecordCount("aborted_transactions", int(p.aborted.Load()))
@@ -51,7 +53,7 @@ var exactlyOncePipeline = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 	KnownBad: []testenv.Combination{{
 		Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: flowsWithTwoBrokers, Open: notReported,
-		Evidence: "in one of ten runs no record came out for 60 s while the coordinator of the transactions hung",
+		Evidence: "in one of ten runs the output got no record for 60 s while the transaction coordinator hung",
 		Symptom:  testenv.Stall,
 		Versions: ">=v1.22.4",
 	}},

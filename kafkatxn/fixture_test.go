@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,7 +22,7 @@ type fixture struct {
 	env   *testenv.Env
 	kafka *testenv.Kafka
 	// orders is the topic of most tests. It has one partition.
-	orders string
+	orders *franzkit.Topic
 	// idSuffix is the suffix of this test's transactional IDs.
 	idSuffix string
 	admin    *kadm.Client
@@ -41,10 +41,10 @@ func threeBrokers(env *testenv.Env) testenv.KafkaSpec {
 
 func newFixture(t *testing.T, env *testenv.Env, spec testenv.KafkaSpec) *fixture {
 	t.Helper()
-	f := &fixture{t: t, env: env, kafka: env.StartKafka(spec), orders: env.UniqueName("orders"), idSuffix: env.UniqueName("")}
-	f.admin = kadm.NewClient(f.client("admin"))
-	f.plain = f.client("plain", kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.AllISRAcks()))
-	f.createTopic(f.orders, 1)
+	kafka := env.StartKafka(spec)
+	f := &fixture{t: t, env: env, kafka: kafka, orders: franzkit.NewTopic(t, env, kafka), idSuffix: env.UniqueName("")}
+	f.admin = kadm.NewClient(f.orders.NewClient("admin"))
+	f.plain = f.orders.NewClient("plain", kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.AllISRAcks()))
 	return f
 }
 
@@ -65,45 +65,35 @@ func (f *fixture) healthy(stored string, store testenv.Probe, by *reader) {
 // healthyPlain is like healthy, with a record outside of any transaction.
 func (f *fixture) healthyPlain(by *reader) {
 	f.t.Helper()
-	f.healthy("a record is stored", produces(f.plain, "before"), by)
+	f.healthy("a record is stored", franzkit.Sends(f.plain, "before"), by)
 }
 
 // id returns a transactional ID that is unique to this test.
 func (f *fixture) id(name string) string { return name + f.idSuffix }
 
-// The kinds of coordinators (FindCoordinator's key type).
-const (
-	ofGroup       int8 = 0
-	ofTransaction int8 = 1
-)
-
-// coordinator returns the ID of the broker that coordinates a group or a transaction.
-func (f *fixture) coordinator(of int8, key string) int {
+// coordinator returns the broker that coordinates this test's group or transactional ID of that name. find is
+// Kafka.GroupCoordinator or Kafka.TransactionCoordinator.
+func (f *fixture) coordinator(find func(context.Context, string) (int, error), name string) *testenv.Broker {
 	f.t.Helper()
-	r := kmsg.NewPtrFindCoordinatorRequest()
-	r.CoordinatorType, r.CoordinatorKey, r.CoordinatorKeys = of, key, []string{key}
 	ctx, cancel := context.WithTimeout(f.env.Context(), 10*time.Second)
 	defer cancel()
-	found, err := r.RequestWith(ctx, f.plain)
+	id, err := find(ctx, f.id(name))
 	require.NoError(f.t, err)
-	if len(found.Coordinators) == 1 {
-		return int(found.Coordinators[0].NodeID)
-	}
-	return int(found.NodeID)
+	return f.kafka.Node(id)
 }
 
 // offsets returns the end offset of the topic and its last stable offset (LSO).
 func (f *fixture) offsets(ctx context.Context) (end, stable int64, err error) {
-	ends, err := f.admin.ListEndOffsets(ctx, f.orders)
+	ends, err := f.admin.ListEndOffsets(ctx, f.orders.Name)
 	if err != nil {
 		return 0, 0, fmt.Errorf("list end offsets: %w", err)
 	}
-	stables, err := f.admin.ListCommittedOffsets(ctx, f.orders)
+	stables, err := f.admin.ListCommittedOffsets(ctx, f.orders.Name)
 	if err != nil {
 		return 0, 0, fmt.Errorf("list last stable offsets: %w", err)
 	}
-	e, _ := ends.Lookup(f.orders, 0)
-	l, _ := stables.Lookup(f.orders, 0)
+	e, _ := ends.Lookup(f.orders.Name, 0)
+	l, _ := stables.Lookup(f.orders.Name, 0)
 	return e.Offset, l.Offset, errors.Join(e.Err, l.Err)
 }
 
@@ -151,7 +141,7 @@ func (f *fixture) inState(id string, want ...string) testenv.Probe {
 // open returns the transactions that the topic's leader reports as open.
 func (f *fixture) open(ctx context.Context) ([]kadm.DescribedProducer, error) {
 	var set kadm.TopicsSet
-	set.Add(f.orders, 0)
+	set.Add(f.orders.Name, 0)
 	all, err := f.admin.DescribeProducers(ctx, set)
 	if err != nil {
 		return nil, fmt.Errorf("describe producers: %w", err)
@@ -178,7 +168,7 @@ func (f *fixture) stable(ctx context.Context) error {
 }
 
 // notReported marks entries for which a search found no public report.
-const notReported = "seen here, no report of it was found"
+const notReported = "no public report was found"
 
 // killedID is the transactional ID of a producer that dies.
 const killedID = "killed"
@@ -189,7 +179,7 @@ func (f *fixture) dies(timeout time.Duration) testenv.Fault {
 	return testenv.Fault{
 		Name: "a producer dies in mid-transaction",
 		Apply: func(ctx context.Context) error {
-			c, err := kgo.NewClient(f.options("killed", f.transactional(killedID, timeout)...)...)
+			c, err := kgo.NewClient(f.orders.Options("killed", f.transactional(killedID, timeout)...)...)
 			if err != nil {
 				return err
 			}
@@ -197,7 +187,7 @@ func (f *fixture) dies(timeout time.Duration) testenv.Fault {
 			if err := opens(ctx, c, "unfinished"); err != nil {
 				return err
 			}
-			return produces(f.plain, "after")(ctx)
+			return franzkit.Sends(f.plain, "after")(ctx)
 		},
 		Bites: f.frozen,
 	}

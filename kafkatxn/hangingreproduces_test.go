@@ -33,12 +33,12 @@ func TestHangingTransactionWithVerificationOffReproduces(t *testing.T) {
 
 // hang runs the incident from the stray batch to the workaround, on a broker that accepts the batch.
 func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
-	env := testenv.Incident(t, c.Issue, c.Client, c)
+	env := testenv.Incident(t, kip890, kgo.NewClient, c)
 
 	// Setup: a read_committed and a read_uncommitted consumer read one partition.
 	f := newFixture(t, env, spec)
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
-	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted(), f.orders)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
+	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted())
 	stray := f.newStrayBatch(newestProduce)
 
 	f.healthyPlain(committed)
@@ -54,19 +54,19 @@ func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
 
 	// Expectation: only the read_committed consumer is blocked, for longer than the transaction's timeout. It resumes
 	// after the abort marker.
-	env.Within("a read_uncommitted consumer reads on", 10*time.Second, uncommitted.hasRead("before", "hung", "after"))
+	env.Named("a-read-uncommitted-consumer-reads-on").
+		Within("a read_uncommitted consumer keeps reading", 10*time.Second, uncommitted.hasRead("before", "hung", "after"))
 	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangDuration, committed.onlyRead("before"))
 	env.Within("nothing has ended the transaction", 5*time.Second, stray.hangs)
 	hanging.Heal()
-	env.Recovers("the read_committed consumer moves on after the abort marker", 10*time.Second, committed.hasRead("before", "after"))
+	env.Named("the-read-committed-consumer-moves-on-after-the-abort-marker").
+		Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, committed.hasRead("before", "after"))
 	env.Within("nothing is open", 5*time.Second, f.stable)
 }
 
 var hangingReproduces = testenv.Case{
 	Name:       "kafkatxn/hanging-reproduces",
 	Claim:      "on 3.5.1 a batch outside of a transaction hangs indefinitely, and an abort marker frees its partition",
-	Issue:      kip890,
-	Client:     underTest,
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Broker: "3.5.1"}},
@@ -75,8 +75,6 @@ var hangingReproduces = testenv.Case{
 var hangingUnverified = testenv.Case{
 	Name:       "kafkatxn/hanging-unverified-reproduces",
 	Claim:      "with transaction.partition.verification.enable=false 3.9.2 hangs as 3.5.1 does",
-	Issue:      kip890,
-	Client:     underTest,
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 	KnownGood:  []testenv.Combination{{Broker: "3.9.2"}},

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -38,10 +39,10 @@ func starvesNobody(t *testing.T, version string, produceVersion int16) {
 
 	// Setup: a read_committed consumer reads a topic of one partition, on one broker.
 	f := newFixture(t, env, testenv.KafkaSpec{Version: version})
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
 	stray := f.newStrayBatch(produceVersion)
 	env.Witness("a fresh read_committed consumer reads all", f.freshReads("before", "after"))
-	env.Within("a record is stored before the fault", 10*time.Second, produces(f.plain, "before"))
+	env.Within("a record is stored before the fault", 10*time.Second, franzkit.Sends(f.plain, "before"))
 	env.Within("it is read", 10*time.Second, committed.hasRead("before"))
 
 	// Fault: the stray batch is sent, and then the plain record "after". Bites is the proof. Nothing heals this fault.
@@ -74,7 +75,7 @@ var hanging = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Broker:   "3.5.1",
-			Evidence: "accepted; the last stable offset stays behind past the transaction's timeout and the abort interval",
+			Evidence: "the batch is stored, and blocks the last stable offset beyond the transaction's timeout",
 			Fails:    "the read_committed consumer moves on by itself", Symptom: testenv.Stall,
 		},
 	},
@@ -114,8 +115,8 @@ func (stray *strayBatch) send(ctx context.Context) error {
 		return err
 	}
 	stray.rejection = rejection
-	stray.env.Note("the broker's answer to the batch outside of a transaction: %v", rejection)
-	return produces(stray.plain, "after")(ctx)
+	stray.env.Note("the broker's response to the batch outside of a transaction: %v", rejection)
+	return franzkit.Sends(stray.plain, "after")(ctx)
 }
 
 // rejectedOrStored is the proof of the fault: the broker has rejected the batch, or the log holds it in addition

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -27,22 +28,24 @@ func newJoining(t *testing.T, env *testenv.Env) *joining {
 		"broker.session.timeout.ms": "15000", "broker.heartbeat.interval.ms": "2000",
 	}})}
 	first := j.joins("first")
-	j.healthy("a record is stored", produces(j.plain, "before"), j.reads("a member", first))
+	j.healthy("a record is stored", franzkit.Sends(j.plain, "before"), j.reads("a member", first))
 	first.CloseAllowingRebalance()
 
-	j.env.Inject(j.kafka.Node(j.coordinator(ofGroup, j.id(groupID))).Pause().Lasting())
+	j.env.Inject(j.coordinator(j.kafka.GroupCoordinator, groupID).Pause().Lasting())
 	j.member = j.joins("member")
 	j.reader = j.reads("the member", j.member)
 	return j
 }
 
-func (f *fixture) joins(name string) *kgo.Client { return f.client(name, f.member(groupID)...) }
+func (f *fixture) joins(name string) *kgo.Client {
+	return f.orders.NewClient(name, f.member(groupID)...)
+}
 
 // member returns the options of a client that joins a group, commits nothing and detects a silent
 // broker after two seconds.
 func (f *fixture) member(group string) []kgo.Opt {
 	return []kgo.Opt{
-		kgo.ConsumeTopics(f.orders), kgo.ConsumerGroup(f.id(group)),
+		kgo.ConsumeTopics(f.orders.Name), kgo.ConsumerGroup(f.id(group)),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(),
 		kgo.RequestTimeoutOverhead(2 * time.Second), kgo.RetryBackoffFn(shortBackoff),
 	}

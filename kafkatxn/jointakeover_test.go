@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,15 +16,15 @@ import (
 // The workaround is a SessionTimeout and a RebalanceTimeout a little above the broker's session timeout.
 func TestMemberJoinsAtNewCoordinatorWhileOldOneHangs(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, joinTakeover)
+	env := testenv.Incident(t, "", kgo.NewClient, joinTakeover)
 
 	// Setup and fault: on three brokers, the group's coordinator is paused, and then a member starts. The hung broker
 	// is fenced after 15 s.
 	j := newJoining(t, env)
 
 	// Expectation: the member is admitted and reads within 30 s.
-	env.Witness("a fresh member is let in and reads", j.freshJoins(groupID))
-	env.Recovers(isLetIn, 30*time.Second, j.reader.hasRead("before"))
+	env.Witness("a fresh member joins and reads", j.freshJoins(groupID))
+	env.Named("the-member-is-let-in-and-reads").Recovers(joinsAndReads, 30*time.Second, j.reader.hasRead("before"))
 }
 
 var joinTakeover = testenv.Case{
@@ -32,24 +34,23 @@ var joinTakeover = testenv.Case{
 	Cohort: "coordinator hangs",
 	KnownBad: []testenv.Combination{
 		{
-			Client: "v1.22.3", Broker: "3.9.2", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported,
+			Client: "v1.22.3", Broker: "3.9.2", Evidence: waitsForOldCoordinator, Fails: joinsAndReads, Open: notReported,
 			Symptom: testenv.Stall, Versions: ">=v1.22.2",
 		},
 		{
-			Client: "v1.22.3", Broker: "4.4.0", Evidence: asksOnToJoin, Fails: isLetIn, Open: notReported,
+			Client: "v1.22.3", Broker: "4.4.0", Evidence: waitsForOldCoordinator, Fails: joinsAndReads, Open: notReported,
 			Symptom: testenv.Stall, Versions: ">=v1.22.2",
 		},
 		{
-			Client: "v1.22.4", Broker: "3.9.2", Versions: ">=v1.22.4", Evidence: "let in after 47.7 s",
-			Fails: isLetIn, Open: notReported, Symptom: testenv.Stall,
+			Client: "v1.22.4", Broker: "3.9.2", Versions: ">=v1.22.4", Evidence: waitsForOldCoordinator,
+			Fails: joinsAndReads, Open: notReported, Symptom: testenv.Stall,
 		},
 	},
 }
 
 const (
-	isLetIn = "the member is let in and reads"
+	joinsAndReads = "the member joins the group and reads"
 
-	asksOnToJoin = "let in after 46.4 s, its session timeout of 45 s and a second: " +
-		"another broker has the group once the one that hangs is fenced, " +
-		"but the client asks the one that hangs; a fresh member is let in at once"
+	waitsForOldCoordinator = "the member does not join within 30 s, because it waits for the hung coordinator " +
+		"after another broker has taken over; a fresh member joins"
 )

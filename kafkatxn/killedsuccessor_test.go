@@ -14,18 +14,18 @@ import (
 // transactional ID starts, the coordinator must abort that transaction immediately, instead of waiting for its timeout.
 func TestSuccessorAbortsKilledProducersTransactionImmediately(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, killedSuccessor)
+	env := testenv.Incident(t, "", kgo.NewClient, killedSuccessor)
 
 	// Setup: a read_committed consumer reads one partition.
 	f := newFixture(t, env, testenv.KafkaSpec{})
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
 	f.healthyPlain(committed)
 
 	// Fault: a producer dies in a transaction whose timeout is a minute. The fault heals when the successor gets its
 	// producer ID.
 	const farAway = time.Minute
 	killed := f.dies(farAway)
-	successor := f.client("successor", f.transactional(killedID, farAway)...)
+	successor := f.orders.NewClient("successor", f.transactional(killedID, farAway)...)
 	killed.Heal = func(ctx context.Context) error {
 		_, _, err := successor.ProducerID(ctx)
 		return err
@@ -37,7 +37,8 @@ func TestSuccessorAbortsKilledProducersTransactionImmediately(t *testing.T) {
 	// Expectation: the consumer resumes within 5 s. It sees the successor's record, but not that of the dead producer.
 	env.Recovers("the read_committed consumer reads past the dead transaction", 5*time.Second, committed.hasRead("before", "after"))
 	env.Within("the successor commits", 10*time.Second, testenv.NoRetry(commits(successor, "successor's")))
-	env.Within("its record shows, the dead producer's does not", 10*time.Second, committed.hasRead("before", "after", "successor's"))
+	env.Named("its-record-shows-the-dead-producer-s-does-not").
+		Within("only the successor's record becomes visible", 10*time.Second, committed.hasRead("before", "after", "successor's"))
 }
 
 var killedSuccessor = testenv.Case{

@@ -14,11 +14,11 @@ import (
 // consumers until its timeout, because the producer could still commit it, and the coordinator must abort it then.
 func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, killedTimeout)
+	env := testenv.Incident(t, "", kgo.NewClient, killedTimeout)
 
 	// Setup: a read_committed consumer reads one partition.
 	f := newFixture(t, env, testenv.KafkaSpec{})
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
 	f.healthyPlain(committed)
 
 	// Fault: a producer dies in a transaction whose timeout is 6 s.
@@ -36,8 +36,9 @@ func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T)
 	stillOpen := time.Until(began.Add(timeout)) - 200*time.Millisecond
 	require.Positive(t, stillOpen, "the transaction was over before it was looked at")
 	env.Holds("the transaction stays open until its timeout", stillOpen, committed.onlyRead("before"))
-	env.Recovers("the read_committed consumer reads on at the timeout", timeout+abortInterval+5*time.Second,
-		committed.hasRead("before", "after"))
+	env.Named("the-read-committed-consumer-reads-on-at-the-timeout").
+		Recovers("the read_committed consumer resumes at the timeout", timeout+abortInterval+5*time.Second,
+			committed.hasRead("before", "after"))
 	env.Note("freed %v after the transaction began", time.Since(began).Round(time.Millisecond))
 }
 

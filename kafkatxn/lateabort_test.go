@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -15,7 +17,7 @@ func TestLateBatchOfAbortedTransactionBlocksNoConsumer(t *testing.T) {
 	t.Parallel()
 	for _, version := range testenv.KafkaVersions("4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.Incident(t, kip890, underTest, lateAbort)
+			env := testenv.Incident(t, kip890, kgo.NewClient, lateAbort)
 
 			// Setup: a transactional producer and a read_committed consumer use one partition.
 			l := newLate(t, env, version)
@@ -24,7 +26,8 @@ func TestLateBatchOfAbortedTransactionBlocksNoConsumer(t *testing.T) {
 			l.aborted(l.dropAndAbort)
 
 			// Expectation: the consumer reads the next plain record, and no transaction is open.
-			env.Recovers("the read_committed consumer reads on", 20*time.Second, l.committed.hasRead("before", "after"))
+			env.Named("the-read-committed-consumer-reads-on").
+				Recovers(readsPastLateBatch, 20*time.Second, l.committed.hasRead("before", "after"))
 			env.Within("nothing is open", 5*time.Second, l.stable)
 		})
 	}
@@ -37,7 +40,7 @@ var lateAbort = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Broker: "3.5.1", Evidence: "the batch is stored; the last stable offset stays at 3, and the end offset is 5",
-			Fails: "the read_committed consumer reads on", Symptom: testenv.Stall,
+			Fails: readsPastLateBatch, Symptom: testenv.Stall,
 		},
 	},
 	KnownGood: []testenv.Combination{{Broker: "3.9.2"}, {Broker: "4.4.0"}},

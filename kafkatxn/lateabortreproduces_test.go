@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,7 +14,7 @@ import (
 // read_committed consumers until an operator writes an abort marker (KIP-664).
 func TestLateBatchBlocksConsumerUntilAbortMarkerReproduces(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, kip890, underTest, lateAbortReproduces)
+	env := testenv.Incident(t, kip890, kgo.NewClient, lateAbortReproduces)
 
 	// Setup: a transactional producer and a read_committed consumer use one partition.
 	l := newLate(t, env, "3.5.1")
@@ -30,7 +32,8 @@ func TestLateBatchBlocksConsumerUntilAbortMarkerReproduces(t *testing.T) {
 		Heal:  l.abortMarkers,
 	})
 	marked.Heal()
-	env.Recovers("the read_committed consumer moves on after the abort marker", 10*time.Second, l.committed.hasRead("before", "after"))
+	env.Named("the-read-committed-consumer-moves-on-after-the-abort-marker").
+		Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, l.committed.hasRead("before", "after"))
 	env.Within("nothing is open", 5*time.Second, l.stable)
 }
 

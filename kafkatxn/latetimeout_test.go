@@ -2,9 +2,10 @@ package kafkatxn
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -16,7 +17,7 @@ func TestLateBatchOfTimedOutTransactionIsFenced(t *testing.T) {
 	t.Parallel()
 	for _, version := range testenv.KafkaVersions("3.5.1", "4.4.0") {
 		t.Run(version, func(t *testing.T) {
-			env := testenv.Incident(t, kip890, underTest, lateTimeout)
+			env := testenv.Incident(t, kip890, kgo.NewClient, lateTimeout)
 
 			// Setup: a transactional producer and a read_committed consumer use one partition.
 			l := newLate(t, env, version)
@@ -26,15 +27,14 @@ func TestLateBatchOfTimedOutTransactionIsFenced(t *testing.T) {
 
 			// Expectation: the producer is fenced, the consumer reads the next plain record, and no transaction is
 			// open.
-			env.Within("the client learns that it is fenced", 10*time.Second, func(ctx context.Context) error {
-				select {
-				case err := <-l.outcome:
-					return testenv.NoRetry(func(context.Context) error { return fenced(err) })(ctx)
-				default:
-					return errors.New("the late record has no outcome yet")
+			env.Within("the client learns that it is fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+				if err := l.outcome.Returns(ctx); err != nil {
+					return err
 				}
-			})
-			env.Recovers("the read_committed consumer reads on", 20*time.Second, l.committed.hasRead("before", "after"))
+				return fenced(l.outcome.Err())
+			}))
+			env.Named("the-read-committed-consumer-reads-on").
+				Recovers(readsPastLateBatch, 20*time.Second, l.committed.hasRead("before", "after"))
 			env.Within("nothing is open", 5*time.Second, l.stable)
 		})
 	}

@@ -45,9 +45,9 @@ func (f *fixture) pipeline() *pipeline {
 	f.createTopic(p.output, 3)
 	p.feeding.Store(true)
 	// These two clients are not under test, and have short timeouts for a broker that hangs.
-	feeder := f.client("feeder", kgo.DefaultProduceTopic(p.input),
+	feeder := f.orders.NewClient("feeder", kgo.DefaultProduceTopic(p.input),
 		kgo.ProduceRequestTimeout(3*time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
-	checker := f.client("checker", kgo.ConsumeTopics(p.output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	checker := f.orders.NewClient("checker", kgo.ConsumeTopics(p.output), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(time.Second), kgo.RequestTimeoutOverhead(2*time.Second))
 	f.env.Go(func(ctx context.Context) { p.feed(ctx, feeder) })
 	f.env.Go(p.transform)
@@ -100,7 +100,7 @@ func (p *pipeline) transform(ctx context.Context) {
 }
 
 func (p *pipeline) session(ctx context.Context) error {
-	s, err := kgo.NewGroupTransactSession(p.options("session",
+	s, err := kgo.NewGroupTransactSession(p.orders.Options("session",
 		kgo.TransactionalID(p.id(pipelineID)), kgo.TransactionTimeout(30*time.Second),
 		kgo.ConsumerGroup(p.id(pipelineID)), kgo.ConsumeTopics(p.input),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
@@ -117,7 +117,7 @@ func (p *pipeline) session(ctx context.Context) error {
 		kgo.RetryBackoffFn(shortBackoff),
 	)...)
 	if err != nil {
-		return fmt.Errorf("make a session: %w", err)
+		return fmt.Errorf("create a session: %w", err)
 	}
 	defer s.Client().CloseAllowingRebalance()
 	for ctx.Err() == nil {
@@ -155,7 +155,7 @@ func (p *pipeline) check(f kgo.Fetches) {
 	f.EachRecord(func(r *kgo.Record) {
 		n, err := strconv.Atoi(string(r.Value))
 		if err != nil {
-			err = fmt.Errorf("read what came out of the pipeline: %w", err)
+			err = fmt.Errorf("read the pipeline's output: %w", err)
 			p.failed.Store(&err)
 			return
 		}
@@ -170,7 +170,7 @@ func (p *pipeline) reaches(want int) testenv.Probe {
 			return testenv.Permanent(*err)
 		}
 		if got := p.out.Distinct(); got < want {
-			return fmt.Errorf("%d of %d records have come out, %d were fed", got, want, p.fed.Totals().Sent)
+			return fmt.Errorf("the output has %d of %d records, and the input has %d", got, want, p.fed.Totals().Sent)
 		}
 		return nil
 	}

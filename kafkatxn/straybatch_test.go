@@ -40,20 +40,20 @@ func (f *fixture) newStrayBatch(version int16) *strayBatch {
 		v.SetMaxKeyVersion(kmsg.Produce.Int16(), version)
 		options = append(options, kgo.MaxVersions(v))
 	}
-	return &strayBatch{fixture: f, raw: f.client("raw", options...)}
+	return &strayBatch{fixture: f, raw: f.orders.NewClient("raw", options...)}
 }
 
 // produce sends the batch. rejection is the error in the broker's response, and err means that there was no response.
 func (stray *strayBatch) produce(ctx context.Context, value string) (rejection, err error) {
-	topics, err := stray.admin.ListTopics(ctx, stray.orders)
+	topics, err := stray.admin.ListTopics(ctx, stray.orders.Name)
 	if err != nil {
 		return nil, fmt.Errorf("list the topic: %w", err)
 	}
-	topic := topics[stray.orders]
+	topic := topics[stray.orders.Name]
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Records = batch(stray.producer.ProducerID, stray.producer.ProducerEpoch, value)
 	t := kmsg.NewProduceRequestTopic()
-	t.Topic = stray.orders
+	t.Topic = stray.orders.Name
 	// Produce v13 needs the topic ID. The case also has to compile with a service's kmsg from before that version.
 	if id := reflect.ValueOf(&t).Elem().FieldByName("TopicID"); id.IsValid() {
 		id.Set(reflect.ValueOf([16]byte(topic.ID)))
@@ -68,7 +68,7 @@ func (stray *strayBatch) produce(ctx context.Context, value string) (rejection, 
 	}
 	of := response.(*kmsg.ProduceResponse)
 	if len(of.Topics) != 1 || len(of.Topics[0].Partitions) != 1 {
-		return nil, errors.New("produce outside of a transaction: the answer names no partition")
+		return nil, errors.New("produce outside of a transaction: the response names no partition")
 	}
 	code := of.Topics[0].Partitions[0].ErrorCode
 	if code == transactionAbortable {
@@ -81,7 +81,7 @@ func (stray *strayBatch) produce(ctx context.Context, value string) (rejection, 
 // transaction of this producer, and the coordinator has none.
 func (stray *strayBatch) hangs(ctx context.Context) error {
 	if stray.rejection != nil {
-		return testenv.Permanent(fmt.Errorf("the broker refused the batch: %w", stray.rejection))
+		return testenv.Permanent(fmt.Errorf("the broker rejected the batch: %w", stray.rejection))
 	}
 	if err := stray.frozen(ctx); err != nil {
 		return err

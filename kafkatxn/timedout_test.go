@@ -16,13 +16,13 @@ import (
 // franz-go client, so a new client with the same transactional ID has to take over. The report is about librdkafka.
 func TestCommitOfTimedOutTransactionFailsAndNewClientCommits(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/confluentinc/librdkafka/issues/3297", underTest, timedOut)
+	env := testenv.Incident(t, "https://github.com/confluentinc/librdkafka/issues/3297", kgo.NewClient, timedOut)
 
 	// Setup: a producer with a transaction timeout of 3 s has committed once.
 	f := newFixture(t, env, testenv.KafkaSpec{})
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
 	const id = "slow"
-	slow := f.client("client", f.transactional(id, transactionTimeout)...)
+	slow := f.orders.NewClient("client", f.transactional(id, transactionTimeout)...)
 	f.healthy("the client commits", testenv.NoRetry(commits(slow, "before")), committed)
 
 	// Fault: the producer leaves a transaction open until the coordinator has aborted it.
@@ -51,10 +51,11 @@ func TestCommitOfTimedOutTransactionFailsAndNewClientCommits(t *testing.T) {
 		return ctx.Err()
 	})
 	f.recordsReuse(slow)
-	rebuilt := f.client("rebuilt", f.transactional(id, transactionTimeout)...)
+	rebuilt := f.orders.NewClient("rebuilt", f.transactional(id, transactionTimeout)...)
 	// The clock began with the fault, and the waits above may take 20 s.
 	env.Recovers("a rebuilt client commits the next transaction", 40*time.Second, commits(rebuilt, "next"))
-	env.Within("the next shows and nothing of the timed out one", 10*time.Second, committed.hasRead("before", "next"))
+	env.Named("the-next-shows-and-nothing-of-the-timed-out-one").
+		Within("only the next transaction becomes visible", 10*time.Second, committed.hasRead("before", "next"))
 }
 
 var timedOut = testenv.Case{

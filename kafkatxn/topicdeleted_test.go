@@ -16,14 +16,14 @@ import (
 // for the deleted topic, because the open transaction would block the read_committed consumers of the other topic.
 func TestTransactionCommitsAlthoughOneOfItsTopicsWasDeleted(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, topicDeleted)
+	env := testenv.Incident(t, "", kgo.NewClient, topicDeleted)
 
 	// Setup: a transactional producer has committed once, and a read_committed consumer reads one of two topics.
 	f := newFixture(t, env, testenv.KafkaSpec{})
 	doomed := env.UniqueName("doomed") // deleted during a transaction
 	f.createTopic(doomed, 1)
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
-	client := f.client("client", f.transactional("deleted", 30*time.Second)...)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
+	client := f.orders.NewClient("client", f.transactional("deleted", 30*time.Second)...)
 
 	f.healthy("the client commits", testenv.NoRetry(commits(client, "before")), committed)
 
@@ -56,9 +56,10 @@ func TestTransactionCommitsAlthoughOneOfItsTopicsWasDeleted(t *testing.T) {
 	env.Recovers("the transaction is committed", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return client.EndTransaction(ctx, kgo.TryCommit)
 	}))
-	env.Within("the other topic's record shows", 10*time.Second, committed.hasRead("before", "beside"))
+	env.Named("the-other-topic-s-record-shows").
+		Within("the other topic's record is visible", 10*time.Second, committed.hasRead("before", "beside"))
 	env.Within("the client commits the next transaction", 15*time.Second, commits(client, "next"))
-	env.Within("it shows, once", 10*time.Second, committed.hasRead("before", "beside", "next"))
+	env.Named("it-shows-once").Within("its record is visible once", 10*time.Second, committed.hasRead("before", "beside", "next"))
 }
 
 var topicDeleted = testenv.Case{

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,7 +19,7 @@ import (
 // Nothing is lost or duplicated, and a new client with the same transactional ID works.
 func TestSameClientCommitsAgainAfterAnUnconfirmedCommit(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, commitIssue, underTest, unconfirmedCommit)
+	env := testenv.Incident(t, commitIssue, kgo.NewClient, unconfirmedCommit)
 
 	// Setup: a producer has an open transaction with three records.
 	c := newCommitting(t, env, testenv.KafkaSpec{})
@@ -27,12 +29,13 @@ func TestSameClientCommitsAgainAfterAnUnconfirmedCommit(t *testing.T) {
 	// 15 s.
 	killed := env.Inject(c.kafka.Kill().Then(c.begins))
 	began := time.Now()
-	env.Within("the commit returns with an error, or goes on asking", commitBound, func(ctx context.Context) error {
-		if time.Since(began) < givesUpWithin && c.returned(ctx) != nil {
-			return errors.New("it may still return")
-		}
-		return c.notDone(ctx)
-	})
+	env.Named("the-commit-returns-with-an-error-or-goes-on-asking").
+		Within("the commit returns an error, or keeps retrying", commitBound, func(ctx context.Context) error {
+			if time.Since(began) < givesUpWithin && c.returned(ctx) != nil {
+				return errors.New("it may still return")
+			}
+			return c.notDone(ctx)
+		})
 	killed.Heal()
 
 	// Expectation: after an abort if the commit has failed, the same client commits the next transaction.
@@ -41,13 +44,15 @@ func TestSameClientCommitsAgainAfterAnUnconfirmedCommit(t *testing.T) {
 	if c.outcome.Load().err == nil {
 		shows = append(shows, inTransaction...)
 	} else {
-		env.Within("what was not committed is aborted", commitBound, testenv.NoRetry(func(ctx context.Context) error {
-			return aborts(ctx, c.client)
-		}))
+		env.Named("what-was-not-committed-is-aborted").
+			Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
+				return aborts(ctx, c.client)
+			}))
 	}
 	// Recovers would be wrong here, because its clock began before the waits above.
 	env.Within(commitsNext, env.ByProfile(10*time.Second, commitBound), commits(c.client, "next"))
-	env.Within("the next shows, and before it what was reported", 15*time.Second, c.committed.hasRead(append(shows, "next")...))
+	env.Named("the-next-shows-and-before-it-what-was-reported").
+		Within("the visible records match the results of both commits", 15*time.Second, c.committed.hasRead(append(shows, "next")...))
 }
 
 var unconfirmedCommit = testenv.Case{
@@ -71,8 +76,8 @@ var unconfirmedCommit = testenv.Case{
 
 const (
 	commitsNext    = "the same client commits the next transaction"
-	fencedByItself = "not recovered in 30 s: the abort reloads the producer ID with its old epoch, " +
-		"which the coordinator's own abort has raised: PRODUCER_FENCED, final for this client; a rebuilt client commits"
+	fencedByItself = "the next transaction fails with PRODUCER_FENCED: the abort reloads the producer ID with its old epoch, " +
+		"which the coordinator's own abort has incremented; a rebuilt client commits"
 )
 
 // givesUpWithin is how long a commit is given to end with an error while the broker is down. From v1.22.4 on, the

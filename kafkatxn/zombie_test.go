@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/internal/franzkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -18,14 +19,14 @@ import (
 // nothing of that transaction.
 func TestZombieIsFencedAndItsRecordsAreNeverVisible(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, zombieFenced)
+	env := testenv.Incident(t, "", kgo.NewClient, zombieFenced)
 
 	// Setup: two producers have the same transactional ID, and the first has committed once.
 	f := newFixture(t, env, testenv.KafkaSpec{})
-	committed := f.reader("read_committed", kgo.ReadCommitted(), f.orders)
-	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted(), f.orders)
-	zombie := f.client("zombie", f.transactional("worker", time.Minute)...)
-	successor := f.client("successor", f.transactional("worker", time.Minute)...)
+	committed := f.reader("read_committed", kgo.ReadCommitted())
+	uncommitted := f.reader("read_uncommitted", kgo.ReadUncommitted())
+	zombie := f.orders.NewClient("zombie", f.transactional("worker", time.Minute)...)
+	successor := f.orders.NewClient("successor", f.transactional("worker", time.Minute)...)
 
 	f.healthy("the first producer commits", testenv.NoRetry(commits(zombie, "before")), committed)
 
@@ -50,10 +51,11 @@ func TestZombieIsFencedAndItsRecordsAreNeverVisible(t *testing.T) {
 
 	// Expectation: the zombie's next record and its commit are rejected. Only the successor's transaction becomes
 	// visible.
-	env.Within("the zombie's next record is refused as fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-		return fenced(zombie.ProduceSync(ctx, record("zombie's second")).FirstErr())
-	}))
-	env.Within("its commit is refused", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+	env.Named("the-zombie-s-next-record-is-refused-as-fenced").
+		Within("the zombie's next record is rejected as fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+			return fenced(franzkit.Sends(zombie, "zombie's second")(ctx))
+		}))
+	env.Named("its-commit-is-refused").Within("its commit is rejected", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		err := zombie.EndTransaction(ctx, kgo.TryCommit)
 		env.Note("the zombie's commit: %v", err)
 		if err == nil {
@@ -62,9 +64,11 @@ func TestZombieIsFencedAndItsRecordsAreNeverVisible(t *testing.T) {
 		return ctx.Err()
 	}))
 	env.Recovers("the successor commits", 10*time.Second, commits(successor, "successor's"))
-	env.Within("only the successor's record shows", 10*time.Second, committed.hasRead("before", "successor's"))
-	env.Within("the zombie's first was in the log, its second never", 10*time.Second,
-		uncommitted.hasRead("before", "zombie's", "successor's"))
+	env.Named("only-the-successor-s-record-shows").
+		Within("only the successor's record is visible", 10*time.Second, committed.hasRead("before", "successor's"))
+	env.Named("the-zombie-s-first-was-in-the-log-its-second-never").
+		Within("the log has the zombie's first record, but not its second", 10*time.Second,
+			uncommitted.hasRead("before", "zombie's", "successor's"))
 }
 
 var zombieFenced = testenv.Case{
@@ -80,7 +84,7 @@ func fenced(err error) error {
 		return nil
 	}
 	if err == nil {
-		return errors.New("the zombie's record was taken")
+		return errors.New("the record was acknowledged")
 	}
-	return fmt.Errorf("not a fence: %w", err)
+	return fmt.Errorf("the error does not mean that the producer is fenced: %w", err)
 }
