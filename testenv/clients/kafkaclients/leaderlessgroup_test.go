@@ -114,9 +114,9 @@ var leaderlessGroup = testenv.Case{
 const (
 	readsOtherPartition = "the consumer reads the other partition"
 	readsBothPartitions = "the same consumer reads both partitions"
-	abandonsPartition   = "nothing of the partition that had no leader for 45 s: " +
-		"the group looks for its leader once in ten minutes"
-	consumeFails = "Consume returns LEADER_NOT_AVAILABLE again and again, and nothing is read for 30 s"
+	abandonsPartition   = "the partition that had no leader is not read within 45 s: " +
+		"the group looks for its leader only every ten minutes"
+	consumeFails = "Consume keeps returning LEADER_NOT_AVAILABLE, and nothing is read for 30 s"
 )
 
 // readPartitions counts the records read from each partition.
