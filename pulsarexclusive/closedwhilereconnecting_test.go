@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -26,50 +24,22 @@ func TestExclusiveAccessIsFreeAfterCloseWhileReconnecting(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/milvus-io/milvus/issues/53492", pulsar.NewClient, closedWhileReconnecting)
 
 	// Setup: a producer holds a topic exclusively.
-	broker := env.StartPulsar(testenv.PulsarSpec{})
-	connect := func(name string) (pulsar.Client, error) {
-		logger := logrus.New()
-		logger.SetOutput(env.Log(name))
-		return pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
-	}
-	exclusive := pulsar.ProducerOptions{
-		Topic: env.UniqueName("orders"), SendTimeout: 3 * time.Second, ProducerAccessMode: pulsar.ProducerAccessModeExclusive,
-	}
-	sends := func(p pulsar.Producer) testenv.Probe {
-		return func(ctx context.Context) error {
-			_, err := p.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("order")})
-			return err
-		}
-	}
-	client, err := connect("client")
-	require.NoError(t, err)
-	env.CloseAtEnd("the holder's client", client.Close)
-	holder, err := client.CreateProducer(exclusive)
-	require.NoError(t, err)
-	anotherSends := func(ctx context.Context) error {
-		another, err := connect("another")
-		if err != nil {
-			return err
-		}
-		defer another.Close()
-		producer, err := another.CreateProducer(exclusive)
-		if err != nil {
-			return err
-		}
-		defer producer.Close()
-		return sends(producer)(ctx)
-	}
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	exclusive := pulsar.ProducerOptions{SendTimeout: 3 * time.Second, ProducerAccessMode: pulsar.ProducerAccessModeExclusive}
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	holder := orders.NewProducer(client, exclusive)
+	anotherSends := orders.FreshProducerSends("another", pulsar.ClientOptions{}, exclusive)
 	env.WitnessAfterClose("another client gets exclusive access once the holder's connections are closed", anotherSends)
 
-	env.Within("the holder sends before the fault", 10*time.Second, sends(holder))
+	env.Within("the holder sends before the fault", 10*time.Second, pulsarkit.Sends(holder))
 
 	// Fault: with 1 s of latency, the connections are reset, and the producer is closed while it reconnects.
-	slow := env.Inject(broker.Latency(time.Second))
+	slow := env.Inject(orders.Broker.Latency(time.Second))
 	// The holder connects twice, to look up the topic and to register. The close has to come before the
 	// second connection is ready: its handshake takes two seconds here.
 	opened := func() int { return env.Log("client").Count("TCP connection established") }
 	before := opened()
-	reset := broker.ResetConnections()
+	reset := orders.Broker.ResetConnections()
 	reset.Bites = func(context.Context) error {
 		if n := opened() - before; n < 2 {
 			return fmt.Errorf("the holder has opened %d of 2 new connections", n)
@@ -83,10 +53,11 @@ func TestExclusiveAccessIsFreeAfterCloseWhileReconnecting(t *testing.T) {
 	})
 	slow.Heal()
 	// This request uses the same connection as the reconnect, and follows it.
-	env.Within("the holder's client makes a producer for another topic", 10*time.Second, func(context.Context) error {
-		_, err := client.CreateProducer(pulsar.ProducerOptions{Topic: env.UniqueName("invoices")})
-		return err
-	})
+	env.Named("the-holder-s-client-makes-a-producer-for-another-topic").
+		Within("the holder's client creates a producer for another topic", 10*time.Second, func(context.Context) error {
+			_, err := client.CreateProducer(pulsar.ProducerOptions{Topic: env.UniqueName("invoices")})
+			return err
+		})
 
 	// Expectation: another client gets exclusive access within 10 s, although the holder's client is still open.
 	env.Recovers(getsAccess, 10*time.Second, testenv.InARow(3, anotherSends))
@@ -111,6 +82,6 @@ var closedWhileReconnecting = testenv.Case{
 
 const (
 	getsAccess = "another client gets exclusive access"
-	fenced     = "another client is refused with ProducerFenced for 10 s, " +
+	fenced     = "another client is rejected with ProducerFenced for 10 s, " +
 		"and gets access once the connections of the closed producer's client are closed"
 )

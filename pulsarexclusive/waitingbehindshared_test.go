@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/background"
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,33 +21,25 @@ func TestWaitingProducerIsAdmittedWhenTheLastSharedOneCloses(t *testing.T) {
 	env := testenv.Incident(t, waitingBehindSharedIssue, pulsar.NewClient, waitingBehindShared)
 
 	// Setup: a topic has a shared producer, and a second producer waits for exclusive access.
-	broker := env.StartPulsar(testenv.PulsarSpec{})
-	topic := env.UniqueName("orders")
-	logger := logrus.New()
-	logger.SetOutput(env.Log("client"))
-	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
-	shared, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
-	require.NoError(t, err)
-	sent := make(chan error, 1)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	shared := orders.NewProducer(client, pulsar.ProducerOptions{})
+	send := background.NewCall()
 	// CreateProducer takes no context, and may block until the client is closed, so env.Go must not wait for it.
 	go func() {
 		waiting, err := client.CreateProducer(pulsar.ProducerOptions{
-			Topic: topic, ProducerAccessMode: pulsar.ProducerAccessModeWaitForExclusive,
+			Topic: orders.Name, ProducerAccessMode: pulsar.ProducerAccessModeWaitForExclusive,
 		})
 		if err == nil {
-			_, err = waiting.Send(context.Background(), &pulsar.ProducerMessage{Payload: []byte("order")})
+			err = pulsarkit.Send(context.Background(), waiting, "order")
 		}
-		sent <- err
+		send.Finish(err)
 	}()
 	var stats struct {
 		Publishers        []struct{}
 		WaitingPublishers int
 	}
-	readStats := func(ctx context.Context) error {
-		return broker.Admin(ctx, http.MethodGet, "/admin/v2/persistent/public/default/"+topic+"/stats", nil, &stats)
-	}
+	readStats := func(ctx context.Context) error { return orders.Admin(ctx, http.MethodGet, "stats", nil, &stats) }
 	env.Within("the broker queues the second producer", 10*time.Second, func(ctx context.Context) error {
 		if err := readStats(ctx); err != nil || stats.WaitingPublishers == 1 {
 			return err
@@ -61,15 +52,13 @@ func TestWaitingProducerIsAdmittedWhenTheLastSharedOneCloses(t *testing.T) {
 
 	// Expectation: the waiting producer is admitted and sends within 10 s.
 	env.Named("producer/admitted").Within("the waiting producer is admitted and sends", 10*time.Second, func(ctx context.Context) error {
-		select {
-		case err := <-sent:
-			return testenv.Permanent(err)
-		default:
-			if err := readStats(ctx); err != nil {
-				return err
-			}
-			return fmt.Errorf("the topic has %d connected and %d waiting producers", len(stats.Publishers), stats.WaitingPublishers)
+		if hasReturned := send.IsPending(ctx) != nil; hasReturned {
+			return send.Succeeds(ctx)
 		}
+		if err := readStats(ctx); err != nil {
+			return err
+		}
+		return fmt.Errorf("the topic has %d connected and %d waiting producers", len(stats.Publishers), stats.WaitingPublishers)
 	})
 }
 
