@@ -3,16 +3,14 @@ package pulsarproducer
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -24,26 +22,15 @@ func TestChunkedMessageIsDeliveredWithDeduplication(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/20948", pulsar.NewClient, chunksDeduplicated)
 
 	// Setup: a topic has deduplication, and drops a small message that is sent twice.
-	broker := env.StartPulsar(testenv.PulsarSpec{})
-	namespace, err := broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
-	require.NoError(t, err)
-	require.NoError(t, broker.Admin(env.Context(), http.MethodPost, "/admin/v2/namespaces/"+namespace+"/deduplication", true, nil))
-	topic := namespace + "/orders"
+	orders := pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, orders.SetPolicy(env.Context(), "deduplication", true))
 	// The consumer has its own client, because the producer closes its connection if the broker rejects a chunk.
-	connect := func(name string) pulsar.Client {
-		logger := logrus.New()
-		logger.SetOutput(env.Log(name))
-		client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)})
-		require.NoError(t, err)
-		env.CloseAtEnd(name, client.Close)
-		return client
-	}
-	consumer, err := connect("consumer").Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
-	require.NoError(t, err)
-	producer, err := connect("producer").CreateProducer(pulsar.ProducerOptions{
-		Topic: topic, DisableBatching: true, EnableChunking: true, ChunkMaxMessageSize: chunkSize,
+	consuming := orders.NewClient("consumer", pulsar.ClientOptions{})
+	consumer := orders.NewConsumer(consuming, pulsar.ConsumerOptions{SubscriptionName: "billing"})
+	producing := orders.NewClient("producer", pulsar.ClientOptions{})
+	producer := orders.NewProducer(producing, pulsar.ProducerOptions{
+		DisableBatching: true, EnableChunking: true, ChunkMaxMessageSize: chunkSize,
 	})
-	require.NoError(t, err)
 	send := func(sequenceID int64, value string) {
 		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{SequenceID: &sequenceID, Payload: []byte(value)})
 		require.NoError(t, err)
@@ -75,7 +62,7 @@ func TestChunkedMessageIsDeliveredWithDeduplication(t *testing.T) {
 
 	// Expectation: the consumer's next message is the chunked one.
 	if env.Named("topic/no-loss").Within("the consumer gets the chunked message", 10*time.Second, getsNext(large, "last", testenv.Loss)) {
-		stats, err := broker.TopicStats(env.Context(), topic)
+		stats, err := orders.Stats(env.Context())
 		require.NoError(t, err)
 		require.GreaterOrEqual(t, stats.Subscriptions["billing"].MsgBacklog, int64(3+chunks), "the message must be stored in chunks")
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,24 +16,28 @@ import (
 // broker is back, regardless of SendTimeout, and the callbacks of SendAsync are not called. In a service that sends
 // while it handles requests, every request hangs.
 func TestSendsEndWithinTheirTimeoutWhileBrokerIsDown(t *testing.T) {
-	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/515", underTest, sendTimeout)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/515", pulsar.NewClient, sendTimeout)
 
 	// Setup: a producer has a SendTimeout of 3 s.
-	o := orders{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	producer, err := o.newProducer("client")
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	producer := orders.NewProducer(orders.NewClient("client", clientOptions), producerOptions)
 
-	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
+	env.Within("the producer sends before the fault", 10*time.Second, pulsarkit.Sends(producer))
 
 	// Fault: the broker is killed.
-	killed := env.Inject(o.broker.Kill())
+	killed := env.Inject(orders.Broker.Kill())
 
 	// Expectation: each of three sends fails within twice that timeout, and the same producer sends once the broker is
 	// back.
 	env.WitnessUnderFault("a fresh producer gives up in time", func(context.Context) error {
-		if _, err := o.newProducer("witness"); err == nil {
-			return errors.New("it was made")
+		fresh, err := pulsarkit.Connect(env, orders.Broker, "witness", clientOptions)
+		if err != nil {
+			return err
+		}
+		options := producerOptions
+		options.Topic = orders.Name
+		if _, err := fresh.CreateProducer(options); err == nil {
+			return errors.New("a producer was created although the broker is down")
 		}
 		return nil
 	})
@@ -46,8 +50,8 @@ func TestSendsEndWithinTheirTimeoutWhileBrokerIsDown(t *testing.T) {
 		return nil
 	})
 	killed.Heal()
-	env.Witness("a fresh producer sends", o.freshProducerSends)
-	env.Recovers("the same producer sends again", 30*time.Second, sends(producer))
+	env.Witness("a fresh producer sends", orders.FreshProducerSends("witness", clientOptions, producerOptions))
+	env.Recovers("the same producer sends again", 30*time.Second, pulsarkit.Sends(producer))
 }
 
 var sendTimeout = testenv.Case{
@@ -70,11 +74,11 @@ const (
 // failsInTime sends with a context that never ends, like a service that relies on SendTimeout.
 func failsInTime(producer pulsar.Producer) error {
 	outcome := make(chan error, 1)
-	go func() { outcome <- sends(producer)(context.Background()) }()
+	go func() { outcome <- pulsarkit.Sends(producer)(context.Background()) }()
 	select {
 	case err := <-outcome:
 		if err == nil {
-			return errors.New("a message was acknowledged although the broker is gone")
+			return errors.New("a message was acknowledged although the broker is down")
 		}
 		return nil
 	case <-time.After(2 * timeout):
