@@ -4,6 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,23 +14,25 @@ import (
 // it cannot verify. It must resume without a restart once the CA is in its trust file, which pulsar-client-go reads for
 // each new connection.
 func TestProducerResumesOnceItsTrustFileHasTheNewCA(t *testing.T) {
+	env := testenv.Incident(t, "", pulsar.NewClient, replaced)
+
 	// Setup: a producer is connected with TLS and a token.
-	s := newScene(t, replaced, time.Hour)
+	f := newFixture(t, env, time.Hour)
 
 	// Fault: the CA is replaced, and the connections are reset.
-	s.env.Inject(s.broker.ReplaceAuthority().Lasting())
-	s.env.Inject(s.broker.ResetConnections())
+	env.Inject(f.Broker.ReplaceAuthority().Lasting())
+	env.Inject(f.Broker.ResetConnections())
 
 	// Expectation: no send succeeds until the trust file is updated. The same producer then sends within 30 s.
-	s.env.Holds("no send succeeds while the authority is unknown", 3*time.Second, s.fails)
-	s.trust(t)
-	s.env.Recovers("the same producer sends again", 30*time.Second, testenv.InARow(5, s.sends))
+	env.Named("no-send-succeeds-while-the-authority-is-unknown").
+		Holds("no send succeeds while the CA is unknown", 3*time.Second, pulsarkit.SendFails(f.sends))
+	f.trust(t)
+	env.Recovers("the same producer sends again", 30*time.Second, testenv.InARow(5, f.sends))
 }
 
 var replaced = testenv.Case{
 	Name:   "pulsarsecurity/another-authority",
 	Claim:  "after the broker switches to a certificate from another CA, the same producer sends again once that CA is in its trust file",
-	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{
 		{Client: "v0.18.0"},

@@ -9,13 +9,17 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(tier.Cases(m, secondTier...)) }
 
-// secondTier lists the tests that plain go test skips.
+// secondTier lists the tests that plain go test skips, because they have no known bug.
 var secondTier = []func(*testing.T){
+	// These need the broker to themselves, so each adds its whole time to the package's.
 	TestProducerTrustsRenewedCertificate,
 	TestProducerResumesOnceItsTrustFileHasTheNewCA,
-	TestProducerReconnectsThroughAProxyAfterItsFirstTokenExpired,
 	TestProducerSendsWithNextTokenAfterExpiry,
+
+	// These restart the broker.
 	TestProducerSendsWithTokenOfNewKey,
 	TestProducerBacksOffAndResumesAfterRejectedAuthentication,
-	TestCreateProducerReturnsAuthenticationError,
+
+	// This needs a dedicated broker with a proxy.
+	TestProducerReconnectsThroughAProxyAfterItsFirstTokenExpired,
 }

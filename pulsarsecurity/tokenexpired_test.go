@@ -6,34 +6,37 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 // When the token of an open connection expires, the broker asks the client for a new one. The client must get it from
 // its token supplier, so that the producer keeps sending.
 func TestProducerSendsWithNextTokenAfterExpiry(t *testing.T) {
+	env := testenv.Incident(t, "", pulsar.NewClient, expired)
+
 	// Setup: a producer's supplier returns tokens that are valid for 3 s.
 	const valid = 3 * time.Second
-	s := newScene(t, expired, valid)
-	before := s.supplied.Load()
+	f := newFixture(t, env, valid)
+	before := f.supplied.Load()
 
 	// Fault: the current token expires.
-	s.env.Inject(s.broker.ExpireToken(s.broker.Token(valid)))
+	env.Inject(f.Broker.ExpireToken(f.Broker.Token(valid)))
 
 	// Expectation: the client asks its supplier, and the same producer keeps sending while three more tokens expire.
-	s.env.Recovers("the same producer sends with another token", 10*time.Second, func(ctx context.Context) error {
-		if s.supplied.Load() == before {
-			return errors.New("its supplier was not asked for one")
+	env.Recovers("the same producer sends with another token", 10*time.Second, func(ctx context.Context) error {
+		if f.supplied.Load() == before {
+			return errors.New("the client has not asked its supplier for a new token")
 		}
-		return s.sends(ctx)
+		return f.sends(ctx)
 	})
-	s.env.Holds("it sends on while further ones expire", 3*valid, s.sends)
+	env.Named("it-sends-on-while-further-ones-expire").Holds("the producer keeps sending while more tokens expire", 3*valid, f.sends)
 }
 
 var expired = testenv.Case{
 	Name:   "pulsarsecurity/token-expired",
 	Claim:  "a producer whose token has expired resumes with the next token from its supplier",
-	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{
 		{Client: "v0.18.0"},

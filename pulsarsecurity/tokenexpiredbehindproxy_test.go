@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,34 +16,30 @@ import (
 // new token from its supplier.
 func TestProducerReconnectsThroughAProxyAfterItsFirstTokenExpired(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/757", underTest, expiredBehindProxy)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/757", pulsar.NewClient, expiredBehindProxy)
 
 	// Setup: a producer sends through a proxy, with tokens that are valid for 8 s.
-	s := &scene{
-		env: env, topic: "orders", valid: 8 * time.Second,
-		broker: env.StartPulsar(testenv.PulsarSpec{Proxy: true, ProxyVersion: "3.0.0", Security: testenv.PulsarSecurity{Tokens: true}}),
-	}
-	client, err := s.connect("client", s.supply)
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
-	env.Witness("a fresh producer sends", s.freshSends)
+	broker := env.StartPulsar(testenv.PulsarSpec{Proxy: true, ProxyVersion: "3.0.0", Security: testenv.PulsarSecurity{Tokens: true}})
+	f := &fixture{Topic: pulsarkit.NewTopic(t, env, broker), valid: 8 * time.Second}
+	client := f.NewClient("client", f.clientOptions(f.supply))
+	env.Witness("a fresh producer sends", f.freshProducerSends)
 	env.Within("the producer is created", 20*time.Second, func(context.Context) (err error) {
 		var p pulsar.Producer
-		if p, err = client.CreateProducer(s.options()); err == nil {
-			s.producer = p
+		if p, err = client.CreateProducer(f.producerOptions()); err == nil {
+			f.producer = p
 		}
 		return err
 	})
-	env.Within("the producer sends before the fault", 10*time.Second, s.sends)
+	env.Within("the producer sends before the fault", 10*time.Second, f.sends)
 
 	// Fault: the first token expires, and the broker restarts.
-	env.Inject(s.broker.ExpireToken(s.broker.Token(s.valid)))
-	env.Inject(s.broker.Node(1).Restart())
+	env.Inject(broker.ExpireToken(broker.Token(f.valid)))
+	env.Inject(broker.Node(1).Restart())
 
 	// Expectation: the same producer sends again, and also after the proxy was killed and restarted.
-	env.Recovers("the same producer sends again", 75*time.Second, s.sends)
-	env.Inject(s.broker.Proxy().Kill()).Heal()
-	env.Recovers("the same producer sends through the new proxy", 75*time.Second, s.sends)
+	env.Recovers("the same producer sends again", 75*time.Second, f.sends)
+	env.Inject(broker.Proxy().Kill()).Heal()
+	env.Recovers("the same producer sends through the new proxy", 75*time.Second, f.sends)
 }
 
 var expiredBehindProxy = testenv.Case{
