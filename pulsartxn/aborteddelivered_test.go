@@ -9,6 +9,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,14 +22,11 @@ func TestMessageOfAnAbortedTransactionIsNotDelivered(t *testing.T) {
 
 	// Setup: a consumer gets a producer's messages. Pulsar 3.0.2 delivers the message to a waiting consumer even if its
 	// metadata has the ID.
-	broker := env.StartPulsar(testenv.PulsarSpec{Version: "4.2.4", Config: withTransactions.Config})
-	topic := env.UniqueName("orders")
-	client := connect(t, env, broker)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{Version: "4.2.4", Config: withTransactions.Config}))
+	client := orders.NewClient("client", transactional)
+	consumer := orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing"})
 	// With batching, the last message would run into the bug of plainaftercommit_test.go.
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true})
-	require.NoError(t, err)
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	send := func(value string, txn pulsar.Transaction) {
 		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(value), Transaction: txn})
 		require.NoError(t, err)

@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,20 +20,15 @@ func TestClientCommitsTransactionsAfterItsBrokerWasKilled(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1227", pulsar.NewClient, brokerKilled)
 
 	// Setup: a client commits a transaction with one message.
-	broker := env.StartPulsar(withTransactions)
-	topic := env.UniqueName("orders")
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(withTransactions))
+	options := pulsar.ClientOptions{EnableTransaction: true, OperationTimeout: 3 * time.Second}
 	// connect creates a client, and returns the probe "it commits a transaction".
 	connect := func(name string) (testenv.Probe, error) {
-		logger := logrus.New()
-		logger.SetOutput(env.Log(name))
-		client, err := pulsar.NewClient(pulsar.ClientOptions{
-			URL: broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger), EnableTransaction: true, OperationTimeout: 3 * time.Second,
-		})
+		client, err := pulsarkit.Connect(env, orders.Broker, name, options)
 		if err != nil {
 			return nil, err
 		}
-		env.CloseAtEnd(name, client.Close)
-		producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, SendTimeout: 3 * time.Second})
+		producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: orders.Name, SendTimeout: 3 * time.Second})
 		if err != nil {
 			return nil, err
 		}
@@ -62,7 +56,7 @@ func TestClientCommitsTransactionsAfterItsBrokerWasKilled(t *testing.T) {
 	env.Within("the client commits a transaction before the fault", 10*time.Second, commits)
 
 	// Fault: the broker is killed and restarted.
-	killed := env.Inject(broker.Kill())
+	killed := env.Inject(orders.Broker.Kill())
 	killed.Heal()
 
 	// Expectation: the same client commits a transaction within 30 s.

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -20,13 +21,10 @@ func TestMessageAfterATransactionIsDelivered(t *testing.T) {
 	env := testenv.Incident(t, plainAfterCommitIssue, pulsar.NewClient, plainAfterCommit)
 
 	// Setup: a producer with batching has committed a transaction, and a consumer has received its message.
-	broker := env.StartPulsar(withTransactions)
-	topic := env.UniqueName("orders")
-	client := connect(t, env, broker)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing"})
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic})
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(withTransactions))
+	client := orders.NewClient("client", transactional)
+	consumer := orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing"})
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{})
 	receives := func(ctx context.Context) error {
 		_, err := consumer.Receive(ctx)
 		return err
@@ -43,8 +41,7 @@ func TestMessageAfterATransactionIsDelivered(t *testing.T) {
 	env.Within("the consumer gets the committed message", 10*time.Second, receives)
 
 	// Trigger: the same producer sends a message without a transaction.
-	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("plain")})
-	require.NoError(t, err)
+	require.NoError(t, pulsarkit.Send(env.Context(), producer, "plain"))
 
 	// Expectation: the consumer gets that message within 10 s.
 	env.Named("consumer/complete").Within("the consumer gets the next message", 10*time.Second, receives)
@@ -84,7 +81,7 @@ func deliversBothUnbatched(ctx context.Context, client pulsar.Client, topic stri
 	if _, err := consumer.Receive(ctx); err != nil {
 		return err
 	}
-	if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("plain")}); err != nil {
+	if err := pulsarkit.Send(ctx, producer, "plain"); err != nil {
 		return err
 	}
 	_, err = consumer.Receive(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,17 +22,14 @@ func TestReaderReachesTheEndOfATopicWithTransactions(t *testing.T) {
 	env := testenv.Incident(t, readerAtEndIssue, pulsar.NewClient, readerAtEnd)
 
 	// Setup: a reader reaches the end of a topic with one plain message.
-	broker := env.StartPulsar(withTransactions)
-	topic := env.UniqueName("orders")
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(withTransactions))
 	// A reader alone does not keep the broker from deleting messages.
-	require.NoError(t, broker.CreateSubscription(env.Context(), topic, "retention"))
-	client := connect(t, env, broker)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: topic, DisableBatching: true})
-	require.NoError(t, err)
+	require.NoError(t, orders.Broker.CreateSubscription(env.Context(), orders.Name, "retention"))
+	client := orders.NewClient("client", transactional)
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 
-	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("plain")})
-	require.NoError(t, err)
-	env.Within("a reader reaches the end of a topic without transactions", 30*time.Second, readsToEnd(client, topic, "plain"))
+	require.NoError(t, pulsarkit.Send(env.Context(), producer, "plain"))
+	env.Within("a reader reaches the end of a topic without transactions", 30*time.Second, readsToEnd(client, orders.Name, "plain"))
 
 	// Trigger: a transaction is committed, so the topic ends with its marker.
 	txn, err := client.NewTransaction(time.Minute)
@@ -42,7 +40,7 @@ func TestReaderReachesTheEndOfATopicWithTransactions(t *testing.T) {
 
 	// Expectation: a new reader gets both messages, and then HasNext is false.
 	env.Named("reader/ends").Within("a reader gets both messages and reaches the end", 10*time.Second,
-		readsToEnd(client, topic, "plain", "committed"))
+		readsToEnd(client, orders.Name, "plain", "committed"))
 }
 
 var readerAtEnd = testenv.Case{
