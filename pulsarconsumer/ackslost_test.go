@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -15,14 +17,14 @@ import (
 // v0.12.1 does not. Once the duplicates equal the size of its queue, Receive blocks forever without an error.
 func TestConsumerResumesAfterKilledBrokerLostItsAcknowledgements(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1180", underTest, acksLost)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1180", pulsar.NewClient, acksLost)
 
 	// Setup: a consumer with a queue of 100 messages acknowledges cumulatively.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	billing, err := s.subscribe("client", "billing")
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	billing, err := subscribe(orders, "client", "billing")
 	require.NoError(t, err)
 	env.Witness("a fresh consumer gets a message", func(ctx context.Context) error {
-		fresh, err := s.subscribe("witness", env.UniqueName("witness"))
+		fresh, err := subscribe(orders, "witness", env.UniqueName("witness"))
 		if err != nil {
 			return err
 		}
@@ -33,10 +35,10 @@ func TestConsumerResumesAfterKilledBrokerLostItsAcknowledgements(t *testing.T) {
 
 	// Fault: the acknowledgements of 100 messages are dropped, and the broker is killed and restarted. The broker will
 	// redeliver the messages whose ACKs were dropped, and they use up all of the consumer's permits.
-	unheard := env.Inject(s.broker.Drop(testenv.PulsarFromClients("ACK")).Then(billing.gets(permits)))
-	killed := env.Inject(s.broker.Kill())
+	dropped := env.Inject(orders.Broker.Drop(testenv.PulsarFromClients("ACK")).Then(billing.gets(permits)))
+	killed := env.Inject(orders.Broker.Kill())
 	killed.Heal()
-	unheard.Heal()
+	dropped.Heal()
 
 	// Expectation: the same consumer gets a new message within 30 s.
 	env.Recovers(getsNextMessage, 30*time.Second, billing.gets(1))
@@ -56,5 +58,5 @@ var acksLost = testenv.Case{
 
 const (
 	getsNextMessage  = "the same consumer gets the next message"
-	runsOutOfPermits = "no message for 30 s; a fresh consumer gets one at once"
+	runsOutOfPermits = "no message arrives within 30 s; a fresh consumer gets one"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -26,14 +26,11 @@ func TestConsumerGetsItsBacklogAfterAnalyzeBacklog(t *testing.T) {
 	broker := env.StartPulsar(testenv.PulsarSpec{})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
 	orders.Append(backlog)
-	s := subscriptions{env, broker, orders.Name}
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{
-		Topic: orders.Name, SubscriptionName: orders.Group,
-		SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest, ReceiverQueueSize: 10,
+	topic := pulsarkit.TopicNamed(t, env, broker, orders.Name)
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	consumer := topic.NewConsumer(client, pulsar.ConsumerOptions{
+		SubscriptionName: orders.Group, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest, ReceiverQueueSize: 10,
 	})
-	require.NoError(t, err)
 	env.Within("the consumer handles its first message", 10*time.Second, func(ctx context.Context) error {
 		return handleNext(ctx, consumer, orders)
 	})
@@ -44,7 +41,7 @@ func TestConsumerGetsItsBacklogAfterAnalyzeBacklog(t *testing.T) {
 	env.Inject(testenv.Fault{
 		Name: "the backlog is analyzed",
 		Apply: func(ctx context.Context) error {
-			return broker.Admin(ctx, http.MethodPost, s.adminPath("subscription/"+orders.Group+"/analyzeBacklog"), nil, &analysis)
+			return topic.Admin(ctx, http.MethodPost, "subscription/"+orders.Group+"/analyzeBacklog", nil, &analysis)
 		},
 		Bites: func(ctx context.Context) error {
 			if analysis.Entries < backlog-1 {

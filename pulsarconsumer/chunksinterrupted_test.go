@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -23,21 +24,20 @@ func TestConsumerGetsChunkedMessageAfterReconnectBetweenChunks(t *testing.T) {
 		chunks = 10
 		early  = 4 // chunks that arrive before the connection is lost
 	)
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1446", underTest, chunksInterrupted)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1446", pulsar.NewClient, chunksInterrupted)
 
 	// Setup: a consumer is connected, and a producer splits its messages into ten chunks.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	billing, err := s.subscribe("client", "billing")
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	billing, err := subscribe(orders, "client", "billing")
 	require.NoError(t, err)
-	inChunks := pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true, EnableChunking: true, ChunkMaxMessageSize: chunk}
-	producer, err := billing.client.CreateProducer(inChunks)
-	require.NoError(t, err)
+	inChunks := pulsar.ProducerOptions{Topic: orders.Name, DisableBatching: true, EnableChunking: true, ChunkMaxMessageSize: chunk}
+	producer := orders.NewProducer(billing.client, inChunks)
 	large := func() string {
 		order := env.UniqueName("order")
 		return order + strings.Repeat(".", chunk*chunks-len(order))
 	}
 	env.Witness("a fresh consumer gets a message in chunks", func(ctx context.Context) error {
-		fresh, err := s.subscribe("witness", env.UniqueName("witness"))
+		fresh, err := subscribe(orders, "witness", env.UniqueName("witness"))
 		if err != nil {
 			return err
 		}
@@ -46,39 +46,39 @@ func TestConsumerGetsChunkedMessageAfterReconnectBetweenChunks(t *testing.T) {
 			return err
 		}
 		order := large()
-		if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(order)}); err != nil {
+		if err := pulsarkit.Send(ctx, producer, order); err != nil {
 			return err
 		}
-		return fresh.receives(order)(ctx)
+		return fresh.HasRead(order)(ctx)
 	})
 
 	env.Within("the consumer gets a message before the fault", 10*time.Second, billing.gets(1))
-	before, err := s.broker.TopicStats(env.Context(), s.topic)
+	before, err := orders.Stats(env.Context())
 	require.NoError(t, err)
 	order := large()
 
 	// Fault: the producer's fifth chunk is held, and the connections are reset once the broker has delivered the first
 	// four.
-	held := env.Inject(s.broker.Hold(testenv.PulsarFromClients("SEND").Only(early + 1)).Then(func(context.Context) error {
+	held := env.Inject(orders.Broker.Hold(testenv.PulsarFromClients("SEND").Only(early + 1)).Then(func(context.Context) error {
 		producer.SendAsync(env.Context(), &pulsar.ProducerMessage{Payload: []byte(order)},
 			func(pulsar.MessageID, *pulsar.ProducerMessage, error) {})
 		return nil
 	}))
 	env.Within("the first chunks are on their way to the consumer", 10*time.Second, func(ctx context.Context) error {
-		now, err := s.broker.TopicStats(ctx, s.topic)
+		now, err := orders.Stats(ctx)
 		if err != nil {
 			return err
 		}
 		if n := now.Subscriptions["billing"].MsgOutCounter - before.Subscriptions["billing"].MsgOutCounter; n < early {
-			return fmt.Errorf("%d of %d are", n, early)
+			return fmt.Errorf("the broker has delivered %d of %d chunks", n, early)
 		}
 		return nil
 	})
-	env.Inject(s.broker.ResetConnections())
+	env.Inject(orders.Broker.ResetConnections())
 	held.Heal()
 
 	// Expectation: the same consumer gets the whole message within 30 s.
-	env.Recovers(getsWholeMessage, 30*time.Second, billing.receives(order))
+	env.Recovers(getsWholeMessage, 30*time.Second, billing.HasRead(order))
 }
 
 var chunksInterrupted = testenv.Case{
@@ -94,5 +94,5 @@ var chunksInterrupted = testenv.Case{
 
 const (
 	getsWholeMessage = "the same consumer gets the whole message"
-	discardsChunks   = "the message does not come for 30 s: the client discards its chunks when they come again"
+	discardsChunks   = "the message does not arrive within 30 s: the client discards its chunks when they are redelivered"
 )

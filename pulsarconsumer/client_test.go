@@ -9,16 +9,13 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
-
-var underTest = testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
@@ -28,53 +25,28 @@ func TestMain(m *testing.M) {
 // permits is the size of a consumer's queue, and so the number of messages that the broker may send after a reconnect.
 const permits = 100
 
-// subscriptions creates subscriptions to one topic.
-type subscriptions struct {
-	env    *testenv.Env
-	broker *testenv.Pulsar
-	topic  string
-}
-
-// subscription is a consumer with a dedicated client.
-type subscription struct {
-	subscriptions
-	client   pulsar.Client
-	received chan string
-}
-
-// options returns the options of a client that logs under this name.
-func (s subscriptions) options(client string) pulsar.ClientOptions {
-	logger := logrus.New()
-	logger.SetOutput(s.env.Log(client))
-	return pulsar.ClientOptions{URL: s.broker.ServiceURL(), Logger: log.NewLoggerWithLogrus(logger)}
-}
-
-// connect returns a client that is closed when the test ends.
-func (s subscriptions) connect(client string) (pulsar.Client, error) {
-	c, err := pulsar.NewClient(s.options(client))
-	if err != nil {
-		return nil, err
-	}
-	s.env.CloseAtEnd(client, c.Close)
-	return c, nil
-}
-
-// adminPath returns the path of one of the topic's resources in the admin API.
-func (s subscriptions) adminPath(resource string) string {
-	return "/admin/v2/persistent/public/default/" + s.topic + "/" + resource
-}
-
 // compact compacts the topic, and returns when the broker has finished.
-func (s subscriptions) compact(t *testing.T) {
+func compact(t *testing.T, topic *pulsarkit.Topic) {
 	t.Helper()
-	require.NoError(t, s.broker.Admin(s.env.Context(), http.MethodPut, s.adminPath("compaction"), nil, nil))
-	s.env.Within("the topic is compacted", 30*time.Second, func(ctx context.Context) error {
+	require.NoError(t, topic.Admin(topic.Env.Context(), http.MethodPut, "compaction", nil, nil))
+	topic.Env.Within("the topic is compacted", 30*time.Second, func(ctx context.Context) error {
 		var run struct{ Status, LastError string }
-		if err := s.broker.Admin(ctx, http.MethodGet, s.adminPath("compaction"), nil, &run); err != nil || run.Status == "SUCCESS" {
+		if err := topic.Admin(ctx, http.MethodGet, "compaction", nil, &run); err != nil || run.Status == "SUCCESS" {
 			return err
 		}
 		return fmt.Errorf("the compaction has the status %s, and the error %q", run.Status, run.LastError)
 	})
+}
+
+// hasBacklog returns the probe "the subscription has exactly this many unacknowledged messages".
+func hasBacklog(topic *pulsarkit.Topic, subscription string, want int64) testenv.Probe {
+	return func(ctx context.Context) error {
+		stats, err := topic.Stats(ctx)
+		if got := stats.Subscriptions[subscription].MsgBacklog; err == nil && got != want {
+			return fmt.Errorf("the backlog has %d messages, not %d", got, want)
+		}
+		return err
+	}
 }
 
 // handleNext receives a message, passes it to the numbered topic, and acknowledges it.
@@ -97,64 +69,50 @@ func handleAll(ctx context.Context, consumer pulsar.Consumer, orders *numbered.T
 	}
 }
 
-// subscribe starts a consumer that acknowledges each message cumulatively.
-func (s subscriptions) subscribe(client, name string) (*subscription, error) {
-	c, err := s.connect(client)
-	if err != nil {
-		return nil, err
-	}
-	consumer, err := c.Subscribe(pulsar.ConsumerOptions{Topic: s.topic, SubscriptionName: name, ReceiverQueueSize: permits})
-	if err != nil {
-		return nil, err
-	}
-	all := &subscription{s, c, make(chan string, 10*permits)}
-	s.env.Go(func(ctx context.Context) {
-		for {
-			m, err := consumer.Receive(ctx)
-			if err != nil {
-				return
-			}
-			_ = consumer.AckCumulative(m)
-			all.received <- string(m.Payload())
-		}
-	})
-	return all, nil
+// subscriber is a consumer with a dedicated client, which also sends the messages that the consumer has to get.
+type subscriber struct {
+	*pulsarkit.Consumer
+	topic  *pulsarkit.Topic
+	client pulsar.Client
 }
 
-// gets sends n messages, and waits until the last one is received.
-func (s *subscription) gets(n int) testenv.Probe {
+// subscribe starts a consumer that acknowledges each message cumulatively.
+func subscribe(topic *pulsarkit.Topic, logName, subscription string) (*subscriber, error) {
+	client, err := pulsarkit.Connect(topic.Env, topic.Broker, logName, pulsar.ClientOptions{})
+	if err != nil {
+		return nil, err
+	}
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic.Name, SubscriptionName: subscription, ReceiverQueueSize: permits})
+	if err != nil {
+		return nil, err
+	}
+	return &subscriber{pulsarkit.Consume(topic.Env, consumer, consumer.AckCumulative), topic, client}, nil
+}
+
+// gets returns a probe that sends n messages without batching, and waits until the last one is received.
+func (s *subscriber) gets(n int) testenv.Probe {
+	return s.getsFrom(pulsar.ProducerOptions{DisableBatching: true}, n)
+}
+
+// getsFrom is like gets for a producer with these options.
+func (s *subscriber) getsFrom(options pulsar.ProducerOptions, n int) testenv.Probe {
+	options.Topic = s.topic.Name
+	options.SendTimeout = 3 * time.Second
 	return func(ctx context.Context) error {
-		producer, err := s.client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, SendTimeout: 3 * time.Second, DisableBatching: true})
+		producer, err := s.client.CreateProducer(options)
 		if err != nil {
 			return err
 		}
 		defer producer.Close()
 		var last string
 		for range n {
-			last = s.env.UniqueName("order")
-			if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(last)}); err != nil {
+			last = s.topic.Env.UniqueName("order")
+			if err := pulsarkit.Send(ctx, producer, last); err != nil {
 				return err
 			}
 		}
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 		defer cancel()
-		return s.receives(last)(ctx)
-	}
-}
-
-// receives returns the probe "a message with this payload is received".
-func (s *subscription) receives(payload string) testenv.Probe {
-	return func(ctx context.Context) error {
-		began := time.Now()
-		for {
-			select {
-			case got := <-s.received:
-				if got == payload {
-					return nil
-				}
-			case <-ctx.Done():
-				return fmt.Errorf("%.20s was sent, and not received within %v", payload, time.Since(began).Round(time.Second))
-			}
-		}
+		return s.HasRead(last)(ctx)
 	}
 }

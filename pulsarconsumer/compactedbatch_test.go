@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,12 +22,10 @@ func TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/20980", pulsar.NewClient, compactedBatch)
 
 	// Setup: the topic's first batch sets the keys tea and milk, and deletes milk. A second batch sets salt.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("prices")}
-	require.NoError(t, s.broker.CreateSubscription(env.Context(), s.topic, "retention"))
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, BatchingMaxPublishDelay: time.Hour})
-	require.NoError(t, err)
+	topic := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, topic.Broker.CreateSubscription(env.Context(), topic.Name, "retention"))
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	producer := topic.NewProducer(client, pulsar.ProducerOptions{BatchingMaxPublishDelay: time.Hour})
 	for _, price := range [][2]string{{"tea", "3"}, {"milk", "1"}, {"milk", ""}} {
 		producer.SendAsync(env.Context(), &pulsar.ProducerMessage{Key: price[0], Payload: []byte(price[1])},
 			func(pulsar.MessageID, *pulsar.ProducerMessage, error) {})
@@ -39,7 +38,7 @@ func TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey(t *testing.T) {
 	reads := func(want ...string) testenv.Probe {
 		return testenv.NoRetry(func(ctx context.Context) error {
 			reader, err := client.CreateReader(pulsar.ReaderOptions{
-				Topic: s.topic, StartMessageID: pulsar.EarliestMessageID(), ReadCompacted: true,
+				Topic: topic.Name, StartMessageID: pulsar.EarliestMessageID(), ReadCompacted: true,
 			})
 			if err != nil {
 				return err
@@ -68,7 +67,7 @@ func TestCompactionKeepsTheKeysOfABatchThatDeletesAnotherKey(t *testing.T) {
 	env.Within("a reader gets every value before the compaction", 10*time.Second, reads("tea=3", "milk=1", "salt=2"))
 
 	// Trigger: the topic is compacted.
-	s.compact(t)
+	compact(t, topic)
 
 	// Expectation: a reader of the compacted topic gets tea and salt.
 	env.Named("topic/latest-values").Within("a reader gets the keys that were not deleted", 10*time.Second, reads("tea=3", "salt=2"))

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -26,17 +26,15 @@ func TestCompactedTopicRepeatsNothingForAConsumerThatHasCaughtUp(t *testing.T) {
 	broker := env.StartPulsar(testenv.PulsarSpec{})
 	// No key is used twice, so the compaction removes no message.
 	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: 1000})
-	s := subscriptions{env, broker, orders.Name}
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReadCompacted: true})
-	require.NoError(t, err)
+	topic := pulsarkit.TopicNamed(t, env, broker, orders.Name)
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	consumer := topic.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: orders.Group, ReadCompacted: true})
 	orders.Append(50)
 	env.Within("the consumer handles all messages", 10*time.Second, testenv.InARow(50, func(ctx context.Context) error {
 		return handleNext(ctx, consumer, orders)
 	}))
 	env.Go(func(ctx context.Context) { handleAll(ctx, consumer, orders) })
-	s.compact(t)
+	compact(t, topic)
 
 	// Fault: the topic is unloaded, so the consumer reconnects.
 	env.Inject(broker.Unload(orders.Name))
@@ -55,8 +53,8 @@ var compactedCaughtUp = testenv.Case{
 		Open:     "https://github.com/apache/pulsar/issues/21074",
 		Evidence: "after the reconnect, the broker delivers the compacted ledger from its start, whatever the subscription's position",
 	}, {
-		Broker: "4.2.4", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: "no public report was found",
-		Evidence: "the broker moves the subscription to the start of a new ledger, and then takes it for one that has read nothing",
+		Broker: "4.2.4", Check: "consumer/no-rewind", Symptom: testenv.Duplicates, Open: pulsarkit.NotReported,
+		Evidence: "the broker moves the subscription to the start of a new ledger, and then mistakes it for one that has read nothing",
 	}},
 	KnownGood: []testenv.Combination{{Broker: "3.0.7"}},
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -23,12 +24,10 @@ func TestCompactedTopicKeepsItsKeysWhenMessagesExpire(t *testing.T) {
 	env := testenv.Incident(t, compactedExpiredIssue, pulsar.NewClient, compactedExpired)
 
 	// Setup: a topic of prices has two messages that are compacted, and two later ones that are not.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("prices")}
-	require.NoError(t, s.broker.CreateSubscription(env.Context(), s.topic, "idle"))
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	topic := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, topic.Broker.CreateSubscription(env.Context(), topic.Name, "idle"))
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	producer := topic.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	prices := map[string]string{}
 	sets := func(key, price string) testenv.Probe {
 		return func(ctx context.Context) error {
@@ -39,40 +38,31 @@ func TestCompactedTopicKeepsItsKeysWhenMessagesExpire(t *testing.T) {
 	}
 	readsUpTo := func(lastKey string) testenv.Probe {
 		return func(ctx context.Context) error {
-			got, err := readCompacted(ctx, client, s.topic, lastKey)
+			got, err := readCompacted(ctx, client, topic.Name, lastKey)
 			if err != nil || maps.Equal(got, prices) {
 				return err
 			}
 			return testenv.WithSymptom(testenv.Loss, fmt.Errorf("a reader gets %v, not %v", got, prices))
 		}
 	}
-	hasBacklog := func(want int64) testenv.Probe {
-		return func(ctx context.Context) error {
-			stats, err := s.broker.TopicStats(ctx, s.topic)
-			if got := stats.Subscriptions["idle"].MsgBacklog; err == nil && got != want {
-				return fmt.Errorf("the backlog has %d messages, not %d", got, want)
-			}
-			return err
-		}
-	}
 	require.NoError(t, sets("tea", "3")(env.Context()))
 	require.NoError(t, sets("milk", "1")(env.Context()))
-	s.compact(t)
+	compact(t, topic)
 	require.NoError(t, sets("milk", "2")(env.Context()))
 	require.NoError(t, sets("salt", "1")(env.Context()))
 	env.Within("a reader gets the latest values before the fault", 10*time.Second, readsUpTo("salt"))
-	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(4))
+	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(topic, "idle", 4))
 
 	// Fault: the four messages expire in all subscriptions, and the topic is unloaded. A namespace's TTL has the same
 	// effect, but the broker applies it at most once a minute.
 	env.Inject(testenv.Fault{
 		Name: "the messages older than a second expire",
 		Apply: func(ctx context.Context) error {
-			return s.broker.Admin(ctx, http.MethodPost, s.adminPath("all_subscription/expireMessages/1"), nil, nil)
+			return topic.Admin(ctx, http.MethodPost, "all_subscription/expireMessages/1", nil, nil)
 		},
-		Bites: hasBacklog(0),
+		Bites: hasBacklog(topic, "idle", 0),
 	})
-	env.Inject(s.broker.Unload(s.topic))
+	env.Inject(topic.Broker.Unload(topic.Name))
 
 	// Expectation: after one more key is set, a reader gets the latest value of all four keys.
 	env.Recovers("the same producer sends again", 30*time.Second, sets("rice", "4"))

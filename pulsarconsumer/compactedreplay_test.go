@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -23,16 +23,14 @@ func TestCompactedTopicRepeatsNoAcknowledgedMessageAfterAnUnload(t *testing.T) {
 	broker := env.StartPulsar(testenv.PulsarSpec{})
 	// No key is used twice, so the compaction removes no message.
 	orders := numbered.NewTopic(env, broker, numbered.Spec{Keys: 1000})
-	s := subscriptions{env, broker, orders.Name}
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReadCompacted: true})
-	require.NoError(t, err)
+	topic := pulsarkit.TopicNamed(t, env, broker, orders.Name)
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	consumer := topic.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: orders.Group, ReadCompacted: true})
 	orders.Append(100)
 	env.Within("the consumer handles half of the messages", 10*time.Second, testenv.InARow(50, func(ctx context.Context) error {
 		return handleNext(ctx, consumer, orders)
 	}))
-	s.compact(t)
+	compact(t, topic)
 
 	// Fault: the topic is unloaded, so the consumer reconnects.
 	env.Inject(broker.Unload(orders.Name))

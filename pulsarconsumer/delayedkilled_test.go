@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -33,12 +34,11 @@ func TestDelayedMessagesArriveWhenDueAfterTheBrokerWasKilled(t *testing.T) {
 	// A killed broker forgets its latest acknowledgements.
 	orders := numbered.NewTopic(env, broker, numbered.Spec{Repeats: true})
 	reminders := env.UniqueName("reminders")
-	client, err := subscriptions{env: env, broker: broker}.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{
+	topic := pulsarkit.TopicNamed(t, env, broker, orders.Name)
+	client := topic.NewClient("client", pulsar.ClientOptions{})
+	consumer := topic.NewConsumer(client, pulsar.ConsumerOptions{
 		Topics: []string{orders.Name, reminders}, SubscriptionName: orders.Group, Type: pulsar.Shared,
 	})
-	require.NoError(t, err)
 	var early atomic.Pointer[error]
 	env.Go(func(ctx context.Context) {
 		for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
@@ -64,11 +64,9 @@ func TestDelayedMessagesArriveWhenDueAfterTheBrokerWasKilled(t *testing.T) {
 	}
 
 	// The reminder must not arrive, so it cannot be part of the numbered topic.
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: reminders})
-	require.NoError(t, err)
+	producer := topic.NewProducer(client, pulsar.ProducerOptions{Topic: reminders})
 	require.NoError(t, schedule(producer, []byte(reminder), time.Now().Add(time.Hour)))
-	producer, err = client.CreateProducer(pulsar.ProducerOptions{Topic: orders.Name})
-	require.NoError(t, err)
+	producer = topic.NewProducer(client, pulsar.ProducerOptions{})
 	due := time.Now()
 	for range messages {
 		due = due.Add(time.Second)

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -20,22 +21,16 @@ func TestExclusiveConsumerReplacesOneWhoseConnectionIsDead(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/21183", pulsar.NewClient, halfOpen)
 
 	// Setup: a consumer holds an exclusive subscription.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	exclusive := pulsar.ConsumerOptions{Topic: s.topic, SubscriptionName: "billing", Type: pulsar.Exclusive}
-	old, err := s.connect("old")
-	require.NoError(t, err)
-	_, err = old.Subscribe(exclusive)
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	exclusive := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: "billing", Type: pulsar.Exclusive}
+	orders.NewConsumer(orders.NewClient("old", pulsar.ClientOptions{}), exclusive)
 
 	// Fault: its connection goes silent, and a second client starts.
-	env.Inject(s.broker.SilenceConnections())
+	env.Inject(orders.Broker.SilenceConnections())
 	// The replacement is another client, because pulsar-client-go closes a consumer whose reconnect gets ConsumerBusy.
-	replacement, err := s.connect("replacement")
-	require.NoError(t, err)
-	producer, err := replacement.CreateProducer(pulsar.ProducerOptions{Topic: s.topic})
-	require.NoError(t, err)
-	_, err = producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte("order")})
-	require.NoError(t, err)
+	replacement := orders.NewClient("replacement", pulsar.ClientOptions{})
+	producer := orders.NewProducer(replacement, pulsar.ProducerOptions{})
+	require.NoError(t, pulsarkit.Send(env.Context(), producer, "order"))
 
 	// Expectation: the second client subscribes and gets a message within 15 s.
 	env.Named("consumer/takes-over").Recovers("the replacement subscribes and gets the message", 15*time.Second,

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,16 +23,11 @@ func TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover(t *testing.T
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/pull/24736", pulsar.NewClient, keySharedHandover)
 
 	// Setup: one consumer holds an unacknowledged message for each of 50 keys.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	client, err := s.connect("client")
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
 	// The broker derives a consumer's keys from its name, so a consumer that joins again gets the same keys.
 	join := func(name string) pulsar.Consumer {
-		consumer, err := client.Subscribe(pulsar.ConsumerOptions{
-			Topic: s.topic, SubscriptionName: "billing", Type: pulsar.KeyShared, Name: name,
-		})
-		require.NoError(t, err)
-		return consumer
+		return orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing", Type: pulsar.KeyShared, Name: name})
 	}
 	getsAllKeys := func(consumer pulsar.Consumer) testenv.Probe {
 		return testenv.NoRetry(func(ctx context.Context) error {
@@ -46,8 +42,7 @@ func TestKeySharedConsumerGetsAllKeysAfterItsRestartDuringAHandover(t *testing.T
 		})
 	}
 	old := join("old")
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	for key := range keys {
 		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Key: strconv.Itoa(key), Payload: []byte("order")})
 		require.NoError(t, err)

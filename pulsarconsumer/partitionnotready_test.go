@@ -9,6 +9,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,18 +18,17 @@ import (
 // Receive returns no error, but the messages of the existing partitions no longer arrive.
 func TestConsumerKeepsItsPartitionsWhenANewOneIsNotReady(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, partitionNotReadyIssue, underTest, partitionNotReady)
+	env := testenv.Incident(t, partitionNotReadyIssue, pulsar.NewClient, partitionNotReady)
 
 	// Setup: a consumer reads a topic with one partition, and looks for new partitions every second.
-	broker, topic := env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")
-	require.NoError(t, broker.CreatePartitionedTopic(env.Context(), topic, 1))
-	first := subscriptions{env, broker, topic + "-partition-0"}
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, orders.Broker.CreatePartitionedTopic(env.Context(), orders.Name, 1))
 	// This client is never closed: after the rejection, v0.18.0 panics in a goroutine of Close.
-	client, err := pulsar.NewClient(first.options("client"))
+	client, err := pulsarkit.Open(env, orders.Broker, "client", pulsar.ClientOptions{})
 	require.NoError(t, err)
-	billing, err := client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: "billing", AutoDiscoveryPeriod: time.Second})
-	require.NoError(t, err)
-	other, err := first.subscribe("witness", "witness")
+	billing := orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing", AutoDiscoveryPeriod: time.Second})
+	first := pulsarkit.TopicNamed(t, env, orders.Broker, orders.Name+"-partition-0")
+	other, err := subscribe(first, "witness", "witness")
 	require.NoError(t, err)
 	env.Witness("another consumer gets a message of the first partition", other.gets(1))
 	gets := func(ctx context.Context) error {
@@ -41,9 +41,9 @@ func TestConsumerKeepsItsPartitionsWhenANewOneIsNotReady(t *testing.T) {
 	env.Within("the consumer gets a message before the fault", 10*time.Second, gets)
 
 	// Fault: a second partition is added, and the first subscription to it is rejected with ServiceNotReady.
-	fenced := broker.FailTopic(testenv.PulsarFromClients("SUBSCRIBE").Only(1), "ServiceNotReady", topic+"-partition-1")
+	fenced := orders.Broker.FailTopic(testenv.PulsarFromClients("SUBSCRIBE").Only(1), "ServiceNotReady", orders.Name+"-partition-1")
 	rejected := env.Inject(fenced.Then(func(ctx context.Context) error {
-		return broker.Admin(ctx, http.MethodPost, "/admin/v2/persistent/public/default/"+topic+"/partitions", 2, nil)
+		return orders.Admin(ctx, http.MethodPost, "partitions", 2, nil)
 	}))
 	rejected.Last(3 * time.Second)
 	rejected.Heal()

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -31,14 +32,12 @@ func TestReaderWithAnExclusiveStartRepeatsNothingAfterAReconnect(t *testing.T) {
 // readAcrossAnUnload lets the reader catch up before the fault, because a reader with queued messages has another bug.
 func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOptions) {
 	// Setup: a reader has returned the only message of a topic.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
 	// A reader alone does not keep the broker from deleting messages.
-	require.NoError(t, s.broker.CreateSubscription(env.Context(), s.topic, "retention"))
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic})
-	require.NoError(t, err)
-	options.Topic, options.StartMessageID = s.topic, pulsar.EarliestMessageID()
+	require.NoError(t, orders.Broker.CreateSubscription(env.Context(), orders.Name, "retention"))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{})
+	options.Topic, options.StartMessageID = orders.Name, pulsar.EarliestMessageID()
 	named := options
 	named.SubscriptionName = "scan"
 	reader, err := client.CreateReader(named)
@@ -46,7 +45,7 @@ func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOpt
 	copies := map[string]int{}
 	reads := func(order string) testenv.Probe {
 		return func(ctx context.Context) error {
-			if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(order)}); err != nil {
+			if err := pulsarkit.Send(ctx, producer, order); err != nil {
 				return err
 			}
 			for copies[order] == 0 {
@@ -78,7 +77,7 @@ func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOpt
 	env.Within("the reader gets a message before the fault", 30*time.Second, testenv.NoRetry(reads("first")))
 	// The client groups acknowledgements for 100 ms, and drops a repeated message while its acknowledgement is pending.
 	env.Within("the broker has the reader's acknowledgement", 10*time.Second, func(ctx context.Context) error {
-		stats, err := s.broker.TopicStats(ctx, s.topic)
+		stats, err := orders.Stats(ctx)
 		if scan, exists := stats.Subscriptions[named.SubscriptionName]; err == nil && (!exists || scan.MsgBacklog > 0) {
 			return fmt.Errorf("the subscriptions are %+v", stats.Subscriptions)
 		}
@@ -86,7 +85,7 @@ func readAcrossAnUnload(t *testing.T, env *testenv.Env, options pulsar.ReaderOpt
 	})
 
 	// Fault: the topic is unloaded, so the reader reconnects.
-	env.Inject(s.broker.Unload(s.topic))
+	env.Inject(orders.Broker.Unload(orders.Name))
 
 	// Expectation: the same reader gets the next message, and has returned the first one only once.
 	env.Recovers("the same reader gets the next message", 30*time.Second, reads("second"))

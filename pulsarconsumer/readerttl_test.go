@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"strconv"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -24,33 +24,18 @@ func TestReaderSkipsNoRetainedMessageWhenTheTTLIsApplied(t *testing.T) {
 	env := testenv.Incident(t, readerTTLIssue, pulsar.NewClient, readerTTL)
 
 	// Setup: a reader that prefetches 10 messages has read the first of 40, which are older than a second.
-	broker := env.StartPulsar(testenv.PulsarSpec{})
-	namespace, err := broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
-	require.NoError(t, err)
-	s := subscriptions{env, broker, namespace + "/orders"}
-	require.NoError(t, broker.CreateSubscription(env.Context(), s.topic, "idle"))
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, orders.Broker.CreateSubscription(env.Context(), orders.Name, "idle"))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	send := func(n int) {
-		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(n))})
-		require.NoError(t, err)
-	}
-	hasBacklog := func(want int64) testenv.Probe {
-		return func(ctx context.Context) error {
-			stats, err := broker.TopicStats(ctx, s.topic)
-			if got := stats.Subscriptions["idle"].MsgBacklog; err == nil && got != want {
-				return fmt.Errorf("the backlog has %d messages, not %d", got, want)
-			}
-			return err
-		}
+		require.NoError(t, pulsarkit.Send(env.Context(), producer, strconv.Itoa(n)))
 	}
 	for n := 1; n <= retained; n++ {
 		send(n)
 	}
 	reader, err := client.CreateReader(pulsar.ReaderOptions{
-		Topic: s.topic, SubscriptionName: "scan", StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: 10,
+		Topic: orders.Name, SubscriptionName: "scan", StartMessageID: pulsar.EarliestMessageID(), ReceiverQueueSize: 10,
 	})
 	require.NoError(t, err)
 	next := 1
@@ -69,7 +54,7 @@ func TestReaderSkipsNoRetainedMessageWhenTheTTLIsApplied(t *testing.T) {
 		})
 	}
 	env.Within("the reader gets its first message", 10*time.Second, readsUpTo(1))
-	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(retained))
+	env.Holds("the messages stay in the backlog while they age", 2*time.Second, hasBacklog(orders, "idle", retained))
 
 	// Fault: the namespace gets a TTL of one second. The broker applies the TTL every five minutes, and also when the
 	// policy changes. The reader is slow: it reads nothing more until the broker has had a second to reach every
@@ -78,12 +63,12 @@ func TestReaderSkipsNoRetainedMessageWhenTheTTLIsApplied(t *testing.T) {
 	env.Inject(testenv.Fault{
 		Name: "the messages expire under a new TTL of one second",
 		Apply: func(ctx context.Context) error {
-			return broker.Admin(ctx, http.MethodPost, "/admin/v2/namespaces/"+namespace+"/messageTTL", 1, nil)
+			return orders.SetPolicy(ctx, "messageTTL", 1)
 		},
 		Bites: func(ctx context.Context) error {
-			stats, err := broker.TopicStats(ctx, s.topic)
+			stats, err := orders.Stats(ctx)
 			delivered = stats.Subscriptions["scan"].MsgOutCounter
-			return cmp.Or(err, hasBacklog(0)(ctx))
+			return cmp.Or(err, hasBacklog(orders, "idle", 0)(ctx))
 		},
 		Met: func(context.Context) error {
 			if delivered == 0 || delivered >= retained {

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -24,18 +25,15 @@ func TestResetToATimeRepeatsNoOlderMessage(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/pulsar/issues/20368", pulsar.NewClient, resetToTime)
 
 	// Setup: a consumer has acknowledged all of 30 messages except the first.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: s.topic, SubscriptionName: "billing", Type: pulsar.Shared})
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	consumer := orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing", Type: pulsar.Shared})
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	var published []time.Time
 	env.Within("the consumer gets all messages, and acknowledges all but the first", 20*time.Second,
 		testenv.NoRetry(func(ctx context.Context) error {
 			for n := range total {
-				if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(n))}); err != nil {
+				if err := pulsarkit.Send(ctx, producer, strconv.Itoa(n)); err != nil {
 					return err
 				}
 				m, err := consumer.Receive(ctx)
@@ -49,16 +47,7 @@ func TestResetToATimeRepeatsNoOlderMessage(t *testing.T) {
 			}
 			return nil
 		}))
-	hasBacklog := func(least, most int64) testenv.Probe {
-		return func(ctx context.Context) error {
-			stats, err := s.broker.TopicStats(ctx, s.topic)
-			if backlog := stats.Subscriptions["billing"].MsgBacklog; err == nil && (backlog < least || backlog > most) {
-				return fmt.Errorf("the backlog has %d messages", backlog)
-			}
-			return err
-		}
-	}
-	env.Within("the broker has those acknowledgements", 10*time.Second, hasBacklog(1, 1))
+	env.Within("the broker has those acknowledgements", 10*time.Second, hasBacklog(orders, "billing", 1))
 
 	// Fault: the subscription is reset to the time of the fifth message from the end. Several messages can have the
 	// same millisecond, and the reset goes to the first of them.
@@ -68,16 +57,20 @@ func TestResetToATimeRepeatsNoOlderMessage(t *testing.T) {
 	env.Inject(testenv.Fault{
 		Name: "the subscription is reset to the time of a recent message",
 		Apply: func(ctx context.Context) error {
-			path := s.adminPath(fmt.Sprintf("subscription/billing/resetcursor/%d", target.UnixMilli()))
-			return s.broker.Admin(ctx, http.MethodPost, path, nil, nil)
+			return orders.Admin(ctx, http.MethodPost, fmt.Sprintf("subscription/billing/resetcursor/%d", target.UnixMilli()), nil, nil)
 		},
-		Bites: hasBacklog(2, total),
+		Bites: func(ctx context.Context) error {
+			stats, err := orders.Stats(ctx)
+			if backlog := stats.Subscriptions["billing"].MsgBacklog; err == nil && (backlog < 2 || backlog > total) {
+				return fmt.Errorf("the backlog has %d messages", backlog)
+			}
+			return err
+		},
 	})
 
 	// Expectation: the consumer resumes with the first message of that time.
 	env.Recovers("the same producer sends", 10*time.Second, func(ctx context.Context) error {
-		_, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(total))})
-		return err
+		return pulsarkit.Send(ctx, producer, strconv.Itoa(total))
 	})
 	env.Named("consumer/reset-position").Recovers("the consumer resumes with the first message of that time", 20*time.Second,
 		testenv.NoRetry(func(ctx context.Context) error {

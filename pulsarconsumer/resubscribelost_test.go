@@ -10,6 +10,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -19,27 +20,24 @@ import (
 func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
 	t.Parallel()
 	const backlog = permits / 2
-	env := testenv.Incident(t, "", underTest, resubscribeLost)
+	env := testenv.Incident(t, "", pulsar.NewClient, resubscribeLost)
 
 	// Setup: a topic has 50 messages. Its consumer takes none during the faults, so they wait in the client's queue.
-	s := subscriptions{env, env.StartPulsar(testenv.PulsarSpec{}), env.UniqueName("orders")}
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	subscribe := func(name string) (pulsar.Consumer, error) {
+	orders := pulsarkit.NewTopic(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	newConsumer := func(name string) (pulsar.Consumer, error) {
 		return client.Subscribe(pulsar.ConsumerOptions{
-			Topic: s.topic, SubscriptionName: name, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
+			Topic: orders.Name, SubscriptionName: name, SubscriptionInitialPosition: pulsar.SubscriptionPositionEarliest,
 			MessageChannel: make(chan pulsar.ConsumerMessage, 1),
 		})
 	}
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 	for i := range backlog {
-		_, err := producer.Send(env.Context(), &pulsar.ProducerMessage{Payload: []byte(strconv.Itoa(i))})
-		require.NoError(t, err)
+		require.NoError(t, pulsarkit.Send(env.Context(), producer, strconv.Itoa(i)))
 	}
 	producer.Close()
 	env.Witness("a fresh consumer gets all messages", func(ctx context.Context) error {
-		fresh, err := subscribe(env.UniqueName("witness"))
+		fresh, err := newConsumer(env.UniqueName("witness"))
 		if err != nil {
 			return err
 		}
@@ -50,11 +48,11 @@ func TestConsumerSkipsNothingWhenItsReconnectIsInterrupted(t *testing.T) {
 
 	// Fault: each lookup is delayed by 1 s, which lets the queue fill between two reconnects. The connections are
 	// reset, and the next SUBSCRIBE is lost with its connection.
-	slow := env.Inject(s.broker.Delay(testenv.PulsarFromClients("LOOKUP"), time.Second).Then(func(context.Context) (err error) {
-		billing, err = subscribe("billing")
+	slow := env.Inject(orders.Broker.Delay(testenv.PulsarFromClients("LOOKUP"), time.Second).Then(func(context.Context) (err error) {
+		billing, err = newConsumer("billing")
 		return err
 	}))
-	env.Inject(s.broker.Lose(testenv.PulsarFromClients("SUBSCRIBE").Only(1)).Then(s.broker.ResetConnections().Apply)).Heal()
+	env.Inject(orders.Broker.Lose(testenv.PulsarFromClients("SUBSCRIBE").Only(1)).Then(orders.Broker.ResetConnections().Apply)).Heal()
 	slow.Last(6 * time.Second)
 	slow.Heal()
 
@@ -69,7 +67,7 @@ var resubscribeLost = testenv.Case{
 	Claim:      "a busy consumer that loses its connection again while it resubscribes gets all messages",
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
-		Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: "no public report was found",
+		Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/complete", Symptom: testenv.Stall, Open: pulsarkit.NotReported,
 		Evidence: "the client subscribes twice on one connection and clears its queue in between; " +
 			"the broker does not resend those messages",
 	}},

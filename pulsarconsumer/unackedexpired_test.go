@@ -12,6 +12,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -25,27 +26,17 @@ func TestConsumerIsUnblockedAlthoughItsMessagesHaveExpired(t *testing.T) {
 
 	// Setup: a consumer is blocked at its limit of 10 messages, and unblocked by acknowledging them. It then holds 8
 	// new ones.
-	broker := env.StartPulsar(testenv.PulsarSpec{})
-	namespace, err := broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
-	require.NoError(t, err)
-	policy := "/admin/v2/namespaces/" + namespace + "/maxUnackedMessagesPerConsumer"
-	require.NoError(t, broker.Admin(env.Context(), http.MethodPost, policy, limit, nil))
-	s := subscriptions{env, broker, namespace + "/orders"}
-	path := "/admin/v2/persistent/" + s.topic
-	client, err := s.connect("client")
-	require.NoError(t, err)
-	consumer, err := client.Subscribe(pulsar.ConsumerOptions{
-		Topic: s.topic, SubscriptionName: "billing", Type: pulsar.Shared, AckWithResponse: true,
-	})
-	require.NoError(t, err)
-	producer, err := client.CreateProducer(pulsar.ProducerOptions{Topic: s.topic, DisableBatching: true})
-	require.NoError(t, err)
+	orders := pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	require.NoError(t, orders.SetPolicy(env.Context(), "maxUnackedMessagesPerConsumer", limit))
+	client := orders.NewClient("client", pulsar.ClientOptions{})
+	consumer := orders.NewConsumer(client, pulsar.ConsumerOptions{SubscriptionName: "billing", Type: pulsar.Shared, AckWithResponse: true})
+	producer := orders.NewProducer(client, pulsar.ProducerOptions{DisableBatching: true})
 
 	var held []pulsar.Message
 	gets := func(n int) testenv.Probe {
 		return testenv.NoRetry(func(ctx context.Context) error {
 			for range n {
-				if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("order")}); err != nil {
+				if err := pulsarkit.Send(ctx, producer, "order"); err != nil {
 					return err
 				}
 				m, err := consumer.Receive(ctx)
@@ -63,15 +54,6 @@ func TestConsumerIsUnblockedAlthoughItsMessagesHaveExpired(t *testing.T) {
 		}
 		held = nil
 	}
-	hasBacklog := func(want int64) testenv.Probe {
-		return func(ctx context.Context) error {
-			stats, err := broker.TopicStats(ctx, s.topic)
-			if got := stats.Subscriptions["billing"].MsgBacklog; err == nil && got != want {
-				return fmt.Errorf("the backlog has %d messages, not %d", got, want)
-			}
-			return err
-		}
-	}
 	env.Within("the consumer gets as many messages as its limit", 10*time.Second, gets(limit))
 	env.Within("the broker blocks the consumer", 10*time.Second, func(ctx context.Context) error {
 		var stats struct {
@@ -79,7 +61,7 @@ func TestConsumerIsUnblockedAlthoughItsMessagesHaveExpired(t *testing.T) {
 				Consumers []struct{ BlockedConsumerOnUnackedMsgs bool }
 			}
 		}
-		err := broker.Admin(ctx, http.MethodGet, path+"/stats", nil, &stats)
+		err := orders.Admin(ctx, http.MethodGet, "stats", nil, &stats)
 		consumers := stats.Subscriptions["billing"].Consumers
 		if err != nil || len(consumers) == 1 && consumers[0].BlockedConsumerOnUnackedMsgs {
 			return err
@@ -88,19 +70,19 @@ func TestConsumerIsUnblockedAlthoughItsMessagesHaveExpired(t *testing.T) {
 	})
 	acknowledgeAll()
 	env.Within("the consumer is unblocked before the fault", 10*time.Second, gets(expiring))
-	env.Holds("its messages stay in the backlog while they age", 2*time.Second, hasBacklog(expiring))
+	env.Holds("its messages stay in the backlog while they age", 2*time.Second, hasBacklog(orders, "billing", expiring))
 
 	// Fault: those 8 messages expire.
 	var delivered int64
 	env.Inject(testenv.Fault{
 		Name: "the messages older than a second expire",
 		Apply: func(ctx context.Context) error {
-			return broker.Admin(ctx, http.MethodPost, path+"/subscription/billing/expireMessages/1", nil, nil)
+			return orders.Admin(ctx, http.MethodPost, "subscription/billing/expireMessages/1", nil, nil)
 		},
 		Bites: func(ctx context.Context) error {
-			stats, err := broker.TopicStats(ctx, s.topic)
+			stats, err := orders.Stats(ctx)
 			delivered = stats.Subscriptions["billing"].MsgOutCounter
-			return cmp.Or(err, hasBacklog(0)(ctx))
+			return cmp.Or(err, hasBacklog(orders, "billing", 0)(ctx))
 		},
 		Met: func(context.Context) error {
 			if delivered < limit+expiring {

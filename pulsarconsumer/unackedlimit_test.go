@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -18,27 +18,27 @@ import (
 // first message.
 func TestConsumerIsUnblockedByItsAcknowledgements(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, unackedLimitIssue, underTest, unackedLimit)
+	env := testenv.Incident(t, unackedLimitIssue, pulsar.NewClient, unackedLimit)
 
 	// Setup: without a limit, a consumer receives and acknowledges five messages, one by one.
-	s := subscriptions{env: env, broker: env.StartPulsar(testenv.PulsarSpec{})}
-	namespace, err := s.broker.CreateNamespace(env.Context(), env.UniqueName("shop"))
-	require.NoError(t, err)
-	client, err := s.connect("client")
-	require.NoError(t, err)
+	shop := pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(testenv.PulsarSpec{}))
+	client := shop.NewClient("client", pulsar.ClientOptions{})
 	// Each probe has a new topic and a new consumer, so it is its own witness.
-	getsAll := func(ctx context.Context) error { return getsFive(ctx, client, namespace+"/"+env.UniqueName("orders")) }
+	getsAll := func(ctx context.Context) error {
+		return getsFive(ctx, client, shop.Namespace+"/"+env.UniqueName("orders"))
+	}
 	env.Witness("a fresh consumer gets all five", getsAll)
 	env.Within("a consumer without a limit gets all five", 10*time.Second, getsAll)
 
 	// Fault: the namespace gets a limit of one unacknowledged message for each consumer.
-	limit := "/admin/v2/namespaces/" + namespace + "/maxUnackedMessagesPerConsumer"
+	const policy = "maxUnackedMessagesPerConsumer"
 	env.Inject(testenv.Fault{
 		Name:  "a consumer may have one unacknowledged message",
-		Apply: func(ctx context.Context) error { return s.broker.Admin(ctx, http.MethodPost, limit, 1, nil) },
+		Apply: func(ctx context.Context) error { return shop.SetPolicy(ctx, policy, 1) },
 		Bites: func(ctx context.Context) error {
 			var n int
-			if err := s.broker.Admin(ctx, http.MethodGet, limit, nil, &n); err != nil || n == 1 {
+			path := "/admin/v2/namespaces/" + shop.Namespace + "/" + policy
+			if err := shop.Broker.Admin(ctx, http.MethodGet, path, nil, &n); err != nil || n == 1 {
 				return err
 			}
 			return fmt.Errorf("the limit is %d", n)
@@ -83,7 +83,7 @@ func getsFive(ctx context.Context, client pulsar.Client, topic string) error {
 	}
 	defer producer.Close()
 	for range 5 {
-		if _, err := producer.Send(ctx, &pulsar.ProducerMessage{Payload: []byte("order")}); err != nil {
+		if err := pulsarkit.Send(ctx, producer, "order"); err != nil {
 			return err
 		}
 	}
