@@ -12,6 +12,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -31,17 +32,14 @@ func TestEvictionBlocksNoSendWithPreciseAgeCheck(t *testing.T) {
 func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	t.Helper()
 	t.Parallel()
-	env := testenv.Incident(t, c.Issue, c.Client, c)
+	env := testenv.Incident(t, "", pulsar.NewClient, c)
 
 	// Setup: a producer sends numbered messages to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "consumer_backlog_eviction", settings)
-	client, err := newClient(env, f.broker, "client")
-	require.NoError(t, err)
-	env.CloseAtEnd("the client", client.Close)
-	options := withShortBackoff(producerOptions(f.topic))
+	client := f.NewClient("client", clientOptions)
+	options := withShortBackoff(producerOptions(f.Name))
 	options.SendTimeout = 20 * time.Second // on a busy machine a send takes seconds, which is not a rejection
-	producer, err := client.CreateProducer(options)
-	require.NoError(t, err)
+	producer := f.NewProducer(client, options)
 	all := newOutcomes()
 
 	env.Within("the producer sends before the fault", 10*time.Second, all.sendsAgain(producer))
@@ -61,7 +59,7 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 
 	// Expectation: every send succeeds, the backlog shrinks to the quota, and a consumer gets the newest messages in
 	// order.
-	env.Named("producer/uninterrupted").Holds("sends go on while the broker evicts", 3*time.Second, all.sendsAgain(producer))
+	env.Named("producer/uninterrupted").Holds(sendsDuringEviction, 3*time.Second, all.sendsAgain(producer))
 	env.Recovers("the broker has evicted the backlog down to its quota", 15*time.Second, func(ctx context.Context) error {
 		if left, err := f.backlog(ctx); err != nil || left > quotaSize/messageSize {
 			return cmp.Or(err, fmt.Errorf("%d messages are left in the backlog", left))
@@ -76,37 +74,36 @@ func evicts(t *testing.T, c testenv.Case, settings map[string]string) {
 	}
 	// Messages that are evicted while a consumer reads leave a gap that no client can prevent.
 	f.endEviction(t, all.sendsAgain(producer))
-	env.Named("consumer/newest", "producer").Within("the subscription goes on with the newest, in order", 15*time.Second,
+	env.Named("consumer/newest", "producer").Within("the consumer gets the newest messages, in order", 15*time.Second,
 		testenv.NoRetry(func(ctx context.Context) error {
-			return newestOnly(ctx, client, f.topic, all)
+			return newestOnly(ctx, client, f.Name, all)
 		}))
 }
 
 var eviction = testenv.Case{
 	Name:       "pulsarquota/backlog-eviction",
 	Claim:      "with consumer_backlog_eviction the producer is never rejected and the oldest messages are evicted",
-	Client:     underTest,
 	Concurrent: true,
 }
 
 var preciseEviction = testenv.Case{
 	Name:   "pulsarquota/backlog-eviction-precise-age",
 	Claim:  "eviction delays no send when the broker also reads the age of the oldest message",
-	Client: underTest,
 	Shares: true, // If it fails, other tests on the broker would hang too.
 	KnownBad: []testenv.Combination{{
 		Broker: "4.2.4",
-		Evidence: "in 4 of 11 runs no producer, fresh ones included, " +
-			"got a send through for at least 18 s: the broker's only BookKeeper worker of the topic " +
-			"waits in ManagedCursorImpl.skipEntries, called by BacklogQuotaManager from a read's completion, for work of its own",
-		Fails: "sends go on while the broker evicts",
-		Open:  "no public report was found; seen in the thread dump of the broker",
+		Evidence: "in 4 of 11 runs, the sends of all producers blocked, including those of a fresh one: the topic's BookKeeper worker " +
+			"waits in ManagedCursorImpl.skipEntries, which BacklogQuotaManager calls when a read completes, for work that only it can do",
+		Fails: sendsDuringEviction,
+		Open:  pulsarkit.NotReported,
 		// It depends on the thread that completes the read.
 		Sometimes: true,
 		Symptom:   testenv.Stall,
 	}},
 	KnownGood: []testenv.Combination{{Broker: "3.0.2"}},
 }
+
+const sendsDuringEviction = "sends succeed while the broker evicts"
 
 // evicted returns the proof that the broker has removed messages from the backlog.
 func (f *fixture) evicted(all *outcomes) testenv.Probe {
@@ -126,8 +123,8 @@ func (f *fixture) evicted(all *outcomes) testenv.Probe {
 func (f *fixture) endEviction(t *testing.T, sends testenv.Probe) {
 	t.Helper()
 	raised := testenv.PulsarQuota{LimitSize: 100 * quotaSize, Policy: "consumer_backlog_eviction"}
-	require.NoError(t, f.broker.SetBacklogQuota(f.env.Context(), f.namespace, raised))
-	f.env.Within("the backlog grows once its quota is larger", 30*time.Second, func(ctx context.Context) error {
+	require.NoError(t, f.Broker.SetBacklogQuota(f.Env.Context(), f.Namespace, raised))
+	f.Env.Within("the backlog grows once its quota is larger", 30*time.Second, func(ctx context.Context) error {
 		if err := sends(ctx); err != nil {
 			return err
 		}
@@ -140,7 +137,7 @@ func (f *fixture) endEviction(t *testing.T, sends testenv.Probe) {
 
 // backlog returns the number of messages that the subscription has yet to receive.
 func (f *fixture) backlog(ctx context.Context) (int64, error) {
-	stats, err := f.broker.TopicStats(ctx, f.topic)
+	stats, err := f.Stats(ctx)
 	return stats.Subscriptions[subscription].MsgBacklog, err
 }
 

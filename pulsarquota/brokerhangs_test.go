@@ -15,19 +15,19 @@ import (
 // once the broker responds. No quota is involved.
 func TestProducerSendsAgainAfterBrokerHung(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, brokerHangs)
+	env := testenv.Incident(t, "", pulsar.NewClient, brokerHangs)
 
 	// Setup: a producer with a SendTimeout of 3 s sends to a topic without a quota.
 	f := newFixture(t, env, "", preciseAge)
-	producer := f.newProducer(t, pulsar.ProducerOptions{Topic: f.topic, SendTimeout: 3 * time.Second})
+	producer := f.newProducer(pulsar.ProducerOptions{Topic: f.Name, SendTimeout: 3 * time.Second})
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 
 	// Fault: the broker is paused until a send has failed.
-	hung := env.Inject(f.broker.Pause())
+	hung := env.Inject(f.Broker.Pause())
 	env.Within("a send fails while the broker hangs", 10*time.Second, func(ctx context.Context) error {
 		if sends(producer)(ctx) == nil {
-			return errors.New("it was taken")
+			return errors.New("a send succeeded")
 		}
 		return nil
 	})

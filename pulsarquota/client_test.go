@@ -4,26 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"testing"
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/apache/pulsar-client-go/pulsar/log"
-	"github.com/sirupsen/logrus"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 func TestMain(m *testing.M) {
 	testenv.SetBrokers(2)
-	os.Exit(tier.Cases(m))
+	os.Exit(tier.Cases(m, secondTier...))
 }
-
-var underTest = testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
 
 // sendTimeout is how long a correct client lets a send wait for its acknowledgement.
 const sendTimeout = 3 * time.Second
@@ -31,26 +26,7 @@ const sendTimeout = 3 * time.Second
 // messageSize is the message size of the original incident.
 const messageSize = 10 << 10
 
-// newClient returns a client that logs to the evidence. The caller closes it.
-func newClient(env *testenv.Env, broker *testenv.Pulsar, name string) (pulsar.Client, error) {
-	client, err := pulsar.NewClient(pulsar.ClientOptions{
-		URL:               broker.ServiceURL(),
-		OperationTimeout:  5 * time.Second,
-		ConnectionTimeout: 5 * time.Second,
-		Logger:            log.NewLoggerWithLogrus(logger(env.Log(name))),
-	})
-	if err != nil {
-		return nil, fmt.Errorf("make the client: %w", err)
-	}
-	return client, nil
-}
-
-func logger(out io.Writer) *logrus.Logger {
-	l := logrus.New()
-	l.SetOutput(out)
-	l.SetFormatter(&logrus.TextFormatter{DisableColors: true, FullTimestamp: true, TimestampFormat: time.RFC3339Nano})
-	return l
-}
+var clientOptions = pulsar.ClientOptions{OperationTimeout: 5 * time.Second, ConnectionTimeout: 5 * time.Second}
 
 // producerOptions returns the options of the incident: no batching, and sends that block when the
 // queue is full.
@@ -95,7 +71,7 @@ func withSendTimeout(env *testenv.Env, sends testenv.Probe) testenv.Probe {
 		case err := <-result:
 			return err
 		case <-timeout.C:
-			return errors.New("the send has no answer")
+			return errors.New("the send has no result")
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -104,40 +80,29 @@ func withSendTimeout(env *testenv.Env, sends testenv.Probe) testenv.Probe {
 
 // sendFails returns the probe "a send fails, or has no result".
 func sendFails(env *testenv.Env, p pulsar.Producer) testenv.Probe {
-	return fails(withSendTimeout(env, sends(p)))
+	return pulsarkit.SendFails(withSendTimeout(env, sends(p)))
 }
 
-// fails returns the probe "a send fails".
-func fails(sends testenv.Probe) testenv.Probe {
+// createsProducer returns the probe "the client creates a producer that sends".
+func createsProducer(client pulsar.Client, topic string) testenv.Probe {
 	return func(ctx context.Context) error {
-		if sends(ctx) == nil {
-			return testenv.Permanent(errors.New("a send succeeded"))
+		p, err := client.CreateProducer(producerOptions(topic))
+		if err != nil {
+			return fmt.Errorf("create a producer: %w", err)
 		}
-		return nil
+		defer p.Close()
+		return send(ctx, p)
 	}
 }
 
 // newProducer returns a producer of the client under test, which logs as "client".
-func (f *fixture) newProducer(t *testing.T, options pulsar.ProducerOptions) pulsar.Producer {
-	t.Helper()
-	client, err := newClient(f.env, f.broker, "client")
-	require.NoError(t, err)
-	f.env.CloseAtEnd("the client", client.Close)
-	producer, err := client.CreateProducer(options)
-	require.NoError(t, err)
-	return producer
+func (f *fixture) newProducer(options pulsar.ProducerOptions) pulsar.Producer {
+	return f.NewProducer(f.NewClient("client", clientOptions), options)
 }
 
+// freshProducerSends is the witness. Unlike the kit's, it sends a message of the incident's size.
 func (f *fixture) freshProducerSends(ctx context.Context) error {
-	client, err := newClient(f.env, f.broker, "witness")
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	producer, err := client.CreateProducer(producerOptions(f.topic))
-	if err != nil {
-		return fmt.Errorf("create a fresh producer: %w", err)
-	}
-	defer producer.Close()
-	return send(ctx, producer)
+	return f.Fresh("witness", clientOptions, func(ctx context.Context, fresh pulsar.Client) error {
+		return createsProducer(fresh, f.Name)(ctx)
+	})(ctx)
 }

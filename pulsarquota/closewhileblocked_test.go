@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,11 +13,11 @@ import (
 // wait for the backlog to be cleared, and every pending send must get a result.
 func TestFlushAndCloseReturnWhileBlocked(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, closesWhileBlocked)
+	env := testenv.Incident(t, "", pulsar.NewClient, closesWhileBlocked)
 
 	// Setup: a producer sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", nil)
-	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
+	producer := f.newProducer(withShortBackoff(producerOptions(f.Name)))
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 

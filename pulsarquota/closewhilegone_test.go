@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -15,22 +17,21 @@ import (
 // result.
 func TestFlushAndCloseReturnWhileBrokerIsDown(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1190", underTest, closesWhileGone)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/1190", pulsar.NewClient, closesWhileGone)
 
 	// Setup: a producer sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", preciseAge)
-	client, err := newClient(env, f.broker, "client")
+	client, err := pulsarkit.Open(env, f.Broker, "client", clientOptions)
 	require.NoError(t, err)
 	closeClient := sync.OnceFunc(client.Close)
 	env.CloseAtEnd("the client", closeClient)
-	producer, err := client.CreateProducer(withShortBackoff(producerOptions(f.topic)))
-	require.NoError(t, err)
+	producer := f.NewProducer(client, withShortBackoff(producerOptions(f.Name)))
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
 
 	// Fault: the producer exceeds the quota, and the broker is killed.
 	quota := env.Inject(f.fillBacklog(sends(producer)))
-	killed := env.Inject(f.broker.Kill())
+	killed := env.Inject(f.Broker.Kill())
 
 	// Expectation: with sends pending, Flush, the producer's Close and the client's Close each return within 10 s.
 	flushAndClose(env, producer)

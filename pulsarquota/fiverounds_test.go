@@ -22,14 +22,14 @@ import (
 func TestProducerSurvivesFiveQuotaBlocksWithoutLeaks(t *testing.T) {
 	t.Parallel()
 	pprof.SetGoroutineLabels(pprof.WithLabels(t.Context(), pprof.Labels(label, t.Name())))
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, fiveRounds)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", pulsar.NewClient, fiveRounds)
 
 	// Setup: a producer with four permits sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", nil)
-	options := withShortBackoff(producerOptions(f.topic))
+	options := withShortBackoff(producerOptions(f.Name))
 	options.MaxPendingMessages = maxPending
 	options.DisableBlockIfQueueFull = true
-	producer := f.newProducer(t, options)
+	producer := f.newProducer(options)
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
@@ -45,23 +45,26 @@ func TestProducerSurvivesFiveQuotaBlocksWithoutLeaks(t *testing.T) {
 		})
 		env.Within("every send permit is free", 5*time.Second, burst(producer, 1))
 		if round == 0 {
-			env.Within("what the first round set going has ended", 5*time.Second, testenv.NoRetry(func(ctx context.Context) (err error) {
+			count := testenv.NoRetry(func(ctx context.Context) (err error) {
 				goroutines, err = fewestGoroutines(ctx)
 				return err
-			}))
+			})
+			env.Named("what-the-first-round-set-going-has-ended").
+				Within("the goroutines of the first round have settled", 5*time.Second, count)
 		}
 	}
 
 	// Expectation: there are no more goroutines than after the first round.
 	env.RecordCount("goroutines_after_one_round", goroutines)
 	env.RecordCount("goroutines_after_five_rounds", ownGoroutines())
-	env.Within("no goroutine is left of four more rounds", 10*time.Second, func(context.Context) error {
-		// One of them belongs to this probe.
-		if n := ownGoroutines() - 1; n > goroutines {
-			return fmt.Errorf("%d goroutines, %d after the first round", n, goroutines)
-		}
-		return nil
-	})
+	env.Named("no-goroutine-is-left-of-four-more-rounds").
+		Within("four more rounds have leaked no goroutine", 10*time.Second, func(context.Context) error {
+			// One of them belongs to this probe.
+			if n := ownGoroutines() - 1; n > goroutines {
+				return fmt.Errorf("%d goroutines, %d after the first round", n, goroutines)
+			}
+			return nil
+		})
 }
 
 var fiveRounds = testenv.Case{
@@ -71,7 +74,7 @@ var fiveRounds = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client:   "v0.18.0",
-			Evidence: "dead after the first of five rounds: not recovered in 15 s, stop_reconnecting 1; a fresh producer sends",
+			Evidence: "the producer stops reconnecting in the first round, and does not send within 15 s; a fresh producer sends",
 			Fails:    "the same producer sends again", Symptom: testenv.Stall, Versions: quotaBug,
 		},
 	},

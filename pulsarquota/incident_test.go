@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -26,7 +26,7 @@ func TestSameProducerSendsAgainAfterBacklogIsCleared(t *testing.T) {
 
 	// Setup: a topic that nobody reads has a quota of 50 KB. Each send has 10 KB, and times out after 3 s.
 	f := newFixture(t, env, "producer_exception", nil)
-	producer := f.newProducer(t, producerOptions(f.topic))
+	producer := f.newProducer(producerOptions(f.Name))
 	env.CountLogLines("client", countsOfIncident)
 	env.Within("the producer sends before the fault", 10*time.Second, testenv.InARow(2, sends(producer)))
 
@@ -74,11 +74,11 @@ var countsOfIncident = map[string]string{
 // fillBacklog sends to the topic until a send fails, because the broker has closed the producer.
 // It heals by clearing the backlog.
 func (f *fixture) fillBacklog(flood testenv.Probe) testenv.Fault {
-	flood = withSendTimeout(f.env, flood)
+	flood = withSendTimeout(f.Env, flood)
 	return f.exceed(func(ctx context.Context) error {
 		for ctx.Err() == nil {
 			if err := flood(ctx); err != nil {
-				f.env.Note("the flood ended: %v", err)
+				f.Env.Note("the flood ended: %v", err)
 				return nil
 			}
 		}
@@ -100,7 +100,7 @@ func (f *fixture) exceed(apply func(ctx context.Context) error) testenv.Fault {
 // and the client has logged more rejections than the earlier count.
 func (f *fixture) rejectedByBroker(above int64, earlier int) testenv.Probe {
 	return func(ctx context.Context) error {
-		stats, err := f.broker.TopicStats(ctx, f.topic)
+		stats, err := f.Stats(ctx)
 		if err != nil {
 			return err
 		}
@@ -118,20 +118,19 @@ func (f *fixture) rejectedByBroker(above int64, earlier int) testenv.Probe {
 }
 
 // rejections returns how many rejections by the broker the client has logged so far.
-func (f *fixture) rejections() int { return f.env.Log("client").Count("QuotaExceeded") }
+func (f *fixture) rejections() int { return f.Env.Log("client").Count("QuotaExceeded") }
 
 // clear empties the backlog. It fails while the broker is still storing messages of the disconnected producer,
 // which could exceed the quota again.
 func (f *fixture) clear(ctx context.Context) error {
 	var stats struct{ PendingAddEntriesCount int }
-	path := "/admin/v2/" + strings.Replace(f.topic, "://", "/", 1) + "/internalStats"
-	if err := f.broker.Admin(ctx, http.MethodGet, path, nil, &stats); err != nil {
+	if err := f.Admin(ctx, http.MethodGet, "internalStats", nil, &stats); err != nil {
 		return err
 	}
 	if stats.PendingAddEntriesCount > 0 {
 		return fmt.Errorf("%d messages are not stored yet", stats.PendingAddEntriesCount)
 	}
-	return f.broker.ClearBacklog(ctx, f.topic, subscription)
+	return f.Broker.ClearBacklog(ctx, f.Name, subscription)
 }
 
 // requireSteadySends checks for a steady state: three sends in a row succeed at the first try. The messages are small,
@@ -139,17 +138,13 @@ func (f *fixture) clear(ctx context.Context) error {
 // in addition to the message of the recovery.
 func (f *fixture) requireSteadySends(p pulsar.Producer) {
 	sendsSmall := func(ctx context.Context) error { return sendSized(ctx, p, 1<<10) }
-	f.env.Within("it goes on sending", 5*time.Second, testenv.NoRetry(testenv.InARow(3, sendsSmall)))
+	f.Env.Named("it-goes-on-sending", "producer").
+		Within("the producer keeps sending", 5*time.Second, testenv.NoRetry(testenv.InARow(3, sendsSmall)))
 }
 
 // fixture is a broker with a topic whose only subscription nobody reads, in a namespace with a
 // quota.
-type fixture struct {
-	env       *testenv.Env
-	broker    *testenv.Pulsar
-	namespace string
-	topic     string
-}
+type fixture struct{ *pulsarkit.Topic }
 
 // newFixture starts a broker and creates the topic, with a size quota of this policy; "" means
 // none. The settings in more override those of brokerConfig.
@@ -162,16 +157,12 @@ func newFixture(t *testing.T, env *testenv.Env, policy string, more map[string]s
 
 func newFixtureOn(t *testing.T, env *testenv.Env, policy string, spec testenv.PulsarSpec) *fixture {
 	t.Helper()
-	f := &fixture{env: env, broker: env.StartPulsar(spec)}
+	f := &fixture{pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(spec))}
 	ctx, cancel := context.WithTimeout(env.Context(), 30*time.Second)
 	defer cancel()
-	var err error
-	f.namespace, err = f.broker.CreateNamespace(ctx, env.UniqueName("quota"))
-	require.NoError(t, err)
-	f.topic = "persistent://" + f.namespace + "/orders"
-	require.NoError(t, f.broker.CreateSubscription(ctx, f.topic, subscription))
+	require.NoError(t, f.Broker.CreateSubscription(ctx, f.Name, subscription))
 	if policy != "" {
-		require.NoError(t, f.broker.SetBacklogQuota(ctx, f.namespace, testenv.PulsarQuota{LimitSize: quotaSize, Policy: policy}))
+		require.NoError(t, f.Broker.SetBacklogQuota(ctx, f.Namespace, testenv.PulsarQuota{LimitSize: quotaSize, Policy: policy}))
 	}
 	// If the producer under test stalls while a fresh one sends, the client is at fault.
 	env.Witness("a fresh producer sends", f.freshProducerSends)

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,11 +14,11 @@ import (
 // sends again.
 func TestBlockedProducerSendsAgainAfterBrokerWasKilled(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, killedWhileBlocked)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", pulsar.NewClient, killedWhileBlocked)
 
 	// Setup: a producer sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", preciseAge)
-	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
+	producer := f.newProducer(withShortBackoff(producerOptions(f.Name)))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
@@ -24,7 +26,7 @@ func TestBlockedProducerSendsAgainAfterBrokerWasKilled(t *testing.T) {
 	// Fault: the producer exceeds the quota, and the broker is killed and restarted. The quota still blocks the
 	// producer.
 	quota := env.Inject(f.fillBacklog(sends(producer)))
-	killed := env.Inject(f.broker.Kill())
+	killed := env.Inject(f.Broker.Kill())
 	killed.Heal()
 	env.Within("the broker is back and still over its quota", 10*time.Second, f.rejectedByBroker(quotaSize, 0))
 	env.Holds("sends still fail", env.ByProfile(3*time.Second, 30*time.Second), sendFails(env, producer))
@@ -43,7 +45,7 @@ var killedWhileBlocked = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client:   "v0.18.0",
-			Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Evidence: neverReconnects,
 			Fails:    "the same producer sends again", Symptom: testenv.Stall, Versions: quotaBug,
 		},
 	},

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -17,15 +19,15 @@ import (
 // rejection.
 func TestProducerThatExhaustedItsReconnectsSendsOrFailsImmediately(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/458", underTest, maxReconnect)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/issues/458", pulsar.NewClient, maxReconnect)
 
 	// Setup: a producer that may reconnect three times sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", nil)
-	options := withShortBackoff(producerOptions(f.topic))
+	options := withShortBackoff(producerOptions(f.Name))
 	const tries = 3
 	limit := uint(tries)
 	options.MaxReconnectToBroker = &limit
-	producer := f.newProducer(t, options)
+	producer := f.newProducer(options)
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
@@ -34,7 +36,7 @@ func TestProducerThatExhaustedItsReconnectsSendsOrFailsImmediately(t *testing.T)
 	quota := env.Inject(f.fillBacklog(sends(producer)))
 	env.Within("the reconnects have run out", 15*time.Second, func(context.Context) error {
 		if n := env.Log("client").Count("Failed to create producer at send PRODUCER request"); n < tries {
-			return fmt.Errorf("the broker has refused the producer %d times", n)
+			return fmt.Errorf("the broker has rejected the producer %d times", n)
 		}
 		return nil
 	})
@@ -43,22 +45,8 @@ func TestProducerThatExhaustedItsReconnectsSendsOrFailsImmediately(t *testing.T)
 	// Expectation: after the backlog was cleared, a send succeeds, or fails within a second with an error other than
 	// the quota's.
 	quota.Heal()
-	env.Recovers("the same producer sends, or says at once that it is dead", env.ByProfile(10*time.Second, 20*time.Second),
-		func(ctx context.Context) error {
-			began := time.Now()
-			err := send(ctx, producer)
-			if err == nil {
-				env.Note("the producer sends again")
-				return nil
-			}
-			took := time.Since(began)
-			// A quota error could be a late result of the block.
-			if took > time.Second || ctx.Err() != nil || isQuotaError(err) {
-				return fmt.Errorf("after %v: %w", took.Round(time.Millisecond), err)
-			}
-			env.Note("the producer says: %v", err)
-			return nil
-		})
+	env.Named("the-same-producer-sends-or-says-at-once-that-it-is-dead").
+		Recovers(sendsOrFails, env.ByProfile(10*time.Second, 20*time.Second), sendsOrFailsImmediately(env, producer))
 }
 
 var maxReconnect = testenv.Case{
@@ -68,14 +56,36 @@ var maxReconnect = testenv.Case{
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
-		Evidence: "stops reconnecting at the first refusal, so that the tries never run out",
+		Evidence: "the producer stops reconnecting at the first rejection, so its reconnects never run out",
 		Fails:    "the reconnects have run out",
 	}, {
 		Client:   "v0.21.0",
-		Evidence: "after its three reconnects every send ends in a timeout, also 20 s after the clearing; a fresh producer sends",
-		Fails:    "the same producer sends, or says at once that it is dead",
+		Evidence: "after its three reconnects, every send times out, even after the backlog was cleared; a fresh producer sends",
+		Fails:    sendsOrFails,
 		Open:     "https://github.com/apache/pulsar-client-go/issues/458",
 		Symptom:  testenv.Stall,
 		Versions: ">=v0.19.0",
 	}},
+}
+
+const sendsOrFails = "the same producer sends, or fails immediately"
+
+// sendsOrFailsImmediately returns the probe "a send succeeds, or fails within a second with an error other than the
+// quota's".
+func sendsOrFailsImmediately(env *testenv.Env, producer pulsar.Producer) testenv.Probe {
+	return func(ctx context.Context) error {
+		began := time.Now()
+		err := send(ctx, producer)
+		if err == nil {
+			env.Note("the producer sends again")
+			return nil
+		}
+		took := time.Since(began)
+		// A quota error could be a late result of the block.
+		if took > time.Second || ctx.Err() != nil || isQuotaError(err) {
+			return fmt.Errorf("after %v: %w", took.Round(time.Millisecond), err)
+		}
+		env.Note("the send fails immediately: %v", err)
+		return nil
+	}
 }

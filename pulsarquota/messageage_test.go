@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -14,14 +15,14 @@ import (
 // again.
 func TestSameProducerSendsAgainAfterAgedBacklogIsCleared(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, messageAge)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", pulsar.NewClient, messageAge)
 
 	// Setup: a topic that nobody reads has a quota of 2 s on the age of its messages.
 	f := newFixture(t, env, "", preciseAge)
 	const oldest = 2 // seconds
-	require.NoError(t, f.broker.SetBacklogQuota(env.Context(), f.namespace,
+	require.NoError(t, f.Broker.SetBacklogQuota(env.Context(), f.Namespace,
 		testenv.PulsarQuota{Type: "message_age", LimitTime: oldest, Policy: "producer_exception"}))
-	producer := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
+	producer := f.newProducer(withShortBackoff(producerOptions(f.Name)))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
@@ -47,7 +48,7 @@ var messageAge = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client:   "v0.18.0",
-			Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
+			Evidence: neverReconnects,
 			Fails:    "the same producer sends again", Symptom: testenv.Stall, Versions: quotaBug,
 		},
 	},

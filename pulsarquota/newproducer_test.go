@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/apache/pulsar-client-go/pulsar"
-	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -18,17 +17,18 @@ import (
 // names the quota, and the same client must be able to create the producer once the backlog is cleared.
 func TestCreateProducerFailsPromptlyUntilBacklogIsCleared(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, newProducer)
+	env := testenv.Incident(t, "", pulsar.NewClient, newProducer)
 
 	// Setup and fault: another producer has exceeded the topic's quota.
 	f, client, quota := fullTopic(t, env)
 
 	// Expectation: CreateProducer fails within 5 s, and succeeds after the backlog was cleared.
-	env.Within("a new producer is refused promptly, for the quota", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {
-		return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded")
-	}))
+	namesQuota := func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") }
+	env.Named("a-new-producer-is-refused-promptly-for-the-quota").
+		Within("a new producer is rejected promptly because of the quota", 5*time.Second, rejectsProducer(client, f.Name, namesQuota))
 	quota.Heal()
-	env.Recovers("the same client makes a producer that sends", 30*time.Second, createsProducer(client, f.topic))
+	env.Named("the-same-client-makes-a-producer-that-sends").
+		Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
 }
 
 var newProducer = testenv.Case{
@@ -41,10 +41,8 @@ var newProducer = testenv.Case{
 func fullTopic(t *testing.T, env *testenv.Env) (*fixture, pulsar.Client, *testenv.Injected) {
 	t.Helper()
 	f := newFixture(t, env, "producer_exception", nil)
-	first := f.newProducer(t, withShortBackoff(producerOptions(f.topic)))
-	client, err := newClient(env, f.broker, "second")
-	require.NoError(t, err)
-	env.CloseAtEnd("the second client", client.Close)
+	first := f.newProducer(withShortBackoff(producerOptions(f.Name)))
+	client := f.NewClient("second", clientOptions)
 	env.Within("the first producer sends before the fault", 10*time.Second, sends(first))
 	return f, client, env.Inject(f.fillBacklog(sends(first)))
 }
@@ -54,22 +52,11 @@ func rejectsProducer(client pulsar.Client, topic string, right func(error) bool)
 		p, err := client.CreateProducer(producerOptions(topic))
 		if err == nil {
 			p.Close()
-			return errors.New("a producer was made on a full topic")
+			return errors.New("a producer was created on a full topic")
 		}
 		if !right(err) {
 			return fmt.Errorf("not the quota error, but %T: %w", err, err)
 		}
 		return nil
 	})
-}
-
-func createsProducer(client pulsar.Client, topic string) testenv.Probe {
-	return func(ctx context.Context) error {
-		p, err := client.CreateProducer(producerOptions(topic))
-		if err != nil {
-			return err
-		}
-		defer p.Close()
-		return send(ctx, p)
-	}
 }

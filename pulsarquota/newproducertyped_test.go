@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -14,26 +17,29 @@ import (
 // pulsar-client-go passes on the broker's errors as text, and does not promise a typed error here.
 func TestCreateProducerReturnsTypedQuotaError(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, newProducerTyped)
+	env := testenv.Incident(t, "", pulsar.NewClient, newProducerTyped)
 
 	// Setup and fault: another producer has exceeded the topic's quota.
 	f, client, quota := fullTopic(t, env)
 
 	// Expectation: CreateProducer fails with the typed quota error, and succeeds after the backlog was cleared.
 	var rejection error
-	env.Within("a new producer is refused promptly", 5*time.Second, rejectsProducer(client, f.topic, func(err error) bool {
-		rejection = err
-		return true
-	}))
+	env.Named("a-new-producer-is-refused-promptly").
+		Within("a new producer is rejected promptly", 5*time.Second, rejectsProducer(client, f.Name, func(err error) bool {
+			rejection = err
+			return true
+		}))
 	quota.Heal()
-	env.Recovers("the same client makes a producer that sends", 30*time.Second, createsProducer(client, f.topic))
+	env.Named("the-same-client-makes-a-producer-that-sends").
+		Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
 	// Check this last, when a fresh client can serve as witness to distinguish a client bug from a broker bug.
-	env.Within("the refusal is the quota error by its type", 5*time.Second, testenv.NoRetry(func(context.Context) error {
-		if !isQuotaError(rejection) {
-			return fmt.Errorf("it is not: %w", rejection)
-		}
-		return nil
-	}))
+	env.Named("the-refusal-is-the-quota-error-by-its-type").
+		Within(hasQuotaType, 5*time.Second, testenv.NoRetry(func(context.Context) error {
+			if !isQuotaError(rejection) {
+				return fmt.Errorf("the error has another type: %w", rejection)
+			}
+			return nil
+		}))
 }
 
 var newProducerTyped = testenv.Case{
@@ -43,15 +49,17 @@ var newProducerTyped = testenv.Case{
 	KnownBad: []testenv.Combination{{
 		Client:   "v0.18.0",
 		Evidence: "a plain error whose text names ProducerBlockedQuotaExceededException",
-		Fails:    "the refusal is the quota error by its type",
+		Fails:    hasQuotaType,
 		Symptom:  testenv.Violation,
 		Versions: ">=v0.18.0 <v0.21.0",
 	}, {
 		Client:   "v0.21.0",
 		Evidence: "the error is a plain one whose text names ProducerBlockedQuotaExceededException; errors.Is does not find it",
-		Fails:    "the refusal is the quota error by its type",
-		Open:     "no public report was found",
+		Fails:    hasQuotaType,
+		Open:     pulsarkit.NotReported,
 		Symptom:  testenv.Violation,
 		Versions: ">=v0.21.0",
 	}},
 }
+
+const hasQuotaType = "the rejection has the type of the quota error"

@@ -16,20 +16,20 @@ import (
 // rejection as final, and never sends to that partition again.
 func TestOtherPartitionsAcceptSendsWhileOneIsFull(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, onePartition)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", pulsar.NewClient, onePartition)
 
 	// Setup: a producer sends to three partitions that nobody reads, each with a quota of 50 KB.
 	f := newFixture(t, env, "producer_exception", nil)
-	whole := "persistent://" + f.namespace + "/parted"
-	require.NoError(t, f.broker.CreatePartitionedTopic(env.Context(), whole, 3))
-	require.NoError(t, f.broker.CreateSubscription(env.Context(), whole, subscription))
-	f.topic = whole + "-partition-0"
+	whole := "persistent://" + f.Namespace + "/parted"
+	require.NoError(t, f.Broker.CreatePartitionedTopic(env.Context(), whole, 3))
+	require.NoError(t, f.Broker.CreateSubscription(env.Context(), whole, subscription))
+	f.Name = whole + "-partition-0"
 
 	options := withShortBackoff(producerOptions(whole))
 	options.MessageRouter = func(m *pulsar.ProducerMessage, _ pulsar.TopicMetadata) int {
 		return int(m.Properties[partition][0] - '0')
 	}
-	producer := f.newProducer(t, options)
+	producer := f.newProducer(options)
 	env.CountLogLines("client", countsOfIncident)
 	for _, number := range []string{"0", "1", "2"} {
 		env.Within("the producer sends to partition "+number+" before the fault", 10*time.Second, sendsTo(producer, number, messageSize))
@@ -40,14 +40,15 @@ func TestOtherPartitionsAcceptSendsWhileOneIsFull(t *testing.T) {
 
 	// Expectation: the other partitions accept sends meanwhile, and partition 0 does after its backlog was cleared.
 	// Small messages, so that the other partitions stay below the quota.
-	env.Holds("sends to the other partitions go on", env.ByProfile(3*time.Second, 30*time.Second), func(ctx context.Context) error {
-		if err := sendsTo(producer, "1", 1)(ctx); err != nil {
-			return err
-		}
-		return sendsTo(producer, "2", 1)(ctx)
-	})
+	env.Named("sends-to-the-other-partitions-go-on").
+		Holds("the other partitions accept sends", env.ByProfile(3*time.Second, 30*time.Second), func(ctx context.Context) error {
+			if err := sendsTo(producer, "1", 1)(ctx); err != nil {
+				return err
+			}
+			return sendsTo(producer, "2", 1)(ctx)
+		})
 	quota.Heal()
-	env.Recovers("the full partition takes sends again", 30*time.Second, sendsTo(producer, "0", messageSize))
+	env.Named("the-full-partition-takes-sends-again").Recovers(partitionResumes, 30*time.Second, sendsTo(producer, "0", messageSize))
 }
 
 var onePartition = testenv.Case{
@@ -57,13 +58,16 @@ var onePartition = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client:   "v0.18.0",
-			Evidence: "not recovered in 30 s after the clearing, stop_reconnecting 1, will_retry_reconnecting 0; a fresh producer sends",
-			Fails:    "the full partition takes sends again", Symptom: testenv.Stall, Versions: quotaBug,
+			Evidence: neverReconnects,
+			Fails:    partitionResumes, Symptom: testenv.Stall, Versions: quotaBug,
 		},
 	},
 }
 
-const partition = "partition"
+const (
+	partition        = "partition"
+	partitionResumes = "the full partition accepts sends again"
+)
 
 // sendsTo returns the probe "a send to this partition succeeds".
 func sendsTo(p pulsar.Producer, number string, size int) testenv.Probe {

@@ -104,7 +104,7 @@ func (o *outcomes) pending() int {
 // settled is the probe "every send has a result".
 func (o *outcomes) settled(context.Context) error {
 	if n := o.pending(); n > 0 {
-		return fmt.Errorf("%d sends have no answer", n)
+		return fmt.Errorf("%d sends have no result", n)
 	}
 	return nil
 }
@@ -122,7 +122,7 @@ func (o *outcomes) sendsAgain(p pulsar.Producer) testenv.Probe {
 			}
 		}
 		if o.failed() > before {
-			return errors.New("the send was refused")
+			return errors.New("the send has failed")
 		}
 		return nil
 	}
@@ -136,7 +136,7 @@ func (o *outcomes) check(kind func(error) bool) testenv.Probe {
 		defer o.mu.Unlock()
 		for n, all := range o.results {
 			if len(all) != 1 {
-				return fmt.Errorf("send %d has %d answers: %v", n, len(all), all)
+				return fmt.Errorf("send %d has %d results: %v", n, len(all), all)
 			}
 			if all[0] != nil && !kind(all[0]) {
 				return fmt.Errorf("send %d failed with another error: %w", n, all[0])

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/pulsarkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,12 +23,12 @@ import (
 func TestReaderSkipsNoMessageAfterAReconnect(t *testing.T) {
 	t.Parallel()
 	const all, batch, before = 10, 5, 3
-	env := testenv.Incident(t, "", underTest, readerReconnects)
+	env := testenv.Incident(t, "", pulsar.NewClient, readerReconnects)
 
 	// Setup: a topic has two batches of five messages. A reader has fetched both, and has returned three messages.
 	f := newFixture(t, env, "", nil)
-	producer := f.newProducer(t, pulsar.ProducerOptions{
-		Topic: f.topic, SendTimeout: sendTimeout,
+	producer := f.newProducer(pulsar.ProducerOptions{
+		Topic: f.Name, SendTimeout: sendTimeout,
 		BatchingMaxMessages: batch, BatchingMaxPublishDelay: time.Minute, // only full batches
 	})
 	sent := newOutcomes()
@@ -36,18 +37,16 @@ func TestReaderSkipsNoMessageAfterAReconnect(t *testing.T) {
 	}
 	env.Within("all messages are stored", 10*time.Second, func(ctx context.Context) error { return flush(ctx, producer) })
 	require.Equal(t, all, sent.acknowledged())
-	client, err := newClient(env, f.broker, "reader")
-	require.NoError(t, err)
-	env.CloseAtEnd("the reader's client", client.Close)
+	client := f.NewClient("reader", clientOptions)
 	env.Witness("a fresh reader reads all messages", func(ctx context.Context) error {
-		fresh, err := newReader(client, f.topic)
+		fresh, err := newReader(client, f.Name)
 		if err != nil {
 			return err
 		}
 		defer fresh.Close()
 		return readsInOrder(fresh, 0, all)(ctx)
 	})
-	reader, err := newReader(client, f.topic)
+	reader, err := newReader(client, f.Name)
 	require.NoError(t, err)
 
 	env.Within("the reader reads before the fault", 10*time.Second, testenv.NoRetry(readsInOrder(reader, 0, before)))
@@ -56,12 +55,12 @@ func TestReaderSkipsNoMessageAfterAReconnect(t *testing.T) {
 	// Fault: the connections are reset, and the reader's SUBSCRIBE is held until the broker has dropped its old
 	// consumer. A broker that still has the earlier consumer would reject the reader. The reader would then forget its
 	// position in the batch, and resume at the right message by chance.
-	held := env.Inject(f.broker.Hold(testenv.PulsarFromClients("SUBSCRIBE")).Then(f.broker.ResetConnections().Apply))
+	held := env.Inject(f.Broker.Hold(testenv.PulsarFromClients("SUBSCRIBE")).Then(f.Broker.ResetConnections().Apply))
 	env.Within("the broker has no consumer", 10*time.Second, f.hasNoConsumer)
 	held.Heal()
 	env.Within("the reader is connected again", 15*time.Second, func(context.Context) error {
 		if n := env.Log("reader").Count("Connected consumer"); n < 2 {
-			return fmt.Errorf("it was connected %d times", n)
+			return fmt.Errorf("the reader has connected %d times", n)
 		}
 		return nil
 	})
@@ -79,7 +78,7 @@ var readerReconnects = testenv.Case{
 		{Client: "v0.11.1", Evidence: restIsSkipped, Fails: readsOthers, Symptom: testenv.Loss, Versions: ">=v0.11.1 <v0.21.0"},
 		{
 			Client: "v0.21.0", Evidence: restIsSkipped, Fails: readsOthers,
-			Open:    "no public report was found",
+			Open:    pulsarkit.NotReported,
 			Symptom: testenv.Loss, Versions: ">=v0.21.0",
 		},
 	},
@@ -87,14 +86,14 @@ var readerReconnects = testenv.Case{
 
 const (
 	readsOthers   = "the same reader reads the others, in order"
-	restIsSkipped = "the rest of the batch that it was in never comes, 2 messages of 10; a fresh reader reads them all"
+	restIsSkipped = "the reader skips the rest of its current batch, 2 of the 10 messages; a fresh reader reads them all"
 )
 
 // readerWasGiven returns the probe "the broker has delivered at least this many messages to a
 // reader since the topic was opened".
 func (f *fixture) readerWasGiven(messages int64) testenv.Probe {
 	return func(ctx context.Context) error {
-		stats, err := f.broker.TopicStats(ctx, f.topic)
+		stats, err := f.Stats(ctx)
 		if err != nil {
 			return err
 		}
@@ -110,7 +109,7 @@ func (f *fixture) readerWasGiven(messages int64) testenv.Probe {
 }
 
 func (f *fixture) hasNoConsumer(ctx context.Context) error {
-	stats, err := f.broker.TopicStats(ctx, f.topic)
+	stats, err := f.Stats(ctx)
 	for name, subscription := range stats.Subscriptions {
 		if len(subscription.Consumers) > 0 {
 			return fmt.Errorf("%s has a consumer", name)
@@ -140,7 +139,8 @@ func readsInOrder(r pulsar.Reader, from, to uint64) testenv.Probe {
 				if got < want {
 					symptom = testenv.Duplicates
 				}
-				return testenv.WithSymptom(symptom, fmt.Errorf("message %d came, not %d, and then %v", got, want, rest(ctx, r)))
+				err := fmt.Errorf("the reader gets message %d in place of %d, and then %v", got, want, rest(ctx, r))
+				return testenv.WithSymptom(symptom, err)
 			}
 		}
 		return nil
@@ -164,7 +164,7 @@ func readsNothing(r pulsar.Reader) testenv.Probe {
 	return func(ctx context.Context) error {
 		m, err := nextSoon(ctx, r)
 		if err == nil {
-			return testenv.Permanent(testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("message %d came", number(m))))
+			return testenv.Permanent(testenv.WithSymptom(testenv.Duplicates, fmt.Errorf("message %d has arrived again", number(m))))
 		}
 		if !errors.Is(err, context.DeadlineExceeded) {
 			return err

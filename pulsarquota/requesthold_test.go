@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -16,13 +17,13 @@ import (
 // without a SendTimeout has to keep its messages, and to complete them when the backlog is cleared.
 func TestHeldSendsCompleteAfterBacklogIsCleared(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "", underTest, requestHold)
+	env := testenv.Incident(t, "", pulsar.NewClient, requestHold)
 
 	// Setup: a producer without a SendTimeout sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixture(t, env, "producer_request_hold", nil)
-	options := withShortBackoff(producerOptions(f.topic))
+	options := withShortBackoff(producerOptions(f.Name))
 	options.SendTimeout = -1 // A send must not time out here.
-	producer := f.newProducer(t, options)
+	producer := f.newProducer(options)
 	all := newOutcomes()
 
 	env.Within("the producer sends before the fault", 10*time.Second, sends(producer))
@@ -35,25 +36,26 @@ func TestHeldSendsCompleteAfterBacklogIsCleared(t *testing.T) {
 		}
 		return nil
 	}))
-	env.Within("five more sends are taken", 10*time.Second, testenv.NoRetry(returns(func() {
+	env.Named("five-more-sends-are-taken").Within("SendAsync accepts five more messages", 10*time.Second, testenv.NoRetry(returns(func() {
 		for range 5 {
 			all.sendAsync(env.Context(), producer)
 		}
 	})))
 
 	// Expectation: no send fails. The held sends complete within 30 s after the backlog was cleared.
-	env.Holds("no send is refused, and some are held", env.ByProfile(3*time.Second, 60*time.Second), func(context.Context) error {
-		if n := all.failed(); n > 0 {
-			return fmt.Errorf("%d sends were refused", n)
-		}
-		if all.pending() == 0 {
-			return errors.New("no send is held")
-		}
-		return nil
-	})
+	env.Named("no-send-is-refused-and-some-are-held").
+		Holds("no send is rejected, and some are held", env.ByProfile(3*time.Second, 60*time.Second), func(context.Context) error {
+			if n := all.failed(); n > 0 {
+				return fmt.Errorf("%d sends were rejected", n)
+			}
+			if all.pending() == 0 {
+				return errors.New("no send is held")
+			}
+			return nil
+		})
 	quota.Heal()
 	env.Recovers("the held sends complete", 30*time.Second, f.whileCleared(all.settled))
-	require.Zero(t, all.failed(), "sends that were refused")
+	require.Zero(t, all.failed(), "rejected sends")
 }
 
 var requestHold = testenv.Case{

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/pulsar-client-go/pulsar"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,18 +14,18 @@ import (
 // never sends again.
 func TestBlockedProducerFollowsItsTopicToAnotherBroker(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", underTest, selfHealMoved)
+	env := testenv.Incident(t, "https://github.com/apache/pulsar-client-go/pull/1457", pulsar.NewClient, selfHealMoved)
 
 	// Setup: on two brokers, a producer sends to a topic that nobody reads, with a quota of 50 KB.
 	f := newFixtureOn(t, env, "producer_exception", testenv.PulsarSpec{Brokers: 2, Config: brokerConfig(env)})
-	producer := f.newProducer(t, producerOptions(f.topic))
+	producer := f.newProducer(producerOptions(f.Name))
 	env.CountLogLines("client", countsOfIncident)
 
 	env.Within("the producer sends before the fault", 10*time.Second, testenv.InARow(2, sends(producer)))
 
 	// Fault: the producer exceeds the quota, and the topic moves to the other broker.
 	quota := env.Inject(f.fillBacklog(sends(producer)))
-	env.Inject(f.broker.MoveTopic(f.topic))
+	env.Inject(f.Broker.MoveTopic(f.Name))
 	quota.Last(env.ByProfile(3*time.Second, 60*time.Second))
 
 	// Expectation: the same producer sends again after the backlog was cleared.
