@@ -3,59 +3,54 @@ package rocketmqbroker
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// TestMain keeps the client's log out of the home directory.
 func TestMain(m *testing.M) {
-	dir, err := testenv.ProcessDir()
-	if err := errors.Join(err, os.Setenv("rocketmq.client.logRoot", dir)); err != nil {
-		panic(err)
-	}
-	rmq.ResetLogger()
+	rocketmqkit.RedirectLog()
 	os.Exit(tier.Cases(m, secondTier...))
 }
 
-func startProducer(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ, topic string) rmq.Producer {
-	t.Helper()
-	config := rmq.Config{Endpoint: broker.Endpoint(), Credentials: &credentials.SessionCredentials{}}
-	producer, err := rmq.NewProducer(&config, rmq.WithTopics(topic))
-	require.NoError(t, err)
-	env.Within("the producer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return producer.Start() }))
-	env.CloseAtEnd("the producer", func() { _ = producer.GracefulStop() })
-	return producer
-}
-
 // startConsumer returns a consumer that polls for 5 s, which is the proxy's minimum. An empty poll returns an error.
-func startConsumer(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ, topic, group string) rmq.SimpleConsumer {
+func startConsumer(t *testing.T, env *testenv.Env, topic *rocketmqkit.Topic, group string) rmq.SimpleConsumer {
 	t.Helper()
-	config := rmq.Config{Endpoint: broker.Endpoint(), ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
-	consumer, err := rmq.NewSimpleConsumer(&config, rmq.WithSimpleAwaitDuration(5*time.Second),
-		rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: rmq.SUB_ALL}))
+	consumer, err := rmq.NewSimpleConsumer(topic.Config(group),
+		rmq.WithSimpleAwaitDuration(5*time.Second), rmq.WithSimpleSubscriptionExpressions(topic.Subscription()))
 	require.NoError(t, err)
-	env.Within("the consumer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return consumer.Start() }))
-	env.CloseAtEnd("the consumer", func() { _ = consumer.GracefulStop() })
+	rocketmqkit.Start(env, "the consumer", consumer)
 	return consumer
 }
 
-// consume handles and acknowledges messages until the test ends.
-func consume(env *testenv.Env, consumer rmq.SimpleConsumer, handle func(body []byte)) {
-	env.Go(func(ctx context.Context) {
-		for pace := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-pace {
-			messages, _ := consumer.Receive(ctx, 32, time.Minute)
-			for _, m := range messages {
-				handle(m.GetBody())
-				_ = consumer.Ack(ctx, m)
-			}
+// fails returns the probe "a send fails".
+func fails(send testenv.Probe) testenv.Probe {
+	return func(ctx context.Context) error {
+		if send(ctx) == nil {
+			return errors.New("the send has succeeded")
 		}
-	})
+		return nil
+	}
+}
+
+// beginsAtOffsetZero returns the probe "the first message that the consumer receives is the first of its queue".
+func beginsAtOffsetZero(consumer rmq.SimpleConsumer) testenv.Probe {
+	return func(ctx context.Context) error {
+		messages, err := consumer.Receive(ctx, 1, time.Minute)
+		if len(messages) == 0 {
+			return errors.Join(errors.New("the consumer has received nothing"), err)
+		}
+		if first := messages[0].GetOffset(); first != 0 {
+			return testenv.Permanent(testenv.WithSymptom(testenv.Loss, fmt.Errorf("it begins at offset %d, not 0", first)))
+		}
+		return nil
+	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -25,17 +25,16 @@ func TestDelayedMessageSurvivesFailedWrite(t *testing.T) {
 
 	// Setup: a consumer waits for a message with a delay level of 5 s.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{ProxyConfig: map[string]string{"useDelayLevel": "true"}})
-	topic, group := env.UniqueName("reminders"), env.UniqueName("mailer")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Type: "DELAY"}))
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
-	producer := startProducer(t, env, broker, topic)
-	var received sync.Map
-	consume(env, startConsumer(t, env, broker, topic, group), func(body []byte) { received.Store(strings.TrimSpace(string(body)), true) })
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Name: "reminders", Type: "DELAY"})
+	group := topic.NewGroup(t, testenv.RocketMQGroup{Name: "mailer"})
+	producer := topic.NewProducer(t)
+	var received rocketmqkit.Consumer
+	rocketmqkit.Consume(env, startConsumer(t, env, topic, group), 32, time.Minute, received.Record)
 
 	const updateConfig, getRuntimeInfo = 25, 28 // RequestCode.java
 	const lowLimit, defaultLimit = 1000, 4 << 20
 	schedule := func(ctx context.Context, name string) error {
-		m := &rmq.Message{Topic: topic, Body: []byte(name + strings.Repeat(" ", lowLimit))}
+		m := &rmq.Message{Topic: topic.Name, Body: []byte(name + strings.Repeat(" ", lowLimit))}
 		m.SetDelayTimestamp(time.Now().Add(4 * time.Second)) // The proxy rounds this up to the level of 5 s.
 		_, err := producer.Send(ctx, m)
 		return err
@@ -88,12 +87,7 @@ func TestDelayedMessageSurvivesFailedWrite(t *testing.T) {
 
 	// Expectation: a later message of the same level arrives, and so does the first.
 	arrives := func(name string) testenv.Probe {
-		return func(context.Context) error {
-			if _, ok := received.Load(name); !ok {
-				return testenv.WithSymptom(testenv.Loss, fmt.Errorf("the consumer has not received the %s message", name))
-			}
-			return nil
-		}
+		return func(ctx context.Context) error { return testenv.WithSymptom(testenv.Loss, received.HasRead(name)(ctx)) }
 	}
 	env.Recovers("the same producer sends again", 10*time.Second, func(ctx context.Context) error { return schedule(ctx, "second") })
 	env.Within("a later message of the same level arrives", 20*time.Second, arrives("second"))

@@ -2,7 +2,6 @@ package rocketmqbroker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -27,18 +27,14 @@ func TestKilledDLedgerBrokerKeepsItsOldestMessage(t *testing.T) {
 		"enableDLegerCommitLog": "true", "dLegerGroup": "broker-a", "dLegerSelfId": "n0",
 		"dLegerPeers": "n0-127.0.0.1:" + testenv.RocketMQFreePort,
 	}})
-	const topic, messages = "orders", 50
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
-	producer := startProducer(t, env, broker, topic)
-	send := func(ctx context.Context, body string) error {
-		_, err := producer.Send(ctx, &rmq.Message{Topic: topic, Body: []byte(body)})
-		return err
-	}
+	const messages = 50
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{})
+	producer := topic.NewProducer(t)
 	for n := range messages {
-		require.NoError(t, send(env.Context(), strconv.Itoa(n)))
+		require.NoError(t, topic.Send(env.Context(), producer, strconv.Itoa(n)))
 	}
 	hasOldest := func(ctx context.Context) error {
-		stored, err := broker.Messages(ctx, topic, 0)
+		stored, err := broker.Messages(ctx, topic.Name, 0)
 		if err == nil && !slices.Contains(stored, "0") {
 			return testenv.WithSymptom(testenv.Loss, fmt.Errorf("the first of %d messages is missing; the queue has %q", messages, stored))
 		}
@@ -49,16 +45,11 @@ func TestKilledDLedgerBrokerKeepsItsOldestMessage(t *testing.T) {
 
 	// Fault: the broker is killed and restarted.
 	crash := env.Inject(broker.BrokerNode().Kill())
-	env.Within("a send fails", 20*time.Second, func(ctx context.Context) error {
-		if send(ctx, "during") == nil {
-			return errors.New("the send has succeeded")
-		}
-		return nil
-	})
+	env.Within("a send fails", 20*time.Second, fails(topic.Sends(producer)))
 	crash.Heal()
 
 	// Expectation: the producer sends again, and the queue still has its oldest message.
-	env.Recovers("the same producer sends again", 45*time.Second, func(ctx context.Context) error { return send(ctx, "after") })
+	env.Recovers("the same producer sends again", 45*time.Second, topic.Sends(producer))
 	env.Within(keepsOldest, 3*time.Second, hasOldest)
 }
 

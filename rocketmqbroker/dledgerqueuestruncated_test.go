@@ -2,13 +2,13 @@ package rocketmqbroker
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -28,12 +28,10 @@ func TestKilledDLedgerBrokerKeepsItsNewestMessages(t *testing.T) {
 		"flushConsumeQueueThoroughInterval": "1000",
 	}})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{Repeats: true})
-	producer := startProducer(t, env, broker, orders.Name)
+	topic := rocketmqkit.ExistingTopic(env, broker, orders.Name)
+	producer := topic.NewProducer(t)
 	send := func(ctx context.Context) error {
-		return orders.Send(func(value []byte) error {
-			_, err := producer.Send(ctx, &rmq.Message{Topic: orders.Name, Body: value})
-			return err
-		})
+		return orders.Send(func(value []byte) error { return topic.Send(ctx, producer, string(value)) })
 	}
 	for range 50 {
 		require.NoError(t, send(env.Context()))
@@ -46,12 +44,7 @@ func TestKilledDLedgerBrokerKeepsItsNewestMessages(t *testing.T) {
 
 	// Fault: the broker is killed and restarted.
 	crash := env.Inject(broker.BrokerNode().Kill())
-	env.Within("a send fails", 20*time.Second, func(ctx context.Context) error {
-		if send(ctx) == nil {
-			return errors.New("the send has succeeded")
-		}
-		return nil
-	})
+	env.Within("a send fails", 20*time.Second, fails(send))
 	crash.Heal()
 
 	// Expectation: the producer sends again, and the queue has every acknowledged message.

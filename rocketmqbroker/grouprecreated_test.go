@@ -1,16 +1,13 @@
 package rocketmqbroker
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"strconv"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -22,22 +19,18 @@ func TestRecreatedGroupDoesNotInheritOffsetReset(t *testing.T) {
 
 	// Setup: a topic has ten messages, which its group has not consumed.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
-	topic, group := env.UniqueName("orders"), env.UniqueName("billing")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
-	producer := startProducer(t, env, broker, topic)
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{})
+	group := topic.NewGroup(t, testenv.RocketMQGroup{})
+	send := topic.Sends(topic.NewProducer(t))
 	for range 10 {
-		_, err := producer.Send(env.Context(), &rmq.Message{Topic: topic, Body: []byte("order")})
-		require.NoError(t, err)
+		require.NoError(t, send(env.Context()))
 	}
 
 	// Trigger: the group is reset to offset 5, deleted with its offsets, and created again.
-	const resetOffset, deleteGroup, skipped = 222, 207, 5 // The codes are in RequestCode.java.
-	_, err := broker.Admin(env.Context(), resetOffset, testenv.RocketMQCommand{Fields: map[string]string{
-		"topic": topic, "group": group, "queueId": "0", "offset": strconv.Itoa(skipped), "timestamp": "0", "isForce": "true",
-	}})
-	require.NoError(t, err)
-	at, err := broker.ConsumerOffset(env.Context(), group, topic, 0)
+	const skipped = 5
+	const deleteGroup = 207 // DELETE_SUBSCRIPTIONGROUP in RequestCode.java
+	require.NoError(t, topic.ResetOffset(env.Context(), group, skipped))
+	at, err := broker.ConsumerOffset(env.Context(), group, topic.Name, 0)
 	require.NoError(t, err)
 	require.EqualValues(t, skipped, at, "the offset after the reset")
 	_, err = broker.Admin(env.Context(), deleteGroup, testenv.RocketMQCommand{Fields: map[string]string{
@@ -48,17 +41,7 @@ func TestRecreatedGroupDoesNotInheritOffsetReset(t *testing.T) {
 
 	// Expectation: the new group begins with the first message. A new group begins at offset 0 while that message is in
 	// memory.
-	consumer := startConsumer(t, env, broker, topic, group)
-	env.Within(beginsAtStart, 20*time.Second, func(ctx context.Context) error {
-		messages, err := consumer.Receive(ctx, 1, time.Minute)
-		if len(messages) == 0 {
-			return errors.Join(errors.New("the consumer has received nothing"), err)
-		}
-		if first := messages[0].GetOffset(); first != 0 {
-			return testenv.Permanent(testenv.WithSymptom(testenv.Loss, fmt.Errorf("it begins at offset %d, not 0", first)))
-		}
-		return nil
-	})
+	env.Within(beginsAtStart, 20*time.Second, beginsAtOffsetZero(startConsumer(t, env, topic, group)))
 }
 
 var groupRecreated = testenv.Case{

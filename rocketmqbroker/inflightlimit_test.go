@@ -11,6 +11,7 @@ import (
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -29,7 +30,7 @@ func TestGroupResumesBelowItsLimitOfUnacknowledgedMessages(t *testing.T) {
 	}})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
 	orders.Append(backlog)
-	consumer := startConsumer(t, env, broker, orders.Name, orders.Group)
+	consumer := startConsumer(t, env, rocketmqkit.ExistingTopic(env, broker, orders.Name), orders.Group)
 
 	var held []*rmq.MessageView
 	isLimited := func(context.Context) error {
@@ -67,7 +68,7 @@ func TestGroupResumesBelowItsLimitOfUnacknowledgedMessages(t *testing.T) {
 		}
 		return nil
 	})
-	consume(env, consumer, func(body []byte) { orders.Handled(body) })
+	rocketmqkit.Consume(env, consumer, 32, time.Minute, func(m *rmq.MessageView) { orders.Handled(m.GetBody()) })
 	orders.RequireHandled(15 * time.Second)
 }
 

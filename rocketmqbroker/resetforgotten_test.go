@@ -1,15 +1,13 @@
 package rocketmqbroker
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -23,46 +21,22 @@ func TestOffsetResetOfNewGroupSurvivesRestart(t *testing.T) {
 	// anyway while that message is in memory. This setting gives the short queue the behavior of one whose first
 	// message has left the memory or has expired.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{Config: map[string]string{"initPopOffsetByCheckMsgInMem": "false"}})
-	topic, group := env.UniqueName("orders"), env.UniqueName("billing")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
-	producer := startProducer(t, env, broker, topic)
-	send := func(ctx context.Context) error {
-		_, err := producer.Send(ctx, &rmq.Message{Topic: topic, Body: []byte("order")})
-		return err
-	}
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{})
+	group := topic.NewGroup(t, testenv.RocketMQGroup{})
+	send := topic.Sends(topic.NewProducer(t))
 	for range 10 {
 		require.NoError(t, send(env.Context()))
 	}
-	const resetOffset = 222 // INVOKE_BROKER_TO_RESET_OFFSET
-	_, err := broker.Admin(env.Context(), resetOffset, testenv.RocketMQCommand{Fields: map[string]string{
-		"topic": topic, "group": group, "queueId": "0", "offset": "0", "timestamp": "0", "isForce": "true",
-	}})
-	require.NoError(t, err)
+	require.NoError(t, topic.ResetOffset(env.Context(), group, 0))
 
 	// Fault: the broker is stopped and started before the group's first receive.
 	outage := env.Inject(broker.BrokerNode().Stop())
-	env.Within("a send fails", 20*time.Second, func(ctx context.Context) error {
-		if send(ctx) == nil {
-			return errors.New("the send has succeeded")
-		}
-		return nil
-	})
+	env.Within("a send fails", 20*time.Second, fails(send))
 	outage.Heal()
 
 	// Expectation: the group begins with the first message.
 	env.Recovers("the same producer sends again", 45*time.Second, send)
-	consumer := startConsumer(t, env, broker, topic, group)
-	env.Within(beginsAtReset, 20*time.Second, func(ctx context.Context) error {
-		messages, err := consumer.Receive(ctx, 1, time.Minute)
-		if len(messages) == 0 {
-			return errors.Join(errors.New("the consumer has received nothing"), err)
-		}
-		if first := messages[0].GetOffset(); first != 0 {
-			return testenv.Permanent(testenv.WithSymptom(testenv.Loss, fmt.Errorf("it begins at offset %d, not 0", first)))
-		}
-		return nil
-	})
+	env.Within(beginsAtReset, 20*time.Second, beginsAtOffsetZero(startConsumer(t, env, topic, group)))
 }
 
 var resetForgotten = testenv.Case{

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -28,10 +28,10 @@ func TestMessageStoredDuringItsReceiveIsRedelivered(t *testing.T) {
 	// Setup: a consumer keeps receiving from 256 queues, with an invisible time of 10 s, and acknowledges no first
 	// delivery.
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
-	topic, group := env.UniqueName("orders"), env.UniqueName("billing")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Queues: 256}))
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
-	producer, consumer := startProducer(t, env, broker, topic), startConsumer(t, env, broker, topic, group)
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Queues: 256})
+	group := topic.NewGroup(t, testenv.RocketMQGroup{})
+	producer := topic.NewProducer(t)
+	consumer := startConsumer(t, env, topic, group)
 
 	var seen deliveries
 	env.Go(func(ctx context.Context) {
@@ -78,10 +78,7 @@ func TestMessageStoredDuringItsReceiveIsRedelivered(t *testing.T) {
 			}
 			var sends errgroup.Group
 			for range burst {
-				sends.Go(func() error {
-					_, err := producer.Send(ctx, &rmq.Message{Topic: topic, Body: []byte("order")})
-					return err
-				})
+				sends.Go(func() error { return topic.Sends(producer)(ctx) })
 			}
 			sent += burst
 			return errors.Join(err, sends.Wait())
