@@ -15,40 +15,41 @@ import (
 // The secret key of a running producer is changed on the brokers. Its sends must fail with a typed error that a service
 // can recognize, after a bounded number of attempts. The producer must not treat the rejection as final.
 func TestProducerWithOldSecretReturnsUnauthorized(t *testing.T) {
+	env := testenv.Incident(t, "", rmq.NewProducer, formerSecret)
+
 	// Setup: a producer sends through a relay that counts its calls.
-	s := newScene(t, refused)
-	p := s.producer(s.credentials())
-	send := s.sends(p)
+	f := newFixture(t, env)
+	send := f.startProducer(t, f.topic.Config(""))
 
 	// Fault: the secret key is changed for 10 s, and the producer keeps the old one.
-	changed := s.env.Inject(s.broker.ChangeSecret())
+	changed := env.Inject(f.broker.ChangeSecret())
 
 	// Expectation: each send fails with UNAUTHORIZED after at most three calls. The producer sends again once its key
 	// is restored.
-	before, sends := len(s.relay.Calls("SendMessage")), 0
-	s.env.Holds("each send fails as unauthorized", 10*time.Second, func(context.Context) error {
+	before, sends := len(f.relay.Calls("SendMessage")), 0
+	env.Holds("each send fails as unauthorized", 10*time.Second, func(context.Context) error {
 		sends++
-		err := send(s.env.Context()) // The end of the wait must not cancel the send.
+		err := send(env.Context()) // The end of the wait must not cancel the send.
 		if status, is := rmq.AsErrRpcStatus(err); !is || status.Code != int32(v2.Code_UNAUTHORIZED) {
 			return fmt.Errorf("the send returned %w, and no status UNAUTHORIZED", err)
 		}
 		return nil
 	})
-	s.env.Check("a refused send is tried three times at most", func(context.Context) error {
-		if tries := len(s.relay.Calls("SendMessage")) - before; tries > mostTries*sends {
+	bounded := env.Named("a-refused-send-is-tried-three-times-at-most")
+	bounded.Check("a rejected send is tried three times at most", func(context.Context) error {
+		if tries := len(f.relay.Calls("SendMessage")) - before; tries > maxAttempts*sends {
 			return fmt.Errorf("%d sends made %d calls", sends, tries)
 		}
 		return nil
 	})
 	changed.Heal()
-	s.env.Recovers("the same producer sends again", 10*time.Second, testenv.InARow(5, send))
+	env.Recovers("the same producer sends again", 10*time.Second, testenv.InARow(5, send))
 }
 
-var refused = testenv.Case{
+var formerSecret = testenv.Case{
 	Name: "rocketmqlogin/former-secret",
 	Claim: "a producer with the old secret key reports a typed error, " +
 		"tries a send three times at most, and sends again once its key is accepted",
-	Client: underTest,
 	Shares: true,
 	KnownGood: []testenv.Combination{
 		{Client: "v5.1.3"},
@@ -56,5 +57,5 @@ var refused = testenv.Case{
 	},
 }
 
-// mostTries is the client's default number of attempts for a send.
-const mostTries = 3
+// maxAttempts is the client's default number of attempts for a send.
+const maxAttempts = 3
