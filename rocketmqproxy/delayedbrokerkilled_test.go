@@ -9,9 +9,9 @@ import (
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -27,39 +27,27 @@ func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 	// Each has its delay in seconds as its body. The last is due in an hour, so it is still pending however long the
 	// restart takes.
 	broker := env.StartRocketMQ(frequentChecks) // The transaction cases use the same cluster.
-	topic, group := env.UniqueName("reminders"), env.UniqueName("mailer")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Type: "DELAY"}))
-	require.NoError(t, broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
-	config := rmq.Config{Endpoint: broker.Endpoint(), ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
-	producer, err := rmq.NewProducer(&config, rmq.WithTopics(topic))
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Name: "reminders", Type: "DELAY"})
+	group := topic.NewGroup(t, testenv.RocketMQGroup{Name: "mailer"})
+	producer := topic.NewProducer(t)
+	consumer, err := rmq.NewSimpleConsumer(topic.Config(group),
+		rmq.WithSimpleAwaitDuration(5*time.Second), rmq.WithSimpleSubscriptionExpressions(topic.Subscription()))
 	require.NoError(t, err)
-	consumer, err := rmq.NewSimpleConsumer(&config, rmq.WithSimpleAwaitDuration(5*time.Second),
-		rmq.WithSimpleSubscriptionExpressions(map[string]*rmq.FilterExpression{topic: rmq.SUB_ALL}))
-	require.NoError(t, err)
-	env.Within("the producer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return producer.Start() }))
-	env.CloseAtEnd("the producer", func() { _ = producer.GracefulStop() })
-	env.Within("the consumer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return consumer.Start() }))
-	env.CloseAtEnd("the consumer", func() { _ = consumer.GracefulStop() })
+	rocketmqkit.Start(env, "the consumer", consumer)
 
 	var sent ledger.Ledger
 	var early atomic.Pointer[error]
 	read, began := sent.Reader(), time.Now().Truncate(time.Millisecond)
 	due := func(delay int) time.Time { return began.Add(time.Duration(delay) * time.Second) }
-	env.Go(func(ctx context.Context) {
-		for pace := time.Tick(100 * time.Millisecond); ctx.Err() == nil; <-pace {
-			messages, _ := consumer.Receive(ctx, 16, 10*time.Second) // An empty poll is an error too.
-			for _, m := range messages {
-				delay, _ := strconv.Atoi(string(m.GetBody()))
-				if left := time.Until(due(delay)); left > 0 {
-					early.Store(new(fmt.Errorf("the message with a delay of %d s arrived %v early", delay, left)))
-				}
-				read.Read("", delay)
-				_ = consumer.Ack(ctx, m)
-			}
+	rocketmqkit.Consume(env, consumer, 16, 10*time.Second, func(m *rmq.MessageView) {
+		delay, _ := strconv.Atoi(string(m.GetBody()))
+		if left := time.Until(due(delay)); left > 0 {
+			early.Store(new(fmt.Errorf("the message with a delay of %d s arrived %v early", delay, left)))
 		}
+		read.Read("", delay)
 	})
 	schedule := func(ctx context.Context, delay int) error {
-		m := &rmq.Message{Topic: topic, Body: []byte(strconv.Itoa(delay))}
+		m := &rmq.Message{Topic: topic.Name, Body: []byte(strconv.Itoa(delay))}
 		m.SetDelayTimestamp(due(delay))
 		sent.Sent("", delay)
 		_, err := producer.Send(ctx, m)

@@ -1,16 +1,14 @@
 package rocketmqproxy
 
 import (
-	"context"
 	"io"
 	"strings"
 	"testing"
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/apache/rocketmq-clients/golang/v5/credentials"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -21,17 +19,14 @@ func TestProducerFailsOverToTheOtherProxy(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1055", rmq.NewProducer, failover)
 
 	// Setup: a producer that has the addresses of two proxies keeps sending.
-	broker, topic := env.StartRocketMQ(testenv.RocketMQSpec{Proxies: 2}), env.UniqueName("orders")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Queues: 4}))
+	broker := env.StartRocketMQ(testenv.RocketMQSpec{Proxies: 2})
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Queues: 4})
 	open := func(endpoints string) (testenv.Probe, io.Closer, error) {
-		p, err := rmq.NewProducer(&rmq.Config{Endpoint: endpoints, Credentials: &credentials.SessionCredentials{}}, rmq.WithTopics(topic))
-		if err != nil {
+		p, err := topic.Via(endpoints).Connect()
+		if p == nil {
 			return nil, nil, err
 		}
-		return func(ctx context.Context) error {
-			_, err := p.Send(ctx, &rmq.Message{Topic: topic, Body: []byte("order")})
-			return err
-		}, testenv.Closer(p.GracefulStop), p.Start()
+		return topic.Sends(p), testenv.Closer(p.GracefulStop), err
 	}
 	producer := env.Busy(func() (testenv.Probe, io.Closer, error) { return open(broker.Endpoints()) })
 	used, other := broker.ProxyNode(1), strings.Split(broker.Endpoints(), ";")[1]

@@ -10,9 +10,8 @@ import (
 	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/apache/rocketmq-clients/golang/v5/credentials"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
@@ -42,14 +41,9 @@ func commits(number int) bool { return number%2 == 0 }
 // beginTransactions starts a producer and sends four messages, without ending their transactions.
 func beginTransactions(t *testing.T, env *testenv.Env, broker *testenv.RocketMQ) *transactions {
 	t.Helper()
-	x := &transactions{env: env, broker: broker, topic: env.UniqueName("orders")}
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: x.topic, Type: "TRANSACTION"}))
-	p, err := rmq.NewProducer(&rmq.Config{Endpoint: broker.Endpoint(), Credentials: &credentials.SessionCredentials{}},
-		rmq.WithTopics(x.topic), rmq.WithTransactionChecker(&rmq.TransactionChecker{Check: x.check}))
-	require.NoError(t, err)
-	env.Within("the producer starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return p.Start() }))
-	env.CloseAtEnd("the producer", func() { _ = p.GracefulStop() })
-	x.producer = p
+	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Type: "TRANSACTION"})
+	x := &transactions{env: env, broker: broker, topic: topic.Name}
+	x.producer = topic.NewProducer(t, rmq.WithTransactionChecker(&rmq.TransactionChecker{Check: x.check}))
 	env.Within("the messages are sent", 10*time.Second, testenv.InARow(4, x.begin))
 	return x
 }
