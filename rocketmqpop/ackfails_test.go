@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -14,7 +15,7 @@ import (
 // error in the proxy's response, a push consumer must repeat it, without consuming the message again.
 func TestFailedAckIsRetried(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", underTest, ackFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", rmq.NewPushConsumer, ackFails)
 
 	// Setup: a push consumer consumes a FIFO queue through a relay.
 	f := newFixture(t, env, fixtureSpec{})

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,13 +14,14 @@ import (
 // resume by themselves when the broker responds again, at the position that they had acknowledged.
 func TestConsumersResumeAfterBrokerHung(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "", rmq.NewPushConsumer, brokerHung)
 
 	// Setup: a push consumer and a simple consumer, each in its own group, have consumed three messages.
-	c := newConsumers(t, brokerHung, pushConsumer, simpleConsumer)
+	c := newConsumers(t, env, pushConsumer, simpleConsumer)
 
 	// Fault: the broker is paused for a while.
-	hung := c.env.Inject(c.broker.BrokerNode().Pause())
-	c.env.Holds("nothing comes while the broker hangs", c.env.ByProfile(5*time.Second, 60*time.Second), func(context.Context) error {
+	hung := env.Inject(c.broker.BrokerNode().Pause())
+	env.Holds("nothing comes while the broker hangs", env.ByProfile(5*time.Second, 60*time.Second), func(context.Context) error {
 		for _, one := range c.all {
 			if err := same(before, one.got.all()); err != nil {
 				return err
@@ -35,6 +38,5 @@ func TestConsumersResumeAfterBrokerHung(t *testing.T) {
 var brokerHung = testenv.Case{
 	Name:   "rocketmqpop/broker-pause",
 	Claim:  "consumers resume after the broker hung, in order and without redelivery of acknowledged messages",
-	Client: underTest,
 	Shares: true,
 }

@@ -3,6 +3,8 @@ package rocketmqpop
 import (
 	"testing"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -13,12 +15,13 @@ import (
 // (flushConsumerOffsetInterval), and delivers those messages again.
 func TestConsumersResumeAfterBrokerRestart(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/9170", rmq.NewPushConsumer, brokerRestarted)
 
 	// Setup: a push consumer and a simple consumer, each in its own group, have consumed three messages.
-	c := newConsumers(t, brokerRestarted, pushConsumer, simpleConsumer)
+	c := newConsumers(t, env, pushConsumer, simpleConsumer)
 
 	// Fault: the broker restarts.
-	c.env.Inject(c.broker.BrokerNode().Restart())
+	env.Inject(c.broker.BrokerNode().Restart())
 
 	// Expectation: both get three new messages within 30 s, in order, and no acknowledged one again.
 	c.requireResumed(resumeBudget)
@@ -27,8 +30,6 @@ func TestConsumersResumeAfterBrokerRestart(t *testing.T) {
 var brokerRestarted = testenv.Case{
 	Name:   "rocketmqpop/broker-restart",
 	Claim:  "consumers resume after the broker was restarted, in order and without redelivery of acknowledged messages",
-	Issue:  "https://github.com/apache/rocketmq/issues/9170",
-	Client: underTest,
 	Shares: true,
 	Cohort: "broker restarted",
 }

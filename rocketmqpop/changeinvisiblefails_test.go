@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -17,7 +18,7 @@ import (
 // must still be redelivered.
 func TestMessageIsRedeliveredAfterFailedChangeOfInvisibleTime(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", underTest, nackFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1265", rmq.NewPushConsumer, nackFails)
 
 	// Setup: a push consumer behind a relay fails the first delivery of each odd message.
 	f := newFixture(t, env, fixtureSpec{normal: true})
@@ -33,17 +34,18 @@ func TestMessageIsRedeliveredAfterFailedChangeOfInvisibleTime(t *testing.T) {
 		}))
 
 		// Expectation: the message is delivered a second time, and the next message once.
-		env.Recovers("the message comes again", 20*time.Second, got.times(n, 2))
+		env.Named("the-message-comes-again").Recovers("the message is redelivered", 20*time.Second, got.times(n, 2))
 		// The next message is not sent earlier, because a client whose call was rejected closes its connection, and the
 		// proxy would give that message to the receive that was waiting there.
 		f.sends(sender, n+1)
 		env.Recovers("the message behind it is consumed", 20*time.Second, got.times(n+1, 1))
 	}
-	env.Holds("none comes more often than its invisible time was changed", 2*time.Second, func(ctx context.Context) error {
+	bounded := env.Named("none-comes-more-often-than-its-invisible-time-was-changed")
+	bounded.Holds("each redelivery follows a change of the invisible time", 2*time.Second, func(ctx context.Context) error {
 		// The client changes the invisible time again if the response to a change takes more than three seconds.
 		changed := len(relay.Calls("ChangeInvisibleDuration")) - len(rules)
 		if all := got.all(); len(all) > 5+changed {
-			return fmt.Errorf("of 5 messages, whose invisible time was changed %d times, %d have come: %v", changed, len(all), all)
+			return fmt.Errorf("of 5 messages, whose invisible time was changed %d times, %d were delivered: %v", changed, len(all), all)
 		}
 		return errors.Join(got.times(2, 1)(ctx), got.times(4, 1)(ctx))
 	})

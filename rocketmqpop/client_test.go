@@ -1,23 +1,16 @@
 package rocketmqpop
 
 import (
-	"context"
-	"errors"
 	"os"
-	"path/filepath"
 	"testing"
-	"time"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 )
-
-// underTest is the client library. In tests with a popper (a raw gRPC client), the broker is under test instead.
-var underTest = testenv.Client{Module: "github.com/apache/rocketmq-clients/golang/v5", Symbol: rmq.ResetLogger}
 
 // logFile is the client's log. There is one for the whole process, so it also has lines of tests
 // that run at the same time; each line names its client.
@@ -28,16 +21,7 @@ func TestMain(m *testing.M) {
 	testenv.SetBrokers(1)
 	// The client uses TLS by default, which a relay cannot read.
 	rmq.EnableSsl = false
-	dir, err := testenv.ProcessDir()
-	if err != nil {
-		panic(err)
-	}
-	logFile = filepath.Join(dir, "client.log")
-	err = errors.Join(os.Setenv("rocketmq.client.logRoot", dir), os.Setenv("rocketmq.client.logFileName", "client.log"))
-	if err != nil {
-		panic(err)
-	}
-	rmq.ResetLogger()
+	logFile = rocketmqkit.RedirectLog()
 	os.Exit(tier.Cases(m, secondTier...))
 }
 
@@ -57,38 +41,23 @@ func (f *fixture) keepLog() {
 	})
 }
 
-func (f *fixture) config(endpoint, group string) *rmq.Config {
-	return &rmq.Config{Endpoint: endpoint, ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
-}
-
-func (f *fixture) subscription() map[string]*rmq.FilterExpression {
-	return map[string]*rmq.FilterExpression{f.topic: rmq.SUB_ALL}
-}
-
 // push starts a push consumer, whose listener decides whether a message was consumed.
 func (f *fixture) push(t *testing.T, endpoint, group string, listen func(*rmq.MessageView) rmq.ConsumerResult) {
 	t.Helper()
-	consumer, err := rmq.NewPushConsumer(f.config(endpoint, group),
-		rmq.WithPushSubscriptionExpressions(f.subscription()),
+	consumer, err := rmq.NewPushConsumer(f.topic.Via(endpoint).Config(group),
+		rmq.WithPushSubscriptionExpressions(f.topic.Subscription()),
 		rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: listen}))
 	require.NoError(t, err)
-	f.starts("the push consumer", consumer.Start)
-	f.env.CloseAtEnd("the push consumer", func() { _ = consumer.GracefulStop() })
+	rocketmqkit.Start(f.env, pushConsumer, consumer)
 }
 
 // simple starts a simple consumer, which polls for a second.
 func (f *fixture) simple(t *testing.T, endpoint, group string) rmq.SimpleConsumer {
 	t.Helper()
-	consumer, err := rmq.NewSimpleConsumer(f.config(endpoint, group),
-		rmq.WithSimpleSubscriptionExpressions(f.subscription()),
+	consumer, err := rmq.NewSimpleConsumer(f.topic.Via(endpoint).Config(group),
+		rmq.WithSimpleSubscriptionExpressions(f.topic.Subscription()),
 		rmq.WithSimpleAwaitDuration(shortPoll))
 	require.NoError(t, err)
-	f.starts("the simple consumer", consumer.Start)
-	f.env.CloseAtEnd("the simple consumer", func() { _ = consumer.GracefulStop() })
+	rocketmqkit.Start(f.env, simpleConsumer, consumer)
 	return consumer
-}
-
-// starts limits the time of a start, which hangs if the proxy does not know the group.
-func (f *fixture) starts(name string, start func() error) {
-	f.env.Within(name+" starts", 20*time.Second, testenv.NoRetry(func(context.Context) error { return start() }))
 }

@@ -6,9 +6,7 @@ import (
 	"testing"
 	"time"
 
-	rmq "github.com/apache/rocketmq-clients/golang/v5"
-	"github.com/stretchr/testify/require"
-
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -34,19 +32,17 @@ const (
 
 // newConsumers starts consumers of these kinds, which consume and acknowledge all messages that
 // are sent before the fault.
-func newConsumers(t *testing.T, k testenv.Case, kinds ...string) *consumers {
+func newConsumers(t *testing.T, env *testenv.Env, kinds ...string) *consumers {
 	t.Helper()
-	env := testenv.Incident(t, k.Issue, k.Client, k)
 	c := &consumers{fixture: newFixture(t, env, fixtureSpec{})}
 	c.keepLog()
-	for i, kind := range kinds {
-		one := consumer{name: kind, group: fmt.Sprintf("%s-%d", c.group, i), got: &deliveries{}}
-		require.NoError(t, c.broker.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: one.group, Orderly: true}))
+	for _, kind := range kinds {
+		one := consumer{name: kind, group: c.topic.NewGroup(t, testenv.RocketMQGroup{Orderly: true}), got: &deliveries{}}
 		if kind == pushConsumer {
 			c.push(t, c.broker.Endpoint(), one.group, one.got.listener(acceptAll))
 		} else {
 			simple := c.simple(t, c.broker.Endpoint(), one.group)
-			env.Go(func(ctx context.Context) { poll(ctx, simple, one.got) })
+			rocketmqkit.Consume(env, simple, 16, 10*time.Second, one.got.Record)
 		}
 		c.all = append(c.all, one)
 	}
@@ -56,22 +52,6 @@ func newConsumers(t *testing.T, k testenv.Case, kinds ...string) *consumers {
 		env.Within(one.name+" has acknowledged", 10*time.Second, c.consumedBy(one.group))
 	}
 	return c
-}
-
-// poll receives and acknowledges until the test ends, like the main loop of a program. The client's Ack returns no
-// error if the proxy's response rejects it.
-func poll(ctx context.Context, consumer rmq.SimpleConsumer, got *deliveries) {
-	for ctx.Err() == nil {
-		messages, err := consumer.Receive(ctx, 16, 10*time.Second)
-		if err != nil {
-			pause(ctx, 50*time.Millisecond)
-			continue // an empty poll is an error, too
-		}
-		for _, m := range messages {
-			got.add(m)
-			_ = consumer.Ack(ctx, m) // after an error the message is delivered again
-		}
-	}
 }
 
 // pause prevents a busy loop if every call fails immediately.
@@ -93,7 +73,8 @@ func resumeClaim(kind string) string { return kind + " has what was sent after t
 // and receives no durably acknowledged message again.
 func (c *consumers) requireResumed(budget time.Duration) {
 	var sender *popper
-	c.env.Within("a fresh client is taken", 20*time.Second, func(ctx context.Context) (err error) {
+	registers := c.env.Named("a-fresh-client-is-taken")
+	registers.Within("a fresh client registers with the proxy", 20*time.Second, func(ctx context.Context) (err error) {
 		sender, err = dialPopper(ctx, c.fixture, c.broker.Endpoint())
 		return err
 	})

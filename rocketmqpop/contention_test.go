@@ -21,35 +21,35 @@ import (
 // taken. incident_test.go shows how that blocks the queue.
 func TestConcurrentRetriesNeverGetEmptyResponse(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, contention)
 
 	// Setup and fault: two messages are popped and not acknowledged. That pop is then retried in rounds of 16 and of
 	// 200 concurrent calls.
-	c := runRetryStorm(t, contention, fixtureSpec{})
+	c := runRetryStorm(t, env, fixtureSpec{})
 
 	// Expectation: every retry has got both messages, and the queue continues once they are acknowledged.
-	c.fixture.env.Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
+	env.Named(noneEmptyID).Recovers(noneEmpty, 30*time.Second, testenv.NoRetry(c.check))
 	c.finish()
 }
 
 var contention = testenv.Case{
 	Name:       "rocketmqpop/contention",
 	Claim:      "concurrent retries with one attempt ID all get the same messages, never an empty response",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
-		{
-			Broker: "5.5.0", Evidence: "428 and 598 of 1080 retries were answered empty, in five rounds of 16 and five of 200 at a time",
-			Fails: noneEmpty, Symptom: testenv.Violation,
-		},
-		{Broker: "5.4.0", Evidence: "593 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
-		{Broker: "5.3.3", Evidence: "743 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
-		{Broker: "5.2.0", Evidence: "258 of 1080 retries were answered empty", Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.5.0", Evidence: someEmpty, Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.4.0", Evidence: someEmpty, Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.3.3", Evidence: someEmpty, Fails: noneEmpty, Symptom: testenv.Violation},
+		{Broker: "5.2.0", Evidence: someEmpty, Fails: noneEmpty, Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Broker: "5.5.1"}},
 }
 
-const noneEmpty = "no retry is answered empty"
+const (
+	noneEmpty   = "no retry gets an empty response"
+	noneEmptyID = "no-retry-is-answered-empty"
+	someEmpty   = "some of the 1080 concurrent retries get an empty response"
+)
 
 // retryStorm has the results of concurrent retries.
 type retryStorm struct {
@@ -69,9 +69,8 @@ type retryStorm struct {
 var retryRounds = []struct{ rounds, concurrency int }{{5, 16}, {5, 200}}
 
 // runRetryStorm pops two messages and then retries that pop concurrently.
-func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
+func runRetryStorm(t *testing.T, env *testenv.Env, o fixtureSpec) *retryStorm {
 	t.Helper()
-	env := testenv.Incident(t, k.Issue, k.Client, k)
 	f := newFixture(t, env, o)
 	c := &retryStorm{fixture: f, popper: newPopper(t, f, f.broker.Endpoint()), request: popRequest{attempt: "lost"}}
 	env.Within("two messages are sent", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
@@ -79,7 +78,7 @@ func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
 	}))
 	env.Inject(f.abandonPop(c.popper, popRequest{attempt: "lost"}, 0, 1))
 	env.Inject(testenv.Fault{
-		Name: "many retry at once",
+		Name: "many retries run concurrently",
 		Apply: func(ctx context.Context) error {
 			for _, r := range retryRounds {
 				for range r.rounds {
@@ -90,7 +89,7 @@ func runRetryStorm(t *testing.T, k testenv.Case, o fixtureSpec) *retryStorm {
 		},
 		Bites: func(context.Context) error {
 			if c.maxConcurrent < 2 {
-				return errors.New("no two retries were under way at the same time")
+				return errors.New("no two retries have overlapped")
 			}
 			return nil
 		},
@@ -139,10 +138,10 @@ func (c *retryStorm) round(ctx context.Context, concurrency int) {
 // check requires that every response has the same messages, each in its first delivery.
 func (c *retryStorm) check(context.Context) error {
 	if c.empty > 0 {
-		return fmt.Errorf("%d of %d retries with one attempt ID were answered empty", c.empty, len(c.responses))
+		return fmt.Errorf("%d of %d retries with one attempt ID got an empty response", c.empty, len(c.responses))
 	}
 	if c.timedOut > 0 {
-		return fmt.Errorf("%d of %d retries with one attempt ID were not answered", c.timedOut, len(c.responses))
+		return fmt.Errorf("%d of %d retries with one attempt ID got no response", c.timedOut, len(c.responses))
 	}
 	for _, got := range c.responses {
 		if err := onceDelivered(got, 0, 1); err != nil {

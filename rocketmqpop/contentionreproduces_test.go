@@ -13,26 +13,26 @@ import (
 // must get the messages of its attempt ID, but that broker returns an empty response if another pop holds the lock.
 func TestConcurrentRetriesGetEmptyResponsesReproduces(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, contentionReproduces)
 
 	// Setup and fault: two messages are popped and not acknowledged. That pop is then retried in rounds of 16 and of
 	// 200 concurrent calls.
-	c := runRetryStorm(t, contentionReproduces, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
+	c := runRetryStorm(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
 
 	// Expectation: at least one retry has got an empty response, and a later retry still gets both messages.
-	c.fixture.env.Recovers("some retries were answered empty", 30*time.Second, testenv.NoRetry(func(context.Context) error {
-		if c.empty == 0 {
-			return fmt.Errorf("none of %d was", len(c.responses))
-		}
-		return nil
-	}))
+	env.Named("some-retries-were-answered-empty").Recovers("some retries got an empty response", 30*time.Second,
+		testenv.NoRetry(func(context.Context) error {
+			if c.empty == 0 {
+				return fmt.Errorf("none of %d retries got an empty response", len(c.responses))
+			}
+			return nil
+		}))
 	c.finish()
 }
 
 var contentionReproduces = testenv.Case{
 	Name:       "rocketmqpop/contention-reproduces",
 	Claim:      "broker 5.5.0 returns empty responses to some concurrent retries with one attempt ID",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	About:      testenv.AboutRelease,
 	Concurrent: true,
 }

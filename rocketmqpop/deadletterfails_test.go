@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -16,7 +17,7 @@ import (
 // queue, and is lost.
 func TestFailedForwardToDeadLetterQueueIsRetried(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1266", underTest, forwardFails)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1266", rmq.NewPushConsumer, forwardFails)
 
 	// Setup: a push consumer consumes a FIFO queue through a relay. Odd messages are never consumed; each is delivered
 	// twice at most.
@@ -37,7 +38,7 @@ func TestFailedForwardToDeadLetterQueueIsRetried(t *testing.T) {
 		env.Recovers("it is in the dead-letter queue", 20*time.Second, f.dead(int64(1+i)))
 		env.Recovers("the queue is at its end", 20*time.Second, f.allConsumed)
 	}
-	env.Holds("each is there once", 2*time.Second, f.dead(2))
+	env.Named("each-is-there-once").Holds("each failed message is in the dead-letter queue once", 2*time.Second, f.dead(2))
 }
 
 var forwardFails = testenv.Case{
@@ -46,7 +47,7 @@ var forwardFails = testenv.Case{
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Client:   "v5.1.3",
-		Evidence: "20 s later the message is in no queue: the second try to forward it is an acknowledgement, so it is lost",
+		Evidence: "the message does not reach the dead-letter queue within 20 s, because the client retries with an acknowledgement",
 		Fails:    "it is in the dead-letter queue",
 		Symptom:  testenv.Stall,
 		Versions: ">=v5.1.3 <v5.1.4",

@@ -5,69 +5,59 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
-// deliveries are the numbers of the messages that a consumer got, in order.
-type deliveries struct {
-	mu  sync.Mutex
-	got []int
-}
+// deliveries is a consumer's record of messages whose bodies are numbers.
+type deliveries struct{ rocketmqkit.Consumer }
 
 // listener returns a listener that consumes a message if takes returns true for its number and
 // the count of its deliveries so far.
 func (d *deliveries) listener(takes func(number, times int) bool) func(*rmq.MessageView) rmq.ConsumerResult {
 	return func(m *rmq.MessageView) rmq.ConsumerResult {
-		if takes(d.add(m)) {
+		d.Record(m)
+		if n := numberOf(string(m.GetBody())); takes(n, d.count(n)) {
 			return rmq.SUCCESS
 		}
 		return rmq.FAILURE
 	}
 }
 
-// add records a delivery, and returns the message's number and the count of its deliveries so
-// far.
-func (d *deliveries) add(m *rmq.MessageView) (number, times int) {
-	n, err := strconv.Atoi(string(m.GetBody()))
+// numberOf returns the number in a message's body, or -1 if there is none.
+func numberOf(body string) int {
+	n, err := strconv.Atoi(body)
 	if err != nil {
-		n = -1
+		return -1
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.got = append(d.got, n)
-	for _, other := range d.got {
-		if other == n {
-			times++
-		}
-	}
-	return n, times
+	return n
 }
 
+// all returns the numbers of all deliveries so far, in order.
 func (d *deliveries) all() []int {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return append([]int(nil), d.got...)
+	var all []int
+	for _, body := range d.Values() {
+		all = append(all, numberOf(body))
+	}
+	return all
+}
+
+// count returns how often message n was delivered.
+func (d *deliveries) count(n int) int {
+	return len(slices.DeleteFunc(d.all(), func(other int) bool { return other != n }))
 }
 
 // upTo returns the probe "every message below end was delivered".
 func (d *deliveries) upTo(end int) testenv.Probe {
-	return func(context.Context) error {
-		seen := map[int]bool{}
-		for _, n := range d.all() {
-			seen[n] = true
-		}
-		for n := range end {
-			if !seen[n] {
-				return fmt.Errorf("message %d was not delivered; those that were: %v", n, d.all())
-			}
-		}
-		return nil
+	var bodies []string
+	for n := range end {
+		bodies = append(bodies, strconv.Itoa(n))
 	}
+	return d.HasRead(bodies...)
 }
 
 // inOrder returns the probe "each message arrived after the one before it, and only messages from
@@ -91,13 +81,7 @@ func (d *deliveries) inOrder(acknowledged int) testenv.Probe {
 // times returns the probe "message n was delivered exactly this often".
 func (d *deliveries) times(n, want int) testenv.Probe {
 	return func(context.Context) error {
-		times := 0
-		for _, other := range d.all() {
-			if other == n {
-				times++
-			}
-		}
-		if times != want {
+		if times := d.count(n); times != want {
 			return fmt.Errorf("message %d was delivered %d times, not %d: %v", n, times, want, d.all())
 		}
 		return nil

@@ -20,9 +20,9 @@ func failing(t *testing.T, method string, response proto.Message) []*testenv.Rel
 	rejected, err := proto.Marshal(response)
 	require.NoError(t, err)
 	return []*testenv.RelayRule{
-		{Method: method, Unmade: true, Fail: status.Error(codes.Unavailable, "the proxy is away")},
+		{Method: method, Unmade: true, Fail: status.Error(codes.Unavailable, "the proxy is unavailable")},
 		{Method: method, Unmade: true, Answer: rejected},
 	}
 }
 
-var internalError = &v2.Status{Code: v2.Code_INTERNAL_SERVER_ERROR, Message: "the broker is away"}
+var internalError = &v2.Status{Code: v2.Code_INTERNAL_SERVER_ERROR, Message: "the broker is unavailable"}

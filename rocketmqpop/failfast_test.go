@@ -32,7 +32,7 @@ func TestCompetingPopsOfUnorderedGroupDoNotWait(t *testing.T) {
 	// Fault: 16 consumers pop and acknowledge concurrently.
 	var all share
 	env.Inject(testenv.Fault{
-		Name: "many pop at once",
+		Name: "many consumers pop concurrently",
 		Apply: func(ctx context.Context) error {
 			var wait sync.WaitGroup
 			for range rivals {
@@ -43,7 +43,7 @@ func TestCompetingPopsOfUnorderedGroupDoNotWait(t *testing.T) {
 		},
 		Bites: func(context.Context) error {
 			if all.maxRunning < 2 {
-				return errors.New("no two pops were under way at the same time")
+				return errors.New("no two pops have overlapped")
 			}
 			return nil
 		},

@@ -8,17 +8,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
 // fixture is a RocketMQ with a topic of one queue and a group that consumes it.
 type fixture struct {
-	env          *testenv.Env
-	broker       *testenv.RocketMQ
-	topic, group string
-	fifo         bool
+	env    *testenv.Env
+	broker *testenv.RocketMQ
+	topic  *rocketmqkit.Topic
+	group  string
+	fifo   bool
 }
 
 // fixtureSpec has the parameters of a fixture. The zero value means a FIFO topic, an orderly group, and
@@ -87,20 +87,13 @@ func newFixture(t *testing.T, env *testenv.Env, o fixtureSpec) *fixture {
 	}
 	o.spec.Config = mergeSettings(kv, o.spec.Config)
 	o.spec.ProxyConfig = mergeSettings(proxySettings, o.spec.ProxyConfig)
-	f := &fixture{
-		env: env, broker: env.StartRocketMQ(o.spec),
-		topic: env.UniqueName("orders"), group: env.UniqueName("billing"), fifo: !o.normal,
-	}
-	ctx, cancel := context.WithTimeout(env.Context(), 30*time.Second)
-	defer cancel()
+	f := &fixture{env: env, broker: env.StartRocketMQ(o.spec), fifo: !o.normal}
 	kind := "FIFO"
 	if o.normal {
 		kind = "NORMAL"
 	}
-	require.NoError(t, f.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: f.topic, Type: kind}))
-	require.NoError(t, f.broker.CreateGroup(ctx, testenv.RocketMQGroup{
-		Name: f.group, Orderly: f.fifo, MaxRetries: o.retries, Backoff: time.Second,
-	}))
+	f.topic = rocketmqkit.NewTopic(t, env, f.broker, testenv.RocketMQTopic{Type: kind})
+	f.group = f.topic.NewGroup(t, testenv.RocketMQGroup{Orderly: f.fifo, MaxRetries: o.retries, Backoff: time.Second})
 	return f
 }
 
@@ -109,11 +102,11 @@ func (f *fixture) allConsumed(ctx context.Context) error { return f.consumedBy(f
 
 func (f *fixture) consumedBy(group string) testenv.Probe {
 	return func(ctx context.Context) error {
-		end, err := f.broker.MaxOffset(ctx, f.topic, 0)
+		end, err := f.broker.MaxOffset(ctx, f.topic.Name, 0)
 		if err != nil {
 			return err
 		}
-		at, err := f.broker.ConsumerOffset(ctx, group, f.topic, 0)
+		at, err := f.broker.ConsumerOffset(ctx, group, f.topic.Name, 0)
 		if err != nil {
 			return err
 		}

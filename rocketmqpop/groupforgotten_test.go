@@ -7,6 +7,7 @@ import (
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,13 +17,14 @@ import (
 // 1.
 func TestOrderIsKeptAlthoughProxyForgotGroup(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "", testenv.NoClient, groupForgotten)
 
 	// Setup: two consumers share a FIFO queue, and the proxy refreshes its groups at the default interval.
-	o := newOutage(t, groupForgotten, longPollsFastRenewal)
+	o := newOutage(t, env, longPollsFastRenewal)
 
 	// Fault: the broker is stopped until the proxy has forgotten the group.
-	stopped := o.env.Inject(o.broker.BrokerNode().Stop())
-	o.env.Inject(testenv.Fault{
+	stopped := env.Inject(o.broker.BrokerNode().Stop())
+	env.Inject(testenv.Fault{
 		Name:        "the proxy forgets the group",
 		Apply:       func(context.Context) error { return nil }, // the proxy refreshes by itself
 		Bites:       func(ctx context.Context) error { return o.first.heartbeatIs(ctx, v2.Code_ILLEGAL_CONSUMER_GROUP) },
@@ -37,14 +39,13 @@ func TestOrderIsKeptAlthoughProxyForgotGroup(t *testing.T) {
 var groupForgotten = testenv.Case{
 	Name:   "rocketmqpop/group-forgotten",
 	Claim:  "an orderly group keeps its order when the proxy has forgotten it in an outage of the broker",
-	Client: testenv.NoClient,
 	Shares: true,
 	KnownBad: []testenv.Combination{
-		{Broker: "5.5.1", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
-		{Broker: "5.5.0", Evidence: forgets, Fails: orderKept, Open: noReport, Symptom: testenv.Violation},
+		{Broker: "5.5.1", Evidence: forgets, Fails: orderKept, Open: rocketmqkit.NotReported, Symptom: testenv.Violation},
+		{Broker: "5.5.0", Evidence: forgets, Fails: orderKept, Open: rocketmqkit.NotReported, Symptom: testenv.Violation},
 	},
 }
 
 const forgets = "a second consumer gets message 2 while message 1 is being consumed: " +
-	"the proxy asked for the group while no broker was there, " +
-	"holds it for unknown for subscriptionGroupConfigCacheRefreshSeconds, and serves an unknown group without order"
+	"the proxy has refreshed the group while no broker was available, " +
+	"treats it as unknown for subscriptionGroupConfigCacheRefreshSeconds, and serves an unknown group without order"

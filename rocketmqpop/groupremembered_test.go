@@ -15,15 +15,16 @@ import (
 // order must be kept.
 func TestOrderIsKeptIfProxyRemembersGroup(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, "", testenv.NoClient, groupRemembered)
 
 	// Setup: two consumers share a FIFO queue, and the proxy refreshes its groups once an hour.
-	o := newOutage(t, groupRemembered, nil)
+	o := newOutage(t, env, nil)
 
 	// Fault: the broker restarts.
-	o.env.Inject(o.broker.BrokerNode().Restart())
+	env.Inject(o.broker.BrokerNode().Restart())
 
 	// Expectation: the proxy still knows the group. While one consumer holds message 1, the other gets nothing.
-	o.env.Within("the proxy knows the group", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+	env.Within("the proxy knows the group", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return o.first.heartbeatIs(ctx, v2.Code_OK)
 	}))
 	o.requireOrder()
@@ -32,7 +33,6 @@ func TestOrderIsKeptIfProxyRemembersGroup(t *testing.T) {
 var groupRemembered = testenv.Case{
 	Name:   "rocketmqpop/group-remembered",
 	Claim:  "an orderly group keeps its order through an outage of the broker in which the proxy does not forget it",
-	Client: testenv.NoClient,
 	Shares: true,
 	Cohort: "broker restarted",
 }

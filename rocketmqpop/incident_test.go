@@ -37,7 +37,8 @@ func TestRetryAfterLostAnswerUnblocksQueue(t *testing.T) {
 	// blocks the queue.
 	env.Recovers(retryFinds, 5*time.Second, testenv.NoRetry(func(context.Context) error {
 		if c.empty > 0 {
-			return fmt.Errorf("%d of %d colliding retries were answered empty, so the client takes a new attempt ID", c.empty, c.retries)
+			return fmt.Errorf("%d of %d colliding retries got an empty response, so the client takes a new attempt ID",
+				c.empty, c.retries)
 		}
 		return nil
 	}))
@@ -91,7 +92,7 @@ func newCollision(t *testing.T, f *fixture) *collision {
 // losePopResponse returns the first fault. Its proof is that the relay has dropped a response with messages.
 func (c *collision) losePopResponse() testenv.Fault {
 	drop := &testenv.RelayRule{Method: receiveMethod, Matches: hasMessages, Swallow: true}
-	return c.relay.Fault("the answer to a pop is lost", drop, func(ctx context.Context) error {
+	return c.relay.Fault("the response to a pop is lost", drop, func(ctx context.Context) error {
 		// On a busy machine, a pop can time out before there is a response to drop.
 		for drop.Touched() == 0 && ctx.Err() == nil {
 			popCtx, cancel := context.WithTimeout(ctx, 2*shortPoll)

@@ -23,9 +23,8 @@ type outage struct {
 
 // newOutage checks that the order is kept before the outage. The test then has to stop the broker rather than
 // kill it, so that it saves all acknowledgements.
-func newOutage(t *testing.T, k testenv.Case, proxy map[string]string) *outage {
+func newOutage(t *testing.T, env *testenv.Env, proxy map[string]string) *outage {
 	t.Helper()
-	env := testenv.Incident(t, k.Issue, k.Client, k)
 	o := &outage{fixture: newFixture(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: proxy}})}
 	for _, p := range []**popper{&o.first, &o.second} {
 		*p = newPopper(t, o.fixture, o.broker.Endpoint())
@@ -47,7 +46,8 @@ func (o *outage) requireOrder() {
 	o.env.Named("queue/acknowledges", "queue/locked").Within("the message is acknowledged", 5*time.Second, func(ctx context.Context) error {
 		return o.first.ack(ctx, consumed...)
 	})
-	o.env.Named("queue/advances", "queue/locked").Within("the next one comes", 10*time.Second, o.second.finds(popRequest{batch: 1}, 2))
+	o.env.Named("queue/advances", "queue/locked").Within("the next message arrives", 10*time.Second,
+		o.second.finds(popRequest{batch: 1}, 2))
 }
 
 // takes returns the probe "a pop of one message gets this message", and does not acknowledge it.
@@ -72,7 +72,7 @@ func (p *popper) heartbeatIs(ctx context.Context, want v2.Code) error {
 		return err
 	}
 	if s.GetCode() != want {
-		return fmt.Errorf("a heartbeat is answered with %s: %s", s.GetCode(), s.GetMessage())
+		return fmt.Errorf("the response to a heartbeat is %s: %s", s.GetCode(), s.GetMessage())
 	}
 	return nil
 }

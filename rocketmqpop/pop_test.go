@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"time"
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -143,11 +142,7 @@ func (f *fixture) consumesAll(p *popper, want ...int) testenv.Probe {
 func numbers(messages []*v2.Message) []int {
 	var all []int
 	for _, m := range messages {
-		n, err := strconv.Atoi(string(m.GetBody()))
-		if err != nil {
-			n = -1
-		}
-		all = append(all, n)
+		all = append(all, numberOf(string(m.GetBody())))
 	}
 	return all
 }

@@ -8,6 +8,7 @@ import (
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/brokerfault/brokerfault/internal/rocketmqkit"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -43,7 +44,7 @@ func TestOrderlyGroupGetsAllMessagesAfterPullConsumer(t *testing.T) {
 	})
 
 	// Expectation: a consumer of the proxy gets all twelve messages within 15 s.
-	f := &fixture{env: env, broker: broker, topic: orders.Name, group: orders.Group}
+	f := &fixture{env: env, broker: broker, topic: rocketmqkit.ExistingTopic(env, broker, orders.Name), group: orders.Group}
 	f.consume(newPopper(t, f, broker.Endpoint()), popRequest{batch: 4}, func(m *v2.Message) { orders.Handled(m.GetBody()) })
 	orders.RequireHandled(15 * time.Second)
 }
@@ -54,7 +55,7 @@ var afterPull = testenv.Case{
 	Concurrent: true,
 	KnownBad: []testenv.Combination{{
 		Broker: "5.3.3", Check: "consumer/complete",
-		Evidence: "the four messages that were pulled never come, and each pop returns the next four, although they were acknowledged",
+		Evidence: "the four messages that were pulled never arrive, and each pop returns the next four, although they were acknowledged",
 	}},
 	KnownGood: []testenv.Combination{{Broker: "5.4.0"}},
 }

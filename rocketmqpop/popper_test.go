@@ -67,7 +67,7 @@ func dialPopper(ctx context.Context, f *fixture, address string) (*popper, error
 		endpoints: &v2.Endpoints{
 			Scheme: v2.AddressScheme_IPv4, Addresses: []*v2.Address{{Host: host, Port: int32(number)}},
 		},
-		topic: &v2.Resource{Name: f.topic}, group: &v2.Resource{Name: f.group}, fifo: f.fifo, broker: f.broker,
+		topic: &v2.Resource{Name: f.topic.Name}, group: &v2.Resource{Name: f.group}, fifo: f.fifo, broker: f.broker,
 	}
 	// The stream outlives this call if it is opened in time.
 	stream, cancel := context.WithCancel(f.env.Context())

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,12 +14,13 @@ import (
 // push consumer gets nothing until then.
 func TestPushConsumerResumesAfterProxyRestart(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, settingsReport, rmq.NewPushConsumer, proxyRestartPush)
 
 	// Setup: a push consumer has consumed three messages of a FIFO queue.
-	c := newConsumers(t, proxyRestartPush, pushConsumer)
+	c := newConsumers(t, env, pushConsumer)
 
 	// Fault: the proxy restarts.
-	c.env.Inject(c.broker.Proxy().Restart())
+	env.Inject(c.broker.Proxy().Restart())
 
 	// Expectation: the consumer gets three new messages within 15 s, in order, and no acknowledged one again.
 	c.requireResumed(proxyBudget)
@@ -27,12 +30,13 @@ func TestPushConsumerResumesAfterProxyRestart(t *testing.T) {
 // until the client sends its settings again, which takes up to five minutes.
 func TestSimpleConsumerResumesAfterProxyRestart(t *testing.T) {
 	t.Parallel()
+	env := testenv.Incident(t, settingsReport, rmq.NewSimpleConsumer, proxyRestartSimple)
 
 	// Setup: a simple consumer has consumed three messages of a FIFO queue.
-	c := newConsumers(t, proxyRestartSimple, simpleConsumer)
+	c := newConsumers(t, env, simpleConsumer)
 
 	// Fault: the proxy restarts.
-	c.env.Inject(c.broker.Proxy().Restart())
+	env.Inject(c.broker.Proxy().Restart())
 
 	// Expectation: the consumer gets three new messages within 15 s, in order, and no acknowledged one again.
 	c.requireResumed(proxyBudget)
@@ -41,8 +45,6 @@ func TestSimpleConsumerResumesAfterProxyRestart(t *testing.T) {
 var proxyRestartPush = testenv.Case{
 	Name:   "rocketmqpop/proxy-restart-push",
 	Claim:  "a push consumer resumes after the proxy was restarted, in order and without redelivery of acknowledged messages",
-	Issue:  settingsReport,
-	Client: underTest,
 	Shares: true,
 	Cohort: "proxy restarted",
 	KnownBad: []testenv.Combination{
@@ -57,8 +59,6 @@ var proxyRestartPush = testenv.Case{
 var proxyRestartSimple = testenv.Case{
 	Name:   "rocketmqpop/proxy-restart-simple",
 	Claim:  "a simple consumer resumes after the proxy was restarted, in order and without redelivery of acknowledged messages",
-	Issue:  settingsReport,
-	Client: underTest,
 	Shares: true,
 	Cohort: "proxy restarted",
 	KnownBad: []testenv.Combination{
@@ -76,6 +76,5 @@ const proxyBudget = 15 * time.Second
 
 const settingsReport = "https://github.com/apache/rocketmq-clients/issues/1137"
 
-const settingsSentLate = "back after 4 min 18 s (v5.1.4; not in 15 s with v5.1.3): " +
-	"until then the new proxy refuses its receives and heartbeats with UNRECOGNIZED_CLIENT_TYPE, " +
-	"for the client tells its settings again every five minutes only; a fresh client finds the messages at once"
+const settingsSentLate = "the consumer gets nothing within 15 s: the restarted proxy rejects it with UNRECOGNIZED_CLIENT_TYPE, " +
+	"because the client sends its settings only every five minutes; a fresh client gets the messages"

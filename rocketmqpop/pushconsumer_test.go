@@ -13,11 +13,12 @@ import (
 )
 
 const (
-	backSoon = "the messages of the lost answer are consumed"
-	blocked  = "the queue is blocked while the proxy renews the lost messages, for 3 h by default: for all of 700 s with v5.1.3, " +
-		"of 300 s with v5.1.4, and for 62 s with a renewal of 15 s at most"
+	backSoon = "the messages of the lost response are consumed"
+	blocked  = "the consumer does not get the lost messages within 15 s, because the proxy keeps renewing their invisible time; " +
+		"a receive with the lost attempt ID gets them"
 	// onlyJava says that only the Java client has a public report of this bug.
-	onlyJava = "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client; no report of the Go client was found"
+	onlyJava = "https://github.com/apache/rocketmq-clients/issues/1321 reports this bug for the Java client; " +
+		"no report for the Go client was found"
 )
 
 // witnessKept sets a witness whose client retries correctly.
@@ -27,7 +28,7 @@ func (f *fixture) witnessKept(t *testing.T, relay *testenv.Relay) {
 	f.env.Witness("a receive with the attempt ID of the lost one finds its messages", func(ctx context.Context) error {
 		got, err := p.pop(ctx, popRequest{attempt: lostAttempt(relay, 1)})
 		if err == nil && len(got) == 0 {
-			err = errors.New("it is answered empty")
+			err = errors.New("the response is empty")
 		}
 		return err
 	})
@@ -36,7 +37,7 @@ func (f *fixture) witnessKept(t *testing.T, relay *testenv.Relay) {
 func (f *fixture) consumesLost(got *deliveries) {
 	// The client's receive takes up to 5 s, for a poll of 2 s and a request timeout of 3 s; then it retries
 	// immediately.
-	f.env.Recovers(backSoon, 15*time.Second, got.upTo(4))
+	f.env.Named("the-messages-of-the-lost-answer-are-consumed").Recovers(backSoon, 15*time.Second, got.upTo(4))
 	f.env.Within("in order, and none twice", time.Second, testenv.NoRetry(got.inOrder(4)))
 	f.env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
@@ -64,7 +65,7 @@ func (f *fixture) pushBehindRelay(t *testing.T, takes func(number, times int) bo
 	f.push(t, relay.Address(), f.group, got.listener(takes))
 	f.sends(newPopper(t, f, f.broker.Endpoint()), 0)
 	f.env.Within("the push consumer consumes before the fault", 15*time.Second, got.upTo(1))
-	f.env.Within("and acknowledges", 10*time.Second, f.allConsumed)
+	f.env.Named("and-acknowledges").Within("the push consumer acknowledges before the fault", 10*time.Second, f.allConsumed)
 	return relay, got
 }
 

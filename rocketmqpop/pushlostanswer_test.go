@@ -3,6 +3,8 @@ package rocketmqpop
 import (
 	"testing"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,7 +14,7 @@ import (
 // the broker in 5.5.1 does not help.
 func TestPushConsumerGetsMessagesOfLostResponse(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, pushBlocked)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", rmq.NewPushConsumer, pushBlocked)
 
 	// Setup: a push consumer consumes a FIFO queue through a relay.
 	f := newFixture(t, env, fixtureSpec{})

@@ -3,6 +3,8 @@ package rocketmqpop
 import (
 	"testing"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -11,7 +13,7 @@ import (
 // shows that the attempt ID is all that the client lacks, and that the other test can pass.
 func TestPushConsumerGetsLostMessagesIfAttemptIDIsKept(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, attemptKept)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", rmq.NewPushConsumer, attemptKept)
 
 	// Setup: a push consumer consumes a FIFO queue through a relay, which corrects the attempt ID after a loss.
 	f := newFixture(t, env, fixtureSpec{})

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -12,7 +14,7 @@ import (
 // the IDs, and pushlostanswer_test.go shows the effect.
 func TestPushConsumerRetriesLostReceiveWithItsAttemptID(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", underTest, pushRetry)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-clients/issues/1321", rmq.NewPushConsumer, pushRetry)
 
 	// Setup: a push consumer consumes a FIFO queue through a relay that records its calls.
 	f := newFixture(t, env, fixtureSpec{})

@@ -40,7 +40,7 @@ const receiveMethod = "ReceiveMessage"
 // lost.
 func (f *fixture) loseResponse(relay *testenv.Relay, sender *popper, numbers ...int) testenv.Fault {
 	rule := &testenv.RelayRule{Method: receiveMethod, Matches: hasMessages, Swallow: true}
-	return relay.Fault("the answer to a receive is lost", rule, func(ctx context.Context) error {
+	return relay.Fault("the response to a receive is lost", rule, func(ctx context.Context) error {
 		return sender.send(ctx, numbers...)
 	})
 }
@@ -68,7 +68,7 @@ func retried(relay *testenv.Relay, number int) testenv.Probe {
 		calls := relay.Calls(receiveMethod)
 		i := lostCall(calls, number)
 		if i < 0 {
-			return fmt.Errorf("no receive of %d was answered with message %d", len(calls), number)
+			return fmt.Errorf("none of %d receives has returned message %d", len(calls), number)
 		}
 		if i+1 == len(calls) {
 			return errors.New("there was no retry yet")

@@ -17,19 +17,20 @@ import (
 // recovers from a lost response. Here no other pop competes with the retry.
 func TestSameAttemptFindsSameMessages(t *testing.T) {
 	t.Parallel()
-	reenters(t, reentry, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, reentry)
+	reenters(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 }
 
 // A broker without PopKv, which is the default, handles pops in other code. There too, a retry with the same attempt ID
 // must get the messages of an unacknowledged FIFO pop immediately.
 func TestSameAttemptFindsSameMessagesWithoutPopKV(t *testing.T) {
 	t.Parallel()
-	reenters(t, reentryWithoutKV, fixtureSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, reentryWithoutKV)
+	reenters(t, env, fixtureSpec{withoutKV: true, spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 }
 
-func reenters(t *testing.T, c testenv.Case, o fixtureSpec) {
+func reenters(t *testing.T, env *testenv.Env, o fixtureSpec) {
 	t.Helper()
-	env := testenv.Incident(t, c.Issue, c.Client, c)
 
 	// Setup: a FIFO queue has two messages.
 	f := newFixture(t, env, o)
@@ -51,7 +52,7 @@ func reenters(t *testing.T, c testenv.Case, o fixtureSpec) {
 			return err
 		}
 		if took := time.Since(began); took >= poll {
-			return fmt.Errorf("the answer took %v, as long as a poll", took)
+			return fmt.Errorf("the response took %v, as long as a poll", took)
 		}
 		return onceDelivered(again, 0, 1)
 	}))
@@ -65,16 +66,12 @@ func reenters(t *testing.T, c testenv.Case, o fixtureSpec) {
 var reentry = testenv.Case{
 	Name:       "rocketmqpop/re-entry",
 	Claim:      "a retry with the same attempt ID finds the same messages immediately, and no other attempt finds them",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 }
 
 var reentryWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/re-entry-without-popkv",
 	Claim:      "a retry with the same attempt ID finds the same messages immediately, even without PopKv",
-	Issue:      "https://github.com/apache/rocketmq/issues/10827",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 }
 
@@ -82,7 +79,7 @@ var reentryWithoutKV = testenv.Case{
 // invisible, and nobody acknowledges them.
 func (f *fixture) abandonPop(p *popper, o popRequest, want ...int) testenv.Fault {
 	return testenv.Fault{
-		Name: fmt.Sprintf("messages %v are popped and left", want),
+		Name: fmt.Sprintf("messages %v are popped and not acknowledged", want),
 		Apply: func(ctx context.Context) error {
 			got, err := p.pop(ctx, o)
 			if err != nil {

@@ -34,7 +34,7 @@ func TestRenewalBlocksQueueWhileItsClientIsConnected(t *testing.T) {
 	// left.
 	env.Holds("the queue is blocked", env.ByProfile(10*time.Second, 3*time.Minute), other.findsNothing)
 	lost.Heal()
-	env.Recovers("the queue goes on", 15*time.Second, other.finds(popRequest{}, 0, 1))
+	env.Named("the-queue-goes-on").Recovers("the queue resumes", 15*time.Second, other.finds(popRequest{}, 0, 1))
 	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 
@@ -56,4 +56,5 @@ func (p *popper) leaveGroup(ctx context.Context) error {
 	return statusError(response.GetStatus(), err)
 }
 
-const renewsNothing = "the messages are back when their first 4 s are over: the proxy never starts what renews them (it does from 5.4.0 on)"
+const renewsNothing = "another consumer gets the messages when their first invisible time of 4 s ends, " +
+	"because a proxy before 5.4.0 never starts its renewal service"

@@ -22,18 +22,11 @@ func TestOffsetResetUnblocksOrderlyGroup(t *testing.T) {
 
 	// Fault: message 0 is popped for an hour and not acknowledged, and the group is reset to message 1.
 	env.Inject(f.abandonPop(p, popRequest{batch: 1, invisible: time.Hour}, 0))
-
-	const resetOffset = 222 // INVOKE_BROKER_TO_RESET_OFFSET
 	env.Inject(testenv.Fault{
-		Name: "the group is reset to message 1",
-		Apply: func(ctx context.Context) error {
-			_, err := f.broker.Admin(ctx, resetOffset, testenv.RocketMQCommand{Fields: map[string]string{
-				"topic": f.topic, "group": f.group, "queueId": "0", "offset": "1", "timestamp": "0", "isForce": "true",
-			}})
-			return err
-		},
+		Name:  "the group is reset to message 1",
+		Apply: func(ctx context.Context) error { return f.topic.ResetOffset(ctx, f.group, 1) },
 		Bites: func(ctx context.Context) error {
-			at, err := f.broker.ConsumerOffset(ctx, f.group, f.topic, 0)
+			at, err := f.broker.ConsumerOffset(ctx, f.group, f.topic.Name, 0)
 			if err == nil && at != 1 {
 				return fmt.Errorf("the group is at offset %d", at)
 			}

@@ -70,7 +70,7 @@ var sameDeadline = testenv.Case{
 
 const redeliversBoth = "both unacknowledged messages are delivered again"
 
-const renewedIsLost = "the renewed message does not come again in 25 s; the other message of the same pop does"
+const renewedIsLost = "the renewed message is not redelivered within 25 s, although the other message of the same pop is"
 
 // invisibleUntil returns the broker's time in milliseconds at which a message becomes visible. Its receipt handle
 // begins with an offset, the time of the pop and the invisible time (ReceiptHandle.java).

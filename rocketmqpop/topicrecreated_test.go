@@ -28,14 +28,14 @@ func TestGroupGetsAllMessagesOfRecreatedTopic(t *testing.T) {
 	env.Inject(testenv.Fault{
 		Name: "the topic is deleted and created again",
 		Apply: func(ctx context.Context) error {
-			request := testenv.RocketMQCommand{Fields: map[string]string{"topic": f.topic}}
+			request := testenv.RocketMQCommand{Fields: map[string]string{"topic": f.topic.Name}}
 			if _, err := f.broker.Admin(ctx, deleteTopic, request); err != nil {
 				return err
 			}
-			return f.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: f.topic})
+			return f.broker.CreateTopic(ctx, testenv.RocketMQTopic{Name: f.topic.Name})
 		},
 		Bites: func(ctx context.Context) error {
-			end, err := f.broker.MaxOffset(ctx, f.topic, 0)
+			end, err := f.broker.MaxOffset(ctx, f.topic.Name, 0)
 			if err == nil && end > 0 {
 				return fmt.Errorf("the topic still has %d messages", end)
 			}

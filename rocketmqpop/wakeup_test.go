@@ -8,6 +8,7 @@ import (
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
+	"github.com/brokerfault/brokerfault/internal/background"
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -16,26 +17,28 @@ import (
 // after 18 s instead of 3 s.
 func TestVisibleMessageWakesPollOfUnorderedGroup(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesNormal, fixtureSpec{normal: true})
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/9828", testenv.NoClient, wakesNormal)
+	wakes(t, env, fixtureSpec{normal: true})
 }
 
 // A message of a FIFO group that becomes visible again must wake a waiting long poll too. No release is known to fail
 // for such a group.
 func TestVisibleMessageWakesPollOfOrderlyGroup(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesFIFO, fixtureSpec{})
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/9828", testenv.NoClient, wakesFIFO)
+	wakes(t, env, fixtureSpec{})
 }
 
 // A broker without PopKv, which is the default, has the same bug before 5.3.4: a message of an unordered group that
 // becomes visible again does not wake a waiting long poll, so its redelivery is one poll late.
 func TestVisibleMessageWakesPollOfUnorderedGroupWithoutPopKV(t *testing.T) {
 	t.Parallel()
-	wakes(t, wakesWithoutKV, fixtureSpec{normal: true, withoutKV: true})
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/9632", testenv.NoClient, wakesWithoutKV)
+	wakes(t, env, fixtureSpec{normal: true, withoutKV: true})
 }
 
-func wakes(t *testing.T, k testenv.Case, o fixtureSpec) {
+func wakes(t *testing.T, env *testenv.Env, o fixtureSpec) {
 	t.Helper()
-	env := testenv.Incident(t, k.Issue, k.Client, k)
 
 	// Setup: a queue has one message.
 	o.spec.ProxyConfig = longPollsFastRenewal
@@ -69,8 +72,6 @@ func wakes(t *testing.T, k testenv.Case, o fixtureSpec) {
 var wakesNormal = testenv.Case{
 	Name:       "rocketmqpop/wake-up",
 	Claim:      "a message of an unordered group that becomes visible again wakes a waiting poll",
-	Issue:      "https://github.com/apache/rocketmq/issues/9828",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Broker: "5.3.3", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
@@ -82,16 +83,12 @@ var wakesNormal = testenv.Case{
 var wakesFIFO = testenv.Case{
 	Name:       "rocketmqpop/wake-up-fifo",
 	Claim:      "a message of an orderly group that becomes visible again wakes a waiting poll",
-	Issue:      "https://github.com/apache/rocketmq/issues/9828",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 }
 
 var wakesWithoutKV = testenv.Case{
 	Name:       "rocketmqpop/wake-up-without-popkv",
 	Claim:      "a message of an unordered group that becomes visible again wakes a waiting poll, even without PopKv",
-	Issue:      "https://github.com/apache/rocketmq/issues/9632",
-	Client:     testenv.NoClient,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Broker: "5.3.3", Evidence: notWoken, Fails: wokenUp, Symptom: testenv.Violation},
@@ -100,7 +97,7 @@ var wakesWithoutKV = testenv.Case{
 	KnownGood: []testenv.Combination{{Broker: "5.4.0"}},
 }
 
-const notWoken = "the message comes when the poll of 18 s ends, although it is visible after 3 s"
+const notWoken = "the message arrives when the poll of 18 s ends, although it is visible after 3 s"
 
 const (
 	wakePoll      = 18 * time.Second
@@ -116,14 +113,12 @@ const (
 // meanwhile, which may be nil, runs while the poll waits.
 func (f *fixture) woken(p *popper, number int, meanwhile testenv.Probe) testenv.Probe {
 	return testenv.NoRetry(func(ctx context.Context) error {
-		type response struct {
-			got []*v2.Message
-			err error
-		}
-		began, polled := time.Now(), make(chan response, 1)
+		var got []*v2.Message
+		began, poll := time.Now(), background.NewCall()
 		go func() {
-			got, err := p.pop(ctx, popRequest{wait: wakePoll})
-			polled <- response{got, err}
+			var err error
+			got, err = p.pop(ctx, popRequest{wait: wakePoll})
+			poll.Finish(err)
 		}()
 		if meanwhile != nil {
 			pause(ctx, 500*time.Millisecond) // until the poll has arrived
@@ -131,18 +126,17 @@ func (f *fixture) woken(p *popper, number int, meanwhile testenv.Probe) testenv.
 				return err
 			}
 		}
-		a := <-polled
-		took := time.Since(began).Round(time.Millisecond)
-		if a.err != nil {
-			return a.err
+		if err := poll.Succeeds(ctx); err != nil {
+			return err
 		}
+		took := time.Since(began).Round(time.Millisecond)
 		f.env.Note("the poll took %v", took)
-		if err := same([]int{number}, numbers(a.got)); err != nil {
+		if err := same([]int{number}, numbers(got)); err != nil {
 			return fmt.Errorf("after %v: %w", took, err)
 		}
 		if took > wakeInvisible+wakeSlack {
-			return fmt.Errorf("it came after %v of a poll of %v, although it was visible after %v", took, wakePoll, wakeInvisible)
+			return fmt.Errorf("it arrived after %v of a poll of %v, although it was visible after %v", took, wakePoll, wakeInvisible)
 		}
-		return p.ack(ctx, a.got...)
+		return p.ack(ctx, got...)
 	})
 }
