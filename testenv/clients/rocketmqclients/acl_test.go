@@ -23,7 +23,7 @@ func startWithACL(t *testing.T, env *testenv.Env, instance string) (broker *test
 	p, err := startProducer(env, broker, producer.WithInstanceName(instance), withCredentials(broker))
 	require.NoError(t, err)
 	env.CloseAtEnd("the producer", func() { _ = p.Shutdown() })
-	env.Witness("a producer of an instance of its own sends", func(ctx context.Context) error {
+	env.Witness("a producer of a separate instance sends", func(ctx context.Context) error {
 		p, err := startProducer(env, broker, withCredentials(broker))
 		if err != nil {
 			return err

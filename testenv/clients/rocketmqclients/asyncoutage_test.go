@@ -57,7 +57,7 @@ var asyncOutage = testenv.Case{
 	Claim: "SendAsync reports an error, and does not panic, while the broker hangs",
 	KnownBad: []testenv.Combination{{
 		Client: "v2.1.2", Fails: processSendsAgain, Symptom: testenv.Stall,
-		Evidence: "the process dies of a nil dereference in ProcessSendResponse, just after the callback got the timeout",
+		Evidence: "the process panics with a nil dereference in ProcessSendResponse, just after the callback got the timeout",
 		Helps:    "call SendSync in a goroutine instead of SendAsync",
 		Open:     "https://github.com/apache/rocketmq-client-go/issues/1170",
 	}},

@@ -26,9 +26,9 @@ func TestProducerWithOldSecretReturnsTypedError(t *testing.T) {
 	// Expectation: a send returns an MQBrokerErr.
 	env.Check(typedError, func(ctx context.Context) error {
 		err := sends(p, topic)(ctx)
-		var refused *primitive.MQBrokerErr
-		if !errors.As(err, &refused) {
-			return fmt.Errorf("the error is no MQBrokerErr, but %T: %w", err, err)
+		var rejection *primitive.MQBrokerErr
+		if !errors.As(err, &rejection) {
+			return fmt.Errorf("the error is a %T, not an MQBrokerErr: %w", err, err)
 		}
 		return nil
 	})

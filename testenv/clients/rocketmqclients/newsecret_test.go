@@ -45,6 +45,6 @@ var secondProducer = testenv.Case{
 
 const (
 	nextSends   = "the next producer sends"
-	keepsFormer = "the broker refuses the next producer: producers of one instance share a client, which signs with the keys of the first"
-	ownInstance = "a name of its own for each producer (producer.WithInstanceName)"
+	keepsFormer = "the broker rejects the next producer: producers of one instance share a client, which signs with the keys of the first"
+	ownInstance = "give each producer a separate instance name (producer.WithInstanceName)"
 )

@@ -46,7 +46,8 @@ func TestConsumerResumesWithBrokerThatWasDown(t *testing.T) {
 	// Fault: one broker is stopped for 55 s, and the service sends its first message before that broker is back.
 	stopped := env.Inject(broker.Node(2).Stop())
 	// The client refreshes the route every 30 s and rebalances every 20 s.
-	env.Holds("it gets those of the other broker", 55*time.Second, s.arriveFrom(1, service))
+	env.Named("it-gets-those-of-the-other-broker").Holds("the consumer gets the messages of the other broker", 55*time.Second,
+		s.arriveFrom(1, service))
 	env.Check("the service sends its first message", sends(p, s.topic))
 	stopped.Heal()
 
@@ -59,8 +60,7 @@ var oneBroker = testenv.Case{
 	Claim: "a consumer gets the messages of each broker again after one of several was stopped for a minute",
 	KnownBad: []testenv.Combination{{
 		Client: "v2.1.1", Symptom: testenv.Stall, Fails: getsAllAgain,
-		Evidence: "nothing came from the broker that had been stopped, " +
-			"for 90 s; a fresh consumer gets its messages at once",
+		Evidence: "the consumer gets nothing from the restarted broker within 90 s; a fresh consumer gets that broker's messages",
 	}},
 	KnownGood: []testenv.Combination{{Client: "v2.1.2"}, {Client: unreleased}},
 }
@@ -132,7 +132,7 @@ func (o orders) arriveFrom(brokers int, by *received) testenv.Probe {
 				for _, came := by.Load(id); !came; _, came = by.Load(id) {
 					select {
 					case <-late:
-						return fmt.Errorf("a message to %s did not come within 5s", name)
+						return fmt.Errorf("a message to %s did not arrive within 5s", name)
 					case <-ctx.Done():
 						return ctx.Err()
 					case <-time.After(20 * time.Millisecond):

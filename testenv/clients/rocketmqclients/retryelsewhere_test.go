@@ -52,10 +52,9 @@ var retry = testenv.Case{
 
 const (
 	retryReport = "https://github.com/apache/rocketmq-client-go/issues/736"
-	sameBroker  = "sends fail until the client asks for the route again, up to 30 s later: " +
-		"each retry takes the next queue, which is one of the same broker"
-	moreRetries = "as many retries as a broker has queues of the topic (producer.WithRetry): " +
-		"no send fails, though each try at the broker that is down takes up to 3 s"
+	sameBroker  = "one of eight consecutive sends fails, because each retry takes the next queue, which belongs to the same broker"
+	moreRetries = "allow as many retries as the topic has queues on one broker (producer.WithRetry); " +
+		"no send fails then, although each attempt at the broker that is down takes up to 3 s"
 )
 
 const (
