@@ -56,8 +56,8 @@ var retention = testenv.Case{
 		{Client: "v1.15.3", Fails: readsRemaining, Evidence: skipsRemaining, Symptom: testenv.Stall, Versions: ">=v1.15.3 <v1.21.7"},
 		{Client: "v1.21.6", Fails: readsRemaining, Evidence: skipsRemaining, Symptom: testenv.Stall},
 	},
-	KnownGood: []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
-	Shares:    true,
+	KnownGood:  []testenv.Combination{{Client: "v1.21.7"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
+	Concurrent: true,
 }
 
 const (
