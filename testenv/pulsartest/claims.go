@@ -157,13 +157,14 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 	t.Helper()
 	client.form().Check(env)
 	c.RequireUpgrade(env, "pulsar")
+	isRequested := claims.IsRequested(env, c.Name) || len(client.Claims) > 0
 	switch {
 	case c.Setup.reads && client.Read == nil:
 		env.Unsupported("the client has no reader")
 	case c.Setup.needsSeveral && !client.Shared:
 		env.Unsupported("the subscription admits one consumer only (Client.Shared)")
-	case c.Setup.clustered && c.Name != claims.RollingUpgrade && !client.Cluster && !env.Full() && len(client.Claims) == 0:
-		env.Unsupported("claims about a cluster run with Client.Cluster, or in the profile full")
+	case c.Setup.clustered && c.Name != claims.RollingUpgrade && !client.Cluster && !isRequested:
+		env.Unsupported("claims about a cluster run with Client.Cluster, in the profile full, or if -run or -case names them")
 	}
 	c.Require(env, conformance.Abilities{
 		Produce: client.Produce != nil, Consume: client.Consume != nil || c.Setup.reads, HandlerErrors: client.TryConsume != nil, DeadLetters: client.DeadLetters,

@@ -72,7 +72,7 @@ type Client struct {
 	// wrapper sends it again after an error.
 	Repeats bool
 	// Cluster adds the claims that need a cluster of two brokers, such as "owner-killed". They are also run with
-	// BROKERFAULT_PROFILE=full, and if Claims names them.
+	// BROKERFAULT_PROFILE=full, and if Claims or go test -run names them.
 	Cluster bool
 	// AnyOrder says that messages may be consumed in any order, as with a shared subscription.
 	AnyOrder bool

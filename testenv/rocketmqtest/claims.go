@@ -212,7 +212,7 @@ func test(t testing.TB, env *testenv.Env, row claim, c Client) {
 		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: c.Features.IsSet(),
 		OwnAPI: (c.API.Producer != nil || c.API.Consumer != nil) && !c.sharesInstance(),
 	})
-	requested := env.Full() || slices.Contains(c.Claims, row.Name)
+	requested := claims.IsRequested(env, row.Name) || slices.Contains(c.Claims, row.Name)
 	switch { // These checks come first, so that no broker is started in vain.
 	case row.Setup.about != "" && c.Remoting != (row.Setup.about == nameServer):
 		env.Unsupported("the client does not use %s", row.Setup.about)

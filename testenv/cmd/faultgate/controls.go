@@ -9,6 +9,7 @@ import (
 	"path"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -117,7 +118,11 @@ func (g *group) run(ctx context.Context, s *suite.Suite) *results.Report {
 	mustFail := func(name string) bool {
 		return slices.ContainsFunc(g.controls, func(c results.Control) bool { return c.Case == name && c.Bad })
 	}
-	return expectingFailures(s.Only(g.cases), mustFail).Run(ctx, g.set)
+	// A slow claim that lists versions has to run with them too.
+	names := seq.Map(g.cases, func(e results.Entry) string { return e.ClaimID })
+	s = s.Only(g.cases)
+	s.Env = append(slices.Clone(s.Env), evidence.Selection+"="+strings.Join(seq.Set(names), " "))
+	return expectingFailures(s, mustFail).Run(ctx, g.set)
 }
 
 // expectingFailures returns a suite whose progress does not show it as a failure if one of some cases fails.

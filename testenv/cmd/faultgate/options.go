@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -66,6 +67,10 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	if err := o.check(); err != nil {
 		return nil, err
+	}
+	// The pattern of a shard lists all of its cases, so it asks for none of them by name.
+	if !c.Flags().Changed("shard") {
+		env = append(env, evidence.Selection+"="+o.pattern)
 	}
 	stderr := o.newDisplay(c)
 	s := &suite.Suite{

@@ -11,6 +11,10 @@ const KeepGoing = "FAULTGATE_KEEP_GOING"
 // has failed, to distinguish a late recovery from none. The check fails either way.
 const Overtime = "FAULTGATE_OVERTIME"
 
+// Selection is the environment variable in which faultgate passes the user's selection of cases to the tests. A slow
+// claim runs if the value has its name.
+const Selection = "FAULTGATE_SELECTION"
+
 // LockOut is the environment variable in which the command "faultgate controls" passes [LockOuts] to the tests.
 const LockOut = "FAULTGATE_LOCK_OUT"
 

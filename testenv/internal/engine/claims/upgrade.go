@@ -8,13 +8,13 @@ import (
 // RollingUpgrade is the name of each suite's claim that rolls a cluster to another version.
 const RollingUpgrade = settings.UpgradeClaim
 
-// fullUpgrades are tested in the profile full, unless another upgrade is asked for.
+// fullUpgrades are tested if the claim is requested (see [IsRequested]) without any versions.
 var fullUpgrades = map[string][2]string{"pulsar": {"3.0.2", "4.2.4"}, "rocketmq": {"5.5.0", "5.5.1"}}
 
 // Upgrade returns the versions between which the claim [RollingUpgrade] rolls, and reports whether there are any.
 func Upgrade(env *testenv.Env, broker string) (from, to testenv.Change, ok bool) {
 	from, to, ok = env.Upgrade(broker)
-	if versions, has := fullUpgrades[broker]; has && !ok && env.Full() {
+	if versions, has := fullUpgrades[broker]; has && !ok && IsRequested(env, RollingUpgrade) {
 		return testenv.Change{Version: versions[0]}, testenv.Change{Version: versions[1]}, true
 	}
 	return from, to, ok

@@ -55,11 +55,9 @@ func controlsOf(packages []string) (jobs []control) {
 		switch dir {
 		case "docs/kafkaorders": // The examples list no versions.
 			continue
-		case "testenv/pulsartest", clientsDir + "/kafkaclients":
-			// These packages list versions for slow claims. The cases of kafkaclients run from the root module, because
-			// only their embedded copy can be built with a library's former module path.
-			job.Flags = "-profile full"
 		case clientsDir + "/rocketmqclients":
+			// The cases of kafkaclients run from the root module instead, because only their embedded copy can be built
+			// with a library's former module path.
 			job.Module, job.Package, job.Flags = clientsDir, "./"+job.Name, "-own"
 		}
 		for _, job.Runtime = range []string{"process", "container"} {
