@@ -2,6 +2,7 @@ package rocketmqproxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"sync/atomic"
@@ -21,26 +22,20 @@ import (
 func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 	t.Parallel()
 	const hour = 3600
-	env := testenv.Incident(t, "", rmq.NewSimpleConsumer, delayedKilled)
+	env := testenv.Incident(t, "", rmq.NewProducer, delayedKilled)
 
-	// Setup: a consumer waits for messages that become due before the kill, during the outage and after the restart.
+	// Setup: a producer sends messages that become due before the kill, during the outage and after the restart.
 	// Each has its delay in seconds as its body. The last is due in an hour, so it is still pending however long the
 	// restart takes.
 	broker := env.StartRocketMQ(frequentChecks) // The transaction cases use the same cluster.
 	topic := rocketmqkit.NewTopic(t, env, broker, testenv.RocketMQTopic{Name: "reminders", Type: "DELAY"})
-	group := topic.NewGroup(t, testenv.RocketMQGroup{Name: "mailer"})
 	producer := topic.NewProducer(t)
-	consumer, err := rmq.NewSimpleConsumer(topic.Config(group),
-		rmq.WithSimpleAwaitDuration(5*time.Second), rmq.WithSimpleSubscriptionExpressions(topic.Subscription()))
-	require.NoError(t, err)
-	rocketmqkit.Start(env, "the consumer", consumer)
-
 	var sent ledger.Ledger
 	var early atomic.Pointer[error]
 	read, began := sent.Reader(), time.Now().Truncate(time.Millisecond)
 	due := func(delay int) time.Time { return began.Add(time.Duration(delay) * time.Second) }
-	rocketmqkit.Consume(env, consumer, 16, 10*time.Second, func(m *rmq.MessageView) {
-		delay, _ := strconv.Atoi(string(m.GetBody()))
+	watch(env, broker, topic.Name, func(body string) {
+		delay, _ := strconv.Atoi(body)
 		if left := time.Until(due(delay)); left > 0 {
 			early.Store(new(fmt.Errorf("the message with a delay of %d s arrived %v early", delay, left)))
 		}
@@ -61,7 +56,7 @@ func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 	}
 	env.Within("the first message arrives", 10*time.Second, func(context.Context) error {
 		if read.Distinct() == 0 {
-			return fmt.Errorf("the group %q has got no message", group)
+			return errors.New("the topic has no message")
 		}
 		return nil
 	})
@@ -88,4 +83,19 @@ var delayedKilled = testenv.Case{
 	Shares:    true,
 	Cohort:    "broker killed",
 	KnownGood: []testenv.Combination{{Client: "v5.1.4", Broker: "5.5.1"}},
+}
+
+// watch calls handle for each message as soon as consumers can read it. It uses no consumer, because v5.1.3 renamed a
+// consumer's options, and this package has to compile with v5.1.2.
+func watch(env *testenv.Env, broker *testenv.RocketMQ, topic string, handle func(body string)) {
+	env.Go(func(ctx context.Context) {
+		tick := time.NewTicker(100 * time.Millisecond)
+		defer tick.Stop()
+		for handled := 0; ctx.Err() == nil; <-tick.C {
+			bodies, _ := broker.Messages(ctx, topic, 0) // It fails while the broker is down.
+			for ; handled < len(bodies); handled++ {
+				handle(bodies[handled])
+			}
+		}
+	})
 }

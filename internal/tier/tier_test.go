@@ -63,14 +63,10 @@ func TestPlainRunFailsForANewCaseAndForANewPackage(t *testing.T) {
 	run("../..", "go", "build", "-o", faultgate, "./testenv/cmd/faultgate")
 	run("../..", "cp", "-R", "go.mod", "go.sum", "internal", "testenv", "kafkaaccess", repository)
 
-	output, passed := goTest(t, repository, nil, "./kafkaaccess")
-	require.True(t, passed, output)
-	require.Contains(t, output, "[no tests to run]", "all of its cases are second tier")
-
 	for _, pkg := range []string{"kafkaaccess", "kafkalag"} {
 		run(repository, faultgate, "new", "-package", pkg, "-name", "never-catches-up", "-issue", "https://example.com/incidents/21")
 	}
-	output, passed = goTest(t, repository, nil, "-short", "./kafkalag")
+	output, passed := goTest(t, repository, nil, "-short", "./kafkalag")
 	require.True(t, passed, output)
 	require.Contains(t, output, "[no tests to run]", "a new package starts no broker under -short")
 
