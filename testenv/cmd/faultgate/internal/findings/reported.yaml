@@ -216,7 +216,7 @@ franz-go:
       reports: [https://github.com/twmb/franz-go/commit/f25fe0605b]
     - id: franz-go/transaction-takeover
       title: Taking over the open transaction of a crashed producer is a fatal error
-      impact: errors
+      impact: stall
       since: v1.19.0
       fixed: v1.21.4
       reports: [https://github.com/twmb/franz-go/commit/de5af46ab1]
@@ -469,7 +469,7 @@ sarama:
   findings:
     - id: sarama/offset-commit-v1
       title: A group never commits, because the broker rejects OffsetCommit v1, unless `Offsets.Retention` is set
-      impact: stall
+      impact: duplicates
       since: v1.19.0
       fixed: v1.41.0
       brokers: {from: 4.0.0}
@@ -858,7 +858,7 @@ confluent-kafka-go:
       reports: [https://github.com/confluentinc/librdkafka/pull/4438]
     - id: confluent-kafka-go/watermarks-never-time-out
       title: "`QueryWatermarkOffsets` ignores its timeout while a broker is unreachable"
-      impact: stall
+      impact: delay
       since: v2.2.0
       fixed: v2.3.0
       reports: [https://github.com/confluentinc/librdkafka/pull/4460]
@@ -1096,7 +1096,7 @@ pulsar-client-go:
       reports: [https://github.com/apache/pulsar-client-go/commit/2a15a251d2]
     - id: pulsar-client-go/has-next-loop
       title: "`Reader.HasNext` spins for as long as the broker fails its request"
-      impact: stall
+      impact: delay
       introduced: v0.1.0
       fixed: v0.12.1
       reports: [https://github.com/apache/pulsar-client-go/commit/a5f06793bd]
@@ -1132,13 +1132,13 @@ pulsar-client-go:
       reports: [https://github.com/apache/pulsar-client-go/commit/53fc938149]
     - id: pulsar-client-go/producer-close
       title: A producer's `Close` blocks for as long as it cannot reconnect
-      impact: stall
+      impact: delay
       introduced: v0.11.0
       fixed: v0.13.1
       reports: [https://github.com/apache/pulsar-client-go/commit/b6df55c3f4]
     - id: pulsar-client-go/timeout-restarts
       title: Each reconnect restarts the timeout of pending sends, so they may never fail
-      impact: stall
+      impact: delay
       since: v0.6.0
       fixed: v0.13.1
       reports: [https://github.com/apache/pulsar-client-go/commit/13a78684ee]
@@ -1228,7 +1228,7 @@ pulsar-client-go:
       reports: [https://github.com/apache/pulsar-client-go/commit/dfdbc468c6]
     - id: pulsar-client-go/early-messages
       title: Messages that arrive immediately after a subscribe are dropped until a redelivery
-      impact: stall
+      impact: loss
       since: v0.9.0
       fixed: v0.20.0
       reports: [https://github.com/apache/pulsar-client-go/commit/6db892c385]

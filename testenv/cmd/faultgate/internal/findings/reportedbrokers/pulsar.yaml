@@ -2,7 +2,7 @@
 # All entries are model-labelled, from the release notes and the pull requests. The fixed releases of other lines come from
 # their release notes, and at the start of a line also from the published source, because the notes of 3.3.0 repeat fixes
 # that 3.2.0 already has. A line whose notes do not name the fix counts as affected.
-# A start comes from the report, or from the published source of a release that has the code that the fix changes. A backport
+# A start comes from the report, or from the published source or classes of a release that has the faulty code. A backport
 # alone is no evidence for the earlier releases of its line, because the bug may have been backported too.
 # After a change, run: go generate ./testenv/cmd/faultgate
 
@@ -23,6 +23,7 @@ findings:
       Closing a topic twice during a ledger rollover leaves two instances of its managed ledger, and trimming can delete too
       many ledgers
     impact: loss
+    since: 3.0.0
     fixed: 3.0.1
     backports: [2.10.5, 2.11.2]
     reports: [https://github.com/apache/pulsar/pull/18688]
@@ -49,6 +50,7 @@ findings:
   - id: pulsar/21041
     title: A topic's own retention policy is sometimes not applied when the topic is loaded, so retained ledgers are deleted
     impact: loss
+    since: 3.0.0
     fixed: 3.1.1
     backports: [2.11.3, 3.0.2]
     needs: [topic policies]
@@ -95,8 +97,9 @@ findings:
     reports: [https://github.com/apache/pulsar/pull/23697]
 
   - id: pulsar/24178
-    title: Replication loses messages of a topic that has several schema versions
+    title: Replication loses or reorders messages after the remote cluster has rejected a schema as incompatible
     impact: loss
+    since: 3.0.0
     fixed: 4.0.5
     backports: [3.0.12, 3.3.7]
     needs: [geo-replication, schemas]
@@ -105,7 +108,9 @@ findings:
   - id: pulsar/24522
     title: Messages can be lost or reordered when a payload processor fails
     impact: loss
-    feature: 3.0.8 # This is only a lower bound: 3.0.7 lacks the handling of such failures, which has the bug.
+    introduced: 3.0.9
+    # These releases are older than pull requests 23683 and 23817, which brought the bug into 3.0.9, 3.3.4 and 4.0.2.
+    unaffected: [3.1.0, 3.1.1, 3.1.2, 3.1.3, 3.2.0, 3.2.1, 3.2.2, 3.2.3, 3.2.4, 3.3.0, 3.3.1, 3.3.2, 3.3.3, 4.0.0, 4.0.1]
     fixed: 4.0.6
     backports: [3.0.13, 3.3.8]
     needs: [a managed ledger payload processor]
@@ -130,6 +135,7 @@ findings:
   - id: pulsar/24722
     title: Messages are lost when two brokers take ownership of a topic concurrently
     impact: loss
+    since: 3.0.0
     fixed: 4.1.1
     backports: [4.0.7]
     reports: [https://github.com/apache/pulsar/pull/24722]
@@ -147,6 +153,7 @@ findings:
   - id: pulsar/25998
     title: A reader of compacted data can miss messages or hang forever after its cursor was advanced by an acknowledgement
     impact: loss
+    since: 3.0.0
     fixed: 4.2.3
     backports: [4.0.12]
     needs: [compaction]
@@ -167,6 +174,7 @@ findings:
       If a topic is terminated during a ledger rollover, queued messages are acknowledged to the producer but never
       delivered
     impact: loss
+    since: 3.0.0
     fixed: 4.2.5
     backports: [4.0.14]
     needs: [terminated topics]
@@ -175,6 +183,7 @@ findings:
   - id: pulsar/21081
     title: The compactor writes entries twice to the compacted ledger after its reader reconnects
     impact: duplicates
+    since: 3.0.0
     fixed: 3.1.1
     backports: [2.10.6, 2.11.3, 3.0.2]
     needs: [compaction]
@@ -255,7 +264,10 @@ findings:
 
   - id: pulsar/21445
     title: Unloading a bundle and loading one of its topics wait for each other until one of them times out
-    impact: stall
+    impact: delay
+    # These releases lack pull request 21231, since which a topic waits for the policies of its namespace. 3.0.1 and 3.1.1
+    # were not checked.
+    unaffected: &before21231 [3.0.0, 3.1.0]
     fixed: 3.1.2
     backports: [2.10.6, 2.11.3, 3.0.2]
     needs: [topic policies]
@@ -264,6 +276,7 @@ findings:
   - id: pulsar/21481
     title: Changing a bookie's rack while a bookie joins can deadlock the broker
     impact: stall
+    since: 2.10.2
     fixed: 3.1.2
     backports: [2.10.6, 2.11.3, 3.0.2]
     needs: [rack-aware placement]
@@ -272,6 +285,7 @@ findings:
   - id: pulsar/20951
     title: With no producer connected, the deduplication backlog exceeds the quota and blocks new producers
     impact: stall
+    since: 3.0.0
     fixed: 3.2.0
     backports: [2.11.3, 3.0.2]
     needs: [deduplication, a backlog quota]
@@ -288,6 +302,8 @@ findings:
   - id: pulsar/21915
     title: The broker deadlocks while it skips unrecoverable ledgers
     impact: stall
+    since: 3.0.2
+    unaffected: [3.0.0] # It lacks the function that has the bug.
     fixed: 3.2.0
     backports: [3.0.3, 3.1.3]
     needs: ["`autoSkipNonRecoverableData`"]
@@ -296,6 +312,7 @@ findings:
   - id: pulsar/21917
     title: Compaction keeps an entry whose messages were all removed, and a reader waits for a message that never arrives
     impact: stall
+    since: 3.0.0
     fixed: 3.2.0
     backports: [2.10.6, 2.11.4, 3.0.3, 3.1.3]
     needs: [compaction]
@@ -304,6 +321,7 @@ findings:
   - id: pulsar/21947
     title: Replication stops after an unload of the topic has failed
     impact: stall
+    since: 3.0.0
     fixed: 3.2.0
     backports: [2.10.6, 2.11.4, 3.0.3, 3.1.3]
     needs: [geo-replication]
@@ -321,6 +339,7 @@ findings:
   - id: pulsar/22283
     title: After a subscribe request has timed out and been retried, closing the dispatcher or the topic can hang
     impact: stall
+    since: 3.0.0
     fixed: 3.2.2
     backports: [3.0.4]
     reports: [https://github.com/apache/pulsar/pull/22283, https://github.com/apache/pulsar/pull/22270]
@@ -347,6 +366,8 @@ findings:
   - id: pulsar/22528
     title: The topic policy service deadlocks while it initializes
     impact: stall
+    since: 3.0.2
+    unaffected: *before21231
     fixed: 3.2.3
     backports: [3.0.5]
     needs: [topic policies]
@@ -355,6 +376,7 @@ findings:
   - id: pulsar/21946
     title: An orphaned replicator on a topic's previous owner prevents the new owner from starting replication
     impact: stall
+    since: 3.0.0
     fixed: 3.2.3
     backports: [3.0.5]
     needs: [geo-replication]
@@ -372,6 +394,7 @@ findings:
   - id: pulsar/22610
     title: A reader gets stuck on a topic that ends with the messages of an aborted transaction
     impact: stall
+    since: 3.0.0
     fixed: 3.2.3
     backports: [3.0.5]
     needs: [transactions]
@@ -380,6 +403,9 @@ findings:
   - id: pulsar/23004
     title: Loading a topic gets stuck when the replay of its deduplication state times out
     impact: stall
+    since: 3.0.2
+    # These releases are older than pull request 21540, since which the broker closes a topic whose loading has timed out.
+    unaffected: &before21540 [3.0.0, 3.0.1, 3.1.0, 3.1.1]
     fixed: 3.3.1
     backports: [3.0.6, 3.2.4]
     needs: [deduplication]
@@ -388,14 +414,18 @@ findings:
   - id: pulsar/23028
     title: Enabling replication for a topic hangs if the admin client for the remote cluster cannot be built
     impact: stall
+    feature: 3.0.5
+    # These releases are older than pull request 22537, since which that call creates the topic in the remote cluster.
+    unaffected: [3.1.0, 3.1.1, 3.1.2, 3.1.3, 3.2.0, 3.2.1, 3.2.2]
     fixed: 3.3.1
     backports: [3.0.6, 3.2.4]
     needs: [geo-replication at topic level]
     reports: [https://github.com/apache/pulsar/pull/23028]
 
   - id: pulsar/22738
-    title: Disabling replication for a topic deadlocks
-    impact: stall
+    title: Disabling replication for a topic blocks the metadata thread until the call fails
+    impact: errors
+    since: 3.0.0
     fixed: 3.3.1
     backports: [3.0.6, 3.2.4]
     needs: [geo-replication at topic level]
@@ -404,6 +434,8 @@ findings:
   - id: pulsar/22860
     title: After a timeout in creating a topic, the topic can keep a closed ledger, and its producers and consumers get stuck
     impact: stall
+    since: 3.0.2
+    unaffected: *before21540
     fixed: 3.3.1
     backports: [3.0.6, 3.2.4]
     reports: [https://github.com/apache/pulsar/pull/22860]
@@ -429,6 +461,8 @@ findings:
   - id: pulsar/23184
     title: The broker keeps a failed attempt to create a topic, and can never load that topic
     impact: stall
+    feature: 3.0.3 # This is only a lower bound: 3.0.2, 3.1.0 and 3.2.0 discard a failed attempt at the next request.
+    unaffected: [3.1.0, 3.2.0]
     fixed: 3.3.2
     backports: [3.0.7]
     reports: [https://github.com/apache/pulsar/pull/23184]
@@ -436,6 +470,7 @@ findings:
   - id: pulsar/23102
     title: Loading a topic gets stuck because an exception is swallowed
     impact: stall
+    since: 3.0.0
     fixed: 3.3.2
     backports: [3.0.7]
     reports: [https://github.com/apache/pulsar/pull/23102, https://github.com/apache/pulsar/issues/23101]
@@ -445,6 +480,7 @@ findings:
       A request for a topic's internal statistics during compaction can deadlock a BookKeeper client thread, so topics
       cannot be loaded
     impact: stall
+    since: 3.0.0
     fixed: 3.3.2
     backports: [3.0.7]
     needs: [compaction]
@@ -455,6 +491,10 @@ findings:
       A consumer resubscribes while its old connection is closing; the attempt never completes, and the broker never removes
       it
     impact: stall
+    feature: 2.10.6
+    since: 3.0.2
+    # These releases do not probe the old connection. That came with the fix of pulsarconsumer/half-open.
+    unaffected: [2.11.0, 2.11.1, 2.11.2, 3.0.0, 3.0.1, 3.1.0, 3.1.1, 3.1.2, 3.1.3]
     fixed: 3.3.2
     backports: [3.0.7]
     needs: [an exclusive or failover subscription]
@@ -507,7 +547,7 @@ findings:
 
   - id: pulsar/24012
     title: A rate limit is exceeded at first, and consumption then pauses until the excess has been made up
-    impact: stall
+    impact: delay
     feature: 3.2.0
     fixed: 4.0.3
     backports: [3.3.5]
@@ -524,8 +564,9 @@ findings:
     reports: [https://github.com/apache/pulsar/pull/24055]
 
   - id: pulsar/24063
-    title: A terminated topic cannot be consumed after it has been loaded again
+    title: A terminated topic has no current ledger after it has been loaded again, so reading and trimming it can fail
     impact: stall
+    since: 3.0.0
     fixed: 4.0.4
     backports: [3.0.11, 3.3.6]
     needs: [terminated topics]
@@ -546,6 +587,7 @@ findings:
   - id: pulsar/24313
     title: Creating a partitioned topic can deadlock
     impact: stall
+    since: 3.0.0
     fixed: 4.0.5
     backports: [3.0.12, 3.3.7]
     reports: [https://github.com/apache/pulsar/pull/24313]
@@ -562,6 +604,7 @@ findings:
   - id: pulsar/24453
     title: Replication stops working when the replicator reconnects and resends a mix of messages and subscription markers
     impact: stall
+    since: 3.0.0 # It stores a marker again but confirms a later duplicate at once, and its producer reconnects on such a receipt.
     fixed: 4.0.6
     backports: [3.0.13, 3.3.8]
     needs: [geo-replication with replicated subscriptions, deduplication]
@@ -683,6 +726,8 @@ findings:
   - id: pulsar/26025
     title: No topic of a namespace can be loaded if the initialization of its policy cache hangs or is aborted
     impact: stall
+    since: 3.0.2
+    unaffected: *before21231
     fixed: 4.2.3
     backports: [4.0.12]
     needs: [topic policies]
@@ -711,6 +756,8 @@ findings:
   - id: pulsar/26005
     title: A replicator gets stuck when it is throttled
     impact: stall
+    feature: 3.0.13
+    unaffected: *before24189
     fixed: 4.2.3
     backports: [4.0.12]
     needs: [geo-replication, rate limits]
@@ -721,6 +768,7 @@ findings:
       Replication gets stuck because the check for inactive topics closes the replicator of a topic that it then does not
       delete
     impact: stall
+    since: 3.0.0
     fixed: 4.2.3
     backports: [4.0.12]
     needs: [geo-replication, the deletion of inactive topics]
@@ -738,6 +786,7 @@ findings:
   - id: pulsar/26174
     title: After a redelivery races with a read and the last consumer disconnects, the subscription stops dispatching forever
     impact: stall
+    since: 3.0.0
     fixed: 4.2.4
     backports: [4.0.13]
     needs: [a failover or exclusive subscription]
@@ -764,6 +813,7 @@ findings:
   - id: pulsar/26369
     title: The replay of pending acknowledgements can loop forever, which blocks the other subscriptions on its thread
     impact: stall
+    since: 2.10.0
     fixed: 4.2.5
     backports: [4.0.14]
     needs: [transactions]
@@ -774,6 +824,7 @@ findings:
       If a topic is terminated with writes in flight, they never complete, and the topic stays fenced and rejects
       subscriptions
     impact: stall
+    since: 3.0.0
     fixed: 4.2.5
     backports: [4.0.14]
     needs: [terminated topics]
@@ -784,6 +835,10 @@ findings:
       If reading a namespace's policies fails, a lookup gets no response and leaks its permit, until all lookups are
       rejected
     impact: stall
+    feature: 3.0.1 # This is only a lower bound: 3.0.0, 3.1.0 and 3.2.0 do not read the policies at that point.
+    since: 3.0.7
+    # These releases are older than pull request 22838, which changed this lookup in 3.0.6.
+    unaffected: [3.1.0, 3.1.1, 3.1.2, 3.1.3, 3.2.0, 3.2.1, 3.2.2, 3.2.3]
     fixed: 4.2.5
     backports: [4.0.14]
     reports: [https://github.com/apache/pulsar/pull/26606]

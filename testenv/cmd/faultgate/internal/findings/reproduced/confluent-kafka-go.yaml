@@ -44,7 +44,8 @@
       needs: [idempotence or transactions]
       description: >-
         The first batch for a partition is rejected, as during a leader change, while the next one is in flight. The broker
-        has no state for the producer yet and accepts that batch. The client then reports both as delivered.
+        has no state for the producer yet and accepts that batch. The client then reports both as delivered. The schedule
+        sets `batch.num.messages` to 1 and `linger.ms` to 0, so that several batches are in flight.
       cause:
         function: rd_kafka_dr_implicit_ack
         file: librdkafka/src/rdkafka_broker.c
@@ -106,7 +107,7 @@
         The only broker returns with the same ID and a new advertised address, behind the same bootstrap address. The
         producer resumes, but the consumer keeps dialing the old address for its coordinator, and had read nothing after 166
         s. A copy of v2.16.1 passed three of three runs, so that release probably has a fix; this list does not cover it
-        yet.
+        yet. The case lowers `socket.timeout.ms` and `session.timeout.ms` to 6 s.
       cause:
         function: rd_kafka_cgrp_coord_update
         file: librdkafka/src/rdkafka_cgrp.c
@@ -155,9 +156,10 @@
       needs: [idempotence]
       description: >-
         One batch fails in a way that starts a new producer epoch, while another has been stored but its response is lost.
-        That batch is resent in the new epoch, and stored twice. The schedule forces this with `MESSAGE_TOO_LARGE`. The
-        public report describes it for leader changes, and the case saw a duplicate in one of seven reassignments, which was
-        not traced. A maintainer accepts that report, but says that only transactions exclude all such duplicates.
+        That batch is resent in the new epoch, and stored twice. The schedule forces this with `MESSAGE_TOO_LARGE`, batches
+        of one record, `linger.ms=0` and `max.in.flight=1`. The public report describes it for leader changes, and the case
+        saw a duplicate in one of seven reassignments, which was not traced. A maintainer accepts that report, but says that
+        only transactions exclude all such duplicates.
       cause:
         function: rd_kafka_idemp_drain_epoch_bump0
         file: librdkafka/src/rdkafka_idempotence.c

@@ -53,7 +53,8 @@
       description: >-
         The coordinator accepts a commit and dies before it responds. `EndTransaction` with `TryCommit` returns an error
         after 2.7 s. The `TryAbort` that the client's documentation prescribes then succeeds, although the records are
-        committed. A service that resends them creates duplicates.
+        committed. A service that resends them creates duplicates. The case shortens the retry backoff, and sets
+        `RequestTimeoutOverhead` to 2 s.
       workaround: >-
         Do not trust an abort that follows a failed commit. Look for the records with a `read_committed` consumer before you
         resend them, or deduplicate downstream.
@@ -67,7 +68,8 @@
       needs: [transactions]
       description: >-
         A commit returns a network error because the coordinator is down. The following abort fails with `PRODUCER_FENCED`,
-        which is fatal for the client. No record is lost or duplicated.
+        which is fatal for the client. No record is lost or duplicated. The case shortens the retry backoff, and sets
+        `RequestTimeoutOverhead` to 2 s.
       workaround: >-
         Close the client and create a new one with the same transactional ID.
       after_fix: >-
@@ -84,7 +86,7 @@
         for at least 60 s in v1.22.4, which also stalled a transactional pipeline in one of ten runs. A new member takes 46
         s to join its group. A running member's commits resumed after 101 s in one run, and not within 120 s in another. The
         cases of transactions and of joining change `broker.session.timeout.ms`, which determines when the other broker
-        takes over.
+        takes over. They also shorten the retry backoff, and set `RequestTimeoutOverhead` to 2 s.
       cause:
         function: "(*Client).handleReqWithCoordinator"
         file: pkg/kgo/client.go
@@ -130,7 +132,8 @@
       seen: {case: kafkatest/buffers-full/franz-go, with: v1.17.1, check: producer/resumes, symptom: stall}
       description: >-
         The producer's buffer is full while a broker hangs. A blocked send is canceled, for example by a request timeout,
-        just as the broker recovers. No later send of this client returns, even when its context ends.
+        just as the broker recovers. No later send of this client returns, even when its context ends. The case sets
+        `MaxBufferedRecords` to 1.
       workaround: >-
         Restart the service.
 
@@ -151,7 +154,8 @@
       seen: {case: kafkatest/leaders-missing/franz-go, with: v1.21.2, check: producer/waits, symptom: violation}
       description: >-
         All replicas of a topic are briefly down. Records fail immediately with `unable to partition record due to no usable
-        partitions`. Other releases buffer them until a leader is elected.
+        partitions`. Other releases buffer them until a leader is elected. The case forces metadata refreshes during the
+        outage.
       workaround: >-
         Retry records that fail with `no usable partitions`. They were never sent, so a retry cannot duplicate them.
 
@@ -162,7 +166,8 @@
       description: >-
         A follower hangs, and the contexts of `ProduceSync` calls end before their records are acknowledged. When the
         follower recovers, the producer reuses their sequence numbers. The broker treats the next records as duplicates and
-        acknowledges them without storing them. No error is reported.
+        acknowledges them without storing them. No error is reported. That needs a batch of the same size as the canceled
+        one, so the case has a single caller.
       workaround: >-
         None has been tested.
       reports: [https://github.com/twmb/franz-go/issues/1217]
@@ -174,7 +179,8 @@
       description: >-
         A leader stores a record and is killed before it responds. The new leader rejects the retry until enough replicas
         are in sync, and meanwhile the record's context ends. The producer reuses the sequence number, so the broker treats
-        the next record as a duplicate and acknowledges it without storing it. No error is reported.
+        the next record as a duplicate and acknowledges it without storing it. No error is reported. The case's topic has
+        two replicas, and `min.insync.replicas` is 2.
       workaround: >-
         None has been tested.
 
@@ -309,9 +315,9 @@
       id: franz-go/callback-never-called
       impact: stall
       description: >-
-        While a producer streams records, one partition's batch is rejected with `UNKNOWN_PRODUCER_ID`, and another
-        with `NOT_ENOUGH_REPLICAS`. A record then gets no outcome. The cause was not traced; the first and the fixed
-        release both changed when a partition that lingers is drained.
+        While a producer streams records, one partition's batch is rejected with `UNKNOWN_PRODUCER_ID`, and another with
+        `NOT_ENOUGH_REPLICAS`. A record then gets no outcome. The cause was not traced; the first and the fixed release both
+        changed when a partition that lingers is drained. The schedule lowers the retry backoff and the size of batches.
       workaround: >-
         None has been tested.
       episode:
@@ -331,7 +337,7 @@
       description: >-
         A consumer is disconnected until retention deletes the records at its position. It then resets to the timestamp of
         the last record that it consumed, and silently skips records with older timestamps, such as those of a producer with
-        a slow clock.
+        a slow clock. The case deletes the records with `DeleteRecords` instead.
       workaround: >-
         None has been tested.
 
@@ -376,7 +382,8 @@
       description: >-
         A service shuts down while its consumer is joining a group whose coordinator hangs. `Close` takes 46 s, even after
         `LeaveGroupContext` with a canceled context, which is documented to make `Close` return immediately. The case raises
-        `broker.session.timeout.ms` from 9 s to 15 s, which delays the takeover by another broker.
+        `broker.session.timeout.ms` from 9 s to 15 s, which delays the takeover by another broker. It also shortens the
+        retry backoff, and sets `RequestTimeoutOverhead` to 2 s.
       cause:
         function: "(*groupConsumer).joinAndSync"
         file: pkg/kgo/consumer_group.go
@@ -447,7 +454,8 @@
       needs: [a recreated topic]
       description: >-
         A topic is deleted and recreated. A running consumer commits its old offset to the new topic, for example 310 when
-        the new topic ends at 20. The group then skips the new records below that offset.
+        the new topic ends at 20. The group then skips the new records below that offset. The case sets `DisableAutoCommit`,
+        and holds back a commit until the topic is recreated.
       workaround: >-
         None has been tested.
 
@@ -460,7 +468,8 @@
         A topic is deleted and recreated while a consumer has paused it with `PauseFetchTopics`. The client does not notice,
         and commits its old offset to the new topic, so a member that starts from that commit can skip records. The client's
         README documents such commits before Kafka 4.2, and advises against keeping a client while its topic is recreated.
-        Kafka 4.4.0 rejects the stale commit of v1.21.5 and newer, which send the topic ID.
+        Kafka 4.4.0 rejects the stale commit of v1.21.5 and newer, which send the topic ID. The case sets
+        `DisableAutoCommit`, and holds back a commit until the topic is recreated.
       workaround: >-
         Stop the group's consumers before you delete the topic, and start them after it is recreated.
       workaround_run: >-
@@ -478,7 +487,9 @@
       description: >-
         More than five metadata responses have the leader epoch -1 and no error, as Redpanda sends them while it knows no
         leader. The client accepts that epoch, and does not check the next leader's log. If that log was truncated and has
-        grown again, the consumer skips the new records at the offsets that it had read, and reports no error.
+        grown again, the consumer skips the new records at the offsets that it had read, and reports no error. The case
+        truncates the log with an unclean election, and lowers `MetadataMaxAge` from five minutes to 200 ms, so that the
+        client gets that many responses.
       workaround: >-
         None has been tested.
       reports:
@@ -504,7 +515,8 @@
       needs: [share groups]
       introduced: v1.21.0
       description: >-
-        The leader of a partition dies, and another broker takes over. The share consumer keeps dialing the dead broker,
-        and finds the new leader only at its next periodic refresh of the metadata.
+        The leader of a partition dies, and another broker takes over. The share consumer keeps dialing the dead broker, and
+        finds the new leader only at its next periodic refresh of the metadata. The case lowers `MetadataMinAge`, so that no
+        earlier refresh is still pending.
       workaround: >-
         Lower `MetadataMaxAge`, which is five minutes by default.

@@ -22,7 +22,7 @@
       design: true
       description: >-
         By default a `kafka.Writer` does not wait for acknowledgements. When a leader was killed, 5 to 484 records were
-        lost.
+        lost. The case lowers `BatchTimeout` from 1 s to 5 ms.
       workaround: >-
         Set `RequiredAcks: kafka.RequireAll`.
       workaround_run: The case `kafkaclients/followers-hang/kafka-go` runs it.
@@ -106,7 +106,7 @@
         A group has `WatchPartitionChanges` set. Partitions that are created after the assignment was computed, and before
         the watcher's first lookup, stay unassigned until the next rebalance. While the topic does not exist and the brokers
         do not create it, that first lookup fails, and the `Reader` rejoins without a pause, with hundreds of connections
-        and requests a second.
+        and requests a second. The cases shorten `PartitionWatchInterval`.
       cause:
         function: "(*Generation).partitionWatcher"
         file: consumergroup.go

@@ -99,7 +99,8 @@
         A classic group with committed offsets becomes a streams group (KIP-1071), and compaction removes the classic
         group's tombstone. When the coordinator next loads that partition of `__consumer_offsets`, as after a restart, it
         logs "is not a streams group" and gives up. The other groups of the partition then get `NOT_COORDINATOR` too. The
-        case shortens `log.roll.ms` and the delays of the log cleaner, which by default keeps a tombstone for a day.
+        case lowers `log.roll.ms`, `log.cleaner.min.cleanable.ratio` and the delays of the log cleaner, which by default
+        keeps a tombstone for a day.
       workaround: None has been tested.
       reports:
         - https://github.com/apache/kafka/pull/21641
@@ -225,7 +226,7 @@
 
     - title: One invalid topic name fails a client's records to all topics
       cases: [kafkametadata/bad-name-alone]
-      impact: errors
+      impact: stall
       needs: [an invalid topic name, topic auto-creation]
       fixed: 0.9.0.0
       description: >-

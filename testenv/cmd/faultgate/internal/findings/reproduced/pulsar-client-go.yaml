@@ -32,7 +32,9 @@
       description: >-
         The namespace's backlog quota has the policy `producer_exception`, and the backlog is full. The client logs `stop
         reconnecting` once and gives up. Every later `Send` of this producer times out, even after the backlog is cleared. A
-        new producer works. The cases shorten the interval of the quota check, and use small ledgers.
+        new producer works. The cases shorten the interval of the quota check, and use small ledgers. Some also set
+        `preciseTimeBasedBacklogQuotaCheck`, deduplication, a short backoff or a low `MaxPendingMessages`; the first one
+        sets none of these.
       workaround: >-
         After the backlog is cleared, close the producer and create a new one.
       after_fix: >-
@@ -50,7 +52,8 @@
       seen: {case: pulsartest/partition-not-ready/pulsar-client-go, with: v0.17.0, check: producer/closes, symptom: panic}
       description: >-
         A partition is added to a topic, and the request to create its producer times out. The client then closes the
-        producers of the other partitions too, and all sends fail with `ProducerClosed`.
+        producers of the other partitions too, and all sends fail with `ProducerClosed`. The case lowers `OperationTimeout`
+        to 3 s, and looks for new partitions every second.
       workaround: >-
         Create a new producer when a send fails with `ProducerClosed`.
 
@@ -63,7 +66,7 @@
         Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
         with `Subscription is fenced`, if the client comes while the partitions are being created. The client closes the
         consumers of all partitions, and later subscribes to the new ones only. `Receive` returns no error. In v0.18.0,
-        closing that consumer panics.
+        closing that consumer panics. The case looks for new partitions every second.
       cause:
         function: (*consumer).internalTopicSubscribeToPartitions
         file: pulsar/consumer_impl.go
@@ -86,9 +89,10 @@
       description: >-
         The connection is lost a second time, while the consumer waits for the response to its `SUBSCRIBE`. The client then
         reconnects twice. Messages that arrive between the two reconnects, and that the service has not taken yet, are
-        cleared from its queue; the test delays each lookup by 1 s so that there are some. Later messages arrive, but the
-        cleared ones stay in the backlog until the next reconnect, unless the consumer acknowledges cumulatively. The broker
-        logs `Consumer with the same id is already created`. The Java client had a similar bug.
+        cleared from its queue; the test delays each lookup by 1 s so that there are some, and gives the consumer a
+        `MessageChannel` for only one message. Later messages arrive, but the cleared ones stay in the backlog until the
+        next reconnect, unless the consumer acknowledges cumulatively. The broker logs `Consumer with the same id is already
+        created`. The Java client had a similar bug.
       cause:
         function: (*partitionConsumer).grabConn
         file: pulsar/consumer_partition.go
@@ -119,10 +123,10 @@
       seen: {case: pulsartest/buffers-full/pulsar-client-go, with: v0.21.0, sometimes: true}
       formerly: [pulsar-client-go/cancel-in-full-queue]
       description: >-
-        A send waits for room below `MaxPendingMessages`, and its context ends at the moment that a receipt frees that
-        room. The goroutine that handles receipts then blocks in `(*semaphore).Release` until another send waits, so
-        callbacks or `Close` never complete. The race is rare. The claim does not list it, because the entry would also
-        excuse a wrapper that loses room in its queue.
+        A send waits for room below `MaxPendingMessages`, and its context ends at the moment that a receipt frees that room.
+        The goroutine that handles receipts then blocks in `(*semaphore).Release` until another send waits, so callbacks or
+        `Close` never complete. The race is rare, even with the limit of 16 that the test sets. The claim does not list it,
+        because the entry would also excuse a wrapper that loses room in its queue.
       cause:
         function: (*semaphore).Release
         file: pulsar/internal/semaphore.go
@@ -143,7 +147,8 @@
       introduced: v0.10.0
       seen: {case: pulsartest/large-records/pulsar-client-go-unbatched, with: v0.19.0, check: goroutines/no-busy-loop, symptom: violation}
       description: >-
-        When pending messages reach `MemoryLimitBytes`, as during an outage, each blocked send polls for room without a pause.
+        When pending messages reach `MemoryLimitBytes`, as during an outage, each blocked send polls for room without a
+        pause. The case lowers that limit from 64 MiB to 64 KiB.
       workaround: >-
         None has been tested.
 
@@ -163,9 +168,9 @@
       needs: [readers]
       description: >-
         A reader reconnects while it is within one batch and at least one more batch waits in its queue, and its first
-        attempt to resubscribe succeeds. It silently skips the rest of the current batch. The test missed 2 of 10
-        messages, and one message without batching. Episodes have also shown a reader that returns a message twice around
-        a reconnect.
+        attempt to resubscribe succeeds. It silently skips the rest of the current batch. The test missed 2 of 10 messages
+        in batches of five, and one message without batching. Episodes have also shown a reader that returns a message twice
+        around a reconnect.
       cause:
         function: (*partitionConsumer).dispatcher
         file: pulsar/consumer_partition.go
@@ -222,7 +227,8 @@
       description: >-
         The broker is killed before it persists a cumulative acknowledgement, and redelivers the messages after its restart.
         The client drops them as duplicates and never requests more, so `Receive` blocks forever without an error. A new
-        consumer receives messages immediately.
+        consumer receives messages immediately. The stall begins once the duplicates equal `ReceiverQueueSize`, which the
+        case lowers from 1,000 to 100.
       workaround: >-
         Monitor for consumers that receive nothing while their backlog grows, and recreate their client.
 
@@ -234,7 +240,7 @@
       description: >-
         A producer with `EnableChunking` sends a large message, and the consumer loses its connection between two chunks.
         The broker redelivers the first chunks, and the client discards all of them. The message stays in the backlog; the
-        only sign is `Received unexpected chunk` in the client's log.
+        only sign is `Received unexpected chunk` in the client's log. The case sets `ChunkMaxMessageSize` to 1,000 bytes.
       workaround: >-
         None has been tested.
 
@@ -246,10 +252,11 @@
       brokers: {before: 3.0.2}
       introduced: v0.20.0
       description: >-
-        The connection of an exclusive consumer is silently dropped, for example by a firewall. The client reconnects
-        before the broker notices, and is rejected with `ConsumerBusy`. Since v0.20.0 the client deliberately lists that
-        error as non-retriable, and closes the consumer as the documentation of `MaxReconnectToBroker` describes.
-        `Receive` then returns `ConsumerClosed`. v0.19.0 retries until the broker notices.
+        The connection of an exclusive consumer is silently dropped, for example by a firewall. The client reconnects before
+        the broker notices, and is rejected with `ConsumerBusy`. Since v0.20.0 the client deliberately lists that error as
+        non-retriable, and closes the consumer as the documentation of `MaxReconnectToBroker` describes. `Receive` then
+        returns `ConsumerClosed`. v0.19.0 retries until the broker notices. The case lowers the client's `KeepAliveInterval`
+        from 30 s to 5 s, so that the client notices first.
       workaround: >-
         Subscribe again when `Receive` returns `ConsumerClosed`. Or run Pulsar 3.0.2, which probes the old connection; there
         the consumer resumes after 21 s.
@@ -347,7 +354,8 @@
       seen: {case: pulsartest/creation-times-out/pulsar-client-go, with: v0.11.0, check: broker/no-producer, symptom: stall}
       description: >-
         `CreateProducer` requests exclusive access and times out, although the broker has registered the producer. A retry
-        by the same client is rejected with `ProducerFenced`, because its first producer holds the topic.
+        by the same client is rejected with `ProducerFenced`, because its first producer holds the topic. The case lowers
+        `OperationTimeout` to 3 s.
       workaround: >-
         Close the client and create a new one.
       after_fix: >-
@@ -362,7 +370,7 @@
         A producer has `MaxReconnectToBroker` set, and exhausts it while the broker rejects the producer. It stops
         reconnecting as configured, but is not closed and does not report that it has given up. Every `Send` waits for its
         timeout, even once the broker would accept the producer again. A consumer closes itself in this situation since
-        v0.20.0.
+        v0.20.0. The case allows three attempts with a short backoff, and has a backlog quota reject them.
       cause:
         function: (*partitionProducer).reconnectToBroker
         file: pulsar/producer_partition.go
@@ -382,7 +390,8 @@
       description: >-
         `CreateProducer` fails on a topic that exceeds its backlog quota. `errors.Is(err,
         pulsar.ErrProducerBlockedQuotaExceeded)` is false for this error, although it is true for a rejected `Send`. The
-        client passes on the broker's errors as text, and does not promise a typed error here.
+        client passes on the broker's errors as text, and does not promise a typed error here. The case shortens the
+        interval of the quota check, and uses small ledgers.
       workaround: >-
         Look for `ProducerBlockedQuotaExceeded` in the error text.
 

@@ -32,8 +32,9 @@
       backports: [3.0.3, 3.1.3]
       description: >-
         An operator or a monitor calls `analyzeBacklog` of the admin API while a consumer is connected and has a backlog.
-        The call moves the subscription's read position to the end. The consumer gets what it had prefetched, and then
-        only new messages. The skipped ones stay in the backlog, unless the consumer acknowledges cumulatively.
+        The call moves the subscription's read position to the end. The consumer gets what it had prefetched, and then only
+        new messages. The skipped ones stay in the backlog, unless the consumer acknowledges cumulatively. The backlog must
+        exceed `ReceiverQueueSize`, which the case lowers from 1,000 to 10.
       workaround: None has been tested.
 
     - title: A reader skips retained messages that are older than the TTL
@@ -49,7 +50,8 @@
         A namespace has a message TTL and a longer retention, and a reader is reading messages that are older than the TTL.
         The broker's TTL check, which runs every five minutes and when the policy changes, also moves the reader's position.
         The reader gets what it had prefetched, and then only messages that have not expired. It gets no error. A consumer
-        with a non-durable subscription has the same kind of cursor, which the check moves too.
+        with a non-durable subscription has the same kind of cursor, which the check moves too. The reader must be further
+        behind than its `ReceiverQueueSize`, which the case lowers from 1,000 to 10.
       workaround: None has been tested.
 
     - title: Compaction drops a batch in which one key is deleted
@@ -69,11 +71,13 @@
       formerly: [pulsar/20948]
       impact: loss
       needs: [deduplication, chunking by any producer]
+      since: 3.0.0 # The deduplication of 3.1.0 does not know chunks either.
       fixed: 3.1.1
       backports: [2.10.6, 2.11.3, 3.0.2]
       description: >-
         A producer with `EnableChunking` sends a large message to a topic with deduplication. All chunks have the same
-        sequence ID, so the broker drops all but the first. The send succeeds, and no consumer gets the message.
+        sequence ID, so the broker drops all but the first. The send succeeds, and no consumer gets the message. The case
+        sets `ChunkMaxMessageSize` to 1,000 bytes.
       workaround: None has been tested.
 
     - title: A subscription that is reset to a time goes back to the start of its topic
@@ -134,7 +138,7 @@
       cases: [pulsartxn/reader-at-end]
       impact: stall
       needs: [readers, either transactions or replicated subscriptions]
-      since: 3.0.2
+      since: 3.0.0
       fixed: 3.2.3
       backports: [3.0.5]
       description: >-
@@ -148,12 +152,16 @@
       cases: [pulsarconsumer/unacked-limit]
       impact: stall
       needs: [a low `maxUnackedMessagesPerConsumer`, shared subscriptions]
+      # 3.0.0 and 3.1.0 count an acknowledgement before they decide whether to unblock the consumer.
+      feature: 3.0.1
       since: 3.2.0
+      unaffected: [3.1.0]
       fixed: 4.0.3
       backports: [3.0.10, 3.3.5]
       description: >-
         A consumer of a shared subscription reaches a `maxUnackedMessagesPerConsumer` of 1. The broker does not unblock it
-        when it acknowledges that message, so it receives nothing more. The public report also has higher limits.
+        when it acknowledges that message, so it receives nothing more. The public report also has higher limits. The case
+        also sets `ReceiverQueueSize` to 1.
       workaround: >-
         Raise `maxUnackedMessagesPerConsumer` well above the number of messages that a consumer holds.
       reports:
@@ -170,7 +178,8 @@
       description: >-
         Messages expire while a consumer of a shared subscription holds them. The broker keeps counting them as
         unacknowledged, even after the consumer has acknowledged them. Once they exceed half of
-        `maxUnackedMessagesPerConsumer`, a consumer that reaches that limit receives nothing more. The case uses a limit of 10.
+        `maxUnackedMessagesPerConsumer`, a consumer that reaches that limit receives nothing more. The case uses a limit of
+        10 and `AckWithResponse`, and expires the messages with the admin API.
       workaround: None has been tested.
 
     - title: Keys stay blocked after a Key_Shared consumer has joined twice
@@ -184,6 +193,7 @@
       description: >-
         A Key_Shared consumer holds unacknowledged messages while another consumer joins, leaves and joins again. When the
         first consumer then leaves, the broker does not deliver the keys that had moved, although a consumer is connected.
+        The same keys must move both times, so the case gives the joining consumer a fixed `Name`.
       workaround: None has been tested.
 
     - title: A producer that waits for exclusive access is not admitted when the last shared producer closes

@@ -113,7 +113,8 @@
       impact: stall
       description: >-
         One of a topic's brokers is down for a minute. Meanwhile the service sends its first message to the topic, which it
-        also consumes. After the broker returns, its messages reach new consumers but not the service's consumer.
+        also consumes. After the broker returns, its messages reach new consumers but not the service's consumer. Its
+        producer and its consumer share one client instance, as they do by default.
       workaround: >-
         Restart the consumers after a broker outage.
 

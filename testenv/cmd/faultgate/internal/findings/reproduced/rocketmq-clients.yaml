@@ -119,7 +119,8 @@
       seen: {case: rocketmqtest/dead-letter/rocketmq-clients-fifo, with: v5.1.3, check: consumer/dead-letter, symptom: stall}
       description: >-
         A push consumer exhausts a message's retries, and the call that forwards it to the dead-letter queue fails once. The
-        client then acknowledges the message instead of forwarding it, so it ends up in no queue.
+        client then acknowledges the message instead of forwarding it, so it ends up in no queue. The case lowers the
+        group's retries from 16 to 1, and sets `popConsumerKVServiceEnable`.
       workaround: >-
         None is known.
 
@@ -136,7 +137,8 @@
       impact: stall
       description: >-
         The restarted proxy rejects running consumers with `UNRECOGNIZED_CLIENT_TYPE` because it lacks their settings, which
-        the client sends only every five minutes. In the test, delivery resumed after 4 min 18 s.
+        the client sends only every five minutes. In the test, delivery resumed after 4 min 18 s. The cases shorten the
+        proxy's polls, and set `popConsumerKVServiceEnable`.
       cause:
         function: (*defaultClientSession).startUp
         file: golang/client.go

@@ -98,7 +98,8 @@
       description: >-
         The broker runs with default settings. A receive of an unordered group returns a message that was stored after the
         receive had begun, which happens when the consumer keeps up with its producers. If the consumer does not acknowledge
-        that message, the broker does not deliver it again.
+        that message, the broker does not deliver it again. The case's topic has 256 queues, which makes a receive slow
+        enough for the race.
       workaround: None has been tested.
 
     - title: A message with a delay level is skipped if its write fails once
@@ -111,7 +112,8 @@
       description: >-
         A message with a delay level becomes due while the broker cannot write it to its topic. The broker continues with
         the next message of that level, and does not retry. gRPC clients use delay levels only if the proxy runs with
-        `useDelayLevel=true`. The case sets that. The retries of a pull consumer use delay levels too.
+        `useDelayLevel=true`. The case sets that, and lowers `maxMessageSize` for a moment to fail the write. The retries of
+        a pull consumer use delay levels too.
       workaround: None has been tested.
       reports: [https://github.com/apache/rocketmq/pull/9252, https://github.com/apache/rocketmq/issues/9249]
 
@@ -120,6 +122,7 @@
       impact: loss
       needs: [an offset reset]
       feature: 5.1.0
+      since: 5.2.0 # 5.3.0 and 5.3.1 have the same code and the same default.
       fixed: 5.3.2
       description: >-
         An operator resets the offset of a group that has not consumed the topic yet, and the broker restarts before the
@@ -133,6 +136,7 @@
       impact: loss
       needs: [an offset reset]
       feature: 5.1.0
+      since: 5.2.0 # 5.3.0 and 5.3.1 have the same code and the same default.
       fixed: 5.3.2
       description: >-
         The broker runs with `useServerSideResetOffset=true`, the default since 5.2.0. An operator resets a group's offset,
@@ -143,7 +147,7 @@
     - title: A group stalls after it has exceeded the limit of unacknowledged messages
       cases: [rocketmqbroker/in-flight-limit]
       formerly: [rocketmq/8602]
-      impact: stall
+      impact: delay
       needs: [pop consumption, "`enablePopMessageThreshold`"]
       introduced: 5.2.0
       fixed: 5.3.1
@@ -151,7 +155,7 @@
         The broker runs with `enablePopMessageThreshold=true`. A group receives while it has more unacknowledged messages in
         a queue than `popInflightMessageThreshold` allows. The broker does not release the queue's lock, so the group gets
         nothing from that queue even after its acknowledgements. According to the source, the lock expires within two
-        minutes.
+        minutes. The case lowers the limit to 4.
       workaround: Leave `enablePopMessageThreshold` at its default, `false`.
       reports: [https://github.com/apache/rocketmq/pull/8602, https://github.com/apache/rocketmq/issues/8704]
 
@@ -244,6 +248,7 @@
       fixed: 5.3.4
       description: >-
         An unacknowledged message becomes visible again, but a consumer waiting in a long poll does not receive it until the
-        poll ends: after 18 s instead of 3 s in the test. FIFO groups are not affected.
+        poll ends: after 18 s instead of 3 s in the test. FIFO groups are not affected. The bug occurs with and without
+        `popConsumerKVServiceEnable`.
       workaround: >-
         Shorten the poll (the consumer's await duration).

@@ -37,7 +37,8 @@
       description: >-
         When a connection breaks while several goroutines send, the producer retries their records in different batches. The
         broker rejects these as out of sequence, and the producer starts a new epoch while queued records keep their old
-        sequence numbers. Many sends fail, and in some runs a few that succeeded are not stored.
+        sequence numbers. Many sends fail, and in some runs a few that succeeded are not stored. The cases set
+        `Producer.Retry.Max` to 50, and the network timeouts to 7 s.
       workaround: >-
         None has been tested.
       fixed: v1.48.0
@@ -54,7 +55,7 @@
       description: >-
         A failed record starts a new epoch, whose sequence numbers begin at zero. Queued records keep their old numbers, but
         are sent in the new epoch. The broker takes a later record with the same number for a duplicate, and acknowledges it
-        without storing it.
+        without storing it. The schedule sets `Producer.Flush.MaxMessages` to 1.
       workaround: >-
         None has been tested.
       episode:
@@ -76,7 +77,8 @@
       description: >-
         The connections of an idle producer are closed, as brokers do after `connections.max.idle.ms`. The producer retries
         only the first record of the next batch, and `SendMessages` blocks until something else is sent through the
-        producer. Up to v1.50.3 this requires `Producer.Idempotent`; in v1.60.0 it affects every producer.
+        producer. Up to v1.50.3 this requires `Producer.Idempotent`; in v1.60.0 it affects every producer. The records must
+        be queued before the retry is acknowledged, so the cases delay each acknowledgement by 500 ms.
       workaround: >-
         Create a new producer. Do not wait for the old producer's `Close`, which may block too.
 
@@ -102,7 +104,7 @@
       description: >-
         The group coordinator hangs, its host still accepts connections, and another broker takes over. With the default
         network timeouts of 30 s, a running consumer committed nothing for the 120 s that were observed. The duration varies
-        between runs.
+        between runs. The case lowers those timeouts to 7 s.
       cause:
         function: "(*consumerGroupSession).heartbeatLoop"
         file: consumer_group_session.go
@@ -293,7 +295,8 @@
       description: >-
         The broker rejects a batch of several messages with a retriable error, such as `NOT_ENOUGH_REPLICAS`, until
         `Producer.Retry.Max` is used up. With `Producer.Idempotent`, only the first message gets an error. The others never
-        get a result, so `SendMessages` blocks forever.
+        get a result, so `SendMessages` blocks forever. The case sets `Producer.Flush.Frequency`, so that two messages share
+        a batch.
       workaround: None has been tested.
 
     - title: A group never resumes after its offset has expired
