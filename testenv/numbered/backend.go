@@ -47,6 +47,10 @@ type backend struct {
 	members func(context.Context) int
 	// consumers returns how many consumers the subscription has. It is nil except on Pulsar.
 	consumers func(context.Context) (int, error)
+	// partitionName returns the full name of a partition. It is nil except on Pulsar.
+	partitionName func(partition int) string
+	// compacts reports whether the broker may remove a message for a later one with its key. It is nil except on Kafka.
+	compacts func(context.Context) bool
 	// failsOver says that another node can take over the writes to a partition.
 	failsOver bool
 	// subscriptionTypes returns types such as "Key_Shared". It is nil except on Pulsar.
@@ -91,6 +95,14 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 	b.members = func(ctx context.Context) int {
 		g, _ := client.Describe(ctx, spec.Group)
 		return g.Clients
+	}
+	b.compacts = func(ctx context.Context) bool {
+		for _, address := range k.AdminAddresses() {
+			if config, err := kafka.DescribeTopicConfigs(ctx, address, k.Version(), spec.Name); err == nil {
+				return strings.Contains(config["cleanup.policy"], "compact")
+			}
+		}
+		return true // An old or an attached broker may not tell.
 	}
 	if hooks.OfBroker(k).IsAttached() {
 		if err := tryReference(env, k, s.Kafka, spec.Keys > 0); err != nil {
@@ -158,7 +170,7 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 	}
 	b := backend{store: s, partitions: max(1, spec.Partitions), failsOver: true}
 	b.subscriptionTypes, b.acknowledged = s.SubscriptionTypes, s.Acknowledged
-	b.consumers = s.Consumers
+	b.consumers, b.partitionName = s.Consumers, s.Partition
 	b.hidesDelivered = func() bool { return false }
 	b.withholds = func(ctx context.Context) (string, error) { return s.Withholds(ctx, b.partitions) }
 	if s.Partitioned {

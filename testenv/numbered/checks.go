@@ -131,6 +131,9 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 // never moved back. A group that committed before the fault must commit again. If the latest fault has not affected the
 // client yet, RequireHandled first waits up to ten seconds for that.
 //
+// A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
+// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean], [testenv.Kafka.DeleteTopic] or compaction has removed.
+//
 // If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
 func (t *Topic) RequireHandled(budget time.Duration) {
 	t.report.T.Helper()
@@ -247,11 +250,17 @@ func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took tim
 		return 0, false
 	}
 	limit, began := hooks.Of(t.env).Settings.Scaled(budget), time.Now()
-	t.await(limit, func() bool { return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 })
+	removed := t.findRemoved(topic) // The consumer may have fetched them in time.
+	t.await(limit, func() bool {
+		return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 && len(t.unhandledOf(removed)) == 0
+	})
 	took = min(limit, time.Since(began))
 	c, result := check.ConsumerComplete, topic.Evaluate(check.ConsumerComplete)
 	err := t.report.Describe(result)
 	if err == nil {
+		if lost := t.unhandledOf(removed); len(lost) > 0 {
+			return took, t.reportRemoved(topic, lost, limit)
+		}
 		return took, t.report.ConcludeAt(c, &result, nil)
 	}
 	if !history.Query(t.history, hasDeliveries) {
@@ -307,7 +316,11 @@ func (t *Topic) noteFault() {
 		}
 	}
 	if t.appended && !owners.Faults.AnyActive() {
+		asOf := t.history.Now()
 		topic, err := t.readWithoutAppending(lookLimit)
+		if err == nil && len(owners.Faults.All()) == 0 {
+			t.removals.beforeFault, t.removals.beforeFaultAsOf = topic.Census, asOf
+		}
 		if t.backlog, t.backlogErr = nil, err; err == nil && countStored(topic, isUnhandled) > 0 {
 			t.backlog = topic
 		}

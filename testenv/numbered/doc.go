@@ -15,9 +15,12 @@
 //	orders.RequireStored()
 //
 // The harness's reference client feeds and reads the topic. It bypasses the links (the proxies that inject network
-// faults), and shares only franz-go's message definitions (kmsg) with the client libraries, so the case needs no
-// [testenv.Env.Witness]. The checks have the same IDs as in the conformance suites. Message checks also use the same
-// rules, but commit checks do not.
+// faults), and shares only franz-go's message definitions (kmsg) with the client libraries, so its failure
+// counts against the broker. Its success says nothing about the client, which is blamed for what the links have seen it
+// do. If that leaves the side of a stall unknown, a [testenv.Env.Witness] can decide it.
+//
+// The checks have the same IDs as in the conformance suites. Message checks also use the same rules, but commit checks do
+// not.
 //
 // A topic takes at most 2,000,000 messages. It keeps their numbers and not their values, which takes a few hundred bytes
 // per message. A producer that exceeds the limit ends the case with the verdict environment: immediately if it runs on

@@ -22,7 +22,7 @@ func TestOnlyMessagesThatRemainAreRequiredAfterAnExpiry(t *testing.T) {
 		want  expectation
 	}{
 		"resets to the start": {reset: kgo.NewOffset().AtStart()},
-		"never resets":        {kgo.NoResetOffset().AtStart(), expectation{check: "consumer/complete", symptom: testenv.Stall}},
+		"never resets":        {kgo.NoResetOffset().AtStart(), expectation{"consumer/complete", testenv.Stall, "it keeps fetching offset"}},
 	} {
 		tt.want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(testenv.KafkaSpec{})

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -57,6 +58,35 @@ func (all trails) of(p check.Placed) tally.Trail {
 	return tally.Trail{}
 }
 
+// isDiscarded reports whether the client has lost one of a partition's missing messages by replacing its Pulsar
+// subscription: the old one had not reached the message or was waiting for its acknowledgement, and the new one began
+// after it.
+func (all trails) isDiscarded(missing []check.Placed) bool {
+	t := all.topic
+	return slices.ContainsFunc(all.requests.Deletions, func(d tally.Deletion) bool {
+		i := slices.IndexFunc(missing, func(m check.Placed) bool {
+			got := all.dispatched[m.Offset]
+			return m.Offset > d.Highest || got.IsOwed && got.Delivered.After(d.Subscribed)
+		})
+		if i < 0 || !d.IsAtEnd || d.Source != t.sourceOf(missing[i]) {
+			return false
+		}
+		acknowledged := history.Query(t.history, func(s *history.State) int {
+			_, at := s.Outcome(missing[i].ID)
+			return at
+		})
+		return acknowledged > 0 && t.group.began.Add(t.history.Event(acknowledged).At).Before(d.Recreated)
+	})
+}
+
+// sourceOf returns the Pulsar subscription and partition of a message. It is zero on other brokers.
+func (t *Topic) sourceOf(m check.Placed) tally.Source {
+	if t.backend.partitionName == nil {
+		return tally.Source{}
+	}
+	return tally.Source{Group: t.Group, Topic: t.backend.partitionName(m.Partition)}
+}
+
 // signsOfChange returns the evidence against a broker that has changed a committed offset. Clients also delete offsets.
 func (t *Topic) signsOfChange(trail tally.Trail) verdict.Signs {
 	owners := hooks.Of(t.env)
@@ -90,6 +120,8 @@ func (t *Topic) signsOfLoss(missing []check.Placed) (s verdict.Signs) {
 	usesRetries := hooks.Of(t.env).Leases.Tally().SentTo(t.Name+"-"+t.Group+"-RETRY") > 0
 	for _, messages := range byPartition(missing) {
 		switch m, trail := messages[0], trails.of(messages[0]); {
+		case trails.isDiscarded(messages):
+			s = s.Or(verdict.Signs{ClientAct: "it has deleted its subscription, and subscribed again at the latest message"})
 		case trail.Fate == tally.Delivered && !usesRetries:
 			s = s.Or(unhandled(m))
 		case trail.Fate == tally.Skipped:
@@ -105,7 +137,7 @@ func (t *Topic) signsOfLoss(missing []check.Placed) (s verdict.Signs) {
 }
 
 // signsOfStall returns the evidence about a consumer that is behind.
-func (t *Topic) signsOfStall(missing []check.Placed) (s verdict.Signs) {
+func (t *Topic) signsOfStall(topic *check.Topic, missing []check.Placed) (s verdict.Signs) {
 	if t.isReadOnly() {
 		return s
 	}
@@ -134,6 +166,33 @@ func (t *Topic) signsOfStall(missing []check.Placed) (s verdict.Signs) {
 		s = s.Or(verdict.Signs{Omission: "it has lost its consumer, and has not subscribed again"})
 	case isAlone && requests.HasStopped(window, tally.Receive):
 		s = s.Or(verdict.Signs{Omission: "it has stopped asking for messages, and no response has told it to"})
+	}
+	ofDemand := t.signsOfDemand(topic, missing, isAlone && t.isUndisturbed())
+	s.Seen = seq.Join("; ", s.Seen, ofDemand.Seen)
+	return s.Or(ofDemand)
+}
+
+// signsOfDemand returns the evidence about a partition with missing messages that the consumer does not ask for. isOwed
+// says that nobody else can be in charge of it, and that no fault can have told the consumer to leave it.
+func (t *Topic) signsOfDemand(topic *check.Topic, missing []check.Placed, isOwed bool) (s verdict.Signs) {
+	owners := hooks.Of(t.env)
+	requests, window := owners.Judge.Requests()
+	for _, messages := range byPartition(missing) {
+		m := messages[0]
+		start := topic.Read.Partitions[m.Partition][0].Offset
+		demand := owners.Leases.Tally().Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(m.Partition)})
+		found := verdict.Signs{Seen: requests.DescribeDemand(window, demand)}
+		switch {
+		case !isOwed:
+		case requests.GrantsNoPermits(window, t.sourceOf(m)):
+			found.Omission = "it has subscribed, and has not asked for a message since"
+		case found.Seen != "" && requests.HasAbandoned(window, demand):
+			found.Omission = fmt.Sprintf("it does not fetch partition %d, which is assigned to it", m.Partition)
+		case requests.StaysBefore(window, demand, start):
+			const format = "it keeps fetching offset %d of partition %d, which now begins at offset %d"
+			found.Omission = fmt.Sprintf(format, demand.Offset, m.Partition, start)
+		}
+		s = s.Or(found)
 	}
 	return s
 }
@@ -250,7 +309,7 @@ func (t *Topic) excess(count func() int64) int64 {
 }
 
 // signsOfLostSends returns evidence against a producer that reports more successes than the broker has confirmed.
-func (t *Topic) signsOfLostSends(*check.Topic, history.ID) verdict.Signs {
+func (t *Topic) signsOfLostSends(topic *check.Topic, id history.ID) verdict.Signs {
 	unconfirmed := t.excess(func() int64 {
 		reported := t.sends.read().acknowledged // The links count a confirmation before the client receives it.
 		if r := hooks.Of(t.env).Leases.Tally().Read(); r.Confirmed > 0 && !r.Unreadable && !r.MiscountsSends {
@@ -258,7 +317,11 @@ func (t *Topic) signsOfLostSends(*check.Topic, history.ID) verdict.Signs {
 		}
 		return 0
 	})
-	if unconfirmed == 0 {
+	switch {
+	case unconfirmed > 0:
+	case check.Query(topic, func(v *check.View) bool { return t.wasStored(v, id) }):
+		return signsOfStart(topic, id)
+	default:
 		return verdict.Signs{}
 	}
 	return verdict.Signs{

@@ -74,6 +74,7 @@ type Topic struct {
 	pace     *pace
 	appends  appendLog
 	limit    *limit
+	removals removals
 
 	callers callers
 	// feeding, appended and checked say that the case has called Feed, Append and a check.
@@ -126,6 +127,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	})
 	if kafka, is := any(broker).(*testenv.Kafka); is {
 		hooks.OnExpiry(kafka, t.Name, func() { t.history.Append(history.Event{Kind: history.Expired}) })
+		hooks.OnRemoval(kafka, t.Name, func() { t.removals.askedUpTo.Store(int64(t.history.Len())) })
 	}
 	t.pace = newPace(t.backend.partitions)
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}

@@ -32,15 +32,15 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {
 	case passed.areRemoved:
-		return c, fmt.Errorf("%w, and the topic no longer has them", err)
+		return c, explainRemoved(passed.topic, result.Violations[0].ID, err)
 	case hides && t.hasAcknowledged(passed):
 		err = fmt.Errorf("%w, although the consumer has acknowledged some of them", err)
 		c.Hint = "look for an acknowledgement that precedes the handling, or that follows a failure of the handler"
 	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || t.hasAcknowledgedEntry(passed)):
-		err = fmt.Errorf("%w, although later messages were", err)
+		err = fmt.Errorf("%w, although later messages were handled", err)
 	default:
 		c.Symptom = evidence.Stall
-		return c, judge.WithSigns(t.signsOfStall(passed.messages), err)
+		return c, judge.WithSigns(t.signsOfStall(passed.topic, passed.messages), err)
 	}
 	signs := t.signsOfLoss(passed.messages)
 	if t.wasPassedOver(passed) {
@@ -70,7 +70,8 @@ func (t *Topic) withholding() string {
 
 // overtaking describes how far a consumer has moved past the missing messages.
 type overtaking struct {
-	// messages are the missing ones.
+	// topic is the latest read, and messages are the missing ones.
+	topic    *check.Topic
 	messages []check.Placed
 	// isSkipped says that a later message of the same partition was handled, and isCaughtUp that the newest one was.
 	isSkipped, isCaughtUp bool
@@ -101,7 +102,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	}
 	look := func(v *check.View) (p overtaking) {
 		hasGap, handlesNewest := map[int]bool{}, map[int]bool{}
-		p.areRemoved = true
+		p.topic, p.areRemoved = topic, true
 		for m := range v.Deliverable() {
 			p.areRemoved = p.areRemoved && !missing[m.ID]
 			if missing[m.ID] && m.Handled == 0 {

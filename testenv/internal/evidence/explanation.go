@@ -246,7 +246,7 @@ var headlines = []headline{
 	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
 	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
 	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
-	{Loss, "consumer/*", "lost", "the consumer skipped messages"},
+	{Loss, "consumer/*", "lost", "stored messages were never handled"},
 	{Loss, "", "lost", "acknowledged messages are missing"},
 	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
 	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},

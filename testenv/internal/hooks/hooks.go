@@ -87,6 +87,12 @@ func OnExpiry(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify
 	k.kafkaCluster().OnExpiry.Store(topic, notify)
 }
 
+// OnRemoval makes DeleteTopic and the fault ElectUnclean of a *testenv.Kafka call notify once they have removed records of
+// a topic.
+func OnRemoval(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func()) {
+	k.kafkaCluster().OnRemoval.Store(topic, notify)
+}
+
 // HolderType is embedded in testenv.Broker, where H is the unexported type of its holder. It lets [NewHolder] create
 // that type, which no other package can name.
 type HolderType[H any] struct{}

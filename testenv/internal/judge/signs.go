@@ -103,7 +103,7 @@ func (j *Judge) signsOfStall(f failure, r tally.Reading, w tally.Window) (s verd
 	case j.faults.AnyActive(): // A client has to leave a node that does not respond.
 		s.Unexplained = r.Rejection(w)
 	default:
-		s.Unexplained = cmp.Or(r.Rejection(w), r.Silence(w))
+		s.Unexplained = cmp.Or(r.Rejection(w), r.Throttling(w), r.Silence(w))
 	}
 	// A suite's witness reads the log without joining the client's group, so it cannot show that the group works.
 	awaitsMessages := j.c.OfSuite && slices.Contains([]string{"consumer", "service"}, f.component) && strings.HasSuffix(f.Check, "/resumes")

@@ -38,18 +38,20 @@ func (j *Judge) describeTraffic(f failure) string {
 	case f.Symptom.Conclusive() && f.component != "consumer":
 		clauses = append(clauses, r.DescribeSends())
 	case f.Symptom.Conclusive():
+		clauses = append(clauses, r.DescribeClosures(w)...)
 	case signs.ClientAct != "", j.c.OfSuite && f.Symptom == evidence.Violation: // The check is not about progress.
 		return ""
 	case f.Check == commits.ID:
-		clauses = append(clauses, r.DescribeRequests(w, tally.Acknowledge), r.Silence(w))
+		clauses = append(clauses, r.DescribeRequests(w, tally.Acknowledge), r.DescribeThrottle(w), r.Silence(w))
 	default:
 		if f.component != "consumer" {
 			clauses = append(clauses, r.DescribeRequests(w, tally.Send))
 		}
 		if !f.isOfProducer() {
 			clauses = append(append(clauses, r.DescribeRequests(w, tally.Receive)), r.DescribeConsumers(w)...)
+			clauses = append(clauses, r.DescribeClosures(w)...)
 		}
-		clauses = append(clauses, r.Silence(w))
+		clauses = append(clauses, r.DescribeThrottle(w), r.Silence(w))
 	}
 	if r.Unreadable {
 		clauses = []string{"the links cannot read every connection"}

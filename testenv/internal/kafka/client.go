@@ -49,7 +49,16 @@ func FindCoordinator(ctx context.Context, address string, kind int8, key string)
 // DescribeConfigs returns the settings that a broker of this version runs with (KIP-133, from 0.11
 // on).
 func DescribeConfigs(ctx context.Context, address, version string, id int) (map[string]string, error) {
-	one := kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: strconv.Itoa(id)}
+	return describeConfigs(ctx, address, version, kmsg.ConfigResourceTypeBroker, strconv.Itoa(id))
+}
+
+// DescribeTopicConfigs is like [DescribeConfigs], for the settings of a topic.
+func DescribeTopicConfigs(ctx context.Context, address, version, topic string) (map[string]string, error) {
+	return describeConfigs(ctx, address, version, kmsg.ConfigResourceTypeTopic, topic)
+}
+
+func describeConfigs(ctx context.Context, address, version string, kind kmsg.ConfigResourceType, name string) (map[string]string, error) {
+	one := kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name}
 	r := &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{one}}
 	if !dist.Before(version, 1, 1) {
 		r.SetVersion(1) // 4.0 accepts no older version; brokers before 1.1 accept only version 0

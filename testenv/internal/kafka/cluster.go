@@ -47,6 +47,9 @@ type Cluster struct {
 	}
 	// OnExpiry maps a topic to a func(), which [Cluster.ExpireRecords] calls once it has deleted records.
 	OnExpiry sync.Map
+	// OnRemoval maps a topic to a func(), which is called once [Cluster.DeleteTopic] or [Cluster.ElectUnclean] has removed
+	// its records.
+	OnRemoval sync.Map
 
 	// groups maps a group's name to its latest reference.Group that had a subscription.
 	groups sync.Map

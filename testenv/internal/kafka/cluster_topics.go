@@ -105,7 +105,14 @@ func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
 	if c.Attached != nil {
 		c.Created.Forget(topic)
 	}
+	defer c.noteRemoval(topic) // A broker may accept writes until it has learned of the deletion.
 	return c.awaitTopic(ctx, topic, 0)
+}
+
+func (c *Cluster) noteRemoval(topic string) {
+	if notify, is := c.OnRemoval.Load(topic); is {
+		notify.(func())()
+	}
 }
 
 // Leader returns the ID of the broker that leads a partition.

@@ -137,7 +137,7 @@ func (c *Cluster) ElectUnclean(topic string, partition int, write func(ctx conte
 	u := &uncleanElection{c: c, write: write, old: Partition{Topic: topic, Index: int32(partition)}}
 	return fault.Steps{
 		Apply: poll.InOrder(u.check, u.dropFollower, u.diverge, u.failOver),
-		Proof: poll.InOrder(u.truncated, c.InSync),
+		Proof: poll.InOrder(u.truncated, c.InSync, func(context.Context) error { c.noteRemoval(topic); return nil }),
 	}
 }
 

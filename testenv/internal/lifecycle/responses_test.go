@@ -340,7 +340,7 @@ func patternIsKept(t testing.TB) {
 
 func TestPulsarVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
-		row{"a reader reopens at the end", readerSkipsToEnd, "unknown", says("lost: the consumer skipped messages"), nil},
+		row{"a reader reopens at the end", readerSkipsToEnd, "unknown", says("lost: stored messages were never handled"), nil},
 		row{"the broker replays a compacted topic", compactedTopicIsReplayed, "broker",
 			says("has (delivered acknowledged messages again|moved the position back)"), says("Repeats")},
 	)
@@ -414,7 +414,7 @@ func TestRocketMQVerdictsFollowItsResponses(t *testing.T) {
 		row{"failed acknowledgements cause duplicates", ignoresFailedAcknowledgements(false), "client",
 			says("duplicated: ", "AckMessage got the gRPC status Unavailable"), nil},
 		row{"an acknowledgement is applied, and its message dropped", dropsMessageAfterFailedAcknowledgement, "client",
-			says("lost: the consumer skipped messages"), nil},
+			says("lost: stored messages were never handled"), nil},
 		row{"a lasting fault rejects every acknowledgement", acknowledgementsAreRejected, "",
 			says(`rejected \(warning\)`, "AckMessage got INVALID_RECEIPT_HANDLE"), nil},
 		row{"a consumer drops those duplicates", ignoresFailedAcknowledgements(true), "", nil, says("warning +check failed")},

@@ -34,7 +34,9 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			says(`confirmed the commit of offset 3 .*, and later returned offset 5`), nil},
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown", says("traffic: .*the group has 2 members"), nil},
 		row{"fetches return nothing", fetchesReturnNothing, "unknown",
-			says(`traffic: .*still sends Fetch to kafka-1, and has got no message`), nil},
+			says(`traffic: .*still sends Fetch to kafka-1, and has got no message`, "last stable offset .* has stayed at 3"), nil},
+		row{"a consumer leaves one partition paused", pausesPartition, "client",
+			says("it does not fetch partition 1, which is assigned to it", "traffic: .*no fetch has asked for partition 1 for"), nil},
 		row{"a consumer stops polling", stopsPolling(false), "client", says(`traffic: .*has sent no Fetch for`), nil},
 		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
 		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ .*again`), nil},
@@ -139,6 +141,20 @@ func fetchesReturnNothing(t testing.TB) {
 	orders.RequireHandled(10 * time.Second)
 }
 
+// pausesPartition has a consumer that stops fetching one of its two partitions.
+func pausesPartition(t testing.TB) {
+	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+	k := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Partitions: 2})
+	var consumer atomic.Pointer[kgo.Client]
+	consume(t, env, k, func(c *kgo.Client, r *kgo.Record) { consumer.Store(c); orders.Handled(r.Value) },
+		member(orders, kgo.FetchMaxWait(100*time.Millisecond))...)
+	orders.Feed()
+	env.Inject(k.ResetConnections())
+	consumer.Load().PauseFetchPartitions(map[string][]int32{orders.Name: {1}})
+	orders.RequireHandled(10 * time.Second)
+}
+
 // stopsPolling has a consumer that pauses its topic after the fault. With a witness, the fault is the case's own, so the
 // links cannot rule out that it has told the consumer to stop.
 func stopsPolling(hasWitness bool) func(testing.TB) {
@@ -216,6 +232,64 @@ func failsDuringFault(t testing.TB) {
 	producer.Rounds(1).Survives(30*time.Second, rejectSends(k))
 	producer.NeverFailed()
 	orders.RequireStored()
+}
+
+func TestRemovedMessagesAreLostUnlessTheCaseAskedForThat(t *testing.T) {
+	lost := says("lost: .*consumer/complete", "the topic no longer has them", "traffic: .*partition 0 now begins at offset 8")
+	compacts := func(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+		deleteRecords(t, env, k, orders) // The cleaner takes too long.
+		policy := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}
+		_, err := kadm.NewClient(outsider(t, env, k)).AlterTopicConfigs(env.Context(), policy, orders.Name)
+		require.NoError(t, err)
+	}
+	recreates := func(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+		require.NoError(t, k.DeleteTopic(env.Context(), orders.Name))
+		require.NoError(t, k.CreateTopic(env.Context(), orders.Name, 1))
+	}
+	runRows(t,
+		row{"unread records are deleted", removesBacklog(0, false, deleteRecords), "broker", lost, nil},
+		row{"unread records with keys are deleted", removesBacklog(2, false, deleteRecords), "broker", lost, nil},
+		row{"the set-up deletes records", removesBacklog(0, true, deleteRecords), "", nil, nil},
+		row{"the topic is compacted", removesBacklog(2, false, compacts), "", says("compaction may have removed 8 unhandled"), nil},
+		row{"the case recreates the topic", removesBacklog(0, false, recreates), "", nil, nil},
+		row{"a producer's records are deleted", deletesSentRecords, "broker",
+			says("lost: .*topic/no-loss", "traffic: .*partition 0 now begins at offset 8"), nil},
+	)
+}
+
+func deleteRecords(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
+	var offsets kadm.Offsets
+	offsets.AddOffset(orders.Name, 0, 8, -1)
+	deleted, err := kadm.NewClient(outsider(t, env, k)).DeleteRecords(env.Context(), offsets)
+	require.NoError(t, errors.Join(err, deleted.Error()))
+}
+
+func deletesSentRecords(t testing.TB) {
+	env, k, orders := startOrders(t)
+	producer := env.Busy(sendingOnce(k, orders, func(err error) error { return err }))
+	producer.Rounds(1).Survives(30*time.Second, k.ResetConnections())
+	deleteRecords(t, env, k, orders)
+	orders.RequireStored()
+}
+
+// removesBacklog has eight messages that are removed before a correct consumer can get them.
+func removesBacklog(keys int, inSetUp bool, remove func(testing.TB, *testenv.Env, *testenv.Kafka, *numbered.Topic)) func(testing.TB) {
+	return func(t testing.TB) {
+		env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+		k := env.StartKafka(testenv.KafkaSpec{})
+		orders := numbered.NewTopic(env, k, numbered.Spec{Keys: keys})
+		if orders.Append(8); inSetUp {
+			remove(t, env, k, orders)
+		}
+		outage := env.Inject(k.Cut())
+		consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) { orders.Handled(r.Value) }, member(orders)...)
+		if !inSetUp {
+			remove(t, env, k, orders)
+		}
+		outage.Last(2 * time.Second)
+		outage.Heal()
+		orders.RequireHandled(20 * time.Second)
+	}
 }
 
 func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
@@ -313,6 +387,63 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 			read(second, func([]byte) int { return 0 })
 		}
 		orders.Append(100)
+		orders.RequireHandled(8 * time.Second)
+	}
+}
+
+func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
+	const deleted = "traffic: .*the client has deleted the subscription"
+	runRows(t,
+		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", deleted), nil},
+		row{"a consumer grants no permits", replacesConsumer(false), "client",
+			says("it has subscribed, and has not asked for a message since", "traffic: .*has granted no permits"), says(deleted)},
+		row{"the broker loses the topic", losesPulsarTopic, "broker", says("lost: ", "the topic no longer has them"), nil},
+	)
+}
+
+func losesPulsarTopic(t testing.TB) {
+	env, p, orders, client := connectToPulsar(t, numbered.Spec{})
+	orders.Append(8)
+	fault := env.Inject(p.Latency(10 * time.Millisecond))
+	require.NoError(t, p.Admin(env.Context(), "DELETE", "/admin/v2/persistent/public/default/"+orders.Name+"?force=true", nil, nil))
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
+	require.NoError(t, err)
+	handleAll(env, consumer, orders)
+	fault.Heal()
+	orders.RequireHandled(8 * time.Second)
+}
+
+func handleAll(env *testenv.Env, consumer pulsar.Consumer, orders *numbered.Topic) {
+	env.Go(func(ctx context.Context) {
+		for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
+			orders.Handled(m.Payload())
+			_ = consumer.Ack(m) // If this fails, the message is redelivered.
+		}
+	})
+}
+
+// replacesConsumer replaces a consumer that has a backlog. The new one either has a new subscription, or has no queue and
+// is never read.
+func replacesConsumer(unsubscribes bool) func(testing.TB) {
+	return func(t testing.TB) {
+		env, p, orders, client := connectToPulsar(t, numbered.Spec{})
+		options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, ReceiverQueueSize: 1}
+		first, err := client.Subscribe(options)
+		require.NoError(t, err)
+		orders.Append(10)
+		fault := env.Inject(p.Latency(10 * time.Millisecond))
+		if unsubscribes {
+			require.NoError(t, first.Unsubscribe())
+		}
+		first.Close()
+		options.EnableZeroQueueConsumer = !unsubscribes
+		second, err := client.Subscribe(options)
+		require.NoError(t, err)
+		fault.Heal()
+		if unsubscribes {
+			handleAll(env, second, orders)
+		}
 		orders.RequireHandled(8 * time.Second)
 	}
 }

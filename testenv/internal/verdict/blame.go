@@ -100,8 +100,8 @@ type rule struct {
 func (q Inquiry) rules() []rule {
 	const client, broker, nobody = evidence.Client, evidence.Broker, evidence.Unknown
 	w := q.Witness
-	failsToo := fmt.Sprintf("a fresh client fails too (%s: %v), but it may use the same library, "+
-		"so client and broker cannot be told apart", w.Claim, w.Err)
+	failure := fmt.Sprintf("(expected: %s; observed: %v)", w.Claim, w.Err)
+	failsToo := "a fresh client fails too " + failure + ", but it may use the same library, so client and broker cannot be told apart"
 	if w.Upgrade != "" {
 		failsToo = w.Upgrade + ": " + failsToo
 	}
@@ -114,7 +114,7 @@ func (q Inquiry) rules() []rule {
 		{q.Obstacle != "" && !isListed, nobody, q.Obstacle},
 		{q.ClientAct != "", client, q.ClientAct},
 		{q.BrokerAct != "" && !isListed, broker, q.BrokerAct},
-		{w.Outcome == FailedIndependently, broker, fmt.Sprintf("an independent client fails too (%s: %v)", w.Claim, w.Err)},
+		{w.Outcome == FailedIndependently, broker, "an independent client fails too " + failure},
 		{q.Unexplained != "" && !isListed, nobody, q.Unexplained},
 		{q.Omission != "", client, q.Omission},
 		{w.Outcome == Succeeded, client, sameBroker + w.Claim},

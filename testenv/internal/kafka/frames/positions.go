@@ -14,15 +14,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
-// partitionsIn yields the partitions of a message or a group. A topic whose name no Metadata has shown goes by its ID.
+// partitionsIn yields the partitions of a message or a group.
 func partitionsIn(c *tally.Conn, parent reflect.Value) iter.Seq2[tally.Partition, reflect.Value] {
 	return func(yield func(tally.Partition, reflect.Value) bool) {
 		for _, topic := range children("Topics", parent) {
-			name := topic.FieldByName("Topic").String()
-			if field := topic.FieldByName("TopicID"); name == "" && field.IsValid() {
-				id, _ := reflect.TypeAssert[[16]byte](field)
-				name = cmp.Or(c.TopicName(id), fmt.Sprintf("%x", id))
-			}
+			name := topicNameOf(c, topic)
 			for _, p := range children("Partitions", topic) {
 				if !yield(tally.Partition{Topic: name, Number: numberOf(p)}, p) {
 					return
@@ -32,9 +28,44 @@ func partitionsIn(c *tally.Conn, parent reflect.Value) iter.Seq2[tally.Partition
 	}
 }
 
-func noteFetch(c *tally.Conn, request *kmsg.FetchRequest) {
+// topicNameOf returns the name of a topic in a message. A topic whose name no Metadata has shown goes by its ID.
+func topicNameOf(c *tally.Conn, topic reflect.Value) string {
+	name := topic.FieldByName("Topic").String()
+	if field := topic.FieldByName("TopicID"); name == "" && field.IsValid() {
+		id, _ := reflect.TypeAssert[[16]byte](field)
+		name = cmp.Or(c.TopicName(id), fmt.Sprintf("%x", id))
+	}
+	return name
+}
+
+func noteFetch(c *tally.Conn, request *kmsg.FetchRequest) (confirm func(kmsg.Response)) {
+	var named, forgotten []tally.Partition
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
 		c.Fetch(at, p.FieldByName("FetchOffset").Int())
+		named = append(named, at)
+	}
+	for _, topic := range children("ForgottenTopics", fieldsOf(request)) {
+		name := topicNameOf(c, topic)
+		for _, p := range children("Partitions", topic) {
+			forgotten = append(forgotten, tally.Partition{Topic: name, Number: numberOf(p)})
+		}
+	}
+	opensSession, readsCommitted := request.SessionEpoch == 0, request.IsolationLevel == 1
+	if request.SessionEpoch > 0 {
+		c.UseSession(request.SessionID, named, forgotten)
+	}
+	return func(response kmsg.Response) {
+		if opensSession {
+			c.UseSession(response.(*kmsg.FetchResponse).SessionID, named, nil)
+		}
+		if !readsCommitted {
+			return
+		}
+		for at, p := range partitionsIn(c, fieldsOf(response)) {
+			if errorOf("ErrorCode", p) == 0 {
+				c.SetWatermarks(at, p.FieldByName("LastStableOffset").Int(), p.FieldByName("HighWatermark").Int())
+			}
+		}
 	}
 }
 
@@ -57,7 +88,7 @@ func noteOffsets(c *tally.Conn, group string, response kmsg.Response) {
 // notePositions records what a response tells a client about where and when to continue.
 func notePositions(c *tally.Conn, response kmsg.Response) {
 	if throttle := fieldsOf(response).FieldByName("ThrottleMillis"); throttle.IsValid() && throttle.Int() > 0 {
-		c.Throttle(time.Duration(throttle.Int()) * time.Millisecond)
+		c.Throttle(kmsg.NameForKey(response.Key()), time.Duration(throttle.Int())*time.Millisecond)
 	}
 	switch response := response.(type) {
 	case *kmsg.MetadataResponse:
@@ -68,7 +99,7 @@ func notePositions(c *tally.Conn, response kmsg.Response) {
 		}
 	case *kmsg.SyncGroupResponse:
 		if response.ErrorCode == 0 {
-			c.Assign(countAssigned(response.MemberAssignment))
+			c.Assign(assignedIn(response.MemberAssignment))
 		}
 	case *kmsg.OffsetForLeaderEpochResponse:
 		for at, p := range partitionsIn(c, fieldsOf(response)) {
@@ -86,11 +117,13 @@ func notePositions(c *tally.Conn, response kmsg.Response) {
 	}
 }
 
-func countAssigned(assignment []byte) (partitions int) {
+func assignedIn(assignment []byte) (partitions []tally.Partition) {
 	var assigned kmsg.ConsumerMemberAssignment
 	_ = assigned.ReadFrom(assignment) // An empty assignment is invalid, and has no partitions.
 	for _, topic := range assigned.Topics {
-		partitions += len(topic.Partitions)
+		for _, p := range topic.Partitions {
+			partitions = append(partitions, tally.Partition{Topic: topic.Topic, Number: int64(p)})
+		}
 	}
 	return partitions
 }

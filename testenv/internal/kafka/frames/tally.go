@@ -110,7 +110,7 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 			}
 			confirm = noteProduce(c, request)
 		case *kmsg.FetchRequest:
-			noteFetch(c, request)
+			confirm = noteFetch(c, request)
 		case *kmsg.OffsetFetchRequest:
 			confirm = func(response kmsg.Response) { noteOffsets(c, request.Group, response) }
 		case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest:

@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -82,17 +83,95 @@ func (w Window) since(t time.Time) string {
 	return fmt.Sprint(" for ", w.Now.Sub(t).Round(time.Second))
 }
 
-// DescribeConsumers returns a clause for each Pulsar subscription, and one for a Kafka member without a partition.
+// maxListed bounds the clauses about subscriptions, and those about partitions.
+const maxListed = 3
+
+// DescribeConsumers returns a clause for each Pulsar subscription, and clauses for what keeps messages from a Kafka
+// consumer.
 func (r Reading) DescribeConsumers(w Window) (clauses []string) {
-	const maxListed = 3
 	for _, name := range slices.Sorted(maps.Keys(r.Consumers))[:min(len(r.Consumers), maxListed)] {
 		consumers := Count(r.Consumers[name], "consumer")
 		clauses = append(clauses, fmt.Sprintf("the client has %s of the subscription %q, and %s", consumers, name, r.describeDeliveries(w)))
+		var idleSince time.Time
+		for source, subscribed := range r.WithoutPermits {
+			if source.Group == name && w.Now.Sub(subscribed) > Pause {
+				idleSince = Later(idleSince, subscribed)
+			}
+		}
+		if !idleSince.IsZero() {
+			clauses = append(clauses, fmt.Sprintf("a consumer has granted no permits (FLOW) since it subscribed %s", w.ago(idleSince)))
+		}
 	}
 	if r.IsUnassigned {
 		clauses = append(clauses, "the latest SyncGroup has given its member no partition")
 	}
+	return append(clauses, r.describeUnstable(w)...)
+}
+
+func (w Window) ago(t time.Time) string { return fmt.Sprint(w.Now.Sub(t).Round(time.Second), " ago") }
+
+func (r Reading) describeUnstable(w Window) (clauses []string) {
+	byName := func(a, b Partition) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Number, b.Number))
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(r.Unstable), byName) {
+		if u := r.Unstable[p]; w.Now.Sub(u.Since) > Pause && len(clauses) < maxListed {
+			const format = "the last stable offset of partition %d has stayed at %d%s, behind the high watermark %d, " +
+				"as it does while a transaction is open"
+			clauses = append(clauses, fmt.Sprintf(format, p.Number, u.From, w.since(u.Since), u.To))
+		}
+	}
 	return clauses
+}
+
+// DescribeDemand says that the clients' fetches leave a Kafka partition out, or returns "".
+func (r Reading) DescribeDemand(w Window, d Demand) string {
+	switch last := cmp.Or(d.Asked, d.Assigned); {
+	case last.IsZero() || r.Of(Receive).Asked.Sub(last) < Pause:
+		return ""
+	case d.Asked.IsZero():
+		return fmt.Sprintf("no fetch has asked for partition %d", d.Number)
+	}
+	return fmt.Sprintf("no fetch has asked for partition %d%s", d.Number, w.since(d.Asked))
+}
+
+// DescribeClosures returns a clause if the client has deleted a Pulsar subscription, and one if the broker has closed a
+// consumer since the first fault began.
+func (r Reading) DescribeClosures(w Window) (clauses []string) {
+	if n := len(r.Deletions); n > 0 {
+		d := r.Deletions[n-1]
+		text := fmt.Sprintf("the client has deleted the subscription %q with UNSUBSCRIBE", d.Group)
+		if d.IsAtEnd {
+			text += ", and created it again at the latest message " + w.ago(d.Recreated)
+		}
+		clauses = append(clauses, text)
+	}
+	i := slices.IndexFunc(r.Errors, func(e Errors) bool { return e.Code.Closes && e.Latest().At.After(w.Began) })
+	if i < 0 {
+		return clauses
+	}
+	closure := r.Errors[i]
+	closed := closure.Latest().At
+	text := fmt.Sprintf("the broker closed a consumer with %s %s", closure.Code.Name, w.ago(closed))
+	for _, e := range r.Errors {
+		if e.Kind == closure.Kind && e.Latest().At.After(closed) {
+			text += fmt.Sprintf(", then rejected %s with %s", e.Kind.Name, e.Code.Name)
+		}
+	}
+	if r.HasSucceeded(closure.Kind.Name, closed) {
+		text += ", and has accepted a new " + closure.Kind.Name
+	}
+	return append(clauses, text)
+}
+
+// DescribeThrottle describes the pause that the broker has imposed on the client since the first fault, or returns "".
+func (r Reading) DescribeThrottle(w Window) string {
+	t := r.Throttle
+	if !t.Ends.After(w.Began) {
+		return ""
+	}
+	const format = "the broker has throttled the client for %v in a response to %s %s, as it does when a quota is exceeded"
+	return fmt.Sprintf(format, t.For, t.Request, w.ago(t.Ends.Add(-t.For)))
 }
 
 // DescribeSends says what has become of the messages that were sent, or returns "" if there are none.
@@ -110,11 +189,14 @@ func (r Reading) DescribeSends() string {
 	if r.MiscountsSends {
 		text += " (a batch may count as one)"
 	}
+	if r.Deduplicated > 0 {
+		text += fmt.Sprintf(", of which it has dropped %d as duplicates", r.Deduplicated)
+	}
 	if rejected > 0 {
 		text += ", and has rejected " + Count(rejected, "send")
 	}
 	if r.Resent > 0 {
-		text += "; the producer has retried " + Count(r.Resent, "message") + " with the same sequence number"
+		text += "; the producer has sent " + Count(r.Resent, "message") + " with a sequence number no higher than an earlier one"
 	}
 	return text
 }

@@ -20,11 +20,17 @@ type partitions struct {
 	names map[[16]byte]string
 	logs  map[Partition]*partitionLog
 	// runs counts the runs of all logs.
-	runs int
+	runs     int
+	sessions map[int32]*fetchSession
+	// assignment is the latest one of any classic group, and assigned is its time.
+	assignment []Partition
+	assigned   time.Time
 }
 
 type partitionLog struct {
 	runs []run
+	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
+	asked time.Time
 	// isRedirected says that the broker has made a consumer leave its offset, as after a truncation.
 	isRedirected bool
 	groups       map[string]*position
@@ -101,6 +107,7 @@ func (c *Conn) TopicName(id [16]byte) (name string) {
 // Fetch notes the offset that a fetch asks for.
 func (c *Conn) Fetch(p Partition, offset int64) {
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
+		l.asked = time.Now()
 		if r := l.latest(); r == nil || r.to != offset {
 			l.runs = append(l.runs, run{offset, offset, true})
 		}

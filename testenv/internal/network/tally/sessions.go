@@ -1,7 +1,6 @@
 package tally
 
 import (
-	"maps"
 	"strings"
 	"time"
 )
@@ -12,6 +11,11 @@ const maxKeys = 10_000
 // Confirm adds to the number of sent messages that the broker has confirmed.
 func (c *Conn) Confirm(messages int64) {
 	c.update(func(t *Tally, _ time.Time) { t.summary.Confirmed += messages })
+}
+
+// Deduplicate adds to the number of confirmed messages that the broker has dropped as duplicates.
+func (c *Conn) Deduplicate(messages int64) {
+	c.update(func(t *Tally, _ time.Time) { t.summary.Deduplicated += messages })
 }
 
 // Send counts messages that are sent without a sequence number.
@@ -44,7 +48,7 @@ func (t *Tally) SentTo(name string) (messages int64) {
 	return messages
 }
 
-// Sequence records a send's sequence number, and counts its messages in [Reading.Resent] if it is a retry.
+// Sequence records a send's sequence number, and counts its messages in [Reading.Resent] if it has not advanced.
 func (c *Conn) Sequence(topic, producer string, number, messages int64) {
 	c.update(func(t *Tally, _ time.Time) {
 		if t.sequences == nil || len(t.sequences) > maxKeys {
@@ -59,61 +63,25 @@ func (c *Conn) Sequence(topic, producer string, number, messages int64) {
 	})
 }
 
-// Throttle notes that the broker has told the client to pause.
-func (c *Conn) Throttle(d time.Duration) {
-	c.update(func(t *Tally, now time.Time) { t.summary.Throttled = Later(t.summary.Throttled, now.Add(d)) })
+// Throttle is a pause that the broker has imposed on the client.
+type Throttle struct {
+	// Request is the name of the request whose response has the pause.
+	Request string
+	For     time.Duration
+	Ends    time.Time
 }
 
-// Assign notes how many partitions a member of a classic Kafka group has got.
-func (c *Conn) Assign(partitions int) {
-	c.update(func(t *Tally, _ time.Time) { t.summary.IsUnassigned = partitions == 0 })
-}
-
-// Resume notes a request after which the broker delivers the unacknowledged messages again.
-func (c *Conn) Resume() { c.update(func(t *Tally, now time.Time) { t.summary.Resumed = now }) }
-
-// consumer identifies a Pulsar consumer.
-type consumer struct {
-	conn *Conn
-	id   uint64
-}
-
-// Subscribe notes that the broker has accepted a consumer.
-func (c *Conn) Subscribe(id uint64, source Source) {
-	c.update(func(t *Tally, _ time.Time) {
-		if t.consumers == nil {
-			t.consumers, t.summary.Consumers = map[consumer]Source{}, map[string]int{}
-		}
-		if len(t.consumers) < maxKeys && len(t.summary.Consumers) < maxKeys {
-			t.consumers[consumer{c, id}], t.summary.Consumers[source.Group] = source, 0
+// Throttle notes that the response to a request has told the client to pause.
+func (c *Conn) Throttle(request string, d time.Duration) {
+	c.update(func(t *Tally, now time.Time) {
+		if ends := now.Add(d); ends.After(t.summary.Throttle.Ends) {
+			t.summary.Throttle = Throttle{request, d, ends}
 		}
 	})
 }
 
-// Unsubscribe notes that the client or the broker has closed a consumer.
-func (c *Conn) Unsubscribe(id uint64) {
-	c.update(func(t *Tally, _ time.Time) { delete(t.consumers, consumer{c, id}) })
-}
-
-func (c *Conn) forgetConsumers() {
-	if c.tally != nil {
-		c.tally.mu.Lock()
-		defer c.tally.mu.Unlock()
-		maps.DeleteFunc(c.tally.consumers, func(at consumer, _ Source) bool { return at.conn == c })
-	}
-}
-
-// countConsumers returns [Reading.Consumers]. A consumer of several partitions counts once.
-func (t *Tally) countConsumers() map[string]int {
-	ofGroup, ofSource := maps.Clone(t.summary.Consumers), map[Source]int{}
-	for at, source := range t.consumers {
-		if at.conn.link.IsOfClient() {
-			ofSource[source]++
-			ofGroup[source.Group] = max(ofGroup[source.Group], ofSource[source])
-		}
-	}
-	return ofGroup
-}
+// Resume notes a request after which the broker delivers the unacknowledged messages again.
+func (c *Conn) Resume() { c.update(func(t *Tally, now time.Time) { t.summary.Resumed = now }) }
 
 // StaleUse describes the requests of a member with a generation that the broker had rejected.
 type StaleUse struct {

@@ -117,6 +117,14 @@ func (r Reading) Silence(w Window) string {
 	return ""
 }
 
+// Throttling describes a pause that the broker has imposed on the client and that still lasts, or returns "".
+func (r Reading) Throttling(w Window) string {
+	if r.Throttle.Ends.Before(w.Now) {
+		return ""
+	}
+	return r.DescribeThrottle(w)
+}
+
 // Replay describes the redelivery of messages that were acknowledged before any fault, if the client has not asked for
 // them again. Otherwise it returns "".
 func (r Reading) Replay(w Window) string {
@@ -164,8 +172,35 @@ func (r Reading) HasLeft(w Window, subscription string) bool {
 	return hadOne && consumers == 0 && r.hasStoppedAfter(Entry{Asked: r.Resumed}, w)
 }
 
+// GrantsNoPermits reports whether the Pulsar consumers of a source have asked for no message since they subscribed,
+// although nothing keeps them from it.
+func (r Reading) GrantsNoPermits(w Window, source Source) bool {
+	return r.hasStoppedAfter(Entry{Asked: r.WithoutPermits[source]}, w)
+}
+
+// HasAbandoned reports whether a Kafka consumer no longer fetches a partition that is assigned to it, although nothing
+// keeps it from that. Any error but one about its membership may be about that partition.
+func (r Reading) HasAbandoned(w Window, d Demand) bool {
+	mayKeepIt := func(e Errors) bool {
+		isOfGroup := e.Kind.Role == Heartbeat || e.Kind.Role == Acknowledge || e.Kind.Waits
+		return !isOfGroup && !e.Latest().At.Before(d.Asked)
+	}
+	return !d.Assigned.IsZero() && !slices.ContainsFunc(r.Errors, mayKeepIt) &&
+		r.hasStoppedAfter(Entry{Asked: Later(d.Asked, d.Assigned)}, w)
+}
+
+// StaysBefore reports whether a Kafka consumer keeps fetching an offset before the start of its partition, and does not
+// ask where that start is.
+func (r Reading) StaysBefore(w Window, d Demand, start int64) bool {
+	isIgnored := func(e Errors) bool {
+		return e.Code.Name == "OFFSET_OUT_OF_RANGE" && e.Latest().At.Sub(e.Since(w.Ended)[0].At) > Pause
+	}
+	return !d.Assigned.IsZero() && d.Offset < start && w.Now.Sub(d.Asked) < Pause &&
+		r.named("ListOffsets").Asked.Before(w.Began) && slices.ContainsFunc(r.lasting(w), isIgnored)
+}
+
 func (r Reading) hasStoppedAfter(last Entry, w Window) bool {
-	idleSince := Later(Later(last.Asked, last.Succeeded), Later(w.Ended, r.Throttled))
+	idleSince := Later(Later(last.Asked, last.Succeeded), Later(w.Ended, r.Throttle.Ends))
 	if r.Unreadable || r.IsUnassigned || last.Asked.IsZero() || w.Now.Sub(idleSince) < Pause || len(r.lasting(w)) > 0 {
 		return false
 	}

@@ -51,6 +51,8 @@ type Code struct {
 	Remedy string
 	// Disables means that the broker fails the client's other requests too, until the client has sent the Remedy.
 	Disables bool
+	// Closes says that the error is no response, but the broker's notice that it has closed a consumer.
+	Closes bool
 	// Stale says that the request had a generation which the broker had already rejected.
 	Stale bool
 	// Final says that the protocol does not expect the client to try again.
@@ -96,16 +98,24 @@ type Reading struct {
 	SoughtReplays int
 	// Overtaken counts the messages first delivered after a later message of their partition.
 	Overtaken int
-	// Confirmed counts the messages whose sends the broker has confirmed, and Resent those that were sent again with
-	// their sequence numbers.
-	Confirmed, Resent int64
+	// Confirmed counts the messages whose sends the broker has confirmed, and Deduplicated those of them that Pulsar has
+	// dropped. Resent counts the messages whose sequence numbers have not advanced, as in a retry.
+	Confirmed, Deduplicated, Resent int64
 	// MiscountsSends means that a batch was counted as one message.
 	MiscountsSends bool
-	// Resumed is when a client last subscribed or asked for redeliveries, and Throttled is when the broker's latest
-	// throttle ends.
-	Resumed, Throttled time.Time
+	// Resumed is when a client last subscribed or asked for redeliveries.
+	Resumed time.Time
+	// Throttle is the pause that ends last.
+	Throttle Throttle
 	// Consumers has the number of open consumers for each Pulsar subscription that has had one.
 	Consumers map[string]int
+	// WithoutPermits has the Pulsar sources of which no open consumer has granted a permit, and when the latest of
+	// those consumers subscribed.
+	WithoutPermits map[Source]time.Time
+	// Deletions lists the Pulsar subscriptions that the client has deleted, in order.
+	Deletions []Deletion
+	// Unstable has the Kafka partitions whose last stable offset keeps records from a read_committed consumer.
+	Unstable map[Partition]Unstable
 	// IsUnassigned means that the latest member to join a classic Kafka group has got no partition.
 	IsUnassigned bool
 	// ChangedOffset describes the first committed offset that the broker has returned although the client had committed
@@ -137,7 +147,7 @@ type Tally struct {
 	sent map[string]int64
 	// visits has the time of the latest request of each kind to each node.
 	visits    map[Kind]map[string]time.Time
-	consumers map[consumer]Source
+	consumers map[consumer]*consumerState
 	kafka     partitions
 	// deadline is that of the test's latest wait, and cutShort counts the errors that such deadlines have caused.
 	deadline time.Time
@@ -149,8 +159,8 @@ func (t *Tally) Read() Reading {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.summary
-	r.Sends = slices.Clone(r.Sends)
-	r.Consumers = t.countConsumers()
+	r.Sends, r.Deletions, r.Unstable = slices.Clone(r.Sends), slices.Clone(r.Deletions), maps.Clone(r.Unstable)
+	r.Consumers, r.WithoutPermits = t.countConsumers(), t.findWithoutPermits()
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
 		e.Nodes = t.recentNodes(e)

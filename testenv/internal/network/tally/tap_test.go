@@ -399,7 +399,6 @@ func TestTrailFollowsFetchesAndCommits(t *testing.T) {
 	}
 	const timedOut = 7
 	const forgotten = "it has confirmed the commit of offset 10 in partition 0, and later returned no offset"
-	type steps = [][][]byte
 	for name, tt := range map[string]struct {
 		steps steps
 		// want is the trail of offset 7.

@@ -46,6 +46,8 @@ type subscription struct {
 	tally.Source
 	// shared says that the broker ignores cumulative acknowledgements.
 	shared bool
+	// hasPermits says that a FLOW has followed the SUBSCRIBE, possibly before its response.
+	hasPermits bool
 }
 
 // Tally is the [tally.Decoder] of Pulsar.
@@ -64,18 +66,27 @@ func Tally(conn *tally.Conn) (up, down tally.Reader) {
 func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
 	kind, confirm := kindOf(name), func() {}
 	switch name {
-	case "CONNECT", "FLOW":
+	case "CONNECT":
 		c.Ask(kind)
+	case "FLOW":
+		c.Ask(kind)
+		c.noteFlow(command)
 	case "SEND":
 		c.Ask(kind)
 		c.noteSend(command)
 	case "PRODUCER":
 		c.producers[command.Uint(wire.ProducerID)] = command.Text(wire.Topic)
-	case "SEEK", "UNSUBSCRIBE":
+	case "SEEK":
 		c.MovePosition()
+	case "UNSUBSCRIBE":
+		c.MovePosition()
+		id := command.Uint(wire.Handle)
+		if s, isKnown := c.consumers[id]; isKnown {
+			confirm = func() { c.Unsubscribe(id, s.Source) }
+		}
 	case "CLOSE_CONSUMER": // The broker ignores its further acknowledgements.
 		delete(c.consumers, command.Uint(wire.Handle))
-		c.Unsubscribe(command.Uint(wire.Handle))
+		c.CloseConsumer(command.Uint(wire.Handle))
 	case "SUBSCRIBE":
 		c.Resume()
 		confirm = c.noteSubscription(command)
@@ -120,15 +131,41 @@ func (c counter) noteSend(command wire.Command) {
 }
 
 func (c counter) noteSubscription(command wire.Command) (confirm func()) {
-	const shared, keyShared = 1, 3
+	const shared, keyShared, initialPosition, latest = 1, 3, 13, 0
 	id, kind := command.Uint(wire.SubscribeConsumer), command.Uint(wire.SubscribeType)
 	delete(c.consumers, id)
 	if !command.HasUint(wire.SubscribeDurable) || command.Uint(wire.SubscribeDurable) != 0 {
 		source := tally.Source{Group: command.Text(wire.SubscribeName), Topic: wire.FullName(command.Text(wire.Topic))}
-		c.consumers[id] = subscription{source, kind == shared || kind == keyShared}
-		return func() { c.Subscribe(id, source) }
+		c.consumers[id] = subscription{Source: source, shared: kind == shared || kind == keyShared}
+		isAtEnd := command.Uint(initialPosition) == latest
+		return func() {
+			if c.Subscribe(id, source, isAtEnd); c.consumers[id].hasPermits {
+				c.GrantPermits(id)
+			}
+		}
 	}
 	return func() {}
+}
+
+func (c counter) noteFlow(command wire.Command) {
+	id := command.Uint(wire.Handle)
+	if s, isKnown := c.consumers[id]; isKnown && command.Uint(wire.FlowPermits) > 0 {
+		s.hasPermits = true
+		c.consumers[id] = s
+		c.GrantPermits(id)
+	}
+}
+
+// noteReceipt reads a SEND_RECEIPT. That of a duplicate has the entry ID -1.
+func (c counter) noteReceipt(command wire.Command) {
+	const messageID = 3
+	send := c.sends[sendOf(command)]
+	delete(c.sends, sendOf(command))
+	c.SucceedAskedAt(kindOf("SEND"), send.asked)
+	c.Confirm(send.messages)
+	if command.Nested(messageID).Uint(wire.IDEntry) == math.MaxUint64 {
+		c.Deduplicate(send.messages)
+	}
 }
 
 // acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with a bit set
@@ -171,17 +208,14 @@ func (c counter) noteResponse(name string, command wire.Command, frame []byte) {
 	case name == "CONNECTED":
 		c.Succeed(kindOf("CONNECT"))
 	case name == "SEND_RECEIPT":
-		send := c.sends[sendOf(command)]
-		c.SucceedAskedAt(kindOf("SEND"), send.asked)
-		c.Confirm(send.messages)
-		delete(c.sends, sendOf(command))
+		c.noteReceipt(command)
 	case name == "SEND_ERROR":
 		c.Fail(kindOf("SEND"), codeOf(command.Uint(wire.SendErrorCode), ""))
 	case name == "CLOSE_PRODUCER":
 		c.Fail(kindOf("PRODUCER"), tally.Code{Name: name, Redirects: true})
 	case name == "CLOSE_CONSUMER":
-		c.Unsubscribe(command.Uint(wire.Handle))
-		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true})
+		c.CloseConsumer(command.Uint(wire.Handle))
+		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true, Closes: true})
 	case name == "MESSAGE":
 		if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
 			c.Deliver(s.Source, positionOf(command.Nested(wire.MessageID)), nil, 0)

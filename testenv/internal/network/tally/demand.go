@@ -1,0 +1,110 @@
+package tally
+
+import (
+	"slices"
+	"time"
+)
+
+// fetchSession has the partitions that each request of a Kafka fetch session asks for without naming them (KIP-227).
+type fetchSession struct {
+	asked      time.Time
+	partitions map[Partition]bool
+}
+
+// UseSession notes a fetch of a session, with the partitions that it adds and removes. The ID zero means no session.
+func (c *Conn) UseSession(id int32, added, removed []Partition) {
+	c.update(func(t *Tally, now time.Time) {
+		k := &t.kafka
+		if len(k.sessions) >= maxKeys {
+			k.runs = maxRuns
+		}
+		if id == 0 || k.runs >= maxRuns {
+			return
+		}
+		if k.sessions == nil {
+			k.sessions = map[int32]*fetchSession{}
+		}
+		if k.sessions[id] == nil {
+			k.sessions[id] = &fetchSession{partitions: map[Partition]bool{}}
+		}
+		s := k.sessions[id]
+		for _, p := range added {
+			s.partitions[p] = true
+		}
+		for _, p := range removed {
+			if l := k.logs[p]; l != nil && s.partitions[p] {
+				l.asked = Later(l.asked, s.asked)
+			}
+			delete(s.partitions, p)
+		}
+		s.asked = now
+	})
+}
+
+// Assign notes the partitions that a member of a classic Kafka group has got.
+func (c *Conn) Assign(partitions []Partition) {
+	c.update(func(t *Tally, now time.Time) {
+		t.summary.IsUnassigned = len(partitions) == 0
+		t.kafka.assignment, t.kafka.assigned = partitions, now
+	})
+}
+
+// Demand says whether the clients ask for a Kafka partition. It is zero if the links cannot tell.
+type Demand struct {
+	Partition
+	// Asked is the time of the latest fetch that has included the partition, or zero.
+	Asked time.Time
+	// Offset is where the latest fetch and its response have left the consumer.
+	Offset int64
+	// Assigned is the time of the latest assignment. It is zero unless that has the partition, and only one classic
+	// group reads it.
+	Assigned time.Time
+}
+
+// Demand returns what the links have seen of a group's demand for a partition.
+func (t *Tally) Demand(group string, p Partition) Demand {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	k := &t.kafka
+	l := k.logs[p]
+	if l == nil || k.runs >= maxRuns || t.summary.Unreadable {
+		return Demand{}
+	}
+	d := Demand{Partition: p, Asked: l.asked}
+	if r := l.latest(); r != nil {
+		d.Offset = r.to
+	}
+	for _, s := range k.sessions {
+		if s.partitions[p] {
+			d.Asked = Later(d.Asked, s.asked)
+		}
+	}
+	if len(l.groups) == 1 && l.groups[group] != nil && slices.Contains(k.assignment, p) {
+		d.Assigned = k.assigned
+	}
+	return d
+}
+
+// Unstable is the range of offsets from a partition's last stable offset to its high watermark.
+type Unstable struct {
+	From, To int64
+	// Since is when a response first had this last stable offset below the high watermark.
+	Since time.Time
+}
+
+// SetWatermarks notes the last stable offset and the high watermark in the response to a read_committed fetch.
+func (c *Conn) SetWatermarks(p Partition, stable, high int64) {
+	c.update(func(t *Tally, now time.Time) {
+		if t.summary.Unstable == nil || len(t.summary.Unstable) > maxKeys {
+			t.summary.Unstable = map[Partition]Unstable{}
+		}
+		switch earlier, isKnown := t.summary.Unstable[p]; {
+		case stable < 0 || stable >= high:
+			delete(t.summary.Unstable, p)
+		case isKnown && earlier.From == stable:
+			t.summary.Unstable[p] = Unstable{stable, high, earlier.Since}
+		default:
+			t.summary.Unstable[p] = Unstable{stable, high, now}
+		}
+	})
+}
