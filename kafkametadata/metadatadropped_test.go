@@ -44,6 +44,6 @@ func TestClientResumesAfterItsMetadataResponsesWereDropped(t *testing.T) {
 var droppedMetadata = testenv.Case{
 	Name: "kafkametadata/metadata-dropped",
 	Claim: "while metadata responses are dropped, known topics never pause; " +
-		"afterwards a new topic accepts its first record within the client's timeout",
+		"afterwards a new topic accepts its first record once the client's request has timed out",
 	Concurrent: true,
 }

@@ -21,7 +21,8 @@ import (
 // in order.
 func TestEvictionDropsTheOldestMessagesAndRejectsNoSend(t *testing.T) { evicts(t, eviction, nil) }
 
-// With preciseTimeBasedBacklogQuotaCheck=true, Pulsar 4.2.4 runs the eviction on the thread that has read the oldest
+// A producer exceeds a quota on the backlog's size, whose policy is eviction. With
+// preciseTimeBasedBacklogQuotaCheck=true, Pulsar 4.2.4 runs that eviction on the thread that has read the oldest
 // message. That can be the topic's BookKeeper worker, which then waits in ManagedCursorImpl.skipEntries for work that
 // only it can do. All sends to the topic block, including those of new producers. The failure is flaky, and does not
 // occur with the default setting.

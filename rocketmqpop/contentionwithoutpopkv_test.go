@@ -8,9 +8,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// A retry of a FIFO pop has the same attempt ID as the lost pop, and must get the same messages. Without PopKv, which
-// is the default, the broker tries the queue's lock once, and returns an empty response if another pop holds it. The
-// fix in 5.5.1 changes only PopKv, so that release fails here too.
+// A retry of a FIFO pop has the same attempt ID as the lost pop, and must get the same messages. PopKv is off by
+// default. The broker then tries the queue's lock once, and returns an empty response if another pop holds it. The fix
+// in 5.5.1 changes only PopKv, so that release fails here too.
 func TestConcurrentRetriesNeverGetEmptyResponseWithoutPopKV(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq/issues/10827", testenv.NoClient, contentionWithoutKV)

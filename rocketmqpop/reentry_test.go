@@ -21,7 +21,7 @@ func TestSameAttemptFindsSameMessages(t *testing.T) {
 	reenters(t, env, fixtureSpec{spec: testenv.RocketMQSpec{ProxyConfig: longPollsFastRenewal}})
 }
 
-// A broker without PopKv, which is the default, handles pops in other code. There too, a retry with the same attempt ID
+// PopKv is off by default, and other code handles the pops then. There too, a retry with the same attempt ID
 // must get the messages of an unacknowledged FIFO pop immediately.
 func TestSameAttemptFindsSameMessagesWithoutPopKV(t *testing.T) {
 	t.Parallel()

@@ -29,7 +29,7 @@ func TestVisibleMessageWakesPollOfOrderlyGroup(t *testing.T) {
 	wakes(t, env, fixtureSpec{})
 }
 
-// A broker without PopKv, which is the default, has the same bug before 5.3.4: a message of an unordered group that
+// With PopKv off, as it is by default, a broker before 5.3.4 has the same bug: a message of an unordered group that
 // becomes visible again does not wake a waiting long poll, so its redelivery is one poll late.
 func TestVisibleMessageWakesPollOfUnorderedGroupWithoutPopKV(t *testing.T) {
 	t.Parallel()

@@ -96,7 +96,7 @@
       description: >-
         The proxy's response to a FIFO push consumer is lost while the connection stays open, and the call times out. The
         consumer retries with a new attempt ID, so it does not get those messages. A proxy of 5.4.0 or later keeps renewing
-        them for the lost call, for three hours by default. The queue is blocked meanwhile (observed for 700 s). In an
+        them for the lost call, for three hours by default. The queue is blocked meanwhile. In an
         unordered group only the messages of the lost response are held back. The Java client had a similar bug. The cases
         in `rocketmqpop` shorten the proxy's polls and invisible times, and set `popConsumerKVServiceEnable`.
       cause:
@@ -109,7 +109,7 @@
           not recognize, so the ID that it passes on is empty.
       workaround: >-
         Restart the consumer; the queue resumes once the old client has left. To limit the stall, lower the proxy's
-        `renewMaxTimeMillis`, but keep it above your processing time. At 15 s the queue resumed after 62 s.
+        `renewMaxTimeMillis`, but keep it above your processing time.
 
     - title: A message is lost on its way to the dead-letter queue
       cases: [rocketmqpop/dead-letter-fails]
@@ -137,7 +137,7 @@
       impact: stall
       description: >-
         The restarted proxy rejects running consumers with `UNRECOGNIZED_CLIENT_TYPE` because it lacks their settings, which
-        the client sends only every five minutes. In the test, delivery resumed after 4 min 18 s. The cases shorten the
+        the client sends only every five minutes. The cases shorten the
         proxy's polls, and set `popConsumerKVServiceEnable`.
       cause:
         function: (*defaultClientSession).startUp
