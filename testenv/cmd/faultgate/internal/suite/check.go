@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -72,6 +73,9 @@ func (s *Suite) CheckPackages() error {
 			continue
 		}
 		dir, _, below := strings.Cut(p, "...")
+		if below {
+			dir, _ = path.Split(dir) // A pattern such as ./kafka... may end within a name.
+		}
 		files, err := os.ReadDir(filepath.Join(s.Dir, dir))
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%q: there is no such directory in %s; faultgate list names the packages that have cases", p, s.Dir)
