@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"sync/atomic"
 	"testing"
@@ -28,6 +27,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -101,16 +101,23 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 	)
 }
 
+// workersCommit commits as a pool of workers does: the commit of every tenth record overtakes an earlier one. Both
+// positions last for several readings, because the harness would miss a shorter setback.
 func workersCommit(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
 	k := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, k, numbered.Spec{AnyOrder: true})
+	var batch []*kgo.Record
 	consume(t, env, k, func(client *kgo.Client, r *kgo.Record) {
-		go func() {
-			poll.Sleep(env.Context(), rand.N(300*time.Millisecond))
-			orders.Handled(r.Value)
-			_ = client.CommitRecords(env.Context(), r)
-		}()
+		orders.Handled(r.Value)
+		if batch = append(batch, r); len(batch) < 10 {
+			return
+		}
+		for _, finished := range []*kgo.Record{r, batch[5]} {
+			_ = client.CommitRecords(env.Context(), finished) // The next batch makes up for a failure.
+			poll.Sleep(env.Context(), 3*commits.Interval)
+		}
+		batch = nil
 	}, kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.DisableAutoCommit())
 	orders.Feed()
 	env.Inject(k.ResetConnections())
@@ -236,7 +243,7 @@ func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 		row{"heartbeats find no coordinator", heartbeatsFail(kerr.CoordinatorNotAvailable), "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting COORDINATOR_NOT_AVAILABLE"), nil},
 		row{"a share consumer", shareConsumer(""), "", says("order is not checked", "holds .*position never goes back"), nil},
-		row{"a share consumer accepts without handling", shareConsumer(loses), "client", says("lost: the consumer skipped"), nil},
+		row{"a share consumer accepts without handling", shareConsumer(loses), "client", says("lost: stored messages were never handled"), nil},
 		row{"a fenced member may not rejoin", memberIsFenced, "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting FENCED_MEMBER_EPOCH"), nil},
 		row{"the broker gives partitions to a member of another topic", patternIsKept, "unknown",
