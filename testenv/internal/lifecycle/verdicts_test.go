@@ -52,7 +52,9 @@ var symptoms = map[behavior]testenv.Symptom{
 var ways = map[string]struct {
 	// consumes means that the client commits. weak means that the case's waits can pass while the client is stalled.
 	consumes, weak bool
-	run            func(*fixture)
+	// isMasked means that a healthy client's sends hide a stall from the links, and that no witness repeats the send.
+	isMasked bool
+	run      func(*fixture)
 }{
 	"synchronous": {run: func(f *fixture) {
 		f.env.Busy(f.producer(f.behavior, true)).Rounds(1).Survives(f.budget(), f.cut())
@@ -63,7 +65,7 @@ var ways = map[string]struct {
 		f.requireNoStall()
 		f.topic.RequireStored()
 	}},
-	"two clients": {weak: true, run: func(f *fixture) {
+	"two clients": {weak: true, isMasked: true, run: func(f *fixture) {
 		f.env.Busy(f.producer(f.behavior, true))
 		f.env.Busy(f.producer("", true)).Rounds(1).Survives(healthyBudget, f.cut())
 		f.topic.RequireStored()
@@ -130,7 +132,9 @@ func TestNoPlantedBugIsGreenAndNoHealthyClientIsBlamed(t *testing.T) {
 								start(f)
 								way.run(f)
 							})
-							assertVerdict(t, got, symptoms[behavior], way.weak, way.consumes)
+							// A queue or another producer can also hide one message from the links' counts.
+							mayBeUnknown := way.isMasked || !way.consumes && symptoms[behavior] != testenv.Stall
+							assertVerdict(t, got, symptoms[behavior], way.weak, mayBeUnknown)
 						})
 						return nil
 					})
@@ -141,13 +145,13 @@ func TestNoPlantedBugIsGreenAndNoHealthyClientIsBlamed(t *testing.T) {
 	}
 }
 
-func assertVerdict(t *testing.T, r *result, symptom testenv.Symptom, weak, consumes bool) {
+func assertVerdict(t *testing.T, r *result, symptom testenv.Symptom, weak, mayBeUnknown bool) {
 	t.Helper()
 	switch reported := r.attributes; {
 	case symptom == "":
 		assert.Equal(t, string(evidence.Recovered), reported["verdict"])
 	case weak && symptom == testenv.Stall && reported["reason_kind"] == string(evidence.RecoveryNotSeen):
-	case !consumes && symptom != testenv.Stall: // A queue or another producer can hide one message from the links' counts.
+	case mayBeUnknown:
 		assert.Contains(t, []string{string(evidence.Client), string(evidence.Unknown)}, reported["at_fault"])
 		assert.Contains(t, reported["failed_checks"], `"symptom":"`+symptom+`"`)
 	default:
