@@ -129,7 +129,7 @@ func TestWhatCannotBeWrittenIsRefused(t *testing.T) {
 	}
 	kept, err := os.ReadFile(filepath.Join(root, "kafkatxn", "client_test.go"))
 	require.NoError(t, err)
-	require.Contains(t, string(kept), "underTest", "the file is as it was")
+	require.Contains(t, string(kept), "func TestMain", "the file is as it was")
 	require.NoDirExists(t, filepath.Join(root, "kafkalag"))
 
 	_, err = good.Write()
