@@ -52,7 +52,8 @@ func (l *Lease) Reserve(ctx context.Context, b Budget, need Need) (free func(), 
 
 func (b Budget) await(ctx context.Context, need Need, urgent bool) (*ticket, Usage, error) {
 	// A request stops idle clusters, so only a caller that has to wait makes one.
-	if reserved, used, err := b.reserve(ctx, nil, need); reserved != nil || err != nil {
+	reserved, used, err := b.reserve(ctx, nil, need)
+	if reserved != nil || err != nil {
 		return reserved, used, err
 	}
 	prefix := ordinaryPrefix
@@ -67,9 +68,12 @@ func (b Budget) await(ctx context.Context, need Need, urgent bool) (*ticket, Usa
 	var report time.Time
 	for {
 		request.setTime(time.Now())
-		reserved, used, err := b.reserve(ctx, request, need)
-		if reserved != nil || err != nil {
-			return reserved, used, err
+		reserved, now, err := b.reserve(ctx, request, need)
+		if err != nil { // The context may have ended during this attempt, so the previous one says who has the memory.
+			return nil, used, err
+		}
+		if used = now; reserved != nil {
+			return reserved, used, nil
 		}
 		if time.Now().After(report) {
 			need.Blocked(used)
