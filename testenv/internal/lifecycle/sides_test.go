@@ -367,6 +367,10 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 	return func(t testing.TB) {
 		env, p, orders, client := connectToPulsar(t, numbered.Spec{Keys: 16})
 		options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, Type: kind}
+		if kind == pulsar.KeyShared {
+			// Otherwise the broker may hold the new member back, depending on what is unacknowledged when it joins.
+			options.KeySharedPolicy = &pulsar.KeySharedPolicy{AllowOutOfOrderDelivery: true}
+		}
 		read := func(consumer pulsar.Consumer, handle func([]byte) int) {
 			env.Go(func(ctx context.Context) {
 				for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
