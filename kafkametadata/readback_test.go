@@ -46,8 +46,13 @@ func readBack(env *testenv.Env, kafka *testenv.Kafka, streams ...*stream) {
 	once := !kafka.Before(0, 11)
 	for _, s := range streams {
 		env.Within("the last record to "+baseName(s.topic)+" has its outcome", 30*time.Second, testenv.NoRetry(s.stop))
-		// If a recreated topic has stalled the producer, there may be nothing to read.
-		check := env.Named("what-was-acknowledged-of-"+baseName(s.topic)+"-is-there-once-and-in-order", hasOutcomeID)
+		// If a recreated topic has stalled the producer, there may be nothing to read. That stall must not excuse the loss
+		// of an acknowledged record.
+		var needs []string
+		if s.sent() == 0 {
+			needs = []string{hasOutcomeID}
+		}
+		check := env.Named("what-was-acknowledged-of-"+baseName(s.topic)+"-is-there-once-and-in-order", needs...)
 		claim := "the acknowledged records of " + baseName(s.topic) + " are stored once and in order"
 		check.Within(claim, 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 			read, err := readAll(ctx, env, kafka, s.topic)

@@ -44,20 +44,18 @@ func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 	}))
 
 	// Expectation: the pending sends and 20 further ones each get one result, and every error is the quota error.
-	env.Named("every-send-that-was-pending-at-the-refusal-has-an-answer").
-		Within("every send that was pending at the rejection has a result", 10*time.Second, all.settled)
+	env.Named(pendingSettledID).Within("every send that was pending at the rejection has a result", 10*time.Second, all.settled)
 	sendsTwenty := testenv.NoRetry(returns(func() {
 		for range 20 {
 			all.sendAsync(env.Context(), producer)
 		}
 	}))
-	if !env.Named("twenty-sends-during-the-block-are-taken").Within(acceptsTwenty, 15*time.Second, sendsTwenty) {
-		return // The later checks need the sends that hang.
-	}
-	env.Named("every-send-during-the-block-has-an-answer").Within("every send during the block has a result", 15*time.Second, all.settled)
+	env.Named(acceptsTwentyID, pendingSettledID).Within(acceptsTwenty, 15*time.Second, sendsTwenty)
+	env.Named(blockedSettledID, pendingSettledID, acceptsTwentyID).
+		Within("every send during the block has a result", 15*time.Second, all.settled)
 	env.RecordCount("refused_sends", all.failed())
 	requireOneResultEach := func() {
-		env.Named("every-send-has-one-answer-and-a-refused-one-the-quota-error").
+		env.Named("every-send-has-one-answer-and-a-refused-one-the-quota-error", pendingSettledID, acceptsTwentyID, blockedSettledID).
 			Within("every send has one result, and every error is the quota error", time.Second, testenv.NoRetry(all.check(isQuotaError)))
 	}
 	requireOneResultEach()
@@ -88,6 +86,13 @@ var pendingSends = testenv.Case{
 }
 
 const acceptsTwenty = "SendAsync accepts twenty messages during the block"
+
+// The later checks of the results depend on these, so that a send which hangs counts as one failure.
+const (
+	pendingSettledID = "every-send-that-was-pending-at-the-refusal-has-an-answer"
+	acceptsTwentyID  = "twenty-sends-during-the-block-are-taken"
+	blockedSettledID = "every-send-during-the-block-has-an-answer"
+)
 
 // storeOnce turns on deduplication for the namespace. Without it, a send that was stored but not acknowledged when the
 // broker closed the producer is stored twice, which is correct behavior (seen on 2.11.0). The snapshots retain the
