@@ -94,6 +94,7 @@ var linkFaults = map[string]func(b *Broker) Fault{
 }
 
 func TestLinkFaultsBiteHealAndMayComeAgain(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -146,6 +147,7 @@ func TestLinkFaultThatWasNotAppliedDoesNotBite(t *testing.T) {
 
 // A fault that reaches only one of a broker's links has not taken effect.
 func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -180,6 +182,7 @@ func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
 
 // These pairs can be combined, in this order, according to docs/reference/faults.md.
 func TestLinkFaultsThatCanBeCombined(t *testing.T) {
+	t.Parallel()
 	all := maps.Clone(linkFaults)
 	all["reset"], all["close"], all["silence"] = (*Broker).ResetConnections, (*Broker).CloseConnections, (*Broker).SilenceConnections
 	every := slices.Sorted(maps.Keys(all))
@@ -215,6 +218,7 @@ func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 }
 
 func TestSecondFaultOfAKindIsRefusedWhileTheFirstLies(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -231,6 +235,7 @@ func TestSecondFaultOfAKindIsRefusedWhileTheFirstLies(t *testing.T) {
 }
 
 func TestCleanupHealsLinkFaults(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

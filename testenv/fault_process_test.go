@@ -179,6 +179,7 @@ func TestRestartWithAnotherVersionFetchesItBeforeTheStop(t *testing.T) {
 }
 
 func TestRestartWithDoesNotBiteIfTheBrokerTellsAnotherVersion(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		says func(string) string
 		want string

@@ -85,6 +85,7 @@ func isReady(context.Context) error { return nil }
 
 // The proofs of faults connect through the links too, and must not count as the client.
 func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		for _, isIncident := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -111,6 +112,7 @@ func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
 }
 
 func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		fault func(*Broker) Fault
 		says  string

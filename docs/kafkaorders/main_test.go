@@ -7,4 +7,5 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
-func TestMain(m *testing.M) { os.Exit(tier.Cases(m)) }
+// Each example needs a dedicated broker, so plain go test runs only the README's.
+func TestMain(m *testing.M) { os.Exit(tier.Cases(m, TestRebalance)) }
