@@ -58,7 +58,7 @@ var fencedMember = testenv.Case{
 }
 
 const (
-	staysFenced            = "each attempt to rejoin gets FENCED_MEMBER_EPOCH, until the session expires after 45 s"
+	staysFenced            = "each attempt to rejoin gets FENCED_MEMBER_EPOCH"
 	consumerGroupHeartbeat = 68 // Older releases of kmsg lack this API key.
 )
 

@@ -25,8 +25,8 @@ func TestConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	// Fault: the topic is deleted and created again.
 	g.recreate(env)
 	began := time.Now()
-	// A commit contains only the topic's name, so the client commits old offsets until it notices the change. A client
-	// that never notices it gets five seconds.
+	// If a commit contains only the topic's name, as on Kafka 3.9.2, the client commits old offsets until it notices the
+	// change. A client that never notices it gets five seconds.
 	env.Named("the-consumer-has-an-error-or-had-its-time-to-have-one").
 		Within("the consumer returns an error, or 5 s have passed", 10*time.Second, func(context.Context) error {
 			if !g.hasError(g.orders) && time.Since(began) < 5*time.Second {

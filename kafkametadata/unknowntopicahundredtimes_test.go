@@ -64,7 +64,8 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 
 	// Expectation: in a hundred rounds, only the records to unknown topics fail, and the others are stored once and in
 	// order.
-	env.Within("real, unknown, real, a hundred times: only the unknown fail", env.ByProfile(time.Minute, 15*time.Minute),
+	onlyUnknownFail := env.Named("real-unknown-real-a-hundred-times-only-the-unknown-fail")
+	onlyUnknownFail.Within("in 100 rounds, only the records to unknown topics fail", env.ByProfile(time.Minute, 15*time.Minute),
 		testenv.NoRetry(func(ctx context.Context) error {
 			for n := range rounds {
 				if err := c.send(ctx, known, fmt.Sprint(2*n+1)); err != nil {

@@ -12,6 +12,8 @@ import (
 // A group's coordinator hangs, but its host still accepts connections. Another broker takes over the group, yet
 // franz-go keeps waiting for the old one. A member that joins meanwhile is admitted only after about 46 s, which is its
 // session timeout plus a second, while a fresh member is admitted immediately.
+//
+// The workaround is a SessionTimeout and a RebalanceTimeout a little above the broker's session timeout.
 func TestMemberJoinsAtNewCoordinatorWhileOldOneHangs(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "", kgo.NewClient, joinTakeover)

@@ -93,8 +93,8 @@ var preciseEviction = testenv.Case{
 	Shares: true, // If it fails, other tests on the broker would hang too.
 	KnownBad: []testenv.Combination{{
 		Broker: "4.2.4",
-		Evidence: "in 4 of 11 runs, the sends of all producers blocked, including those of a fresh one: the topic's BookKeeper worker " +
-			"waits in ManagedCursorImpl.skipEntries, which BacklogQuotaManager calls when a read completes, for work that only it can do",
+		Evidence: "in some runs the sends of all producers block, including those of a fresh one; in the broker's thread dump, " +
+			"the topic's BookKeeper worker waits in ManagedCursorImpl.skipEntries for work that only it can do",
 		Fails: sendsDuringEviction,
 		Open:  pulsarkit.NotReported,
 		// It depends on the thread that completes the read.

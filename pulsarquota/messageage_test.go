@@ -54,6 +54,6 @@ var messageAge = testenv.Case{
 	},
 }
 
-// preciseAge makes the broker use the age of the oldest message instead of the age of its ledger. All cases that are
-// not Concurrent have it, so that they can reuse each other's brokers.
+// preciseAge makes the broker use the age of the oldest message instead of the age of its ledger. All cases with one
+// broker that are not Concurrent have it, so that they can reuse each other's brokers.
 var preciseAge = map[string]string{"preciseTimeBasedBacklogQuotaCheck": "true"}

@@ -3,6 +3,7 @@ package rocketmqpop
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -66,8 +67,8 @@ func (f *fixture) sends(p *popper, numbers ...int) {
 	f.env.Within("messages are sent", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, numbers...) }))
 }
 
-// resumeClaim returns the claim of a consumer: "the push consumer has what was sent after the fault".
-func resumeClaim(kind string) string { return kind + " has what was sent after the fault" }
+// resumeClaim returns the claim of a consumer: "the push consumer gets the messages sent after the fault".
+func resumeClaim(kind string) string { return kind + " gets the messages sent after the fault" }
 
 // requireResumed sends more messages through the healed broker, and requires that each consumer gets them, in order,
 // and receives no durably acknowledged message again.
@@ -84,7 +85,8 @@ func (c *consumers) requireResumed(budget time.Duration) {
 	c.sends(sender, 3, 4, 5)
 	for _, one := range c.all {
 		c.env.Witness("a fresh client of its group finds it", c.freshFinds(one.group))
-		c.env.Recovers(resumeClaim(one.name), budget, one.got.upTo(6))
+		resumes := c.env.Named(strings.ReplaceAll(one.name, " ", "-") + "-has-what-was-sent-after-the-fault")
+		resumes.Recovers(resumeClaim(one.name), budget, one.got.upTo(6))
 		c.env.Within("all is acknowledged", 15*time.Second, c.consumedBy(one.group))
 		c.env.Within("all came in order", time.Second, testenv.NoRetry(one.got.inOrder(len(before))))
 	}
@@ -112,5 +114,5 @@ func (c *consumers) freshFinds(group string) testenv.Probe {
 }
 
 // resumeBudget covers a client's back-off of a few seconds, the ten seconds until the proxy and the broker have found
-// each other, and the ten seconds for which a killed broker may hold a lock.
+// each other, and one invisible time of ten seconds.
 const resumeBudget = 30 * time.Second

@@ -46,9 +46,8 @@ var popKV = map[string]string{
 //
 // The settings also avoid two effects of a broker outage. First, the proxy forgets no group and no topic meanwhile;
 // groupforgotten_test.go covers that. Second, messages that a push consumer has received are invisible for ten seconds
-// instead of a minute, and are renewed in the last six of them: after a kill, a broker restores the locks that it last
-// wrote to its disk (consumerOrderInfo.json, every five seconds), even for messages that have been acknowledged since,
-// and the queue is blocked until their invisible time ends.
+// instead of a minute, and are renewed in the last six of them, so a receive that the outage interrupts blocks its queue
+// only briefly.
 var proxySettings = map[string]string{
 	"grpcClientConsumerMinLongPollingTimeoutMillis": "1000",
 	"grpcClientConsumerMaxLongPollingTimeoutMillis": "2000",

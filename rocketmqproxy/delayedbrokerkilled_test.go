@@ -19,6 +19,8 @@ import (
 
 // A delayed message waits in the broker's timer wheel, which a killed broker has to restore. No message may be lost or
 // arrive early. Delivery is at least once, so the test allows duplicates.
+//
+// The test reads the topic's queue from the broker. The claim broker-killed of rocketmqtest covers the consumers.
 func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 	t.Parallel()
 	const hour = 3600
