@@ -78,7 +78,7 @@ func adapter() kafkatest.Client {
 			}},
 			"topic-recreated": {{
 				Client: "v1.22.4", Versions: ">=v1.22.0", Check: "producer/resumes", Symptom: testenv.Stall,
-				Fails: "every caller's records are acknowledged", Open: "so by design", Sometimes: true,
+				Fails: "every caller's records are acknowledged", Open: "by design", Sometimes: true,
 				Evidence: "a producer that does not purge the topic fails every record with UNKNOWN_TOPIC_ID once it has seen the new ID",
 				Helps:    "call PurgeTopicsFromClient after that error",
 			}},

@@ -87,16 +87,18 @@ const consumerGoesOn = "the same consumer gets all that was acknowledged"
 var heldForLostReceive = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
 	Fails: consumerGoesOn,
-	Open:  "https://github.com/apache/rocketmq-clients/issues/1321 is the same of the Java client and ordered groups; no report of the Go client was found",
-	Evidence: "the messages of the lost answer, up to 32, do not arrive: the proxy extends the time in which they are invisible. " +
+	Open: "https://github.com/apache/rocketmq-clients/issues/1321 reports it for the Java client and ordered groups; " +
+		"no report of the Go client was found",
+	Evidence: "the messages of the lost response, up to 32, do not arrive: the proxy keeps extending their invisible time. " +
 		"The simple consumer, for which it does not, gets them after 12 s",
 }
 
 var keepsConnections = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3 <=v5.1.4", Check: "connections/released", Symptom: testenv.Violation,
 	Fails: "the closed clients leave no connections open", Open: "https://github.com/apache/rocketmq-clients/pull/1305",
-	Evidence: "each stopped producer keeps its connection and goroutines for the 45 s that are watched: GracefulStop does not shut down the client manager that Start created",
-	Helps:    "keep one producer for the life of the process",
+	Evidence: "each stopped producer keeps its connection and goroutines for at least 45 s: " +
+		"GracefulStop does not shut down the client manager that Start created",
+	Helps: "keep one producer for the life of the process",
 }
 
 func waitsForDials(check string) testenv.Combination {
@@ -118,7 +120,7 @@ var refusedByNewProxy = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/resumes", Symptom: testenv.Stall,
 	Fails: consumerGoesOn,
 	Open:  "https://github.com/apache/rocketmq-clients/issues/1137",
-	Evidence: "nothing comes for the 30 s that are watched, and a fresh client receives at once: the new proxy refuses the consumer's calls " +
+	Evidence: "nothing arrives for 30 s, and a fresh client receives immediately: the new proxy rejects the consumer's calls " +
 		"with UNRECOGNIZED_CLIENT_TYPE until the client sends its settings again, which it does every five minutes",
 }
 

@@ -13,9 +13,9 @@ const (
 // These texts give a known bug's report, cause or workaround.
 const (
 	unreported             = "no public report was found"
-	byDesign               = "so by design"
+	byDesign               = "by design"
 	partitionWatcherReport = "https://github.com/segmentio/kafka-go/issues/1314"
-	keepsOldOffset         = "the consumer goes on at the offset that it had in the old topic, and skips the records before"
+	keepsOldOffset         = "the consumer resumes at the offset that it had in the old topic, and skips the earlier records"
 	stopFirst              = "stop the consumers before the topic is deleted, and start them after it is recreated"
 )
 

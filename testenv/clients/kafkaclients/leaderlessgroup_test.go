@@ -25,30 +25,11 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
 	at, topic := clusterOf(env, kafka), env.UniqueName("orders")
 	require.NoError(t, kafka.CreateTopicOn(env.Context(), topic, []int{1}, []int{2}))
-	set := saramaSettings(func(c *sarama.Config) {
-		c.Producer.Partitioner = sarama.NewManualPartitioner
-		c.Consumer.Offsets.Initial = sarama.OffsetOldest
-	})
-	producer, err := sarama.NewSyncProducer(at.Addresses, set.config(at))
+	config := saramaConfig(at)
+	config.Producer.Partitioner = sarama.NewManualPartitioner
+	producer, err := sarama.NewSyncProducer(at.Addresses, config)
 	require.NoError(t, err)
 	env.CloseAtEnd("the producer", func() { _ = producer.Close() })
-	consume := func(name string) (*readPartitions, error) {
-		group, err := sarama.NewConsumerGroup(at.Addresses, env.UniqueName(name), set.config(at))
-		if err != nil {
-			return nil, err
-		}
-		env.CloseAtEnd(name, func() { _ = group.Close() })
-		read := new(readPartitions)
-		env.Go(func(ctx context.Context) {
-			for ctx.Err() == nil {
-				if err := group.Consume(ctx, []string{topic}, read); err != nil {
-					pause(ctx, time.Second)
-				}
-			}
-		})
-		return read, nil
-	}
-
 	env.Within("records are sent to both partitions", 10*time.Second, func(context.Context) error {
 		return producer.SendMessages([]*sarama.ProducerMessage{
 			{Topic: topic, Partition: healthy, Value: sarama.StringEncoder("order")},
@@ -59,8 +40,8 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 	// Fault: one of those brokers is killed, and then the consumer starts.
 	killed := env.Inject(kafka.Node(2).Kill())
 	env.Within("one partition has no leader", 30*time.Second, kafka.Leaderless(topic, leaderless))
-	consumer, err := consume("client")
-	require.NoError(t, err)
+	consumer := new(readPartitions)
+	require.NoError(t, startMember(env, at, env.UniqueName("client"), topic, consumer))
 
 	// Expectation: the consumer reads the healthy partition during the outage, and the other one after it. The witness
 	// uses franz-go, because a fresh sarama client of an affected release fails too.
@@ -77,8 +58,8 @@ func TestSaramaGroupReadsAPartitionThatHadNoLeader(t *testing.T) {
 	env.Holds("the leader stays away", 10*time.Second, kafka.Leaderless(topic, leaderless))
 	killed.Heal()
 	env.Witness("a fresh consumer reads both partitions", func(ctx context.Context) error {
-		fresh, err := consume("witness")
-		if err != nil {
+		fresh := new(readPartitions)
+		if err := startMember(env, at, env.UniqueName("witness"), topic, fresh); err != nil {
 			return err
 		}
 		for {

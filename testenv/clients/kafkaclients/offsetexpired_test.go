@@ -1,7 +1,6 @@
 package kafkaclients
 
 import (
-	"context"
 	"testing"
 	"time"
 
@@ -12,25 +11,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// During an outage, retention deletes the records at a group's offset. In the affected releases, ResetInvalidOffsets is
+// During an outage, retention deletes the records at a group's offset. In sarama v1.36.0, ResetInvalidOffsets is
 // false by default, so the group never resets to the start of the log.
 func TestSaramaGroupResumesAfterItsOffsetHasExpired(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/IBM/sarama/issues/2342", saramaClient, offsetExpired)
+	env := testenv.Incident(t, "https://github.com/IBM/sarama/issues/2342", sarama.NewClient, offsetExpired)
 
 	// Setup: a group consumes a steady stream of records.
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{})
-	config := saramaConfig(clusterOf(env, kafka))
-	config.Consumer.Offsets.Initial = sarama.OffsetOldest
-	group, err := sarama.NewConsumerGroup(kafka.Addresses(), orders.Group, config)
-	require.NoError(t, err)
-	env.CloseAtEnd("the consumer", func() { _ = group.Close() })
-	env.Go(func(ctx context.Context) {
-		for ; ctx.Err() == nil; pause(ctx, 200*time.Millisecond) {
-			_ = group.Consume(ctx, []string{orders.Name}, saramaHandler(func(value string) { orders.Handled([]byte(value)) }))
-		}
-	})
+	handler := saramaHandler(func(value string) { orders.Handled([]byte(value)) })
+	require.NoError(t, startMember(env, clusterOf(env, kafka), orders.Group, orders.Name, handler))
 	orders.Feed()
 
 	// Fault: while the consumer is cut off, 50 records arrive and expire, and 10 more arrive.

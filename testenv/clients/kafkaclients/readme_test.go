@@ -51,27 +51,27 @@ func kafkaGoReadme() kafkatest.Client {
 		KnownBad: map[string][]testenv.Combination{
 			"followers-hang": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "producer/withholds-ack", Symptom: testenv.Violation,
-				Fails: acknowledgesNone, Open: "so by design",
+				Fails: acknowledgesNone, Open: byDesign,
 				Evidence: "no broker acknowledges; when a leader was killed, 5 to 484 records were lost",
 				Helps:    "Writer.RequiredAcks: kafka.RequireAll",
 			}, {
-				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "topic/order", Symptom: testenv.Order, Sometimes: true, Open: "so by design",
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "topic/order", Symptom: testenv.Order, Sometimes: true, Open: byDesign,
 				Evidence: "a write returns before the broker has read it, so the next one can overtake it on another connection",
 				Helps:    "Writer.RequiredAcks: kafka.RequireAll",
 			}},
 			"handler-hangs": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss,
-				Fails: "neither this record nor a later one is committed", Open: "so by design",
+				Fails: "neither this record nor a later one is committed", Open: byDesign,
 				Evidence: "ReadMessage commits a record before the service has handled it",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",
 			}},
 			"connections-reset": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/resumes", Symptom: testenv.Stall,
-				Fails: "the same member reads on", Open: "so by design",
+				Fails: "the same member reads on", Open: byDesign,
 				Evidence: "ReadMessage returns the error of a commit that failed, and the loop ends",
 				Helps:    "end the loop only when its context ends",
 			}, {
-				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss, Sometimes: true, Open: "so by design",
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss, Sometimes: true, Open: byDesign,
 				Evidence: "if the broker has stored that commit and only its response is lost, the record is never handled",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",
 			}},

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
-// The broker rejects an idempotent batch of two messages until its retries run out. The releases with the bug return an
+// The broker rejects an idempotent batch of two messages until its retries run out. sarama v1.37.2 returns an
 // error only for the first message, so SendMessages waits forever for the second.
 func TestSaramaBatchGetsItsResultsWhenRetriesRunOut(t *testing.T) {
 	t.Parallel()
@@ -23,7 +23,7 @@ func TestSaramaBatchGetsItsResultsWhenRetriesRunOut(t *testing.T) {
 	require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
 	producer := env.Busy(func() (testenv.Probe, io.Closer, error) {
 		config := saramaConfig(clusterOf(env, kafka))
-		config.Producer.Idempotent, config.Producer.RequiredAcks, config.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
+		saramaIdempotent(config)
 		config.Producer.Flush.Frequency = 20 * time.Millisecond // Both messages of a call go into one batch.
 		client, err := sarama.NewSyncProducer(kafka.Addresses(), config)
 		return func(context.Context) error {

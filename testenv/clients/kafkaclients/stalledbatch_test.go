@@ -23,16 +23,13 @@ func TestSaramaSendsABatchAfterItsConnectionsWereClosed(t *testing.T) {
 // With Producer.Idempotent, sarama has the same stall from v1.48.0 to v1.60.0: after its idle connections were closed,
 // the producer retries only the first record of the next batch, and SendMessages blocks.
 func TestIdempotentSaramaSendsABatchAfterItsConnectionsWereClosed(t *testing.T) {
-	sendsAfterClose(t, stalledIdempotentBatch, func(c *sarama.Config) {
-		c.Producer.Idempotent, c.Producer.RequiredAcks, c.Net.MaxOpenRequests = true, sarama.WaitForAll, 1
-	})
+	sendsAfterClose(t, stalledIdempotentBatch, saramaIdempotent)
 }
 
 func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 	t.Helper()
 	t.Parallel()
-	c.Issue, c.Client, c.Broker, c.Concurrent = "https://github.com/IBM/sarama/issues/3689", saramaClient, "kafka", true
-	env := testenv.Incident(t, c.Issue, c.Client, c)
+	env := testenv.Incident(t, "https://github.com/IBM/sarama/issues/3689", saramaClient, c)
 
 	// Setup: a producer sends batches of 50 records to three topics, each with another leader.
 	kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})
@@ -75,15 +72,17 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 }
 
 var stalledBatch = testenv.Case{
-	Name:      "kafkaclients/stalled-batch",
-	Claim:     "after its connections were closed while it was idle, the same producer sends a batch of records",
-	KnownBad:  []testenv.Combination{{Client: "v1.60.0", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls}},
-	KnownGood: []testenv.Combination{{Client: "v1.50.3"}, {Client: "v1.60.1"}},
+	Name:       "kafkaclients/stalled-batch",
+	Claim:      "after its connections were closed while it was idle, the same producer sends a batch of records",
+	Concurrent: true,
+	KnownBad:   []testenv.Combination{{Client: "v1.60.0", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls}},
+	KnownGood:  []testenv.Combination{{Client: "v1.50.3"}, {Client: "v1.60.1"}},
 }
 
 var stalledIdempotentBatch = testenv.Case{
-	Name:  "kafkaclients/stalled-idempotent-batch",
-	Claim: "after its connections were closed while it was idle, the same idempotent producer sends a batch of records",
+	Name:       "kafkaclients/stalled-idempotent-batch",
+	Claim:      "after its connections were closed while it was idle, the same idempotent producer sends a batch of records",
+	Concurrent: true,
 	KnownBad: []testenv.Combination{
 		{Client: "v1.48.0", Versions: ">=v1.48.0 <v1.60.1", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls},
 		{Client: "v1.60.0", Symptom: testenv.Stall, Fails: sendsBatch, Evidence: stalls},

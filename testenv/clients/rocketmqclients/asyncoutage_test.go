@@ -28,24 +28,15 @@ func TestSendAsyncSurvivesAnOutage(t *testing.T) {
 	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1170", underTest, asyncOutage)
 
 	// Setup: a child process sends with SendAsync.
-	keepLog(env)
-	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
-	topic := env.UniqueName("orders")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
-	send, err := startAsyncSender(env, broker, topic)
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{}), testenv.RocketMQTopic{})
+	send, err := startAsyncSender(env, f.broker, f.topic)
 	require.NoError(t, err)
-	env.Witness("a fresh producer sends", freshProducerSends(env, broker, topic))
-
+	env.Witness("a fresh producer sends", f.freshProducerSends)
 	env.Within("the process sends", 15*time.Second, send)
 
 	// Fault: the broker is paused until a send has failed.
-	hung := env.Inject(broker.BrokerNode().Pause())
-	env.Within("a send fails", 15*time.Second, func(ctx context.Context) error {
-		if send(ctx) == nil {
-			return errors.New("it succeeded")
-		}
-		return nil
-	})
+	hung := env.Inject(f.broker.BrokerNode().Pause())
+	env.Within("a send fails", 15*time.Second, f.sendFails(send))
 	hung.Heal()
 
 	// Expectation: the same process sends again within 10 s.

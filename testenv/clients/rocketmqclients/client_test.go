@@ -10,7 +10,6 @@ import (
 
 	rocketmq "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/primitive"
-	"github.com/apache/rocketmq-client-go/v2/producer"
 	"github.com/apache/rocketmq-client-go/v2/rlog"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -20,6 +19,9 @@ var underTest = testenv.Client{Module: "github.com/apache/rocketmq-client-go/v2"
 
 // unreleased is the newest commit of the client that was tested. There is no release after v2.1.2.
 const unreleased = "v2.1.3-0.20251226070945-2173d070fd1b"
+
+// notReported is the Open text of a known bug that has no public report.
+const notReported = "no public report was found"
 
 // logFile redirects the log that all clients of the process share, and returns its path.
 var logFile = sync.OnceValue(func() string {
@@ -34,11 +36,6 @@ var logFile = sync.OnceValue(func() string {
 	return file
 })
 
-// keepLog adds the client's further log output to the test's evidence.
-func keepLog(env *testenv.Env) {
-	env.CloseAtEnd("the client's log", copyLog(env.Log("client")))
-}
-
 // copyLog returns a function that copies everything the process's clients have logged since the call to copyLog.
 func copyLog(to io.Writer) func() {
 	before, _ := os.ReadFile(logFile()) // The file does not exist until the first line is logged.
@@ -50,21 +47,6 @@ func copyLog(to io.Writer) func() {
 		}
 		_, _ = to.Write(text[len(before):])
 	}
-}
-
-// startProducer starts a producer with the client's default settings, as its documentation does.
-func startProducer(env *testenv.Env, broker *testenv.RocketMQ, options ...producer.Option) (rocketmq.Producer, error) {
-	all := []producer.Option{
-		producer.WithNsResolver(primitive.NewPassthroughResolver([]string{broker.NameServerAddress()})),
-		producer.WithGroupName(env.UniqueName("shop")),
-		// Producers of one instance share their connections and the first producer's name server.
-		producer.WithInstanceName(env.UniqueName("instance")),
-	}
-	p, err := rocketmq.NewProducer(append(all, options...)...)
-	if err != nil {
-		return nil, err
-	}
-	return p, p.Start()
 }
 
 func sendSync(ctx context.Context, p rocketmq.Producer, topic, value string) (*primitive.SendResult, error) {
@@ -79,22 +61,4 @@ func clientGoOutcome(result *primitive.SendResult, err error) error {
 		return fmt.Errorf("message not acknowledged: send status %d", result.Status)
 	}
 	return err
-}
-
-func sends(p rocketmq.Producer, topic string) testenv.Probe {
-	return func(ctx context.Context) error {
-		_, err := sendSync(ctx, p, topic, "order")
-		return err
-	}
-}
-
-func freshProducerSends(env *testenv.Env, broker *testenv.RocketMQ, topic string) testenv.Probe {
-	return func(ctx context.Context) error {
-		p, err := startProducer(env, broker)
-		if err != nil {
-			return err
-		}
-		defer func() { _ = p.Shutdown() }()
-		return sends(p, topic)(ctx)
-	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/primitive"
 
@@ -18,14 +19,17 @@ func TestProducerWithOldSecretReturnsTypedError(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, formerSecret)
 
 	// Setup: a producer sends with the current key.
-	broker, topic, p := startWithACL(t, env, env.UniqueName("instance"))
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{ACL: true}), testenv.RocketMQTopic{})
+	p := f.newProducer("the producer")
+	env.Witness("a producer of a separate instance sends", f.freshProducerSends)
+	env.Within("the producer sends", 10*time.Second, f.sends(p))
 
 	// Fault: the secret key is changed, and the producer keeps the old one.
-	env.Inject(broker.ChangeSecret().Lasting())
+	env.Inject(f.broker.ChangeSecret().Lasting())
 
 	// Expectation: a send returns an MQBrokerErr.
 	env.Check(typedError, func(ctx context.Context) error {
-		err := sends(p, topic)(ctx)
+		err := f.sends(p)(ctx)
 		var rejection *primitive.MQBrokerErr
 		if !errors.As(err, &rejection) {
 			return fmt.Errorf("the error is a %T, not an MQBrokerErr: %w", err, err)

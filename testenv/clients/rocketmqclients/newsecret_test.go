@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/apache/rocketmq-client-go/v2/producer"
-	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
 )
@@ -14,23 +13,24 @@ import (
 // closes the old one. Producers of the same instance share a client, which signs with the keys of the first, so the
 // broker rejects the new producer. This is by design, and the workaround is a separate instance name for each producer.
 func TestProducerWithNewSecretSendsWhileOldProducerIsOpen(t *testing.T) {
-	env := testenv.Incident(t, "", underTest, secondProducer)
+	env := testenv.Incident(t, "", underTest, newSecret)
 
 	// Setup: a producer sends with the current key.
-	instance := env.UniqueName("instance") // By default, all producers in a process share one instance.
-	broker, topic, _ := startWithACL(t, env, instance)
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{ACL: true}), testenv.RocketMQTopic{})
+	instance := producer.WithInstanceName(env.UniqueName("instance")) // By default, all producers in a process share one instance.
+	p := f.newProducer("the producer", instance)
+	env.Witness("a producer of a separate instance sends", f.freshProducerSends)
+	env.Within("the producer sends", 10*time.Second, f.sends(p))
 
 	// Fault: the secret key is changed, and a second producer of the same instance starts with the new key.
-	env.Inject(broker.ChangeSecret().Lasting())
-	next, err := startProducer(env, broker, producer.WithInstanceName(instance), withCredentials(broker))
-	require.NoError(t, err)
-	env.CloseAtEnd("the next producer", func() { _ = next.Shutdown() })
+	env.Inject(f.broker.ChangeSecret().Lasting())
+	next := f.newProducer("the next producer", instance)
 
 	// Expectation: the second producer sends within 10 s.
-	env.Recovers(nextSends, 10*time.Second, sends(next, topic))
+	env.Recovers(nextSends, 10*time.Second, f.sends(next))
 }
 
-var secondProducer = testenv.Case{
+var newSecret = testenv.Case{
 	Name:   "rocketmqclients/new-secret",
 	Claim:  "a producer started with the new secret key sends while a producer with the old key is still running",
 	Shares: true,

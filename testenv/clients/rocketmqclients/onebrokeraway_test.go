@@ -7,9 +7,7 @@ import (
 	"testing"
 	"time"
 
-	rocketmq "github.com/apache/rocketmq-client-go/v2"
 	"github.com/apache/rocketmq-client-go/v2/consumer"
-	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/apache/rocketmq-client-go/v2/producer"
 	"github.com/stretchr/testify/require"
 
@@ -20,42 +18,37 @@ import (
 // also consumes. Its consumer and producer share one client instance, as they do by default. With rocketmq-client-go
 // v2.1.1, the consumer gets nothing more from that broker after its return, although a fresh consumer does.
 func TestConsumerResumesWithBrokerThatWasDown(t *testing.T) {
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1071", underTest, oneBroker)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/1071", underTest, oneBrokerAway)
 
 	// Setup: a service consumes a topic on two brokers, and has a producer that has not sent yet.
-	keepLog(env)
-	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
-	s := orders{env, broker, env.UniqueName("orders")}
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: s.topic, Queues: queues}))
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2}), testenv.RocketMQTopic{Queues: queues})
 	instance := env.UniqueName("service")
-	p, err := startProducer(env, broker, producer.WithInstanceName(instance))
-	require.NoError(t, err)
-	env.CloseAtEnd("the service's producer", func() { _ = p.Shutdown() })
-	service, err := s.consume(instance)
+	p := f.newProducer("the service's producer", producer.WithInstanceName(instance))
+	service, err := f.consumeInNewGroup(instance)
 	require.NoError(t, err)
 	env.Witness("a fresh consumer gets the messages of each broker", func(ctx context.Context) error {
-		fresh, err := s.consume(env.UniqueName("witness"))
+		fresh, err := f.consumeInNewGroup(env.UniqueName("witness"))
 		if err != nil {
 			return err
 		}
-		return s.arriveFrom(2, fresh)(ctx)
+		return f.arriveFrom(2, fresh)(ctx)
 	})
 
-	env.Within("the consumer gets the messages of each broker", 30*time.Second, s.arriveFrom(2, service))
+	env.Within("the consumer gets the messages of each broker", 30*time.Second, f.arriveFrom(2, service))
 
 	// Fault: one broker is stopped for 55 s, and the service sends its first message before that broker is back.
-	stopped := env.Inject(broker.Node(2).Stop())
+	stopped := env.Inject(f.broker.Node(2).Stop())
 	// The client refreshes the route every 30 s and rebalances every 20 s.
 	env.Named("it-gets-those-of-the-other-broker").Holds("the consumer gets the messages of the other broker", 55*time.Second,
-		s.arriveFrom(1, service))
-	env.Check("the service sends its first message", sends(p, s.topic))
+		f.arriveFrom(1, service))
+	env.Check("the service sends its first message", f.sends(p))
 	stopped.Heal()
 
 	// Expectation: the same consumer gets the messages of both brokers within 90 s.
-	env.Recovers(getsAllAgain, 90*time.Second, s.arriveFrom(2, service))
+	env.Recovers(getsAllAgain, 90*time.Second, f.arriveFrom(2, service))
 }
 
-var oneBroker = testenv.Case{
+var oneBrokerAway = testenv.Case{
 	Name:  "rocketmqclients/one-broker-away",
 	Claim: "a consumer gets the messages of each broker again after one of several was stopped for a minute",
 	KnownBad: []testenv.Combination{{
@@ -67,57 +60,37 @@ var oneBroker = testenv.Case{
 
 const getsAllAgain = "the same consumer gets the messages of each broker again"
 
-type orders struct {
-	env    *testenv.Env
-	broker *testenv.RocketMQ
-	topic  string
-}
-
+// received has the bodies of a consumer's messages as its keys.
 type received struct{ sync.Map }
 
-// consume starts a consumer in a new group.
-func (o orders) consume(instance string) (*received, error) {
-	group := o.env.UniqueName("billing")
-	if err := o.broker.CreateGroup(o.env.Context(), testenv.RocketMQGroup{Name: group}); err != nil {
+// consumeInNewGroup starts a consumer that reads the topic from its start.
+func (f *fixture) consumeInNewGroup(instance string) (*received, error) {
+	group := f.env.UniqueName("billing")
+	if err := f.broker.CreateGroup(f.env.Context(), testenv.RocketMQGroup{Name: group}); err != nil {
 		return nil, err
 	}
-	c, err := rocketmq.NewPushConsumer(
-		consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{o.broker.NameServerAddress()})),
-		consumer.WithGroupName(group), consumer.WithInstance(instance), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
-	if err != nil {
-		return nil, err
+	all := new(received)
+	remember := func(body []byte) bool {
+		all.Store(string(body), true)
+		return true
 	}
-	var all received
-	err = c.Subscribe(o.topic, consumer.MessageSelector{},
-		func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-			for _, m := range messages {
-				all.Store(string(m.Body), true)
-			}
-			return consumer.ConsumeSuccess, nil
-		})
-	if err != nil {
-		return nil, err
-	}
-	if err := c.Start(); err != nil {
-		return nil, err
-	}
-	o.env.CloseAtEnd("the consumer of "+group, func() { _ = c.Shutdown() })
-	return &all, nil
+	_, err := f.consume(group, remember, consumer.WithInstance(instance), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
+	return all, err
 }
 
 // arriveFrom returns a probe that sends a message to each queue and waits until the consumer has received them all. It
 // uses a fresh producer, whose route is current.
-func (o orders) arriveFrom(brokers int, by *received) testenv.Probe {
+func (f *fixture) arriveFrom(brokers int, by *received) testenv.Probe {
 	return func(ctx context.Context) error {
-		p, err := startProducer(o.env, o.broker)
+		p, err := f.connect()
 		if err != nil {
 			return err
 		}
 		defer func() { _ = p.Shutdown() }()
 		sentTo := map[string][]string{} // messages by broker
 		for range brokers * queues {
-			id := o.env.UniqueName("order")
-			r, err := sendSync(ctx, p, o.topic, id)
+			id := f.env.UniqueName("order")
+			r, err := sendSync(ctx, p, f.topic, id)
 			if err != nil {
 				return err
 			}

@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/brokerfault/brokerfault/testenv"
 )
 
@@ -13,29 +11,22 @@ import (
 // whichever broker has it. A send fails if all of its attempts go to the dead broker, until the client refreshes the
 // topic's route, which takes up to 30 s.
 func TestSendIsRetriedAtAnotherBroker(t *testing.T) {
-	env := testenv.Incident(t, retryReport, underTest, retry)
+	env := testenv.Incident(t, retryReport, underTest, retryElsewhere)
 
 	// Setup: a producer sends to a topic that has four queues on each of two brokers.
-	keepLog(env)
-	broker := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
-	topic := env.UniqueName("orders")
-	require.NoError(t, broker.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic, Queues: queues}))
-	p, err := startProducer(env, broker)
-	require.NoError(t, err)
-	env.CloseAtEnd("the producer", func() { _ = p.Shutdown() })
-	env.WitnessUnderFault("a fresh producer sends", freshProducerSends(env, broker, topic))
-
-	send := sends(p, topic)
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2}), testenv.RocketMQTopic{Queues: queues})
+	send := f.sends(f.newProducer("the producer"))
+	env.WitnessUnderFault("a fresh producer sends", f.freshProducerSends)
 	env.Within("the producer sends to each queue", 10*time.Second, testenv.InARow(2*queues, send))
 
 	// Fault: one broker is killed, and stays down.
-	env.Inject(broker.Node(1).Kill().Lasting())
+	env.Inject(f.broker.Node(1).Kill().Lasting())
 
 	// Expectation: none of the next eight sends fails. Each attempt to send to the dead broker takes up to 3 s.
 	env.Recovers(noSendFails, 2*queues*3*time.Second, testenv.NoRetry(testenv.InARow(2*queues, send)))
 }
 
-var retry = testenv.Case{
+var retryElsewhere = testenv.Case{
 	Name:   "rocketmqclients/retry-elsewhere",
 	Claim:  "a send that fails at a broker that is down is retried at another one",
 	Shares: true,

@@ -1,8 +1,6 @@
 package rocketmqclients
 
 import (
-	"context"
-	"errors"
 	"testing"
 	"time"
 
@@ -15,20 +13,18 @@ func TestProducerSendsAgainOnceItsSecretIsAccepted(t *testing.T) {
 	env := testenv.Incident(t, "", underTest, secretRestored)
 
 	// Setup: a producer sends with the current key.
-	broker, topic, p := startWithACL(t, env, env.UniqueName("instance"))
+	f := newFixture(t, env, env.StartRocketMQ(testenv.RocketMQSpec{ACL: true}), testenv.RocketMQTopic{})
+	p := f.newProducer("the producer")
+	env.Witness("a producer of a separate instance sends", f.freshProducerSends)
+	env.Within("the producer sends", 10*time.Second, f.sends(p))
 
 	// Fault: the secret key is changed for 3 s, and then restored.
-	changed := env.Inject(broker.ChangeSecret())
-	env.Holds("no send succeeds", 3*time.Second, func(context.Context) error {
-		if sends(p, topic)(env.Context()) == nil {
-			return errors.New("a send succeeded")
-		}
-		return nil
-	})
+	changed := env.Inject(f.broker.ChangeSecret())
+	env.Holds("no send succeeds", 3*time.Second, f.sendFails(f.sends(p)))
 	changed.Heal()
 
 	// Expectation: the same producer sends five messages in a row within 10 s.
-	env.Recovers("the same producer sends again", 10*time.Second, testenv.InARow(5, sends(p, topic)))
+	env.Recovers("the same producer sends again", 10*time.Second, testenv.InARow(5, f.sends(p)))
 }
 
 var secretRestored = testenv.Case{

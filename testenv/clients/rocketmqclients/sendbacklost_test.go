@@ -6,9 +6,6 @@ import (
 	"testing"
 	"time"
 
-	rocketmq "github.com/apache/rocketmq-client-go/v2"
-	"github.com/apache/rocketmq-client-go/v2/consumer"
-	"github.com/apache/rocketmq-client-go/v2/primitive"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -20,32 +17,19 @@ import (
 // the consumer stops.
 func TestFailedMessageSurvivesLostSendBack(t *testing.T) {
 	t.Parallel()
-	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/797", rocketmq.NewPushConsumer, sendBackLost)
+	env := testenv.Incident(t, "https://github.com/apache/rocketmq-client-go/issues/797", underTest, sendBackLost)
 
 	// Setup: a consumer handles a steady stream of messages.
-	keepLog(env)
 	broker := env.StartRocketMQ(testenv.RocketMQSpec{})
 	orders := numbered.NewTopic(env, broker, numbered.Spec{})
-	start := func(failing *atomic.Bool) rocketmq.PushConsumer {
-		c, err := rocketmq.NewPushConsumer(consumer.WithNameServer([]string{broker.NameServerAddress()}),
-			consumer.WithGroupName(orders.Group), consumer.WithInstance(env.UniqueName("instance")))
-		require.NoError(t, err)
-		handle := func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
-			if failing.Load() {
-				return consumer.ConsumeRetryLater, nil
-			}
-			for _, m := range messages {
-				orders.Handled(m.Body)
-			}
-			return consumer.ConsumeSuccess, nil
-		}
-		require.NoError(t, c.Subscribe(orders.Name, consumer.MessageSelector{}, handle))
-		require.NoError(t, c.Start())
-		env.CloseAtEnd("a consumer", func() { _ = c.Shutdown() })
-		return c
+	f := fixtureOf(t, env, broker, orders.Name)
+	handle := func(body []byte) bool {
+		orders.Handled(body)
+		return true
 	}
 	var failing atomic.Bool
-	first := start(&failing)
+	first, err := f.consume(orders.Group, func(body []byte) bool { return !failing.Load() && handle(body) })
+	require.NoError(t, err)
 	orders.Feed()
 
 	// Fault: its handler begins to fail, and its requests to send those messages back are dropped. After 10 s the
@@ -59,7 +43,8 @@ func TestFailedMessageSurvivesLostSendBack(t *testing.T) {
 	lost.Heal()
 
 	// Expectation: the group's next consumer gets every message that the first has not handled.
-	start(new(atomic.Bool))
+	_, err = f.consume(orders.Group, handle)
+	require.NoError(t, err)
 	orders.RequireHandled(45 * time.Second)
 }
 

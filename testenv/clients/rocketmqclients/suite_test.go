@@ -64,9 +64,10 @@ var ignoresRejection = []testenv.Combination{{
 
 var keepsConnection = []testenv.Combination{{
 	Client: "v2.1.2", Versions: ">=v2.1.0", Check: "connections/released", Symptom: testenv.Violation,
-	Fails: "the closed clients leave no connections open", Open: "no public report was found",
-	Evidence: "each producer leaves a connection open for the 45 s that are watched: Shutdown closes the connections to brokers, but not the one to the name server",
-	Helps:    "keep one producer for the life of the process",
+	Fails: "the closed clients leave no connections open", Open: notReported,
+	Evidence: "each producer leaves a connection open for at least 45 s: " +
+		"Shutdown closes the connections to brokers, but not the one to the name server",
+	Helps: "keep one producer for the life of the process",
 }}
 
 func resolver(at rocketmqtest.Cluster) primitive.NsResolver {
