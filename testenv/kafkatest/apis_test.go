@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
@@ -38,6 +39,20 @@ func TestFranzGoTransactSession(t *testing.T) {
 	}, "handler-fails-in-move", "members-change", "connections-reset", "commits-rejected")
 }
 
+// From v1.22.0 on, a producer that has seen the new ID of a recreated topic fails its records until the service purges
+// the topic. The main adapter does that, and this one does not.
+func TestFranzGoWithoutWorkarounds(t *testing.T) {
+	testAPI(t, "without-workarounds", kafkatest.Client{
+		Produce: produceWithoutPurge,
+		KnownBad: map[string][]testenv.Combination{"topic-recreated": {{
+			Client: "v1.22.4", Versions: ">=v1.22.0", Check: "producer/resumes", Symptom: testenv.Stall,
+			Fails: "every caller's records are acknowledged", Open: "by design", Sometimes: true,
+			Evidence: "a producer that does not purge the topic fails every record with UNKNOWN_TOPIC_ID once it has seen the new ID",
+			Helps:    "call PurgeTopicsFromClient after that error",
+		}}},
+	}, "topic-recreated")
+}
+
 func TestFranzGoKeyed(t *testing.T) {
 	testAPI(t, "keyed", keyedAdapter(), "large-records", "acks-lost-under-load", "leaders-missing")
 }
@@ -60,6 +75,16 @@ func testAPI(t *testing.T, name string, c kafkatest.Client, claims ...string) {
 	t.Parallel()
 	c.Client, c.Name, c.Strict, c.Claims = franzGo, "franz-go-"+name, true, claims
 	kafkatest.Test(t, c)
+}
+
+// produceWithoutPurge refreshes its metadata often, so that it sees a recreated topic before its next send.
+func produceWithoutPurge(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
+	const refresh = 100 * time.Millisecond
+	c, err := kgo.NewClient(options(at, kgo.MetadataMinAge(refresh), kgo.MetadataMaxAge(refresh))...)
+	if err != nil {
+		return nil, nil, err
+	}
+	return sendWith(c), c.Close, nil
 }
 
 // produceKeyed gives records keys, lingers, and limits its buffer in bytes.

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	tier.Second(
 		TestFranzGoManualCommits, TestFranzGoSyncCommits, TestFranzGoFlushing, TestFranzGoTransactSession,
 		TestFranzGoKeyed, TestFranzGoKeyedTrial, TestFranzGoKIP848, TestFranzGoKIP848Sweep,
-		TestFranzGoSweep, TestFranzGoExplore,
+		TestFranzGoWithoutWorkarounds, TestFranzGoSweep, TestFranzGoExplore,
 	)
 	os.Exit(m.Run())
 }
@@ -76,15 +76,14 @@ func adapter() kafkatest.Client {
 				Fails:    "Consume returns when its context ends",
 				Evidence: "Close had not returned after 75 s, in three of three runs: the client joins again after each SyncGroup that fails with REBALANCE_IN_PROGRESS",
 			}},
-			"topic-recreated": {{
-				Client: "v1.22.4", Versions: ">=v1.22.0", Check: "producer/resumes", Symptom: testenv.Stall,
-				Fails: "every caller's records are acknowledged", Open: "by design", Sometimes: true,
-				Evidence: "a producer that does not purge the topic fails every record with UNKNOWN_TOPIC_ID once it has seen the new ID",
-				Helps:    "call PurgeTopicsFromClient after that error",
-			}},
 			"coordinator-hangs": {waitsForCoordinator("v1.22.3"), waitsForCoordinator("v1.22.4")},
 		},
-		KnownGood: map[string][]testenv.Combination{"callers-give-up": {{Client: "v1.20.7"}}, "long-rebalance": {{Client: "v1.16.1"}}, "endless-rebalance": {{Client: "v1.22.4"}}},
+		KnownGood: map[string][]testenv.Combination{
+			"callers-give-up":   {{Client: "v1.20.7"}},
+			"long-rebalance":    {{Client: "v1.16.1"}},
+			"endless-rebalance": {{Client: "v1.22.4"}},
+			"topic-recreated":   {{Client: "v1.22.4"}}, // The producer purges the topic.
+		},
 	}
 }
 

@@ -139,7 +139,6 @@ func TestReleasesWithoutABugAreNotAccusedOfIt(t *testing.T) {
 		"kafkametadata/recreated-topic-consumer":    "v1.22.0 v1.22.2",
 		"kafkametadata/recreated-topic-offsets":     "v1.22.0 v1.22.2",
 		"kafkametadata/recreated-topic-producer":    "v1.19.5 v1.22.0 v1.22.2",
-		"kafkatest/topic-recreated/franz-go":        "v1.21.7",
 		"pulsarconsumer/acks-lost":                  "v0.9.0 v0.12.1",
 		"pulsarquota/new-producer-typed":            "v0.11.1",
 		"pulsarexclusive/closed-while-reconnecting": "v0.12.0 v0.15.0",
@@ -155,6 +154,8 @@ func TestReleasesWithoutABugAreNotAccusedOfIt(t *testing.T) {
 		"rocketmqpop/lost-answer-collides":          "5.1.4 5.2.0 5.3.1",
 		"pulsarconsumer/half-open":                  "2.11.3",
 		"kafkatxn/late-abort":                       "0.10.2.1 3.6.0 3.8.1",
+
+		"kafkatest/topic-recreated/franz-go-without-workarounds": "v1.21.7",
 	} {
 		for version := range strings.FieldsSeq(versions) {
 			assert.Equal(t, Unaffected, affects[id](version), "%s %s", id, version)

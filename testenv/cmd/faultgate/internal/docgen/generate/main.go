@@ -19,6 +19,7 @@ import (
 	"path"
 	"reflect"
 	"slices"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
@@ -172,11 +173,11 @@ func writeRecord(file string, record any) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// openBugs returns the unfixed bugs that each library's main adapter lists. The other adapters show settings that a
-// wrapper can change.
+// openBugs returns the unfixed bugs that each library's main adapter lists, with or without its workarounds. The other
+// adapters show settings that a wrapper can change.
 func openBugs(cases results.Catalogue) (bugs []knownbugs.Bug) {
 	for _, e := range cases {
-		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, e.Subject
+		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, strings.TrimSuffix(e.Subject, "-without-workarounds")
 		if e.IsSweep() {
 			listed, subject = e.KnownTrials, path.Base(e.Case)
 		}

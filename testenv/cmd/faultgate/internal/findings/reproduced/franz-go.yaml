@@ -437,14 +437,15 @@
         produce again.
 
     - title: A producer rejects a recreated topic until it is purged
-      cases: [kafkatest/topic-recreated/franz-go]
+      cases: [kafkatest/topic-recreated/franz-go-without-workarounds]
+      formerly: [kafkatest/topic-recreated/franz-go]
       impact: stall
       needs: [a recreated topic]
       introduced: v1.22.0
       design: true
       description: >-
         A topic is deleted and recreated. Once the producer has refreshed its metadata, each record for that topic fails
-        with `UNKNOWN_TOPIC_ID`.
+        with `UNKNOWN_TOPIC_ID`. The case refreshes the metadata every 100 ms.
       workaround: >-
         Call `PurgeTopicsFromClient` for the topic after that error.
 
