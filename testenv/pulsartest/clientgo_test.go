@@ -49,7 +49,8 @@ var clientGo = pulsartest.Client{
 			Fails: "the same consumer reads on", Open: "no public report was found",
 			Evidence: "the broker still has the old connection, and rejects the new one with ConsumerBusy; " +
 				"the client treats that as final, and closes the consumer",
-			Helps: "subscribe again when Receive returns ConsumerClosed, or use a broker that asks whether the old connection is alive, as 3.0.2 does",
+			Helps: "subscribe again when Receive returns ConsumerClosed, " +
+				"or use a broker that asks whether the old connection is alive, as 3.0.2 does",
 		}},
 		"reconnect.subscribe.consumer-busy.*": {{
 			Client: "v0.21.0", Versions: ">=v0.20.0", Check: "consumer/keeps-running", Symptom: testenv.Violation, Open: "no public report was found",

@@ -71,7 +71,8 @@ func kafkaGoReadme() kafkatest.Client {
 				Evidence: "ReadMessage returns the error of a commit that failed, and the loop ends",
 				Helps:    "end the loop only when its context ends",
 			}, {
-				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss, Sometimes: true, Open: byDesign,
+				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss,
+				Sometimes: true, Open: byDesign,
 				Evidence: "if the broker has stored that commit and only its response is lost, the record is never handled",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",
 			}},
