@@ -75,7 +75,6 @@ func official() rocketmqtest.Client {
 			"proxy-killed":        {refusedByNewProxy},
 			"proxy-restarted":     {refusedByNewProxy},
 			"receive-answer-lost": {heldForLostReceive},
-			"close-during-outage": {waitsForDials("producer/closes"), waitsForDials("consumer/closes")},
 			"repeated-outages":    {orphansChannels},
 			"repeated-restarts":   {keepsConnections},
 		},
@@ -101,17 +100,9 @@ var keepsConnections = testenv.Combination{
 	Helps: "keep one producer for the life of the process",
 }
 
-func waitsForDials(check string) testenv.Combination {
-	return testenv.Combination{
-		Client: "v5.1.4", Versions: ">=v5.1.3", Check: check, Symptom: testenv.Stall, Sometimes: true, Open: "no public report is known",
-		Evidence: "with 20 requests pending, GracefulStop can take more than 75 s: each request dials for 5 s under a lock that the last request needs too",
-		Helps:    "call GracefulStop on another goroutine, and wait for it with a time limit",
-	}
-}
-
 var orphansChannels = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "resources/bounded", Symptom: testenv.Violation, Sometimes: true,
-	Open: "no public report is known",
+	Open: "no public report was found",
 	Evidence: "an outage leaves gRPC channels behind, with three goroutines each: " +
 		"a late error of the old channel removes its successor from the table without closing it",
 }

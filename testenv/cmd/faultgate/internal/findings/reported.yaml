@@ -1044,6 +1044,12 @@ confluent-kafka-go:
       since: v1.9.0
       fixed: v2.15.1
       reports: [https://github.com/confluentinc/confluent-kafka-go/pull/1588]
+    - id: confluent-kafka-go/close-during-outage
+      formerly: [kafkaclients/close-during-outage/confluent-kafka-go]
+      title: "`Consumer.Close` can hang during an outage"
+      impact: stall
+      since: v1.8.2
+      reports: [https://github.com/confluentinc/librdkafka/issues/3740]
 
 pulsar-client-go:
   releases: [

@@ -150,16 +150,16 @@
         None has been tested.
 
     - title: An idempotent producer can store a record twice when another error starts a new epoch
-      cases: [kafkaclients/partitions-reassigned/confluent-kafka-go]
-      formerly: [confluent-kafka-go/duplicate-after-rejection]
+      id: confluent-kafka-go/duplicate-after-rejection
+      formerly: [kafkaclients/partitions-reassigned/confluent-kafka-go]
+      since: v2.3.0
       impact: duplicates
       needs: [idempotence]
       description: >-
         One batch fails in a way that starts a new producer epoch, while another has been stored but its response is lost.
         That batch is resent in the new epoch, and stored twice. The schedule forces this with `MESSAGE_TOO_LARGE`, batches
-        of one record, `linger.ms=0` and `max.in.flight=1`. The public report describes it for leader changes, and the case
-        saw a duplicate in one of seven reassignments, which was not traced. A maintainer accepts that report, but says that
-        only transactions exclude all such duplicates.
+        of one record, `linger.ms=0` and `max.in.flight=1`. The public report describes it for leader changes. A maintainer
+        accepts that report, but says that only transactions exclude all such duplicates.
       cause:
         function: rd_kafka_idemp_drain_epoch_bump0
         file: librdkafka/src/rdkafka_idempotence.c
@@ -178,18 +178,6 @@
         failures:
           - checks: [topic/no-duplicates]
             schedule: '_acks=idempotent.*\.produce\.(message-too-large|topic-authorization-failed)'
-
-    - title: Consumer.Close can hang during an outage
-      cases: [kafkaclients/close-during-outage/confluent-kafka-go]
-      impact: stall
-      description: >-
-        A group consumer with offsets to commit is closed while no broker is reachable. In some runs `Close` had not
-        returned after 75 s, with a `session.timeout.ms` of 6 s. It waits without a limit for librdkafka, which does not
-        finish closing while a commit is pending.
-      workaround: >-
-        Call `Close` in a goroutine and limit the wait.
-      reports:
-        - https://github.com/confluentinc/librdkafka/issues/3740
 
     - title: By default a producer waits 49 s after its connections are silently dropped
       cases: [kafkaclients/connections-silent/confluent-kafka-go-by-default]

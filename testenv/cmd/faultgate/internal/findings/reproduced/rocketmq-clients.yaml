@@ -23,15 +23,16 @@
         Give the client one address, that of a load balancer in front of the proxies.
 
     - title: GracefulStop waits 5 s for each pending request while the proxy is unreachable
-      cases:
+      cases: [rocketmqproxy/stop-during-outage]
+      formerly:
         - rocketmqtest/close-during-outage/rocketmq-clients
         - rocketmqtest/close-during-outage/rocketmq-clients-fifo
         - rocketmqtest/close-during-outage/rocketmq-clients-simple
       impact: delay
       description: >-
         While the proxy is unreachable, concurrent sends or acknowledgements dial it one after another, for 5 s each.
-        `GracefulStop` sends a request too, and waits for its turn. With 20 pending requests, that can take more than 75
-        s.
+        `GracefulStop` sends a request too, and waits for its turn. A producer with 20 pending sends does not stop
+        within 15 s, and a busy push consumer can take a minute.
       cause:
         function: (*defaultClientManager).getRpcClient
         file: golang/client_manager.go
