@@ -229,7 +229,8 @@ func TestWhatIsNotedWhileControlsRunStays(t *testing.T) {
 	cases(t)
 	const later = `[{"case":"cases/other","date":"2026-01-31","engine":"29"}]`
 	var out strings.Builder
-	require.Equal(t, results.ExitOK, Main([]string{"controls", "-record", "record.json"}, &out, onWrite(func(words string) {
+	args := []string{"controls", "-v", "-record", "record.json"} // Only -v prints a line for an expected failure.
+	require.Equal(t, results.ExitOK, Main(args, &out, onWrite(func(words string) {
 		if strings.Contains(words, "cases/one") {
 			assert.NoError(t, os.WriteFile("record.json", []byte(powershell(t, later)), 0o600))
 		}
