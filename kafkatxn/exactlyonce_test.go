@@ -53,7 +53,7 @@ var exactlyOncePipeline = testenv.Case{
 	KnownGood: []testenv.Combination{{Client: "v1.22.3", Broker: "3.9.2"}},
 	KnownBad: []testenv.Combination{{
 		Client: "v1.22.4", Broker: "3.9.2", Sometimes: true, Fails: flowsWithTwoBrokers, Open: notReported,
-		Evidence: "in one of ten runs the output got no record for 60 s while the transaction coordinator hung",
+		Evidence: "in some runs the output gets no record for 60 s while the transaction coordinator hangs",
 		Symptom:  testenv.Stall,
 		Versions: ">=v1.22.4",
 	}},
