@@ -13,8 +13,8 @@ import (
 )
 
 // While the only replicas of a topic are down, none of its partitions has a leader. A producer has to buffer its
-// records until there is one. franz-go v1.21.2 fails them immediately, with "unable to partition record due to no
-// usable partitions".
+// records until there is one. franz-go before v1.21.3 fails them immediately, with "unable to partition record due to
+// no usable partitions".
 func TestRecordsWaitForALeader(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md", kgo.NewClient, leaderless)
@@ -57,14 +57,14 @@ var leaderless = testenv.Case{
 	Name:  "kafkaproducer/leaderless",
 	Claim: "records that are sent while no partition of their topic has a leader are acknowledged once it has one",
 	KnownBad: []testenv.Combination{
-		{
-			Client: "v1.21.2", Fails: allAcknowledged,
-			Evidence: "the records fail immediately: unable to partition record due to no usable partitions",
-			Symptom:  testenv.Violation, Versions: ">=v1.21.2 <v1.21.3",
-		},
+		{Client: "v1.18.1", Fails: allAcknowledged, Evidence: failImmediately, Symptom: testenv.Violation, Versions: ">=v1.18.1 <v1.21.3"},
+		{Client: "v1.21.2", Fails: allAcknowledged, Evidence: failImmediately, Symptom: testenv.Violation},
 	},
 	KnownGood: []testenv.Combination{{Client: "v1.21.3"}, {Client: "v1.22.3"}, {Client: "v1.22.4"}},
 	Shares:    true,
 }
 
-const allAcknowledged = "all records of the outage are acknowledged"
+const (
+	allAcknowledged = "all records of the outage are acknowledged"
+	failImmediately = "the records fail immediately: unable to partition record due to no usable partitions"
+)

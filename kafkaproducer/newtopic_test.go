@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/internal/background"
 	"github.com/brokerfault/brokerfault/internal/franzkit"
@@ -18,6 +19,10 @@ import (
 func TestClientWithConsumeRegexSendsToANewTopicAfterAnOutage(t *testing.T) {
 	t.Parallel()
 	env := testenv.Incident(t, "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md", kgo.NewClient, newTopic)
+	release := testenv.Client{Module: "github.com/twmb/franz-go", Symbol: kgo.NewClient}.Version()
+	if semver.IsValid(release) && semver.Compare(release, "v1.19.0") < 0 {
+		env.Unsupported("before v1.19.0, a client with ConsumeRegex creates no topics, even without an outage")
+	}
 
 	// Setup: a client with both options sends to an existing topic.
 	kafka := env.StartKafka(testenv.KafkaSpec{Config: map[string]string{"auto.create.topics.enable": "true"}})

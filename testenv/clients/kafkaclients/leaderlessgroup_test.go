@@ -3,6 +3,7 @@ package kafkaclients
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -80,9 +81,9 @@ var leaderlessGroup = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{
 			Client: "v1.45.1", Versions: ">=v1.45.1 <v1.48.1", Symptom: testenv.Stall, Fails: readsBothPartitions,
-			Evidence: abandonsPartition,
+			Evidence: abandonsPartition, Helps: refreshOften,
 		},
-		{Client: "v1.48.0", Symptom: testenv.Stall, Fails: readsBothPartitions, Evidence: abandonsPartition},
+		{Client: "v1.48.0", Symptom: testenv.Stall, Fails: readsBothPartitions, Evidence: abandonsPartition, Helps: refreshOften},
 		{Client: "v1.48.1", Symptom: testenv.Stall, Fails: readsOtherPartition, Evidence: consumeFails, Open: unreported},
 		{
 			Client: "v1.62.0", Versions: ">=v1.48.1", Symptom: testenv.Stall, Fails: readsOtherPartition,
@@ -97,6 +98,8 @@ const (
 	readsBothPartitions = "the same consumer reads both partitions"
 	abandonsPartition   = "the partition that had no leader is not read within 45 s: " +
 		"the group looks for its leader only every ten minutes"
+	refreshOften = "lower Metadata.RefreshFrequency; an upgrade only replaces this bug, " +
+		"because from v1.48.1 on the group reads no partition during the outage"
 	consumeFails = "Consume keeps returning LEADER_NOT_AVAILABLE, and nothing is read for 30 s"
 )
 
@@ -117,7 +120,7 @@ func (r *readPartitions) ConsumeClaim(_ sarama.ConsumerGroupSession, c sarama.Co
 func (r *readPartitions) has(partition int32) testenv.Probe {
 	return func(context.Context) error {
 		if r[partition].Load() == 0 {
-			return errors.New("nothing was read")
+			return fmt.Errorf("no record of partition %d was read", partition)
 		}
 		return nil
 	}

@@ -154,7 +154,7 @@
       seen: {case: kafkatest/leaders-missing/franz-go, with: v1.21.2, check: producer/waits, symptom: violation}
       description: >-
         All replicas of a topic are briefly down. Records fail immediately with `unable to partition record due to no usable
-        partitions`. Other releases buffer them until a leader is elected. The case forces metadata refreshes during the
+        partitions`. Later releases buffer them until a leader is elected. The case forces metadata refreshes during the
         outage.
       workaround: >-
         Retry records that fail with `no usable partitions`. They were never sent, so a retry cannot duplicate them.
