@@ -55,10 +55,12 @@ func (r Reading) DescribeRequests(w Window, role Role) string {
 	if e.Nodes != "" {
 		request += " to " + e.Nodes
 	}
+	// After a successful send or acknowledgement there is nothing to retry, so a shorter pause shows that the client is idle.
+	isDone := role != Receive && !e.Succeeded.Before(e.Asked) && w.Now.Sub(e.Succeeded) >= settleFor
 	switch {
 	case e.Asked.IsZero():
 		return ""
-	case e.Unanswered.IsZero() && w.Now.Sub(e.Asked) > Pause:
+	case e.Unanswered.IsZero() && (isDone || w.Now.Sub(e.Asked) > Pause):
 		return fmt.Sprintf("%s has sent no %s%s", client, e.Name, w.since(e.Asked))
 	case role == Receive:
 		return fmt.Sprintf("%s still sends %s, and %s", client, request, r.describeDeliveries(w))

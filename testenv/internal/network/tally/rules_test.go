@@ -230,3 +230,17 @@ func TestDescriptionSaysWhetherTheConsumerStillFetches(t *testing.T) {
 		assert.Equal(t, want, r.DescribeRequests(w, Receive), script)
 	}
 }
+
+func TestDescriptionSaysWhetherTheProducerStillSends(t *testing.T) {
+	for script, want := range map[string]string{
+		"send:1-25":              "the producer has sent no Produce for 15s",
+		"send:1-35":              "the producer has sent no Produce for 5s",
+		"send:38":                "the producer has sent no Produce for 2s",
+		"send:1-40":              "the producer still sends Produce, and the broker accepts it",
+		"send:1-35 send?:36":     "the producer still sends Produce, and none has succeeded for 5s",
+		"send:1-35 send=BUSY:38": "the producer still sends Produce, and none has succeeded for 5s",
+	} {
+		r, w := play(script, 40)
+		assert.Equal(t, want, r.DescribeRequests(w, Send), script)
+	}
+}
