@@ -149,12 +149,12 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 			q.Observed += "; it hangs in " + j.functionInProbe()
 		}
 	}
-	// If a case specifies how its bug fails, no other failure matches its issue.
+	// If a case specifies how its bug fails, no other failure matches by its name or its issue.
 	_, isListed := j.listedElsewhere(f)
 	if j.c.OfSuite {
 		q.SuiteClaim, _ = subject.SplitName(j.c.Name)
 	} else if isListed || !slices.ContainsFunc(j.c.KnownBad, evidence.Combination.NamesCheck) {
-		q.Issue = j.c.Issue
+		q.Case, q.Issue = j.c.Name, j.c.Issue
 	}
 	q.Faults = seq.Map(j.record.Timeline().Details().Faults, func(s evidence.Span) string { return s.Name })
 	q.Traffic.Requests = seq.Map(j.leases.Tally().Read().Entries, func(e tally.Entry) string { return e.Name })

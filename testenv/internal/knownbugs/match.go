@@ -65,9 +65,10 @@ type Failure struct {
 	Module, Version string
 	// Broker is "kafka", "pulsar" or "rocketmq".
 	Broker, BrokerVersion string
-	// SuiteClaim is a suite's claim, trial or schedule. It is empty for an incident's case, which may have an Issue
-	// instead.
-	SuiteClaim, Issue string
+	// SuiteClaim is a suite's claim, trial or schedule. It is empty for an incident's case.
+	SuiteClaim string
+	// Case and Issue are the name and the report of an incident's case. They are empty if its bug fails in another way.
+	Case, Issue string
 	// Faults names the faults injected so far.
 	Faults []string
 	// Traffic shows which kinds of clients have taken part.
@@ -75,11 +76,11 @@ type Failure struct {
 }
 
 // Match returns the finding that a failure matches. It tries the report's URL, then the error, then the check together
-// with the kinds of fault and client. The first criterion that matches anything decides. If it matches several
-// findings, Match returns false. A match does not excuse the failure.
+// with the kinds of fault and client, and finally the case's name. The first criterion that matches anything decides.
+// If it matches several findings, Match returns false. A match does not excuse the failure.
 func Match(f Failure) (Finding, bool) {
 	possible := seq.Filter(findings(), func(b Finding) bool { return b.affects(f) })
-	for _, sign := range []func(Finding, Failure) bool{Finding.hasReport, Finding.hasError, Finding.failsInSameWay} {
+	for _, sign := range []func(Finding, Failure) bool{Finding.hasReport, Finding.hasError, Finding.failsInSameWay, Finding.hasCase} {
 		switch found := seq.Filter(possible, func(b Finding) bool { return sign(b, f) }); {
 		case len(found) == 1:
 			return found[0], true
@@ -133,6 +134,8 @@ func (b Finding) hasReport(f Failure) bool {
 	isOther := func(other Finding) bool { return other.ID != b.ID && slices.Contains(other.Reports, report) }
 	return slices.Contains(b.Reports, report) && !strings.Contains(report, "/blob/") && !slices.ContainsFunc(findings(), isOther)
 }
+
+func (b Finding) hasCase(f Failure) bool { return slices.Contains(b.Cases, f.Case) }
 
 func (b Finding) hasError(f Failure) bool {
 	return b.Signature != "" && regexp.MustCompile(b.Signature).MatchString(f.Observed)

@@ -59,6 +59,14 @@ func fencedMember() Failure {
 	}
 }
 
+// stallsAtNewTopic is the failure of a case whose finding has no other sign, because its report is a changelog.
+func stallsAtNewTopic() Failure {
+	return Failure{
+		FailedCheck: failed("the-same-client-sends", evidence.Stall, "timeout"), Module: franzModule, Version: "v1.19.0",
+		Case: "kafkaproducer/new-topic", Issue: "https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md",
+	}
+}
+
 func TestFailureMatchesOnlyAFindingWhoseSignsItHas(t *testing.T) {
 	const (
 		givenUp      = "kafkaproducer/given-up"
@@ -102,6 +110,11 @@ func TestFailureMatchesOnlyAFindingWhoseSignsItHas(t *testing.T) {
 		"its error after the fix":  {hangsInBatch, func(f *Failure) { f.Module, f.Version = saramaModule, "v1.60.1" }, ""},
 		"neither error nor report": {hangsInBatch, newSarama, ""},
 		"its report":               {hangsInBatch, func(f *Failure) { newSarama(f); f.Issue = report + "#issuecomment-1" }, stalledBatch},
+
+		"its case":                {stallsAtNewTopic, same, "kafkaproducer/new-topic"},
+		"its case after the fix":  {stallsAtNewTopic, func(f *Failure) { f.Version = "v1.22.4" }, ""},
+		"its case before the bug": {stallsAtNewTopic, func(f *Failure) { f.Version = "v1.18.1" }, ""},
+		"a case of the user":      {stallsAtNewTopic, func(f *Failure) { f.Case = "orders/new-topic" }, ""},
 
 		"a bug of the broker":    {fencedMember, same, "kafkaconsumer/fenced-member"},
 		"a broker from an image": {fencedMember, func(f *Failure) { f.BrokerVersion += " (acme/kafka:7)" }, "kafkaconsumer/fenced-member"},
