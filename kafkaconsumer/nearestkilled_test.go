@@ -13,7 +13,7 @@ import (
 )
 
 // With the Rack option, a consumer fetches from the replica in its own rack (KIP-392). If the broker of that replica
-// goes down while the leader stays up, franz-go v1.22.2 and v1.22.3 keep trying the dead replica. The consumer reads
+// goes down while the leader stays up, franz-go before v1.22.4 keeps trying the dead replica. The consumer reads
 // nothing until that broker is back, or until RecheckPreferredReplicaInterval, half an hour, has passed.
 func TestConsumerResumesAfterItsNearestReplicaIsKilled(t *testing.T) {
 	t.Parallel()

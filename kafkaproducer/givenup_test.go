@@ -15,7 +15,7 @@ import (
 )
 
 // A leader stores a record, and is killed before it responds. The caller then cancels the record, so the client fails
-// it although it is stored. franz-go from v1.20.6 to v1.22.1 reuses its sequence number for the next record. The broker
+// it although it is stored. franz-go before v1.22.2 reuses its sequence number for the next record. The broker
 // treats that next record as a duplicate, and acknowledges it without storing it. No error is reported.
 func TestRecordAfterACanceledOneIsStored(t *testing.T) {
 	t.Parallel()

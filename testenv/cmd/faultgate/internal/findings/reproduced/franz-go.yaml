@@ -175,6 +175,7 @@
     - title: An acknowledged record is lost after a send is canceled during a leader change
       cases: [kafkaproducer/given-up]
       impact: loss
+      since: v1.19.0
       seen: {case: kafkatest/retries-rejected/franz-go, with: v1.22.1, check: topic/no-loss, symptom: loss}
       description: >-
         A leader stores a record and is killed before it responds. The new leader rejects the retry until enough replicas
@@ -345,7 +346,7 @@
       cases: [kafkaconsumer/late-mark]
       impact: duplicates
       needs: ["`AutoCommitMarks`", either asynchronous marks or no `BlockRebalanceOnPoll`]
-      since: v1.20.7
+      since: v1.19.0
       description: >-
         A consumer with `AutoCommitMarks` calls `MarkCommitRecords` for a record whose partition it has lost in a rebalance.
         The next automatic commit takes that partition back to the record, and its later records are delivered again.
@@ -357,6 +358,7 @@
       cases: [kafkaconsumer/nearest-killed]
       impact: stall
       needs: ["`Rack`", fetching from followers]
+      since: v1.19.0
       description: >-
         A consumer with `Rack` fetches from the replica in its rack, and that broker is killed. Although the leader is up,
         the client stays with the dead broker and consumes nothing for at least 30 s. The brokers run with

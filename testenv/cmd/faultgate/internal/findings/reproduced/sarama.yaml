@@ -120,6 +120,7 @@
       cases: [kafkaclients/admin-coordinator-moved]
       impact: stall
       needs: ["`ClusterAdmin`"]
+      since: v1.43.3
       signature: consumer group that is not coordinated by this broker
       description: >-
         A group's coordinator moves to another broker while the former one keeps running. `ListConsumerGroupOffsets` of a
