@@ -19,8 +19,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
+// brokerKind says which broker has a topic.
+type brokerKind int
+
+const (
+	onKafka brokerKind = iota + 1
+	onPulsar
+	onRocketMQ
+)
+
 // backend gives access to a topic, and describes its broker's guarantees.
 type backend struct {
+	kind  brokerKind
 	store interface {
 		workload.Store
 		Scan(ctx context.Context, partition int, last string, read func(store.Record)) error
@@ -71,7 +81,7 @@ func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys sto
 }
 
 func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
-	b := backend{partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
+	b := backend{kind: onKafka, partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
 	client := store.KafkaClient(env, k)
 	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys}}
 	b.store, b.hidesDelivered = s, func() bool { return false }
@@ -168,7 +178,7 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
 		Partitioned: spec.Partitions > 0, Form: form, Keys: keys,
 	}
-	b := backend{store: s, partitions: max(1, spec.Partitions), failsOver: true}
+	b := backend{kind: onPulsar, store: s, partitions: max(1, spec.Partitions), failsOver: true}
 	b.subscriptionTypes, b.acknowledged = s.SubscriptionTypes, s.Acknowledged
 	b.consumers, b.partitionName = s.Consumers, s.Partition
 	b.hidesDelivered = func() bool { return false }
@@ -207,6 +217,7 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 	connected := hooks.OfBroker(r.Proxy()).ClientCounts().Connected
 	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected }
 	return backend{
+		kind: onRocketMQ,
 		store: store.RocketMQ{
 			Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form, Keys: keys,
 		},

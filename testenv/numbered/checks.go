@@ -221,7 +221,7 @@ func (t *Topic) unordered() string {
 	switch {
 	case t.backend.anyOrder:
 		return "RocketMQ promises no order without FIFO"
-	case t.backend.members != nil && t.backend.hidesDelivered():
+	case t.backend.kind == onKafka && t.backend.hidesDelivered():
 		return "a share group has no order"
 	case slices.Contains(types, "Shared"), slices.Contains(types, "Key_Shared") && t.spec.Keys == 0:
 		return "a shared subscription has no order"
@@ -233,7 +233,7 @@ func (t *Topic) unordered() string {
 // reloading the topic, the broker knows a type only once a consumer has reconnected.
 func (t *Topic) noteSubscriptionTypes() {
 	t.report.T.Helper()
-	if t.backend.subscriptionTypes == nil || t.isReadOnly() {
+	if t.backend.kind != onPulsar || t.isReadOnly() {
 		return
 	}
 	t.withReference(func(ctx context.Context) error {

@@ -42,14 +42,14 @@ func (t *Topic) trails() trails {
 
 func (all trails) of(p check.Placed) tally.Trail {
 	t, key := all.topic, p.Offset
-	switch onKafka := t.backend.members != nil; {
+	switch {
 	case all.requests.Unreadable, all.requests.Forgets:
 		return tally.Trail{}
-	case onKafka && !t.backend.hidesDelivered():
+	case t.backend.kind == onKafka && !t.backend.hidesDelivered():
 		return hooks.Of(t.env).Leases.Tally().Trail(t.Group, tally.Partition{Topic: t.Name, Number: int64(p.Partition)}, p.Offset)
-	case onKafka && t.messages.Partitions() > 1: // The messages of a share group lack their partition.
+	case t.backend.kind == onKafka && t.messages.Partitions() > 1: // The messages of a share group lack their partition.
 		return tally.Trail{}
-	case !onKafka && t.backend.consumers == nil:
+	case t.backend.kind == onRocketMQ:
 		key = int64(p.ID)
 	}
 	if m, found := all.dispatched[key]; found {
