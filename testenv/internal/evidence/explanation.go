@@ -186,8 +186,11 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	} else {
 		x.Add("expected", expected+"; fault: "+f.Fault)
 	}
+	x.Add("handled", f.Handled)
+	x.Add("in call", f.Calls)
 	x.Add("broker", f.Broker)
 	x.Add("traffic", f.Traffic)
+	x.Add("broker log", f.Exception)
 	switch watched := (time.Duration(f.WatchedMS) * time.Millisecond).Round(time.Second); {
 	case f.Late:
 		x.Add("later", fmt.Sprintf("recovered within %v", watched))

@@ -49,10 +49,18 @@ type FailedCheck struct {
 	Fault       string `json:"fault,omitempty"`
 	Expected    string `json:"expected,omitempty"`
 	Observed    string `json:"observed,omitempty"`
-	Broker      string `json:"broker,omitempty"`
-	Traffic     string `json:"traffic,omitempty"`
 	Responsible string `json:"responsible,omitempty"`
 	Hint        string `json:"hint,omitempty"`
+	// Handled says what the handler has got since the fault.
+	Handled string `json:"handled,omitempty"`
+	// Calls names the calls that the case's goroutines are in, one on each line.
+	Calls string `json:"calls,omitempty"`
+	// Traffic has rows of the request log, one on each line, with aligned columns.
+	Traffic string `json:"traffic,omitempty"`
+	// Exception is the most frequent new exception in the brokers' logs.
+	Exception string `json:"exception,omitempty"`
+	// Broker is an error response. Only reports of earlier versions have it.
+	Broker string `json:"broker,omitempty"`
 	// Next is the command that looks for an upgrade that fixes a failure that is not in KnownBad. For one that is, Fix
 	// is the remedy from the list of findings.
 	Next string `json:"next,omitempty"`

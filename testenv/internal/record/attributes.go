@@ -40,7 +40,8 @@ func (r *Record) AttrJSON(key string, value any) {
 	if err != nil {
 		r.t.Errorf("record the attribute %s: %v", key, err)
 	}
-	r.Attr(key, string(text))
+	// An attribute has no runs of spaces, but the aligned columns of a failure need them.
+	r.Attr(key, strings.ReplaceAll(string(text), "  ", ` \u0020`))
 }
 
 // AttrChecks records failed checks, with each text on one line.
