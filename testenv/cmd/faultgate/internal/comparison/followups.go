@@ -106,9 +106,13 @@ func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) [
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsRepeat(result.Needs, e) })
 	// A confirmation takes three runs, so the second and third share a build and a cluster.
 	times := max(1, 3-r.Suite.Runs())
+	// The base catches up with the head's spare runs, so that a failure of both sides has an equal chance to show.
+	behind := map[string]int{}
 	for _, e := range cases {
 		if r.repeats[e.Case] > 0 {
 			times = 1
+		} else {
+			behind[e.Case] = r.spareRuns(e)
 		}
 		r.repeats[e.Case]++
 	}
@@ -121,7 +125,12 @@ func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) [
 		// The machine is idle while a stall uses up its time budget, so extra clusters are worth the earlier decision.
 		head.times, copies = 1, times
 	}
-	return append([]job{base}, slices.Repeat([]job{head}, copies)...)
+	onBase := seq.Map(seq.Group(cases, func(e results.Entry) int { return behind[e.Case] }), func(equal []results.Entry) job {
+		j := base
+		j.cases, j.times = equal, times+behind[equal[0].Case]
+		return j
+	})
+	return append(onBase, slices.Repeat([]job{head}, copies)...)
 }
 
 func (r *runner) trialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {

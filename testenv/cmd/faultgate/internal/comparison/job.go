@@ -16,7 +16,8 @@ type job struct {
 	side  *Side
 	cases results.Catalogue
 	sweep suite.Sweep
-	// group is the priority group of the job's cases. In a follow-up, it is nil unless the group runs alone.
+	// group is the priority group of the job's cases. In a follow-up, it is nil unless the group runs alone. Spare runs
+	// have none.
 	group *group
 	// round is the round of follow-ups that the job belongs to, or nil for a first run.
 	round *round
@@ -32,6 +33,8 @@ type job struct {
 	// alone.
 	urgent bool
 	race   bool
+	// spare means that the job repeats cases that have passed, as [runner.queueSpareRuns] describes.
+	spare bool
 	// screens means that the job compares the costs of episodes, and reports no results.
 	screens bool
 
@@ -156,10 +159,14 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 		for _, e := range j.cases {
 			r.fruitless[e.Case] = r.fruitless[e.Case] || len(j.report.Cells) == 0
 		}
+	case j.spare:
 	case cut && j.isOptional():
 		r.requeue(j)
+		r.queueSpareRuns(j)
 	case j.explores() && !j.added:
 		r.queueCosts(j)
+	default:
+		r.queueSpareRuns(j)
 	}
 }
 

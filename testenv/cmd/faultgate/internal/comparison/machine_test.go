@@ -263,4 +263,4 @@ func (m *machine) count(run string) int {
 // onHead returns the scripts in which a claim always loses records on the head.
 func onHead(claim string) map[string]script { return map[string]script{claim: {head: "l"}} }
 
-func ownCodeChanged(p *Plan) { p.Base.Code, p.Head.Code = "main", "branch" }
+func ownCodeChanged(p *Plan) { p.Policy.Own, p.Base.Code, p.Head.Code = true, "main", "branch" }

@@ -20,6 +20,8 @@ type tier struct {
 	share float64
 	// alone means that first runs of other tiers neither overlap with this tier nor run between it and its repeats.
 	alone bool
+	// afterSpareRuns means that the spare runs of the user's passing cases go before this tier.
+	afterSpareRuns bool
 }
 
 // limitedOrder is the order of the tiers in a comparison that has a time limit. The tiers most likely to show a
@@ -32,9 +34,9 @@ var limitedOrder = []tier{
 	{name: "race detector", has: func(r *runner, e results.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
 	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
-	{name: "sweep trials", has: (*runner).sweeps, share: 0.6},
-	{name: "episodes", has: (*runner).explores, share: 1, alone: true},
-	{name: "cases of bugs in both versions", has: always, share: 1},
+	{name: "sweep trials", has: (*runner).sweeps, share: 0.6, afterSpareRuns: true},
+	{name: "episodes", has: (*runner).explores, share: 1, alone: true, afterSpareRuns: true},
+	{name: "cases of bugs in both versions", has: always, share: 1, afterSpareRuns: true},
 }
 
 // fullOrder is the order of the tiers in a comparison without a time limit. Explorations run only as many episodes as

@@ -36,6 +36,8 @@ type runner struct {
 	repeats, sweepsAgain            map[string]int
 	ranOnBase, fruitless, announced map[string]bool
 	costsCompared                   int
+	// repeatable counts the cases whose spare runs were queued.
+	repeatable int
 	// reserveBegins is the start of the time reserved for follow-ups.
 	reserveBegins time.Time
 	expired       bool
@@ -83,6 +85,7 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 	} else {
 		all.Coverage = r.coverage()
 	}
+	all.Repeatable, all.Repeated = r.repeatable, r.repeated()
 	all.TimedOut = r.expired || slices.ContainsFunc(r.started, func(j *job) bool { return j.cut })
 	return r.conclude(all)
 }

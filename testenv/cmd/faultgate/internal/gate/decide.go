@@ -19,6 +19,8 @@ type Results struct {
 	BaseCompleted, HeadCompleted map[string]bool
 	// CostsCompared counts the explorations whose costs were compared.
 	CostsCompared int
+	// Repeatable counts the passing cases that were to be repeated in spare time, and Repeated those that were.
+	Repeatable, Repeated int
 	// Coverage is copied to the [Comparison].
 	Coverage []Coverage
 }

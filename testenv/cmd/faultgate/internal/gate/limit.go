@@ -68,6 +68,9 @@ func (c *Comparison) account(r Results, l Limit) *TimeLimit {
 	if l.Costs > 0 {
 		spent.Stages = append(spent.Stages, Stage{Name: "costs of episodes", Cases: l.Costs, Ran: r.CostsCompared})
 	}
+	if r.Repeatable > 0 {
+		spent.Stages = append(spent.Stages, Stage{Name: "repeats of passing cases", Cases: r.Repeatable, Ran: r.Repeated})
+	}
 	limits, confirm := 1.0, c.timeToConfirm()
 	switch {
 	case c.Blocks(), !r.TimedOut:
