@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )

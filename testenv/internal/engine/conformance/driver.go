@@ -16,9 +16,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 )
 
 // Driver is the harness's own client (the reference client) for one topic and one consumer group. It must bypass the

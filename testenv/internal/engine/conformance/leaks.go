@@ -11,8 +11,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 

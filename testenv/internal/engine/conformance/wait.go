@@ -11,11 +11,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	guard "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"

@@ -14,9 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor/leaktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor/leaktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 

@@ -20,7 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor/leaktest"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
 )
 
 // answerLimit replaces pingLimit.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 )
 
 // Main runs the tests and exits. Their goroutines get five seconds to end.
