@@ -20,7 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // group is what a topic has observed of its consumer group.
@@ -103,7 +102,7 @@ func (t *Topic) beforeHandled(id history.ID) {
 func (t *Topic) countMembers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if t.backend.members != nil && t.backend.members(ctx) > 1 {
+	if t.backend.kind == onKafka && t.backend.members(ctx) > 1 {
 		t.group.shared.Store(true)
 	}
 }
@@ -124,7 +123,7 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	o.Unconfirmed = slices.Clone(g.unconfirmed)
 	g.mu.Unlock()
 	isPool := t.spec.AnyOrder || t.spec.Keys > 0
-	o.Sequential = t.backend.members != nil && !g.shared.Load() && !isPool && !t.backend.hidesDelivered()
+	o.Sequential = t.backend.kind == onKafka && !g.shared.Load() && !isPool && !t.backend.hidesDelivered()
 	byNumber := make([]*commits.Message, t.history.Len()+1)
 	for p, records := range topic.Read.Partitions {
 		o.Partitions[p] = make([]commits.Message, len(records))
@@ -204,7 +203,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	}
 	if !t.backend.hidesDelivered() { // Otherwise only the links show the acknowledgements.
 		if debt, isOverdue := owners.Judge.AwaitCommits(since, budget, func() []commits.Debt { return t.debts(since) }); isOverdue {
-			c := withHint(check.ConsumerCommits.Saying(commits.Claim), commits.Hint)
+			c := check.ConsumerCommits.Saying(commits.Claim)
 			c.Symptom = evidence.Stall
 			t.report.Conclude(c, judge.WithSigns(t.signsOfDebt(debt), errors.New(debt.String())))
 		}
@@ -223,7 +222,7 @@ func (t *Topic) debts(since time.Time) []commits.Debt {
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()
 	read := t.backend.store.Committed
-	if t.backend.acknowledged != nil && !t.hasReconnected() {
+	if t.backend.kind == onPulsar && !t.hasReconnected() {
 		read = t.backend.acknowledged
 	}
 	offsets, err := read(ctx, t.messages.Partitions())
@@ -302,14 +301,14 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	o := t.observe(topic)
 	owners, stale, replay := hooks.Of(t.env), check.ConsumerNoStaleCommit.At(check.Required), check.ConsumerNoReplay
 	requests, window := owners.Judge.Requests()
-	setbacks, hasSought := o.Setbacks(), requests.Seek(window) != ""
+	setbacks, hasSought := o.Setbacks(), requests.HasSought(window)
 	// A Kafka client's commits show whether it has asked for an earlier position. So does a Pulsar client's seek.
-	isUnasked := len(setbacks) > 0 && t.backend.withholds != nil && !requests.Unreadable &&
+	isUnasked := len(setbacks) > 0 && t.backend.kind != onRocketMQ && !requests.Unreadable &&
 		(requests.Rewound.IsZero() || requests.Rewound.After(setbacks[0].At))
 	switch excuse := t.excuseOfSetbacks(setbacks, isUnasked); {
 	case excuse == "":
 	case hasSought: // No fault excuses a rewind after the client's own seek.
-		setbacks, isUnasked = slices.DeleteFunc(setbacks, func(s commits.Setback) bool { return s.At.Before(requests.Sought) }), false
+		setbacks = slices.DeleteFunc(setbacks, func(s commits.Setback) bool { return s.At.Before(requests.Sought) })
 	default:
 		t.skipChecksOfPosition(excuse, !t.spec.ExactlyOnce)
 		return true
@@ -319,7 +318,7 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 		return fmt.Sprintf("partition %d from %s to %s", s.Partition, position(s.From), position(s.To))
 	}))
 	// A share group's position waits for its acknowledgements, but that of a group on RocketMQ runs ahead of them.
-	if t.backend.hidesDelivered() && t.backend.members == nil && wentBack == nil {
+	if t.backend.hidesDelivered() && t.backend.kind == onRocketMQ && wentBack == nil {
 		const why = "the group's position does not follow its acknowledgements"
 		if owners.Judge.NotChecked(stale.ID, why); !t.spec.ExactlyOnce {
 			owners.Judge.NotChecked(replay.ID, why)
@@ -329,17 +328,8 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	if !owners.Judge.ListsClaim(stale.Text) { // KnownBad entries may name the text of the claims.
 		stale = stale.Saying("the group's committed position never goes back")
 	}
-	stale.Hint = "look for commits out of order, as those of concurrent workers, and for a commit of a partition that the member had lost"
-	switch {
-	case isUnasked:
-		const act = "it has moved the position back, and the client has not asked for that"
-		wentBack = judge.WithSigns(judge.OfBroker(act, !owners.Faults.AreKnown() || owners.Faults.MayForget()), wentBack)
-	case requests.Unreadable:
-		wentBack = judge.Unexplained("the links cannot read the consumer's requests", wentBack)
-	case hasSought:
-		stale.Hint = ""
-	case t.backend.keepsCommits:
-		wentBack = judge.WithSigns(verdict.Signs{ClientAct: "it has committed an offset below an earlier one"}, wentBack)
+	if wentBack != nil {
+		wentBack = judge.WithSigns(t.withHandled(t.facts(nil).ofSetback(setbacks[0])), wentBack)
 	}
 	if !t.report.Conclude(stale, wentBack) || !t.judgeRewind(topic) {
 		return false
@@ -409,8 +399,6 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 		}
 		c.ID = check.ConsumerDeliversOnce.ID
 		err = fmt.Errorf("%w; the committed position of %q never advanced past them", err, t.Group)
-		c.Hint = "the broker delivers what is not committed again, " +
-			"so make sure that your code commits or acknowledges every message that it has handled"
 	}
 	if err != nil {
 		err = judge.WithSigns(t.signsOfRepeat(topic, result.Violations[0].ID), err)

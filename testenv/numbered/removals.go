@@ -108,5 +108,5 @@ func signsOfStart(topic *check.Topic, missing history.ID) verdict.Signs {
 		}
 		return starts
 	})
-	return verdict.Signs{Seen: strings.Join(starts, "; ")}
+	return verdict.Signs{Unexplained: strings.Join(starts, "; ")}
 }

@@ -12,47 +12,74 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // explainUnhandled classifies messages that were not handled in time: as a loss if the consumer has moved past them
 // or the topic no longer has them, and otherwise as a stall. Unless the messages are handled in order, one may still wait
 // for another worker or member, so it is lost only if it is acknowledged. It adds what each side was seen to do.
-func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) (check.Check, error) {
+func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) (_ check.Check, explained error) {
 	t.report.T.Helper()
-	owners := hooks.Of(t.env)
 	missing := map[history.ID]bool{}
 	for _, v := range result.Violations {
 		missing[v.ID] = true
 	}
+	asOf := t.history.Now()
 	passed := t.lookAhead(missing)
+	handled := t.describeHandled(t.stillMissing(passed.topic, asOf, missing))
+	defer func() { explained = judge.WithSigns(verdict.Signs{Handled: handled}, explained) }()
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {
 	case passed.areRemoved:
 		return c, explainRemoved(passed.topic, result.Violations[0].ID, err)
-	case hides && t.hasAcknowledged(passed):
-		err = fmt.Errorf("%w, although the consumer has acknowledged some of them", err)
-		c.Hint = "look for an acknowledgement that precedes the handling, or that follows a failure of the handler"
+	case hides && t.backend.kind == onKafka && passed.isCommitted:
+		err = fmt.Errorf("%w, although the group's position has passed some of them", err)
+	case hides && t.backend.kind == onRocketMQ && t.hasAcknowledged(passed):
+		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for some of them", err)
 	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || t.hasAcknowledgedEntry(passed)):
 		err = fmt.Errorf("%w, although later messages were handled", err)
 	default:
 		c.Symptom = evidence.Stall
-		return c, judge.WithSigns(t.signsOfStall(passed.topic, passed.messages), err)
+		return c, t.explainStall(passed, err)
 	}
-	signs := t.signsOfLoss(passed.messages)
-	if t.wasPassedOver(passed) {
-		const act = "it has delivered later messages in their place, and the client has not asked for that"
-		dropsFrames := owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.OfLinks })
-		signs = judge.OfBroker(act, dropsFrames || !keepsOrder)
+	return c, judge.WithSigns(t.facts(passed.topic).ofLoss(passed.messages), err)
+}
+
+// explainStall adds the evidence about a consumer that is behind.
+func (t *Topic) explainStall(p overtaking, err error) error {
+	if t.isReadOnly() {
+		return err
 	}
-	return c, judge.WithSigns(signs, err)
+	f := t.facts(p.topic)
+	if f.members = t.countConsumers(); f.members > 1 {
+		err = fmt.Errorf("%w; the broker reports that %q has %d consumers", err, t.Group, f.members)
+	}
+	return judge.WithSigns(f.ofStall(p.messages).Or(verdict.Signs{Unexplained: t.withholding()}), err)
+}
+
+// countConsumers returns how many consumers the broker reports for the group, or zero. Unlike the links, the broker also
+// knows those that are not the case's.
+func (t *Topic) countConsumers() (n int) {
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(lookLimit))
+	defer cancel()
+	switch t.backend.kind {
+	case onKafka:
+		n = t.backend.members(ctx)
+	case onPulsar:
+		n, _ = t.backend.consumers(ctx) // withholding reports a broker that does not respond.
+	case onRocketMQ:
+	}
+	return n
 }
 
 // withholding describes how the broker has withheld messages from the consumer throughout settleFor, or returns "".
 func (t *Topic) withholding() string {
+	if t.backend.kind == onRocketMQ {
+		return ""
+	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()
 	for began := time.Now(); ; poll.Sleep(ctx, workload.PollInterval) {
@@ -121,12 +148,8 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	return check.Query(topic, look)
 }
 
-// hasAcknowledged reports whether the consumer has acknowledged a missing message, on a broker that hides delivered
-// messages. A share group's position shows that. On RocketMQ, only the links do.
+// hasAcknowledged reports whether a RocketMQ consumer has acknowledged a missing message. Only the links show that.
 func (t *Topic) hasAcknowledged(p overtaking) bool {
-	if t.backend.members != nil {
-		return p.isCommitted
-	}
 	return slices.ContainsFunc(hooks.Of(t.env).Leases.Tally().Messages(t.Group), func(m tally.Message) bool {
 		id := t.find(t.form.Value(m.Body))
 		isSettled := !m.Acknowledged.IsZero() && time.Since(m.Acknowledged) > settleFor
@@ -140,31 +163,7 @@ func (t *Topic) hasAcknowledged(p overtaking) bool {
 // hasAcknowledgedEntry reports whether a Pulsar consumer has acknowledged a missing message. The subscription's position
 // does not show that while an earlier message waits.
 func (t *Topic) hasAcknowledgedEntry(p overtaking) bool {
-	dispatched := t.trails().dispatched
+	dispatched := t.dispatched()
 	isAcknowledged := func(m check.Placed) bool { return !dispatched[m.Offset].Acknowledged.IsZero() }
-	return t.backend.acknowledged != nil && slices.ContainsFunc(p.messages, isAcknowledged)
-}
-
-// wasPassedOver reports whether the broker has skipped the missing messages: it never delivered them, or on Pulsar did
-// so only on a connection that the fault closed before the acknowledgement.
-func (t *Topic) wasPassedOver(p overtaking) bool {
-	owners := hooks.Of(t.env)
-	if t.trails().of(p.messages[0]).Fate == tally.PassedOver {
-		return true
-	}
-	requests, delivered := owners.Leases.Tally().Read(), owners.Leases.Tally().Messages(t.Group)
-	isComplete := len(delivered) > 0 && !requests.Unreadable && !requests.Forgets
-	if t.backend.acknowledged == nil || !isComplete || !requests.Rewound.IsZero() {
-		return false
-	}
-	offsets, hasReconnected := map[int64]bool{}, t.hasReconnected()
-	for _, m := range p.messages {
-		offsets[m.Offset] = true
-	}
-	// The consumer may have got the later messages through another subscription.
-	isLater := func(m tally.Message) bool { return m.ID > p.messages[0].Offset && !offsets[m.ID] }
-	return slices.ContainsFunc(delivered, isLater) && !slices.ContainsFunc(delivered, func(m tally.Message) bool {
-		isOwed := hasReconnected && m.Acknowledged.IsZero() && m.Delivered.Before(owners.Faults.Recovering().Began)
-		return offsets[m.ID] && !isOwed
-	})
+	return t.backend.kind == onPulsar && slices.ContainsFunc(p.messages, isAcknowledged)
 }

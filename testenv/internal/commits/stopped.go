@@ -14,8 +14,6 @@ const (
 	ID = "consumer/commits"
 	// Claim is the check's text.
 	Claim = "a group that committed before the fault commits after it"
-	// Hint is the advice after a failure.
-	Hint = "look at what the consumer does after a commit or an acknowledgement has failed, or after it has lost its group"
 	// Omission is the check's evidence against the client.
 	Omission = "it keeps consuming, and has stopped sending new commits"
 	// LongestInterval is the wait for a consumer whose commit interval is unknown. Few commit less than once a minute.
@@ -86,19 +84,24 @@ func (r Rhythm) String() string {
 
 // Debt describes a group that committed before a fault, but has committed no message received since.
 type Debt struct {
-	// Of names the partition or the group.
-	Of     string
-	Rhythm Rhythm
+	// Of names the partition or the group. Partition is the number of the former.
+	Of        string
+	Partition int
+	Rhythm    Rhythm
 	// Messages counts the uncommitted messages. The consumer was seen at work from First to Last, which may be zero.
 	Messages    int64
 	First, Last time.Time
+	// Advances counts the readings since First at which the position covered more messages, and Advanced those messages.
+	// Lag counts the handled messages that were not committed when the fault began.
+	Advances      int
+	Advanced, Lag int64
 }
 
 // Debts returns the partitions in which none of the messages first handled after since is committed.
 func (o Observation) Debts(since time.Time) (debts []Debt) {
 	for p, messages := range o.Partitions {
 		count := func(r Reading) int64 { return int64(below(messages, r.Offsets[p])) }
-		d := Debt{Of: fmt.Sprint("partition ", p), Rhythm: o.Rhythm(count)}
+		d := Debt{Of: fmt.Sprint("partition ", p), Partition: p, Rhythm: o.Rhythm(count)}
 		if d.Rhythm.Commits == 0 {
 			continue
 		}
@@ -121,11 +124,27 @@ func (o Observation) Debts(since time.Time) (debts []Debt) {
 			d.Rhythm.Batch = max(d.Rhythm.Batch, openAtFault)
 			if d.Messages = int64(len(handled)); d.Messages > 0 {
 				d.First, d.Last = slices.MinFunc(handled, time.Time.Compare), slices.MaxFunc(handled, time.Time.Compare)
+				d.Lag = openAtFault
+				d.Advances, d.Advanced = o.advancesSince(d.First, count)
 			}
 			debts = append(debts, d)
 		}
 	}
 	return debts
+}
+
+// advancesSince returns how often the position was seen to cover more messages after a time, and how many more in all.
+func (o Observation) advancesSince(since time.Time, count func(Reading) int64) (times int, messages int64) {
+	var covered int64
+	for _, r := range o.Readings {
+		n := count(r)
+		if n > covered && r.At.After(since) {
+			times++
+			messages += n - covered
+		}
+		covered = max(covered, n)
+	}
+	return times, messages
 }
 
 // RhythmOf returns the pattern of the commits that the proxies have seen. began is when the clients started.
@@ -157,6 +176,11 @@ func (d Debt) IsOverdue(deadline time.Time) bool {
 }
 
 func (d Debt) String() string {
-	return fmt.Sprintf("the consumer has got %d new messages of %s in %v, and what it has committed covers none of them; %v",
-		d.Messages, d.Of, d.Last.Sub(d.First).Round(time.Second), d.Rhythm)
+	text := fmt.Sprintf("the consumer has got %d new messages of %s in %v, and what it has committed covers none of them",
+		d.Messages, d.Of, d.Last.Sub(d.First).Round(time.Second))
+	if d.Advances == 0 {
+		return fmt.Sprintf("%s; %v", text, d.Rhythm)
+	}
+	return fmt.Sprintf("%s; at least %s succeeded in that time, and covered only %s; when the fault began, it was behind by %s",
+		text, tally.Count(d.Advances, "commit"), tally.Count(d.Advanced, "older message"), tally.Count(max(0, d.Lag), "handled message"))
 }

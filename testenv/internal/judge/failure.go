@@ -157,7 +157,7 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 		f.Claim, f.Reason = claim, fmt.Sprintf("%s: %v", claim, err)
 		j.describe(&f.FailedCheck, c, err)
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
-		f.Sometimes = f.Entry.Sometimes
+		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
 		f.Broker, f.Traffic = j.describeErrors(f), j.describeTraffic(f)
 		found = append(found, f)
 	}

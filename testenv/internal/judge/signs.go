@@ -3,8 +3,8 @@ package judge
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
@@ -39,25 +39,25 @@ func signsIn(err error) verdict.Signs {
 // [WithSigns].
 func Unexplained(why string, err error) error { return WithSigns(verdict.Signs{Unexplained: why}, err) }
 
-// OfBroker returns evidence for assigning blame. act says what the broker did, in a clause that begins with "it". The
-// act counts against the broker, unless mayBeProvoked says that an injected fault may have caused it.
-func OfBroker(act string, mayBeProvoked bool) verdict.Signs {
-	if mayBeProvoked && act != "" {
-		return verdict.Signs{Unexplained: "the broker" + strings.TrimPrefix(act, "it") + ", which the fault may have caused"}
-	}
-	return verdict.Signs{BrokerAct: act}
+// circumstances are what the rules need to know about a case and its faults.
+type circumstances struct {
+	ofSuite, isEpisode bool
+	// mayReplay says that a fault may have made the broker forget acknowledgements.
+	mayReplay bool
+	// awaitsHealing and hasActiveFault describe the faults, and expectsRejections is [Judge.expectsRejections].
+	awaitsHealing, hasActiveFault, expectsRejections bool
+	// hasUnacknowledged is [tally.Tally.HasUnacknowledged].
+	hasUnacknowledged bool
 }
 
 // signs returns the evidence about a failure from the workload and the links. r must be read before the witness runs.
 func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs {
-	s := signsIn(f.err).Or(verdict.Signs{ClientAct: j.setting(f)})
-	switch {
-	case j.c.IsEpisode(): // The links mix the requests of all episodes.
-		return s.Or(verdict.Signs{Unexplained: r.Rejection(w)})
-	case f.Symptom.Conclusive():
-		return s.Or(j.signsOfData(f, r, w))
+	c := circumstances{
+		ofSuite: j.c.OfSuite, isEpisode: j.c.IsEpisode(), mayReplay: j.faults.MayForget() || !j.faults.AreKnown(),
+		awaitsHealing: j.faults.AwaitsHealing(), hasActiveFault: j.faults.AnyActive(), expectsRejections: j.expectsRejections(),
+		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(),
 	}
-	return s.Or(j.signsOfStall(f, r, w))
+	return signsIn(f.err).Or(verdict.Signs{ClientAct: j.setting(f)}).Or(c.signs(f, r, w))
 }
 
 // setting returns a clause that names the client setting, seen in its requests, that explains a failure, or "".
@@ -70,44 +70,45 @@ func (j *Judge) setting(f failure) string {
 	return ""
 }
 
-func (j *Judge) signsOfData(f failure, r tally.Reading, w tally.Window) verdict.Signs {
+func (c circumstances) signs(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {
 	switch {
+	case c.isEpisode: // The links mix the requests of all episodes.
+		s.Unexplained = r.Rejection(w)
+	case !f.Symptom.Conclusive():
+		return c.signsOfStall(f, r, w)
 	case f.isOfProducer():
-	case f.Symptom == evidence.Duplicates:
-		return OfBroker(r.Replay(w), j.faults.MayForget() || !j.faults.AreKnown()).Or(j.signsOfSeek(r.Seek(w)))
 	case f.Symptom == evidence.Order && r.Overtaken > 0 && r.Rewound.IsZero():
-		return verdict.Signs{Unexplained: "the broker has delivered messages after later ones of their partition"}
+		s.Unexplained = "the broker has delivered messages after later ones of their partition"
+	case f.Symptom != evidence.Duplicates:
+	case r.HasReplayed(w) && c.ofSuite && !c.mayReplay:
+		s.BrokerAct = fmt.Sprintf("it has delivered acknowledged messages again (%d), and the client has sent no seek", r.Replays)
+	case r.HasReplayed(w):
+		s.Unexplained = fmt.Sprintf("messages have come again after their acknowledgement (%d)", r.Replays)
+	case c.ofSuite:
+		s.ClientAct = r.Seek(w)
+	case r.HasSought(w): // In a case, a seek counts only if the check says so with [WithSigns].
+		s.Unexplained = "a client has sent SEEK or UNSUBSCRIBE, which the case may intend"
 	}
-	return verdict.Signs{}
+	return s
 }
 
-// signsOfSeek returns the evidence for blame when the client's seek explains duplicates. seek is a clause that begins
-// with "it". A case may seek deliberately, and the links cannot tell whether the broker has moved to the requested
-// position. Outside a suite, the seek therefore counts against the client only if the check says so with [WithSigns].
-func (j *Judge) signsOfSeek(seek string) verdict.Signs {
-	if j.c.OfSuite || seek == "" {
-		return verdict.Signs{ClientAct: seek}
-	}
-	return verdict.Signs{Unexplained: "the client" + strings.TrimPrefix(seek, "it") + ", and the case may intend that seek"}
-}
-
-func (j *Judge) signsOfStall(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {
-	if j.faults.AwaitsHealing() {
+func (c circumstances) signsOfStall(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {
+	if c.awaitsHealing {
 		return s
 	}
 	if f.Symptom == evidence.Stall {
 		s.Omission = r.Neglect(w)
 	}
 	switch {
-	case j.expectsRejections():
-	case j.faults.AnyActive(): // A client has to leave a node that does not respond.
+	case c.expectsRejections:
+	case c.hasActiveFault: // A client has to leave a node that does not respond.
 		s.Unexplained = r.Rejection(w)
 	default:
 		s.Unexplained = cmp.Or(r.Rejection(w), r.Throttling(w), r.Silence(w))
 	}
 	// A suite's witness reads the log without joining the client's group, so it cannot show that the group works.
-	awaitsMessages := j.c.OfSuite && slices.Contains([]string{"consumer", "service"}, f.component) && strings.HasSuffix(f.Check, "/resumes")
-	if awaitsMessages && r.IsStarved(w) && !j.leases.Tally().HasUnacknowledged() {
+	awaitsMessages := c.ofSuite && (f.Check == "consumer/resumes" || f.Check == "service/resumes")
+	if awaitsMessages && r.IsStarved(w) && !c.hasUnacknowledged {
 		s.Unexplained = cmp.Or(s.Unexplained, "the consumer keeps asking for messages, and gets none")
 	}
 	return s

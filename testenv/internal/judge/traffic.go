@@ -1,8 +1,6 @@
 package judge
 
 import (
-	"strings"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
@@ -29,9 +27,6 @@ func (j *Judge) describeTraffic(f failure) string {
 	r, w := j.Requests()
 	signs := signsIn(f.err)
 	var clauses []string
-	if r.ChangedOffset != "" && !f.isOfProducer() {
-		clauses = append(clauses, "the broker"+strings.TrimPrefix(r.ChangedOffset, "it"))
-	}
 	switch {
 	case j.c.IsEpisode(), f.Symptom == evidence.Panic, f.Symptom == evidence.Incompatible, evidence.IsOfHarness(f.err):
 		return ""
@@ -56,5 +51,5 @@ func (j *Judge) describeTraffic(f failure) string {
 	if r.Unreadable {
 		clauses = []string{"the links cannot read every connection"}
 	}
-	return seq.Join("; ", append(clauses, signs.Seen)...)
+	return seq.Join("; ", clauses...)
 }

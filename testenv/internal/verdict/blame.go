@@ -39,15 +39,15 @@ type Testimony struct {
 // Signs describe what client and broker were seen to do. Each field is a clause for the failure message, or empty.
 type Signs struct {
 	// ClientAct is an action of the client that is or causes the failure, such as a seek. BrokerAct is the same for the
-	// broker, such as the delivery of acknowledged messages.
+	// broker. Only a suite, which controls its whole scenario, can know that.
 	ClientAct, BrokerAct string
 	// Omission is a request that the client has stopped making, or an error or a message that it does not handle.
 	Omission string
 	// Unexplained is a condition that affected the client but would not affect a witness, such as a rejection of its
 	// requests.
 	Unexplained string
-	// Seen is what a workload has observed of the operation that failed. It names no side.
-	Seen string
+	// Handled is [evidence.FailedCheck.Handled]. It names no side.
+	Handled string
 }
 
 // Or returns s, with its empty fields filled from other.
@@ -55,7 +55,7 @@ func (s Signs) Or(other Signs) Signs {
 	return Signs{
 		ClientAct: cmp.Or(s.ClientAct, other.ClientAct), BrokerAct: cmp.Or(s.BrokerAct, other.BrokerAct),
 		Omission: cmp.Or(s.Omission, other.Omission), Unexplained: cmp.Or(s.Unexplained, other.Unexplained),
-		Seen: cmp.Or(s.Seen, other.Seen),
+		Handled: cmp.Or(s.Handled, other.Handled),
 	}
 }
 

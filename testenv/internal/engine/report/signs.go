@@ -27,7 +27,7 @@ func (r Reporter) compareWithSends(c check.Check, result *check.Result, err erro
 		const why = "the broker has confirmed %d messages, and the producer has reported %d as sent"
 		return judge.Unexplained(fmt.Sprintf(why, sends.Confirmed, acknowledged), err)
 	case c.ID == check.TopicNoDuplicates.ID && sends.Resent >= int64(len(result.Violations)):
-		return judge.Unexplained(fmt.Sprintf("the producer has retried %d messages with their sequence numbers", sends.Resent), err)
+		return judge.Unexplained(fmt.Sprintf("the sequence numbers of %d sent messages did not advance", sends.Resent), err)
 	}
 	return err
 }

@@ -49,7 +49,7 @@ func (c *Conn) Assign(partitions []Partition) {
 	})
 }
 
-// Demand says whether the clients ask for a Kafka partition. It is zero if the links cannot tell.
+// Demand has the fetches of a Kafka partition, and the commits of one group. It is zero if the links cannot tell.
 type Demand struct {
 	Partition
 	// Asked is the time of the latest fetch that has included the partition, or zero.
@@ -59,6 +59,13 @@ type Demand struct {
 	// Assigned is the time of the latest assignment. It is zero unless that has the partition, and only one classic
 	// group reads it.
 	Assigned time.Time
+	// Runs has the fetches in order. It is empty unless they are the choices of one consumer at a time, and no other group
+	// reads the partition, because a fetch does not name its group.
+	Runs []Run
+	// HasGroup says that the group has sent a request about the partition. Confirmed is then its latest successful commit,
+	// and Highest is the highest one that it has asked for.
+	HasGroup           bool
+	Confirmed, Highest int64
 }
 
 // Demand returns what the links have seen of a group's demand for a partition.
@@ -72,14 +79,21 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 	}
 	d := Demand{Partition: p, Asked: l.asked}
 	if r := l.latest(); r != nil {
-		d.Offset = r.to
+		d.Offset = r.To
 	}
 	for _, s := range k.sessions {
 		if s.partitions[p] {
 			d.Asked = Later(d.Asked, s.asked)
 		}
 	}
-	if len(l.groups) == 1 && l.groups[group] != nil && slices.Contains(k.assignment, p) {
+	if at := l.groups[group]; at != nil {
+		d.HasGroup, d.Confirmed, d.Highest = true, at.confirmed, at.highest
+	}
+	isSoleGroup := d.HasGroup && len(l.groups) == 1
+	if !l.isMixed && (isSoleGroup || len(l.groups) == 0) {
+		d.Runs = slices.Clone(l.runs)
+	}
+	if isSoleGroup && slices.Contains(k.assignment, p) {
 		d.Assigned = k.assigned
 	}
 	return d

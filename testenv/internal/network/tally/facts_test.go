@@ -87,7 +87,7 @@ func TestThrottleExplainsAStallOnlyWhileItLasts(t *testing.T) {
 	r := exchange(t, kafkaframes.Tally,
 		kafkaRequest(&kmsg.ProduceRequest{Version: 7, Acks: -1}), kafkaResponse(&kmsg.ProduceResponse{Version: 7, ThrottleMillis: 60_000}),
 	).Read()
-	assert.Contains(t, r.Throttling(after(20*time.Second)), "throttled the client for 1m0s in a response to Produce 20s ago")
+	assert.Contains(t, r.Throttling(after(20*time.Second)), "a response to Produce had a throttle time of 1m0s")
 	w := after(2 * time.Minute)
 	assert.Empty(t, r.Throttling(w))
 	assert.NotEmpty(t, r.DescribeThrottle(w))

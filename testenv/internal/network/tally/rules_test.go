@@ -138,7 +138,7 @@ func TestLastingErrorIsEitherNeglectedOrUnexplained(t *testing.T) {
 	}
 }
 
-func TestOnlyAnUnaskedReplayOfSettledMessagesIsTheBrokers(t *testing.T) {
+func TestOnlyAnUnaskedReplayOfSettledMessagesCounts(t *testing.T) {
 	for name, tt := range map[string]struct {
 		Reading
 		want bool
@@ -149,7 +149,7 @@ func TestOnlyAnUnaskedReplayOfSettledMessagesIsTheBrokers(t *testing.T) {
 		"no replay":                     {Reading{}, false},
 	} {
 		_, w := play("", 40)
-		assert.Equal(t, tt.want, tt.Replay(w) != "", name)
+		assert.Equal(t, tt.want, tt.HasReplayed(w), name)
 	}
 }
 
@@ -209,6 +209,8 @@ func TestConsumerHasStoppedOnlyIfNothingKeepsItFromFetching(t *testing.T) {
 		"fetch:1-9 fetch?:25":                 false,
 		"fetch:1-9 join?:25":                  false,
 		"fetch:1-9 join=FINAL:25":             false,
+		"fetch:1-9 beat=FINAL:15":             false,
+		"fetch:1-25 beat=FINAL:15":            true,
 		"fetch:1-9 find=BUSY:21-40":           false,
 		"fetch:1-9 beat>MOVED:21-40":          false,
 		"fetch:1-9 beat=REJOIN:22 join=NO:23": false,

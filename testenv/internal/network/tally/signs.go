@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -55,8 +56,11 @@ func (r Reading) disabling(w Window) (_ Errors, found bool) {
 }
 
 // Neglect describes a recurring error whose [Code.Remedy] the client does not send, as a clause for a failure message,
-// or returns "".
+// or returns "". It cannot tell the requests of several groups apart.
 func (r Reading) Neglect(w Window) string {
+	if len(r.Groups) > 1 {
+		return ""
+	}
 	if e, found := r.disabling(w); found {
 		return fmt.Sprintf("%s has got %s, and it does not send %s", e.Kind.Name, e.Code.Name, e.Code.Remedy)
 	}
@@ -117,50 +121,40 @@ func (r Reading) Silence(w Window) string {
 	return ""
 }
 
-// Throttling describes a pause that the broker has imposed on the client and that still lasts, or returns "".
+// Throttling describes a throttle time that has not passed yet, or returns "".
 func (r Reading) Throttling(w Window) string {
 	if r.Throttle.Ends.Before(w.Now) {
 		return ""
 	}
-	return r.DescribeThrottle(w)
+	return fmt.Sprintf("a response to %s had a throttle time of %v", r.Throttle.Request, r.Throttle.For)
 }
 
-// Replay describes the redelivery of messages that were acknowledged before any fault, if the client has not asked for
-// them again. Otherwise it returns "".
-func (r Reading) Replay(w Window) string {
-	calmUntil := w.Began
-	if calmUntil.IsZero() {
-		calmUntil = w.Now
-	}
-	if r.Replayed.IsZero() || calmUntil.Sub(r.Replayed) < settleFor || !r.Rewound.IsZero() {
-		return ""
-	}
-	return fmt.Sprintf("it has delivered acknowledged messages again (%d), and the client has not asked for them", r.Replays)
+// HasReplayed reports whether messages that were acknowledged before any fault were delivered again, without a seek.
+func (r Reading) HasReplayed(w Window) bool {
+	return !r.Replayed.IsZero() && cmp.Or(w.Began, w.Now).Sub(r.Replayed) >= settleFor && r.Rewound.IsZero()
 }
 
-// Seek describes a seek by the client, since the first fault began, that has caused acknowledged messages to be
-// redelivered. Otherwise it returns "".
+// HasSought reports whether a client has moved its position since the first fault began, and acknowledged messages
+// have then come again.
+func (r Reading) HasSought(w Window) bool { return r.SoughtReplays > 0 && r.Sought.After(w.Began) }
+
+// Seek describes [Reading.HasSought], or returns "". It cannot tell the seeks of several groups apart.
 func (r Reading) Seek(w Window) string {
-	if r.SoughtReplays == 0 || !r.Sought.After(w.Began) {
+	if !r.HasSought(w) || len(r.Groups) > 1 {
 		return ""
 	}
-	return fmt.Sprintf("it has sent a seek, which has brought back acknowledged messages (%d)", r.SoughtReplays)
+	return fmt.Sprintf("it has sent SEEK or UNSUBSCRIBE, and has then got %s again", Count(r.SoughtReplays, "acknowledged message"))
 }
 
-// IsPolling reports whether a consumer keeps asking for messages, and the broker accepts those requests.
-func (r Reading) IsPolling(w Window) bool {
+// IsStarved reports whether a consumer keeps sending [Kind.Dispatched] polls that do not fail, and gets no message.
+func (r Reading) IsStarved(w Window) bool {
 	polls := r.Of(Receive)
 	isOpen := func(e Entry) bool { return e.Role == Receive && !e.Unanswered.IsZero() }
 	keepsAsking := w.Now.Sub(polls.Asked) < Pause || slices.ContainsFunc(r.Entries, isOpen)
 	onlyFails := func(e Errors) bool { return e.Kind.Role == Receive && polls.Succeeded.Before(e.Since(w.Ended)[0].At) }
-	return keepsAsking && polls.Asked.After(w.Ended) && !slices.ContainsFunc(r.lasting(w), onlyFails)
-}
-
-// IsStarved reports whether the broker accepts a consumer's polls but delivers nothing. It applies only to
-// [Kind.Dispatched] polls.
-func (r Reading) IsStarved(w Window) bool {
-	isDispatched := func(e Entry) bool { return e.Dispatched && e.Asked.After(w.Ended) }
-	return r.IsPolling(w) && slices.ContainsFunc(r.Entries, isDispatched) && w.Now.Sub(r.Delivered) > Pause
+	isDispatched := func(e Entry) bool { return e.Role == Receive && e.Dispatched && e.Asked.After(w.Ended) }
+	return keepsAsking && slices.ContainsFunc(r.Entries, isDispatched) && !slices.ContainsFunc(r.lasting(w), onlyFails) &&
+		w.Now.Sub(r.Delivered) > Pause
 }
 
 // HasStopped reports whether the clients no longer send the requests with a role, although nothing keeps them from it.
@@ -178,14 +172,15 @@ func (r Reading) GrantsNoPermits(w Window, source Source) bool {
 	return r.hasStoppedAfter(Entry{Asked: r.WithoutPermits[source]}, w)
 }
 
-// HasAbandoned reports whether a Kafka consumer no longer fetches a partition that is assigned to it, although nothing
-// keeps it from that. Any error but one about its membership may be about that partition.
+// HasAbandoned reports whether a Kafka consumer's fetches leave out a partition that is assigned to it, although nothing
+// keeps it from that partition. Any error but one about its membership may be about that partition.
 func (r Reading) HasAbandoned(w Window, d Demand) bool {
 	mayKeepIt := func(e Errors) bool {
 		isOfGroup := e.Kind.Role == Heartbeat || e.Kind.Role == Acknowledge || e.Kind.Waits
 		return !isOfGroup && !e.Latest().At.Before(d.Asked)
 	}
-	return !d.Assigned.IsZero() && !slices.ContainsFunc(r.Errors, mayKeepIt) &&
+	fetchesOthers := r.Of(Receive).Asked.Sub(cmp.Or(d.Asked, d.Assigned)) >= Pause
+	return !d.Assigned.IsZero() && fetchesOthers && !slices.ContainsFunc(r.Errors, mayKeepIt) &&
 		r.hasStoppedAfter(Entry{Asked: Later(d.Asked, d.Assigned)}, w)
 }
 
@@ -201,7 +196,11 @@ func (r Reading) StaysBefore(w Window, d Demand, start int64) bool {
 
 func (r Reading) hasStoppedAfter(last Entry, w Window) bool {
 	idleSince := Later(Later(last.Asked, last.Succeeded), Later(w.Ended, r.Throttle.Ends))
-	if r.Unreadable || r.IsUnassigned || last.Asked.IsZero() || w.Now.Sub(idleSince) < Pause || len(r.lasting(w)) > 0 {
+	isFinal := func(e Errors) bool {
+		return e.Code.Final && !e.isRoutine(w) && e.Latest().At.After(Later(w.Began, last.Worked))
+	}
+	mayBeTold := r.IsUnassigned || len(r.lasting(w)) > 0 || slices.ContainsFunc(r.Errors, isFinal)
+	if r.Unreadable || mayBeTold || last.Asked.IsZero() || w.Now.Sub(idleSince) < Pause {
 		return false
 	}
 	return !slices.ContainsFunc(r.Entries, func(e Entry) bool {

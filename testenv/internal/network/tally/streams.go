@@ -57,6 +57,8 @@ type stream struct {
 	// asked and committed hold each partition's highest requested and confirmed commit offset.
 	asked, committed map[string]int64
 	highest          int64
+	// commitsBack says that a commit was below an earlier one.
+	commitsBack bool
 }
 
 func (t *Tally) stream(source Source) *stream {
@@ -84,6 +86,15 @@ func (t *Tally) Streams() (all []Stream) {
 	}
 	slices.SortFunc(all, func(a, b Stream) int { return cmp.Compare(a.Group+a.Topic, b.Group+b.Topic) })
 	return all
+}
+
+// findGroups returns [Reading.Groups].
+func (t *Tally) findGroups() map[string]bool {
+	groups := map[string]bool{}
+	for source, s := range t.streams {
+		groups[source.Group] = groups[source.Group] || s.commitsBack
+	}
+	return groups
 }
 
 // Messages returns the messages that a group has received, unordered.
@@ -231,6 +242,7 @@ func (c *Conn) Commit(source Source, partition string, offset int64) (confirm fu
 		s := t.stream(source)
 		if offset < s.asked[partition] {
 			t.noteRewind(now)
+			s.commitsBack = true
 		}
 		s.asked[partition] = max(offset, s.asked[partition])
 	})

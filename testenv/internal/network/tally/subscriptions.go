@@ -81,6 +81,7 @@ func (c *Conn) forgetConsumers() {
 	if c.tally != nil {
 		c.tally.mu.Lock()
 		defer c.tally.mu.Unlock()
+		delete(c.tally.kafka.fetchers, c)
 		maps.DeleteFunc(c.tally.consumers, func(at consumer, _ *consumerState) bool { return at.conn == c })
 	}
 }

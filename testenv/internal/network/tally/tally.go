@@ -118,9 +118,9 @@ type Reading struct {
 	Unstable map[Partition]Unstable
 	// IsUnassigned means that the latest member to join a classic Kafka group has got no partition.
 	IsUnassigned bool
-	// ChangedOffset describes the first committed offset that the broker has returned although the client had committed
-	// another. It is a clause that begins with "it", or empty.
-	ChangedOffset string
+	// Groups maps each group or subscription with deliveries or commits to whether it has committed an offset below an
+	// earlier one.
+	Groups map[string]bool
 	// Stale is the longest use of a generation that the broker had rejected.
 	Stale StaleUse
 	// Unreadable means that a client's connection could not be decoded.
@@ -160,7 +160,7 @@ func (t *Tally) Read() Reading {
 	defer t.mu.Unlock()
 	r := t.summary
 	r.Sends, r.Deletions, r.Unstable = slices.Clone(r.Sends), slices.Clone(r.Deletions), maps.Clone(r.Unstable)
-	r.Consumers, r.WithoutPermits = t.countConsumers(), t.findWithoutPermits()
+	r.Consumers, r.WithoutPermits, r.Groups = t.countConsumers(), t.findWithoutPermits(), t.findGroups()
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
 		e.Nodes = t.recentNodes(e)

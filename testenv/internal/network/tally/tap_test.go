@@ -398,29 +398,44 @@ func TestTrailFollowsFetchesAndCommits(t *testing.T) {
 		}
 	}
 	const timedOut = 7
-	const forgotten = "it has confirmed the commit of offset 10 in partition 0, and later returned no offset"
 	for name, tt := range map[string]struct {
 		steps steps
 		// want is the trail of offset 7.
 		want tally.Trail
 	}{
-		"it is delivered":    {steps{fetch(0, 0, 5), fetch(10)}, tally.Trail{Fate: tally.Delivered, Deliveries: 1, IsOwed: true}},
-		"it is awaited":      {steps{fetch(0, 0), fetch(5)}, tally.Trail{Fate: tally.Awaited, IsOwed: true}},
-		"it is asked again":  {steps{fetch(0, 0, 5), fetch(5)}, tally.Trail{Fate: tally.Awaited, Deliveries: 1, IsOwed: true}},
-		"it is skipped":      {steps{fetch(0, 0), fetch(8, 5)}, tally.Trail{Fate: tally.Skipped, From: 5, To: 8, IsOwed: true}},
-		"it is passed over":  {steps{fetch(0, 0, 10)}, tally.Trail{Fate: tally.PassedOver, IsOwed: true}},
-		"it precedes a read": {steps{fetch(10, 10)}, tally.Trail{IsOwed: true}},
+		"it is delivered":    {steps{fetch(0, 0, 5), fetch(10)}, tally.Trail{IsHeld: true, Deliveries: 1}},
+		"it is awaited":      {steps{returns("g", -1), fetch(0, 0), fetch(5)}, tally.Trail{IsOwed: true}},
+		"it is asked again":  {steps{fetch(0, 0, 5), fetch(5)}, tally.Trail{Deliveries: 1}},
+		"it is skipped":      {steps{fetch(0, 0), fetch(8, 5)}, tally.Trail{From: 5, To: 8}},
+		"it is passed over":  {steps{fetch(0, 0, 10), fetch(20)}, tally.Trail{}},
+		"it precedes a read": {steps{fetch(10, 10)}, tally.Trail{}},
 		"it is read again": {
-			steps{fetch(5, 5), commit(10, 0), returns("g", 10), fetch(5, 5)}, tally.Trail{Fate: tally.Delivered, Deliveries: 2},
+			steps{fetch(5, 5), commit(10, 0), returns("g", 10), fetch(5, 5)}, tally.Trail{IsHeld: true, Deliveries: 2},
 		},
 		"a failed commit is applied": {
 			steps{fetch(5, 5), commit(5, 0), commit(10, timedOut), returns("g", 10)},
-			tally.Trail{Fate: tally.Delivered, Deliveries: 1, IsRepeatedUnasked: true},
+			tally.Trail{IsHeld: true, Deliveries: 1, IsRepeatedUnasked: true},
 		},
-		"its commit is forgotten": {steps{fetch(5, 5), commit(10, 0), returns("g", -1)}, tally.Trail{ChangedOffset: forgotten}},
-		"another group reads":     {steps{returns("g", -1), returns("other", -1), fetch(5, 5)}, tally.Trail{}},
+		"its commit is forgotten":   {steps{fetch(5, 5), commit(10, 0), returns("g", -1), fetch(0, 0, 5)}, tally.Trail{}},
+		"the group is moved ahead":  {steps{fetch(0, 0), commit(5, 0), returns("g", 8), fetch(8)}, tally.Trail{IsOwed: true}},
+		"the group begins too late": {steps{returns("g", -1), fetch(0, 0), returns("g", 8), fetch(8)}, tally.Trail{IsOwed: true}},
+		"another group reads":       {steps{returns("g", -1), returns("other", -1), fetch(5, 5)}, tally.Trail{IsOwed: true}},
 	} {
-		counted := exchange(t, kafkaframes.Tally, slices.Concat(tt.steps...)...)
-		assert.Equal(t, tt.want, counted.Trail("g", tally.Partition{Topic: "t"}, 7), name)
+		got := exchange(t, kafkaframes.Tally, slices.Concat(tt.steps...)...).Demand("g", tally.Partition{Topic: "t"}).Trail(7)
+		got.Received = time.Time{}
+		assert.Equal(t, tt.want, got, name)
+	}
+
+	for isClosed, deliveries := range map[bool]int{true: 2, false: 0} {
+		counted := new(tally.Tally)
+		for range 2 {
+			w, frames := framingtest.Through(t, counted.Tap(kafkaframes.Tally, link.Unchanged)), fetch(5, 5)
+			w.Up.Pass(frames[0])
+			if w.Down.Pass(frames[1]); isClosed {
+				w.Up.End()
+			}
+		}
+		got := counted.Demand("g", tally.Partition{Topic: "t"}).Trail(7)
+		assert.Equal(t, deliveries, got.Deliveries, "two connections, of which the first is closed: %v", isClosed)
 	}
 }

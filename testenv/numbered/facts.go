@@ -1,0 +1,161 @@
+package numbered
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// facts gathers the input of the rules of blame. Without a read of the topic, it has nothing about single messages.
+func (t *Topic) facts(topic *check.Topic) facts {
+	owners := hooks.Of(t.env)
+	f := facts{kind: t.backend.kind, group: t.Group, hides: t.backend.hidesDelivered()}
+	f.isUndisturbed = !owners.Faults.AnyActive() && owners.Faults.AreKnown()
+	f.requests, f.window = owners.Judge.Requests()
+	if topic == nil {
+		return f
+	}
+	counted := owners.Leases.Tally()
+	f.dispatched, f.usesRetries = t.dispatched(), counted.SentTo(t.Name+"-"+t.Group+"-RETRY") > 0
+	f.partitions = make([]partitionFacts, len(topic.Read.Partitions))
+	for n, records := range topic.Read.Partitions {
+		p := &f.partitions[n]
+		p.demand = counted.Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(n)})
+		if f.kind == onPulsar {
+			p.source = tally.Source{Group: t.Group, Topic: t.backend.partitionName(n)}
+		}
+		if len(records) > 0 {
+			p.start = records[0].Offset
+		}
+	}
+	f.firstGone = check.Query(topic, firstGone)
+	f.lastStored = seq.Map(f.requests.Deletions, func(d tally.Deletion) (last history.ID) {
+		for e := range t.history.EventsOf(history.Acknowledged) {
+			if t.group.began.Add(e.At).Before(d.Recreated) {
+				last = max(last, e.First+history.ID(e.N-1))
+			}
+		}
+		return last
+	})
+	return f
+}
+
+func (t *Topic) dispatched() map[int64]tally.Message {
+	all := map[int64]tally.Message{}
+	for _, m := range hooks.Of(t.env).Leases.Tally().Messages(t.Group) {
+		if m.Body != nil {
+			m.ID = int64(t.find(t.form.Value(m.Body)))
+		}
+		m.Deliveries += all[m.ID].Deliveries
+		all[m.ID] = m
+	}
+	return all
+}
+
+func firstGone(v *check.View) history.ID {
+	for id := range v.All().IDs() {
+		if outcome, _ := v.Outcome(id); v.Copies(id) == 0 && (outcome == history.Acknowledged || v.Record(id).Handled > 0) {
+			return id
+		}
+	}
+	return 0
+}
+
+// placedWhere returns the stored messages that meet a condition. Their records may change afterward.
+func placedWhere(topic *check.Topic, meets func(*check.View, check.Placed) bool) []check.Placed {
+	return check.Query(topic, func(v *check.View) (found []check.Placed) {
+		for p := range v.Deliverable() {
+			if meets(v, p) {
+				found = append(found, p)
+			}
+		}
+		return found
+	})
+}
+
+func (t *Topic) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict.Signs) {
+	// The history is read first, because the links count a delivery before the handler gets it.
+	handled := history.Query(t.history, func(s *history.State) int { return len(s.Record(id).Deliveries) })
+	if copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id }); len(copies) == 1 {
+		s = t.facts(topic).ofRepeat(copies[0], handled)
+	}
+	return t.withHandled(s)
+}
+
+func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
+	later := placedWhere(topic, func(v *check.View, p check.Placed) bool {
+		return len(p.Deliveries) > 0 && p.Deliveries[0].At >= v.Record(id).Deliveries[0].At
+	})
+	i := slices.IndexFunc(later, func(p check.Placed) bool { return p.ID == id })
+	overtaken := seq.Filter(later[:i], func(p check.Placed) bool { return p.Partition == later[i].Partition })
+	return t.withHandled(t.facts(topic).ofOrder(later[i], overtaken))
+}
+
+func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
+	var uncommitted []check.Placed
+	topic, err := t.readWithoutAppending(lookLimit)
+	if position := t.group.Position(); err == nil {
+		uncommitted = placedWhere(topic, func(_ *check.View, p check.Placed) bool {
+			return p.Partition == debt.Partition && p.Handled > 0 && !p.Below(position)
+		})
+	}
+	return t.withHandled(t.facts(topic).ofDebt(uncommitted))
+}
+
+// awaitSigns returns the first evidence that a rule finds within settleFor. Sends in flight can hide a difference
+// between two counts, but they do not last.
+func (t *Topic) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs {
+	counted := hooks.Of(t.env).Leases.Tally()
+	var found atomic.Pointer[verdict.Signs]
+	found.Store(new(verdict.Signs))
+	t.await(settleFor, func() bool {
+		found.Store(new(rule(counted)))
+		return *found.Load() != verdict.Signs{}
+	})
+	return *found.Load()
+}
+
+func (t *Topic) signsOfLostSends(*check.Topic, history.ID) verdict.Signs {
+	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
+		reported := t.sends.read().acknowledged // The links count a confirmation before the client receives it.
+		return facts{requests: counted.Read()}.ofLostSends(reported)
+	})
+}
+
+func (t *Topic) signsOfRepeatedSends(*check.Topic, history.ID) verdict.Signs {
+	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
+		sent := counted.SentTo(t.Name) // A message is given before it is sent.
+		return facts{requests: counted.Read()}.ofRepeatedSends(t.sends.read().queued, sent)
+	})
+}
+
+// watchProducer returns a function with the evidence against a producer that has stopped sending. Any goroutine may call
+// it.
+func (t *Topic) watchProducer() func() verdict.Signs {
+	counted, atStart, hasReconnected := hooks.Of(t.env).Leases.Tally(), t.facts(nil), t.hasReconnected()
+	return func() verdict.Signs {
+		f := atStart
+		f.requests, f.window.Now = counted.Read(), time.Now()
+		return f.ofStoppedProducer(hasReconnected)
+	}
+}
+
+// judgeWith is like the reporter's Judge, and adds the evidence about the first violation.
+func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.Topic, history.ID) verdict.Signs) bool {
+	t.report.T.Helper()
+	result := topic.Evaluate(c)
+	err := t.report.Describe(result)
+	if err != nil {
+		err = judge.WithSigns(signs(topic, result.Violations[0].ID), err)
+	}
+	return t.report.ConcludeAt(c, &result, err)
+}
