@@ -174,3 +174,16 @@ func TestWhatAFaultHasProvokedIsNoRhythm(t *testing.T) {
 		assert.Equal(t, tt.want, o.Rhythm(func(r Reading) int64 { return r.Offsets[0] }).Commits, name)
 	}
 }
+
+func TestDebtSaysWhetherCommitsHaveStoppedOrLag(t *testing.T) {
+	const before = "h0 h1 h2 h3 c1 h4 h5 c2 fault h6 wait "
+	const uncovered = "2 new messages of partition 0 in 5s, and what it has committed covers none of them; "
+	for script, want := range map[string]string{
+		"h7": "before the fault, it committed at least every 1s",
+		"c3 c5 h7": "at least 2 commits succeeded in that time, and covered only 3 older messages; " +
+			"when the fault began, it was behind by 4 handled messages",
+	} {
+		o := observe(before + script)
+		assert.Equal(t, "the consumer has got "+uncovered+want, o.Debts(o.Faults[0].Ended)[0].String(), script)
+	}
+}

@@ -30,7 +30,7 @@ import (
 
 func TestKafkaBlameRestsOnTheRequests(t *testing.T) {
 	runRows(t,
-		row{"a consumer commits only when a fault revokes its partitions", commitsAtRevoke, "", nil, says("commits stopped")},
+		row{"a consumer commits only when a fault revokes its partitions", commitsAtRevoke, "", nil, says(`\[check consumer/commits\]`)},
 		row{"a consumer commits with its first generation", commitsWithFirstGeneration, "client",
 			says("keeps sending OffsetCommit with a generation that the broker has rejected"), nil},
 		row{"a consumer rewinds after a commit whose response was replaced", rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
@@ -142,13 +142,13 @@ func TestRejectedFeedIsAnErrorOfTheHarness(t *testing.T) {
 }
 
 func TestPulsarBlameRestsOnTheRequests(t *testing.T) {
-	seeks := says("it has sent a seek", `ledger \d+, entry \d+`)
+	seeks := says("it has sent SEEK or UNSUBSCRIBE", `ledger \d+, entry \d+`)
 	runRows(t,
 		row{"a consumer seeks back after a cut", seeksBackAfter((*testenv.Broker).Cut), "client", seeks, nil},
 		row{"a consumer seeks back after a pause", seeksBackAfter((*testenv.Broker).Pause), "client", seeks,
 			says("is not checked: the fault")},
 		row{"a consumer seeks back after a kill", seeksBackAfter((*testenv.Broker).Kill), "client", seeks, nil},
-		row{"a case checks where its own seek leads", seeksOnPurpose, "unknown", says("the case may intend that seek"), nil},
+		row{"a case checks where its own seek leads", seeksOnPurpose, "unknown", says("which the case may intend"), nil},
 	)
 }
 
@@ -236,7 +236,7 @@ func halfOpenConsumer(t testing.TB) {
 func TestPollsThatFailAreNoEmptyPolls(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t, row{"a consumer outlives its proxy", outlivesProxy, "client",
-		says("does not send Telemetry", "(ReceiveMessage|Heartbeat) got"), says("gets none")})
+		says("does not send Telemetry"), says("gets none")})
 }
 
 // outlivesProxy has a consumer that does not send its settings to a proxy that has restarted.

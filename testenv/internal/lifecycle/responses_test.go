@@ -88,7 +88,7 @@ func consume(t testing.TB, env *testenv.Env, k *testenv.Kafka, handle func(*kgo.
 func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
 		row{"workers commit out of order", workersCommit, "client",
-			says("position set back: the group's committed position went back", "commits out of order"), says("Repeats", "evicted")},
+			says("position set back: ", "it has sent a commit of an offset below an earlier one"), says("Repeats", "evicted")},
 		row{"a held commit arrives late", commitIsHeld, "", says("no-stale-commit is not checked"), nil},
 		row{"a queueing producer is rejected for good", sendsAreRejected, "unknown",
 			says(`\[check requests/work-again\]`, `Produce got NOT_ENOUGH_REPLICAS \d+ times, and still does`,
@@ -248,7 +248,7 @@ func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 		row{"a fenced member may not rejoin", memberIsFenced, "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting FENCED_MEMBER_EPOCH"), nil},
 		row{"the broker gives partitions to a member of another topic", patternIsKept, "unknown",
-			says("traffic: .*the group has 2 members"), nil},
+			says("observed: .* has 2 consumers"), nil},
 	)
 }
 
@@ -349,8 +349,8 @@ func patternIsKept(t testing.TB) {
 func TestPulsarVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
 		row{"a reader reopens at the end", readerSkipsToEnd, "unknown", says("lost: stored messages were never handled"), nil},
-		row{"the broker replays a compacted topic", compactedTopicIsReplayed, "broker",
-			says("has (delivered acknowledged messages again|moved the position back)"), says("Repeats")},
+		row{"the broker replays a compacted topic", compactedTopicIsReplayed, "unknown",
+			says(`handled: .* \(again\)`), says("Repeats")},
 	)
 }
 

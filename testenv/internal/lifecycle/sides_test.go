@@ -28,20 +28,19 @@ import (
 
 func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
-		row{"the broker forgets the offsets", offsetsChange(deleteGroup), "broker",
-			says(`confirmed the commit of offset 3 .*, and later returned no offset`), nil},
-		row{"the broker moves the offsets ahead", offsetsChange(skipMessages), "broker",
-			says(`confirmed the commit of offset 3 .*, and later returned offset 5`), nil},
-		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown", says("traffic: .*the group has 2 members"), nil},
-		row{"fetches return nothing", fetchesReturnNothing, "unknown",
-			says(`traffic: .*still sends Fetch to kafka-1, and has got no message`, "last stable offset .* has stayed at 3"), nil},
+		row{"an operator deletes the offsets", offsetsChange(deleteGroup), "unknown", says(`handled: .*1 to 3 \(again\)`), nil},
+		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown", says(`handled: .*2 missing: 4 to 5`), nil},
+		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown", says(`handled: .*5 missing: 4 to 8`), nil},
+		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
+			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
+		row{"fetches return nothing", fetchesReturnNothing, "unknown", says("handled: +no message since the fault; the last was 3"), nil},
 		row{"a consumer leaves one partition paused", pausesPartition, "client",
-			says("it does not fetch partition 1, which is assigned to it", "traffic: .*no fetch has asked for partition 1 for"), nil},
-		row{"a consumer stops polling", stopsPolling(false), "client", says(`traffic: .*has sent no Fetch for`), nil},
+			says("it does not fetch partition 1, which is assigned to it"), nil},
+		row{"a consumer stops polling", stopsPolling(false), "client", says(`it has not asked for messages for \d+s`), nil},
 		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
-		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ .*again`), nil},
+		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ again`), nil},
 		row{"a producer hides rejections", hidesRejections, "client",
-			says(`traffic: .*has rejected \d+ sends`, `it has reported \d+ more messages as sent than the broker has confirmed`), nil},
+			says(`it has reported \d+ messages as sent, and the broker has confirmed only \d+`), nil},
 		row{"a call fails during the fault", failsDuringFault, "unknown", says(`\[check client/never-fails\]`), nil},
 		row{"the case's witness reads what the consumer does not", stopsPolling(true), "client", says("a fresh consumer reads"), nil},
 	)
@@ -60,7 +59,7 @@ func member(orders *numbered.Topic, options ...kgo.Opt) []kgo.Opt {
 	}, options...)
 }
 
-// outsider returns a client that bypasses the links. What it does stands for a bug of the broker.
+// outsider returns a client that bypasses the links. It stands for an operator, or for a bug of the broker.
 func outsider(t testing.TB, env *testenv.Env, k *testenv.Kafka, options ...kgo.Opt) *kgo.Client {
 	direct := func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, k.AdminAddresses()[1])
@@ -110,6 +109,25 @@ func offsetsChange(change func(context.Context, *kadm.Client, *numbered.Topic) e
 		consume(t, env, k, handle, member(orders)...)
 		orders.RequireHandled(10 * time.Second)
 	}
+}
+
+// resumesAtEndOfNewTopic deletes the group's offsets with their topic. The new topic reuses the offsets of the old one.
+func resumesAtEndOfNewTopic(t testing.TB) {
+	env, k, orders := startOrders(t)
+	orders.Append(3)
+	var first atomic.Pointer[kgo.Client]
+	handle := func(c *kgo.Client, r *kgo.Record) { first.CompareAndSwap(nil, c); orders.Handled(r.Value) }
+	consume(t, env, k, handle, member(orders)...)
+	awaitCommit(env, orders)
+	env.Inject(k.ResetConnections())
+	first.Load().PauseFetchTopics(orders.Name)
+	require.NoError(t, first.Load().LeaveGroupContext(env.Context()))
+	require.NoError(t, k.DeleteTopic(env.Context(), orders.Name))
+	require.NoError(t, k.CreateTopic(env.Context(), orders.Name, 1))
+	orders.Append(5)
+	consume(t, env, k, handle, member(orders, kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))...)
+	time.Sleep(5 * time.Second) // The consumer joins, and chooses its offset.
+	orders.RequireHandled(10 * time.Second)
 }
 
 func partitionIsTaken(t testing.TB) {
@@ -355,7 +373,7 @@ func keepsGenerationFor(d time.Duration) func(testing.TB) {
 }
 
 func TestPulsarMessagesThatWaitForAnotherMemberAreNotLost(t *testing.T) {
-	waits := says("stalled: the consumer stopped", "traffic: .*the subscription has 2 consumers")
+	waits := says("stalled: ", "observed: .* has 2 consumers")
 	runRows(t,
 		row{"an idle member of a Key_Shared subscription", secondMember(pulsar.KeyShared, false), "client", waits, says("lost: ")},
 		row{"an idle member of a Shared subscription", secondMember(pulsar.Shared, false), "client", waits, says("lost: ")},
@@ -396,14 +414,38 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 }
 
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
-	const deleted = "traffic: .*the client has deleted the subscription"
 	runRows(t,
 		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", deleted), nil},
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message"), nil},
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
-			says("it has subscribed, and has not asked for a message since", "traffic: .*has granted no permits"), says(deleted)},
+			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
+		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown", says("handled: .*5 missing: 1 to 5"), nil},
+		row{"a consumer seeks ahead", seeksToNow, "unknown", says("lost: ", `handled: .*\d+ missing: \d+ to \d+`), nil},
 		row{"the broker loses the topic", losesPulsarTopic, "broker", says("lost: ", "the topic no longer has them"), nil},
 	)
+}
+
+func subscribesAfterBacklog(t testing.TB) {
+	env, p, orders, client := connectToPulsar(t, numbered.Spec{})
+	orders.Append(5)
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
+	require.NoError(t, err)
+	handleAll(env, consumer, orders)
+	env.Inject(p.Unload(orders.Name))
+	orders.RequireHandled(8 * time.Second)
+}
+
+// seeksToNow has a consumer that seeks past its backlog.
+func seeksToNow(t testing.TB) {
+	env, p, orders, client := connectToPulsar(t, numbered.Spec{})
+	consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
+	require.NoError(t, err)
+	fault := env.Inject(p.Latency(10 * time.Millisecond))
+	orders.Append(5)
+	require.NoError(t, consumer.SeekByTime(time.Now()))
+	fault.Heal()
+	handleAll(env, consumer, orders)
+	orders.RequireHandled(8 * time.Second)
 }
 
 func losesPulsarTopic(t testing.TB) {
@@ -455,7 +497,7 @@ func replacesConsumer(unsubscribes bool) func(testing.TB) {
 func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t, row{"the polls of an empty topic", pollsEmptyTopic, "unknown",
-		says("observed: .*MESSAGE_NOT_FOUND", "traffic: .*still sends ReceiveMessage.*, and has got no message"),
+		says("observed: .*MESSAGE_NOT_FOUND"),
 		says("(observed|responsible|broker): .*ILLEGAL_POLLING_TIME")})
 }
 
