@@ -92,12 +92,11 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 	if !isOverdue {
 		return nil
 	}
-	// Kafka's fetch requests do not identify their group.
-	isAmbiguous := len(slices.DeleteFunc(j.leases.Tally().Streams(), func(s tally.Stream) bool { return s.Topic != "" })) > 1
-	check := Check{ID: commits.ID, Advisory: !j.faults.Strict || isAmbiguous}
+	streams := j.leases.Tally().Streams()
+	check := Check{ID: commits.ID, Advisory: !j.faults.Strict || mixesFetches(streams)}
 	err := errors.New(debt.String())
 	defer j.WithWitness("", nil)() // No witness repeats a commit.
-	_, end = j.Report(check, commits.Claim, WithSigns(verdict.Signs{Omission: commits.Omission}, WithSymptom(evidence.Stall, err)))
+	_, end = j.Report(check, commits.Claim, WithSigns(signsOfDebt(streams), WithSymptom(evidence.Stall, err)))
 	return end
 }
 

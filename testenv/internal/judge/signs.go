@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -48,6 +50,8 @@ type circumstances struct {
 	awaitsHealing, hasActiveFault, expectsRejections bool
 	// hasUnacknowledged is [tally.Tally.HasUnacknowledged].
 	hasUnacknowledged bool
+	// setting is the client setting, seen in its requests, that explains the failure, or empty.
+	setting string
 }
 
 // signs returns the evidence about a failure from the workload and the links. r must be read before the witness runs.
@@ -55,19 +59,31 @@ func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs 
 	c := circumstances{
 		ofSuite: j.c.OfSuite, isEpisode: j.c.IsEpisode(), mayReplay: j.faults.MayForget() || !j.faults.AreKnown(),
 		awaitsHealing: j.faults.AwaitsHealing(), hasActiveFault: j.faults.AnyActive(), expectsRejections: j.expectsRejections(),
-		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(),
+		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(), setting: j.observedCause(f).Setting,
 	}
-	return signsIn(f.err).Or(verdict.Signs{ClientAct: j.setting(f)}).Or(c.signs(f, r, w))
+	return signsIn(f.err).Or(c.signsOfSetting(f)).Or(c.signs(f, r, w))
 }
 
-// setting returns a clause that names the client setting, seen in its requests, that explains a failure, or "".
-func (j *Judge) setting(f failure) string {
+func (c circumstances) signsOfSetting(f failure) (s verdict.Signs) {
 	// Outside a suite, a setting may belong to another client of the case. A loss still counts, because it is
 	// attributed to acks only if all clients use the same value.
-	if cause := j.observedCause(f); cause.Setting != "" && (j.c.OfSuite || f.Symptom == evidence.Loss) {
-		return "its requests have the setting " + cause.Setting
+	if c.setting != "" && (c.ofSuite || f.Symptom == evidence.Loss) {
+		s.ClientAct = "its requests have the setting " + c.setting
 	}
-	return ""
+	return s
+}
+
+// signsOfDebt returns the evidence about a group whose commits are overdue, in a case without a numbered topic.
+func signsOfDebt(streams []tally.Stream) (s verdict.Signs) {
+	if !mixesFetches(streams) {
+		s.Omission = commits.Omission
+	}
+	return s
+}
+
+// mixesFetches reports whether several Kafka groups have committed. A fetch does not name its group.
+func mixesFetches(streams []tally.Stream) bool {
+	return len(seq.Filter(streams, func(s tally.Stream) bool { return s.Topic == "" })) > 1
 }
 
 func (c circumstances) signs(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {

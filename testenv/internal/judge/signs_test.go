@@ -62,3 +62,38 @@ func TestRequestsAccuseOnlyTheirOwnGroupAndNeverTheBrokerOfACase(t *testing.T) {
 		assert.Equal(t, tt.want, tt.signs(f, tt.reading, tally.Window{Began: at(10), Ended: at(20), Now: at(40)}), name)
 	}
 }
+
+func TestSettingAccusesTheClientOfACaseOnlyOfALoss(t *testing.T) {
+	const accusation = "its requests have the setting acks=1"
+	for name, tt := range map[string]struct {
+		circumstances
+		symptom evidence.Symptom
+		want    string
+	}{
+		"a loss in a case":      {circumstances{setting: "acks=1"}, evidence.Loss, accusation},
+		"a repeat in a case":    {circumstances{setting: "acks=1"}, evidence.Duplicates, ""},
+		"a repeat in a suite":   {circumstances{setting: "acks=1", ofSuite: true}, evidence.Duplicates, accusation},
+		"no setting is a cause": {circumstances{ofSuite: true}, evidence.Loss, ""},
+	} {
+		var f failure
+		f.Symptom = tt.symptom
+		assert.Equal(t, verdict.Signs{ClientAct: tt.want}, tt.signsOfSetting(f), name)
+	}
+}
+
+func TestOverdueCommitsAccuseAGroupOnlyIfTheFetchesAreItsOwn(t *testing.T) {
+	const accusation = "it keeps consuming, and has stopped sending new commits"
+	of := func(group, topic string) tally.Stream {
+		return tally.Stream{Source: tally.Source{Group: group, Topic: topic}}
+	}
+	for name, tt := range map[string]struct {
+		streams []tally.Stream
+		want    string
+	}{
+		"one Kafka group":   {[]tally.Stream{of("billing", "")}, accusation},
+		"two Kafka groups":  {[]tally.Stream{of("billing", ""), of("audit", "")}, ""},
+		"two subscriptions": {[]tally.Stream{of("billing", "orders"), of("audit", "orders")}, accusation},
+	} {
+		assert.Equal(t, verdict.Signs{Omission: tt.want}, signsOfDebt(tt.streams), name)
+	}
+}

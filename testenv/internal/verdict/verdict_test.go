@@ -130,3 +130,29 @@ func TestSideIsNamedOnlyOnDirectEvidence(t *testing.T) {
 	}
 	assert.Equal(t, broker, Blame(Inquiry{}).AtFault, "no client takes part")
 }
+
+func TestAccusationStatesItsEvidence(t *testing.T) {
+	witness := func(o Outcome) Testimony {
+		return Testimony{Outcome: o, Claim: "a fresh client sends", Err: errors.New("timeout")}
+	}
+	for want, q := range map[string]Inquiry{
+		"the client: the panic came from a call into it":           {ClientPanicked: true},
+		"the client: it has sought":                                {Signs: Signs{ClientAct: "it has sought"}},
+		"the client: it has stopped":                               {Signs: Signs{Omission: "it has stopped"}},
+		"the client: on the same broker, a fresh client sends":     {Witness: witness(Succeeded)},
+		"the client: this failure is a known bug of its release":   {Listed: evidence.Client},
+		"the client: the call Close hangs, which no fault excuses": {Hung: "Close"},
+		"the client: this broker does not support its requests; upgrade the client, or choose another release of the broker": {
+			Incompatible: true,
+		},
+		"the broker: it has replayed":                            {Signs: Signs{BrokerAct: "it has replayed"}},
+		"the broker: this failure is a known bug of its release": {Listed: evidence.Broker},
+		"the broker: an independent client fails too (expected: a fresh client sends; observed: timeout)": {
+			Witness: witness(FailedIndependently),
+		},
+	} {
+		q.Suspect = "the client"
+		assert.Equal(t, want, Blame(q).Responsible)
+	}
+	assert.Equal(t, "the broker: no client under test takes part", Blame(Inquiry{}).Responsible)
+}

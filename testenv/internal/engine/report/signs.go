@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
 // compareWithSends marks a loss or a duplicate in the topic as [judge.Unexplained] if the producer's requests look
@@ -22,14 +23,21 @@ func (r Reporter) compareWithSends(c check.Check, result *check.Result, err erro
 	}
 	// The history is read first, because the links count an acknowledgement before the client receives it.
 	acknowledged := history.Query(r.History, countAcknowledged)
-	switch sends := owners.Leases.Tally().Read(); {
-	case c.ID == check.TopicNoLoss.ID && sends.Confirmed >= acknowledged:
-		const why = "the broker has confirmed %d messages, and the producer has reported %d as sent"
-		return judge.Unexplained(fmt.Sprintf(why, sends.Confirmed, acknowledged), err)
-	case c.ID == check.TopicNoDuplicates.ID && sends.Resent >= int64(len(result.Violations)):
-		return judge.Unexplained(fmt.Sprintf("the sequence numbers of %d sent messages did not advance", sends.Resent), err)
+	if why := excuseOfSends(c.ID, len(result.Violations), acknowledged, owners.Leases.Tally().Read()); why != "" {
+		return judge.Unexplained(why, err)
 	}
 	return err
+}
+
+// excuseOfSends says how the producer's requests account for that many violations of a check, or returns "".
+func excuseOfSends(checkID string, violations int, acknowledged int64, sends tally.Reading) string {
+	switch {
+	case checkID == check.TopicNoLoss.ID && sends.Confirmed >= acknowledged:
+		return fmt.Sprintf("the broker has confirmed %d messages, and the producer has reported %d as sent", sends.Confirmed, acknowledged)
+	case checkID == check.TopicNoDuplicates.ID && sends.Resent >= int64(violations):
+		return fmt.Sprintf("the sequence numbers of %d sent messages did not advance", sends.Resent)
+	}
+	return ""
 }
 
 // actOf returns the client's misbehavior that a failure of the check proves, or "". For a consumer's duplicates, that
