@@ -73,7 +73,7 @@ func (h *holder) AttachKafka(a Attached) (*Kafka, error) {
 	isMutual := spec.TLS != nil && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
 	k.control.Security.Require(spec.TLS != nil, isMutual, "")
 	faults := func(l *link.Link) link.Inspector {
-		return h.leases.Tap(kafkaframes.Tally, k.sent.at(l).Watch(k.control.Wire.At(l)))
+		return h.leases.Tap(l, kafkaframes.Tally, k.sent.at(l).Watch(k.control.Wire.At(l)))
 	}
 	err = h.leases.Attach(spec, attached.Kafka(spec, k.control.Security, faults), lease.Plan{
 		Name:      "kafka",
@@ -111,7 +111,7 @@ func (h *holder) AttachPulsar(a Attached) (*Pulsar, error) {
 	p.terminatesTLS = spec.TLS != nil
 	p.security = pulsar.NewSecurity(p.terminatesTLS, false)
 	p.security.GivenToken = spec.Token
-	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, h.leases.Tap(pulsarframes.Tally, p.wire.Inspect)), lease.Plan{
+	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, h.leases.Tap(nil, pulsarframes.Tally, p.wire.Inspect)), lease.Plan{
 		Name:   "pulsar",
 		Frames: func() *framing.Rules { return p.wire },
 		Bind:   p.bind,
@@ -148,7 +148,7 @@ func (h *holder) AttachRocketMQ(a Attached) (*RocketMQ, error) {
 		return nil, err
 	}
 	for _, l := range r.nodes.Links() {
-		l.Inspect(r.tapCalls(nil))
+		l.Inspect(r.tapCalls(l, nil))
 	}
 	r.proxies = len(r.nodes.Processes())
 	return r, nil

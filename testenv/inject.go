@@ -75,6 +75,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	wait, began := evidence.Begun(f.Name, e.settings.Scaled(f.budget())), time.Now()
 	e.record.BeginFault(wait, e.faults.Latest() == nil, "injecting")
 	e.record.NoteInHistory(history.Injected, f.Name)
+	e.leases.Tally().Log.BeginFault(f.Name)
 	// The clean-up heals the fault from now on, because an error may leave it partly applied.
 	i := &Injected{env: e, life: e.faults.Begin(e.stepsOf(f))}
 	if f.harms {
@@ -136,6 +137,7 @@ func (i *Injected) startRecovery() {
 	e.judge.NoteChanceToRecover()
 	if !i.life.IsActive() {
 		i.life.NoteEnd()
+		e.leases.Tally().Log.EndFault(i.life.Name, e.faults.AnyActive())
 	}
 	e.faults.StartRecovery(i.life, "fault")
 }
@@ -172,6 +174,7 @@ func (i *Injected) Heal() {
 	}
 	e.record.NoteInHistory(history.Healed, i.life.Name)
 	e.faults.NoteHealed(i.life)
+	e.leases.Tally().Log.EndFault(i.life.Name, e.faults.AnyActive())
 	e.record.SayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
 }
 

@@ -13,10 +13,11 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 // nowhere is a connection for frames that nobody reads.
-type nowhere struct{}
+type nowhere struct{ link.Conn }
 
 func (nowhere) Done() <-chan struct{} { return nil }
 func (nowhere) Reset()                {}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"path"
 	"slices"
 	"sync"
 	"time"
@@ -20,7 +19,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rewrite"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
@@ -174,7 +172,7 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 func (k *Kafka) inspect(_ string, l *link.Link) {
 	c, leases := k.control, k.holder.leases
 	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(c.Wire.At(l)), rewrite.Kafka(k.nodes.Routes()))
-	layers = leases.Tap(tally.Decoder(frames.Tally).At(path.Dir(l.Name())), k.sent.at(l).Watch(layers))
+	layers = leases.Tap(l, frames.Tally, k.sent.at(l).Watch(layers))
 	switch {
 	case !c.Protocol.TLS():
 	case k.nodes.IsShared():

@@ -146,7 +146,7 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 // terminate TLS, because they have to rewrite.
 func (p *Pulsar) inspect(l *link.Link, config map[string]string) {
 	layers := rewrite.Responses(p.nodes.Plan().Cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.nodes.Routes()))
-	layers = p.holder.leases.Tap(frames.Tally, layers)
+	layers = p.holder.leases.Tap(l, frames.Tally, layers)
 	p.terminatesTLS = p.security.TLS && (p.nodes.IsShared() || !p.holder.Case.NoFault && p.holder.leases.ReadsTLS(config))
 	switch {
 	case !p.terminatesTLS:

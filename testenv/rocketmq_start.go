@@ -176,9 +176,9 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 			case rocketmq.NamesPort:
 				r.route()
 			case rocketmq.RemotingPort:
-				l.Inspect(r.holder.leases.Tap(frames.Tally, r.wire.Inspect))
+				l.Inspect(r.holder.leases.Tap(l, frames.Tally, r.wire.Inspect))
 			case rocketmq.GRPCPort:
-				l.Inspect(r.tapCalls(spec.ProxyConfig))
+				l.Inspect(r.tapCalls(l, spec.ProxyConfig))
 			}
 		},
 		Handshakes: map[string]lease.Handshake{
@@ -201,14 +201,14 @@ func (r *RocketMQ) route() {
 			routes[rocketmq.Advertised(n.Launch())] = r.nodes.Links()[n.Name()+"/"+rocketmq.RemotingPort].Address
 		}
 	}
-	layers := r.holder.leases.Tap(frames.Tally, routes.Inspector(r.wire.Inspect))
-	r.nodes.Links()[rocketmq.NameServer+"/"+rocketmq.NamesPort].Inspect(layers)
+	l := r.nodes.Links()[rocketmq.NameServer+"/"+rocketmq.NamesPort]
+	l.Inspect(r.holder.leases.Tap(l, frames.Tally, routes.Inspector(r.wire.Inspect)))
 }
 
 // tapCalls returns the layers of a proxy's link. Unlike a relay, they leave the proxy's connections as they are.
-func (r *RocketMQ) tapCalls(proxyConfig map[string]string) link.Inspector {
+func (r *RocketMQ) tapCalls(l *link.Link, proxyConfig map[string]string) link.Inspector {
 	leases := r.holder.leases
-	layers := leases.Tap(rocketmq.Tally, link.Unchanged)
+	layers := leases.Tap(l, rocketmq.Tally, link.Unchanged)
 	if !leases.ReadsTLS(proxyConfig) {
 		return layers
 	}

@@ -55,6 +55,9 @@ func (w *Wait) After(took time.Duration) *Wait {
 // NewTimeline starts the clock.
 func NewTimeline() *Timeline { return &Timeline{was: Record{Started: time.Now(), Entries: []Entry{}}} }
 
+// Started returns the time from which the entries count.
+func (t *Timeline) Started() time.Time { return t.was.Started }
+
 // Add records an event that happens now, and returns its line as WriteTo writes it.
 func (t *Timeline) Add(kind, format string, args ...any) string {
 	return t.AddWait(nil, kind, format, args...)

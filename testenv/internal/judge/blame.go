@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -62,9 +64,19 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Finding, reason
 // the broker is at fault, so the case's own witness follows it.
 func (j *Judge) askAbout(f failure, w *Witness) verdict.Testimony {
 	j.t.Helper()
-	before := j.leases.Tally().Read()
+	before, began := j.leases.Tally().Read(), time.Now()
 	said := j.Ask(w)
-	if said.Outcome != verdict.Succeeded || w.repeats(f, j.c.OfSuite, before, j.leases.Tally().Read()) {
+	if said.Outcome != verdict.Succeeded {
+		return said
+	}
+	if w.repeats(f, j.c.OfSuite, before, j.leases.Tally().Read()) {
+		ofCase, ofWitness := j.leases.Tally().Log.Consumers(began)
+		if len(j.requests.claimedGroups) > 0 {
+			ofCase.Groups = slices.Compact(slices.Sorted(slices.Values(j.requests.claimedGroups)))
+		}
+		if !j.c.OfSuite && !usesSameGroup(ofCase, ofWitness, f.component == "consumer") {
+			said.Outcome, said.Claim = verdict.SucceededElsewhere, said.Claim+" (the links have not seen it use the case's group)"
+		}
 		return said
 	}
 	if j.mayAsk(w.ofCase) && f.Symptom == evidence.Stall {
@@ -73,6 +85,15 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.Testimony {
 	}
 	said.Outcome = verdict.SucceededElsewhere
 	return said
+}
+
+// usesSameGroup reports whether a witness has consumed with the case's groups and no others. That is required if the
+// witness has consumed at all, or if the failure is known to be a consumer's.
+func usesSameGroup(ofCase, ofWitness requestlog.Use, isOfConsumer bool) bool {
+	if !ofWitness.Consumes {
+		return !isOfConsumer
+	}
+	return !ofCase.Consumes || slices.Equal(ofCase.Groups, ofWitness.Groups)
 }
 
 func (j *Judge) mayAsk(w *Witness) bool {

@@ -90,9 +90,6 @@ func (j *Judge) hint(f failure) string {
 	if f.Listed || f.Symptom == evidence.Incompatible {
 		return ""
 	}
-	if f.AtFault == evidence.Unknown && f.Broker != "" && j.faults.Obstructed() && !j.expectsRejections() {
-		return "the lasting fault may be the reason: give it a duration with For"
-	}
 	var hints []string
 	// A suite's hint suggests accepting duplicates, but duplicates from an idempotent producer are a bug.
 	isIdempotent := slices.Contains(j.leases.Observed().Values(observed.Idempotence), "on")

@@ -158,7 +158,7 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 		j.describe(&f.FailedCheck, c, err)
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
 		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
-		f.Broker, f.Traffic = j.describeErrors(f), j.describeTraffic(f)
+		f.Traffic = j.describeTraffic(f)
 		found = append(found, f)
 	}
 	return found, nil

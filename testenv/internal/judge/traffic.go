@@ -1,55 +1,33 @@
 package judge
 
 import (
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"errors"
+	"time"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// describeErrors returns the broker's error response that is relevant to a failure, or "".
-func (j *Judge) describeErrors(f failure) string {
-	role := tally.Other
-	switch {
-	case j.c.IsEpisode(), f.Symptom == evidence.Panic:
+// describeTraffic returns the rows of the log of requests for a failure, or "". The links of an episode also carry the
+// requests of other episodes.
+func (j *Judge) describeTraffic(f failure) string {
+	if j.c.IsEpisode() || f.Symptom == evidence.Panic || evidence.IsOfHarness(f.err) {
 		return ""
-	case !f.Symptom.Conclusive(), f.Symptom == evidence.Incompatible:
-	case f.isOfProducer():
-		role = tally.Send
-	case f.component == "consumer":
-		role = tally.Acknowledge
 	}
-	return j.leases.Tally().Read().Describe(j.window(), role)
+	return j.leases.Tally().Log.Rows(waitBegan(f.err))
 }
 
-// describeTraffic returns what the links and the workload have seen of the operation that failed, or "".
-func (j *Judge) describeTraffic(f failure) string {
-	r, w := j.Requests()
-	signs := signsIn(f.err)
-	var clauses []string
-	switch {
-	case j.c.IsEpisode(), f.Symptom == evidence.Panic, f.Symptom == evidence.Incompatible, evidence.IsOfHarness(f.err):
-		return ""
-	case f.Symptom.Conclusive() && f.component != "consumer":
-		clauses = append(clauses, r.DescribeSends())
-	case f.Symptom.Conclusive():
-		clauses = append(clauses, r.DescribeClosures(w)...)
-	case signs.ClientAct != "", j.c.OfSuite && f.Symptom == evidence.Violation: // The check is not about progress.
-		return ""
-	case f.Check == commits.ID:
-		clauses = append(clauses, r.DescribeRequests(w, tally.Acknowledge), r.DescribeThrottle(w), r.Silence(w))
-	default:
-		if f.component != "consumer" {
-			clauses = append(clauses, r.DescribeRequests(w, tally.Send))
-		}
-		if !f.isOfProducer() {
-			clauses = append(append(clauses, r.DescribeRequests(w, tally.Receive)), r.DescribeConsumers(w)...)
-			clauses = append(clauses, r.DescribeClosures(w)...)
-		}
-		clauses = append(clauses, r.DescribeThrottle(w), r.Silence(w))
+// waitBegan returns when the wait began that has just failed. It returns the zero time for the check of a workload, which
+// is about the whole test.
+func waitBegan(err error) time.Time {
+	if late, is := errors.AsType[*poll.NotWithin](err); is {
+		return time.Now().Add(-late.Took)
 	}
-	if r.Unreadable {
-		clauses = []string{"the links cannot read every connection"}
+	if broken, is := errors.AsType[*poll.NotHeld](err); is {
+		return time.Now().Add(-broken.Took)
 	}
-	return seq.Join("; ", clauses...)
+	if ended, is := errors.AsType[*poll.Ended](err); is {
+		return time.Now().Add(-ended.Took)
+	}
+	return time.Time{}
 }

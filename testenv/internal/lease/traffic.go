@@ -42,11 +42,16 @@ func (m Meter) Traffic() (latest link.Traffic) {
 // Tally returns the tally of the clients' requests. It is nil under faultgate up.
 func (s *Set) Tally() *tally.Tally { return s.o.Tally }
 
-// Tap returns an inspector that counts requests in the tally, and then passes them to layers. In a suite's case without
-// a fault, it counts nothing, because such cases measure the memory allocations of their process.
-func (s *Set) Tap(decode tally.Decoder, layers link.Inspector) link.Inspector {
+// Tap returns an inspector that counts requests in the tally, and then passes them to layers. at is the link, or nil if
+// several links share the inspector. In a suite's case without a fault, it counts nothing, because such cases measure the
+// memory allocations of their process.
+func (s *Set) Tap(at *link.Link, decode tally.Decoder, layers link.Inspector) link.Inspector {
 	if s.o.Case.OfSuite && s.o.Case.NoFault {
 		return layers
+	}
+	if at != nil {
+		node, _, _ := strings.Cut(at.Name(), "/")
+		decode = decode.At(node)
 	}
 	return s.o.Tally.Tap(decode, layers)
 }

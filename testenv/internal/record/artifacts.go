@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -67,6 +68,7 @@ func (r *Record) Save(o Outcome) {
 	}
 	b := &evidence.Bundle{Dir: dir, Limit: r.scope.Cap(pieceLimit)}
 	AddTimeline(b, r.timeline)
+	r.addRequests(b)
 	r.addHistories(b, o.Result)
 	r.addSnapshot(b)
 	r.addClientLogs(b)
@@ -92,6 +94,13 @@ func AddTimeline(b *evidence.Bundle, timeline *evidence.Timeline) {
 			return err
 		})
 	b.Add("timeline.json", "the same for programs", func(_ context.Context, w io.Writer) error { return timeline.WriteJSON(w) })
+}
+
+func (r *Record) addRequests(b *evidence.Bundle) {
+	if log := &r.leases.Tally().Log; !log.IsEmpty() {
+		b.Add(requestlog.FileName, "the clients' requests and their outcomes, on the timeline's clock",
+			func(_ context.Context, w io.Writer) error { return log.Write(w, r.timeline.Started()) })
+	}
 }
 
 // addHistories saves each history. If a test has several, as the fault-free run of a sweep does, the later files are

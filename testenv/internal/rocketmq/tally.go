@@ -31,7 +31,8 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 			Dispatched: method == ReceiveMessage, OneWay: method == Telemetry, Directs: method == "QueryAssignment",
 		}
 	}
-	return rawgrpc.Decode(c, Telemetry, kindOf, func(kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
+	asked := func(method string, request []byte) func(rawgrpc.Call, string) { return logCall(c, method, request) }
+	return rawgrpc.Decode(c, Telemetry, kindOf, asked, func(kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
 		noteCall(c, kind, call, deadline)
 	})
 }
@@ -45,12 +46,17 @@ func LinkTLS() (asProxy, asClient *tls.Config) {
 	return asProxy, asClient
 }
 
-// noteCall records a finished call. RocketMQ's status code is in one of the responses, if there are any.
-func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
-	var code uint64
+// statusOf returns RocketMQ's status code, which is in one of the responses, or zero.
+func statusOf(call rawgrpc.Call) (code uint64) {
 	for _, response := range call.Answers {
 		code = cmp.Or(code, fields(response).Nested(1).Uint(1))
 	}
+	return code
+}
+
+// noteCall records a finished call.
+func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
+	code := statusOf(call)
 	switch code {
 	case 0:
 	case popOK, messageNotFound:

@@ -182,3 +182,39 @@ func MemberID(frame []byte) string {
 	}
 	return ""
 }
+
+// The functions below accept any part of any message, and return a zero value if it lacks a field of the right type.
+
+// fieldOf returns the first of the named fields that a struct has.
+func fieldOf(s reflect.Value, names ...string) (field reflect.Value) {
+	for i := 0; s.Kind() == reflect.Struct && !field.IsValid() && i < len(names); i++ {
+		field = s.FieldByName(names[i])
+	}
+	return field
+}
+
+// listOf returns the elements of the named lists.
+func listOf(s reflect.Value, names ...string) (all []reflect.Value) {
+	for _, name := range names {
+		if list := fieldOf(s, name); list.Kind() == reflect.Slice {
+			for i := range list.Len() {
+				all = append(all, list.Index(i))
+			}
+		}
+	}
+	return all
+}
+
+func textOf(v reflect.Value) string {
+	if v = reflect.Indirect(v); v.Kind() == reflect.String {
+		return v.String()
+	}
+	return ""
+}
+
+func numberIn(s reflect.Value, names ...string) (number int64, has bool) {
+	if field := fieldOf(s, names...); field.IsValid() && field.CanInt() {
+		return field.Int(), true
+	}
+	return 0, false
+}

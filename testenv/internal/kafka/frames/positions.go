@@ -50,21 +50,13 @@ func noteFetch(c *tally.Conn, request *kmsg.FetchRequest) (confirm func(kmsg.Res
 			forgotten = append(forgotten, tally.Partition{Topic: name, Number: numberOf(p)})
 		}
 	}
-	opensSession, readsCommitted := request.SessionEpoch == 0, request.IsolationLevel == 1
+	opensSession := request.SessionEpoch == 0
 	if request.SessionEpoch > 0 {
 		c.UseSession(request.SessionID, named, forgotten)
 	}
 	return func(response kmsg.Response) {
 		if opensSession {
 			c.UseSession(response.(*kmsg.FetchResponse).SessionID, named, nil)
-		}
-		if !readsCommitted {
-			return
-		}
-		for at, p := range partitionsIn(c, fieldsOf(response)) {
-			if errorOf("ErrorCode", p) == 0 {
-				c.SetWatermarks(at, p.FieldByName("LastStableOffset").Int(), p.FieldByName("HighWatermark").Int())
-			}
 		}
 	}
 }

@@ -100,12 +100,14 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 	key := kmsg.Key(f.Type)
 	kind, confirm := kindOf(key), func(kmsg.Response) {}
 	var asked generation
+	decoded := Request(frame)
 	if kind.Role != tally.Other && kind.Role != tally.Transaction || key == kmsg.OffsetFetch {
-		switch request := Request(frame).(type) {
+		switch request := decoded.(type) {
 		case nil:
 		case *kmsg.ProduceRequest:
 			if request.Acks == 0 {
 				c.Tell(kind)
+				logRequest(c, key, request)
 				return
 			}
 			confirm = noteProduce(c, request)
@@ -122,14 +124,17 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		}
 	}
 	isStale := asked.number > 0 && c.UseGeneration(asked.String(), kind)
+	logResponse := logRequest(c, key, decoded)
 	c.Await(uint64(binary.BigEndian.Uint32(frame[requestBytes-4:])), kind, func(frame []byte) {
+		var response kmsg.Response
 		if key == kmsg.ApiVersions { // Its error tells the client which version to use.
 			c.Succeed(kind)
-		} else if response := decodeAlone(frame, f); response != nil {
+		} else if response = decodeAlone(frame, f); response != nil {
 			noteGeneration(c, asked, response, noteResponse(c, key, response, isStale))
 			notePositions(c, response)
 			confirm(response)
 		}
+		logResponse(response)
 	})
 }
 

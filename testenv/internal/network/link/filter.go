@@ -18,6 +18,18 @@ type Conn interface {
 	CountError()
 	// ExpectNoResponse declares that the client is working even if the target never responds, as with Kafka's acks=0.
 	ExpectNoResponse()
+	// Condition returns what the link has done to the connection, and is doing to it now.
+	Condition() Condition
+}
+
+// Condition says how faults affect a connection.
+type Condition struct {
+	// Hits counts how often a fault has acted on a frame of the connection, or has ended it.
+	Hits int64
+	// IsDisturbed means that the link drops, delays or throttles its bytes, and DropsResponses that the client gets none.
+	IsDisturbed, DropsResponses bool
+	// IsOfWitness means that it was opened while a witness ran (see [Link.SetWitnessing]).
+	IsOfWitness bool
 }
 
 // Filter receives all bytes of one direction of a connection, in order and on one goroutine.
@@ -53,11 +65,25 @@ func (l *Link) Inspect(inspect Inspector) {
 
 func (s *session) Done() <-chan struct{} { return s.life.Done() }
 
-func (s *session) Reset() { s.abort() }
+func (s *session) Reset() { s.hit().abort() }
 
-func (s *session) HangUp() { s.hangUp() }
+func (s *session) HangUp() { s.hit().hangUp() }
 
-func (s *session) Touched() { s.clients.harmed.note() }
+func (s *session) Touched() { s.hit().clients.harmed.note() }
+
+// hit adds to [Condition.Hits], and returns s.
+func (s *session) hit() *session {
+	s.hits.Add(1)
+	return s
+}
+
+func (s *session) Condition() Condition {
+	dropsResponses := s.down.isDropping() || s.down.lost.Load()
+	return Condition{
+		Hits: s.hits.Load(), IsDisturbed: dropsResponses || s.up.isDropping() || s.link.shape.Load().active(),
+		DropsResponses: dropsResponses, IsOfWitness: s.dialogue.ofWitness,
+	}
+}
 
 func (s *session) IsOfClient() bool {
 	return s.clients == &s.link.clients && !s.dialogue.ofNode.Load() && !s.silent.Load()

@@ -129,7 +129,7 @@ func (l *Link) Cut() {
 	}
 	l.cut = true
 	for s := range l.sessions {
-		s.abort()
+		s.hit().abort()
 	}
 }
 

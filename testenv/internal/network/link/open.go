@@ -3,13 +3,13 @@ package link
 // Reset resets all open connections and returns how many there were. Connections that one side
 // has already ended are reset, but not counted.
 func (l *Link) Reset() int {
-	return l.eachOpen((*session).abort)
+	return l.eachOpen(func(s *session) bool { return s.hit().abort() })
 }
 
 // End gracefully closes the open connections, as a load balancer does, and returns their number. Both sides read EOF. A
 // side that keeps sending is reset.
 func (l *Link) End() int {
-	return l.eachOpen((*session).hangUp)
+	return l.eachOpen(func(s *session) bool { return s.hit().hangUp() })
 }
 
 // Silence drops everything on the open connections, including EOF, like a firewall that has lost their state, and returns

@@ -22,6 +22,8 @@ type session struct {
 	clients  *clientCounters
 	counted  atomic.Bool
 	dialogue dialogue
+	// hits is [Condition.Hits].
+	hits atomic.Int64
 
 	mu      sync.Mutex
 	target  *net.TCPConn

@@ -25,26 +25,34 @@ const (
 // Ended receives a finished call, and the time at which its client would have given up, or zero.
 type Ended func(kind tally.Kind, call Call, deadline time.Time)
 
+// Asked receives a call's request once that is complete, and returns a function for its end. failure names a status of
+// gRPC other than OK, or is empty. The function is not called for a message of the method that never ends.
+type Asked func(method string, request []byte) (ended func(call Call, failure string))
+
 type decoder struct {
 	conn *tally.Conn
 	// stream is the method whose calls never end, and streams has the IDs of those calls. Each of their messages counts as a request.
 	stream  string
 	streams map[uint32]bool
 	kindOf  func(method string) tally.Kind
+	asked   Asked
 	ended   Ended
 	calls   map[uint32]*observedCall
 }
 
 type observedCall struct {
+	method            string
 	request, response []byte
+	// ended is the result of [Asked], or nil until the request is complete.
+	ended func(Call, string)
 	// status is the gRPC status in the trailers. It is empty if the call was reset.
 	status string
 }
 
 // Decode returns the readers of a [tally.Decoder] for gRPC. It passes each finished call to ended. If the status is not
 // OK, Decode records the failure itself, and omits the responses. Of the method named stream, it records only the requests.
-func Decode(c *tally.Conn, stream string, kindOf func(method string) tally.Kind, ended Ended) (up, down tally.Reader) {
-	d := &decoder{c, stream, map[uint32]bool{}, kindOf, ended, map[uint32]*observedCall{}}
+func Decode(c *tally.Conn, stream string, kindOf func(method string) tally.Kind, asked Asked, ended Ended) (up, down tally.Reader) {
+	d := &decoder{c, stream, map[uint32]bool{}, kindOf, asked, ended, map[uint32]*observedCall{}}
 	requests, awaitsPreface := frames(d.noteRequest), true
 	return func(data []byte) (int, error) {
 		if !awaitsPreface {
@@ -104,12 +112,23 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 	case *http2.DataFrame:
 		if d.streams[id] && len(frame.Data()) > 0 {
 			d.conn.Ask(d.kindOf(d.stream))
+			d.asked(d.stream, nil)
 		}
 		if call != nil && len(call.request) < maxCallBytes {
 			call.request = append(call.request, frame.Data()...)
 		}
+		if call != nil && frame.StreamEnded() {
+			d.completeRequest(call)
+		}
 	case *http2.RSTStreamFrame:
 		d.conn.Respond(uint64(id), nil)
+	}
+}
+
+// completeRequest passes a request to d.asked, once.
+func (d *decoder) completeRequest(call *observedCall) {
+	if call.ended == nil {
+		call.ended = d.asked(call.method, append(messagesOf(call.request), nil)[0])
 	}
 }
 
@@ -153,7 +172,7 @@ func deadlineOf(headers *http2.MetaHeadersFrame) time.Time {
 }
 
 func (d *decoder) begin(id uint32, method string, deadline time.Time) {
-	call, kind := new(observedCall), d.kindOf(method)
+	call, kind := &observedCall{method: method}, d.kindOf(method)
 	d.calls[id] = call
 	d.conn.Await(uint64(id), kind, func([]byte) {
 		delete(d.calls, id)
@@ -161,15 +180,20 @@ func (d *decoder) begin(id uint32, method string, deadline time.Time) {
 		code := codes.Code(status)
 		timedOut := err != nil || code == codes.DeadlineExceeded || code == codes.Canceled
 		ended := Call{Method: method, Request: append(messagesOf(call.request), nil)[0]}
+		var failure string
 		switch {
-		case timedOut && kind.Role == tally.Receive: // A client may cancel a long poll at any time.
 		case timedOut:
-			d.conn.Fail(kind, tally.Code{Name: "no response in time"})
+			failure = "no response in time"
 		case code != codes.OK:
-			d.conn.Fail(kind, tally.Code{Name: "the gRPC status " + code.String()})
+			failure = "the gRPC status " + code.String()
 		default:
 			ended.Answers = messagesOf(call.response)
 		}
+		if mayCancel := timedOut && kind.Role == tally.Receive; failure != "" && !mayCancel { // A client may end a long poll at any time.
+			d.conn.Fail(kind, tally.Code{Name: failure})
+		}
+		d.completeRequest(call)
+		call.ended(ended, failure)
 		d.ended(kind, ended, deadline)
 	})
 }

@@ -99,26 +99,14 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 	return d
 }
 
-// Unstable is the range of offsets from a partition's last stable offset to its high watermark.
-type Unstable struct {
-	From, To int64
-	// Since is when a response first had this last stable offset below the high watermark.
-	Since time.Time
-}
-
-// SetWatermarks notes the last stable offset and the high watermark in the response to a read_committed fetch.
-func (c *Conn) SetWatermarks(p Partition, stable, high int64) {
-	c.update(func(t *Tally, now time.Time) {
-		if t.summary.Unstable == nil || len(t.summary.Unstable) > maxKeys {
-			t.summary.Unstable = map[Partition]Unstable{}
-		}
-		switch earlier, isKnown := t.summary.Unstable[p]; {
-		case stable < 0 || stable >= high:
-			delete(t.summary.Unstable, p)
-		case isKnown && earlier.From == stable:
-			t.summary.Unstable[p] = Unstable{stable, high, earlier.Since}
-		default:
-			t.summary.Unstable[p] = Unstable{stable, high, now}
+// InSession returns the partitions of a fetch session, unordered.
+func (c *Conn) InSession(id int32) (partitions []Partition) {
+	c.update(func(t *Tally, _ time.Time) {
+		if s := t.kafka.sessions[id]; s != nil {
+			for p := range s.partitions {
+				partitions = append(partitions, p)
+			}
 		}
 	})
+	return partitions
 }

@@ -1,9 +1,7 @@
 package tally_test
 
 import (
-	"math"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // steps are pairs of a request and a response, either of which may be nil.
@@ -29,7 +28,7 @@ func pulsarCommand(name string, fields wire.Fields) []byte {
 	return wire.Command{Type: kind, Fields: fields}.Frame()
 }
 
-func TestPulsarConsumersAreDescribedByWhatBothSidesDid(t *testing.T) {
+func TestPulsarConsumersLackPermitsOnlyIfNoneHasGrantedAny(t *testing.T) {
 	const topic, earliest = "persistent://public/default/orders", 1
 	var none wire.Fields
 	success := pulsarCommand("SUCCESS", none.WithUint(1, 9))
@@ -42,45 +41,27 @@ func TestPulsarConsumersAreDescribedByWhatBothSidesDid(t *testing.T) {
 	flow := [][]byte{pulsarCommand("FLOW", none.WithUint(wire.FlowPermits, 1)), nil}
 	closed := [][]byte{nil, pulsarCommand("CLOSE_CONSUMER", none.WithUint(wire.Handle, 0))}
 	unsubscribe := pulsarCommand("UNSUBSCRIBE", none.WithUint(2, 9))
-	const wasClosed = "the broker closed a consumer with CLOSE_CONSUMER 1m0s ago"
-	const deleted = `the client has deleted the subscription "billing" with UNSUBSCRIBE`
 	for name, tt := range map[string]struct {
 		steps        steps
 		lacksPermits bool
-		closures     string
+		// deletions has Deletion.IsAtEnd for each deletion.
+		deletions []bool
 	}{
-		"it grants permits":       {steps: steps{subscribe, flow}},
-		"it grants them early":    {steps: steps{{request(0, 0), nil}, {flow[0], success}}},
-		"it repeats its request":  {steps: steps{subscribe, flow, subscribe}},
-		"another one has permits": {steps: steps{subscribe, flow, {request(1, 0), success}}},
-		"it grants none":          {steps: steps{subscribe}, lacksPermits: true},
-		"it grants none again":    {steps{subscribe, flow, closed, subscribe}, true, wasClosed + ", and has accepted a new SUBSCRIBE"},
-		"it is kept out": {
-			steps{subscribe, closed, {request(0, 0), rejection}}, false, wasClosed + ", then rejected SUBSCRIBE with ConsumerBusy",
-		},
-		"it fails to unsubscribe": {steps: steps{subscribe, flow, {unsubscribe, rejection}}},
-		"it begins again":         {steps{subscribe, {unsubscribe, success}, {request(0, earliest), success}, flow}, false, deleted},
-		"it begins again at latest": {
-			steps{subscribe, {unsubscribe, success}, subscribe, flow}, false,
-			deleted + ", and created it again at the latest message 1m0s ago",
-		},
+		"it grants permits":         {steps: steps{subscribe, flow}},
+		"it grants them early":      {steps: steps{{request(0, 0), nil}, {flow[0], success}}},
+		"it repeats its request":    {steps: steps{subscribe, flow, subscribe}},
+		"another one has permits":   {steps: steps{subscribe, flow, {request(1, 0), success}}},
+		"it grants none":            {steps: steps{subscribe}, lacksPermits: true},
+		"it grants none again":      {steps: steps{subscribe, flow, closed, subscribe}, lacksPermits: true},
+		"it is kept out":            {steps: steps{subscribe, closed, {request(0, 0), rejection}}},
+		"it fails to unsubscribe":   {steps: steps{subscribe, flow, {unsubscribe, rejection}}},
+		"it begins again":           {steps{subscribe, {unsubscribe, success}, {request(0, earliest), success}, flow}, false, []bool{false}},
+		"it begins again at latest": {steps{subscribe, {unsubscribe, success}, subscribe, flow}, false, []bool{true}},
 	} {
 		r, w := exchange(t, pulsarframes.Tally, slices.Concat(tt.steps...)...).Read(), after(time.Minute)
 		assert.Equal(t, tt.lacksPermits, r.GrantsNoPermits(w, tally.Source{Group: "billing", Topic: topic}), name)
-		assert.Equal(t, tt.lacksPermits, strings.Contains(strings.Join(r.DescribeConsumers(w), ";"), "granted no permits"), name)
-		assert.Equal(t, tt.closures, strings.Join(r.DescribeClosures(w), ";"), name)
+		assert.ElementsMatch(t, tt.deletions, seq.Map(r.Deletions, func(d tally.Deletion) bool { return d.IsAtEnd }), name)
 	}
-}
-
-func TestRepeatedSequenceNumberIsNotCalledARetry(t *testing.T) {
-	send := func(entry uint64) [][]byte {
-		fields := wire.Fields{}.WithUint(wire.Sequence, 1)
-		receipt := slices.Clone(fields).WithBytes(3, wire.Fields{}.WithUint(wire.IDEntry, entry))
-		return [][]byte{pulsarCommand("SEND", fields), pulsarCommand("SEND_RECEIPT", receipt)}
-	}
-	r := exchange(t, pulsarframes.Tally, slices.Concat(send(0), send(math.MaxUint64))...).Read()
-	assert.Equal(t, "the broker has confirmed 2 messages, of which it has dropped 1 as duplicates; "+
-		"the producer has sent 1 message with a sequence number no higher than an earlier one", r.DescribeSends())
 }
 
 func TestThrottleExplainsAStallOnlyWhileItLasts(t *testing.T) {
@@ -88,11 +69,7 @@ func TestThrottleExplainsAStallOnlyWhileItLasts(t *testing.T) {
 		kafkaRequest(&kmsg.ProduceRequest{Version: 7, Acks: -1}), kafkaResponse(&kmsg.ProduceResponse{Version: 7, ThrottleMillis: 60_000}),
 	).Read()
 	assert.Contains(t, r.Throttling(after(20*time.Second)), "a response to Produce had a throttle time of 1m0s")
-	w := after(2 * time.Minute)
-	assert.Empty(t, r.Throttling(w))
-	assert.NotEmpty(t, r.DescribeThrottle(w))
-	w.Began = w.Now
-	assert.Empty(t, r.DescribeThrottle(w))
+	assert.Empty(t, r.Throttling(after(2*time.Minute)))
 }
 
 // fetchOf returns a fetch of partitions of the topic "t", and a response that names the session 5.
@@ -103,25 +80,6 @@ func fetchOf(request kmsg.FetchRequest, partitions []int32, got ...kmsg.FetchRes
 	}
 	response := &kmsg.FetchResponse{Version: 7, SessionID: 5, Topics: []kmsg.FetchResponseTopic{{Topic: "t", Partitions: got}}}
 	return [][]byte{kafkaRequest(&request), kafkaResponse(response)}
-}
-
-func TestLastStableOffsetIsDescribedWhileItHoldsRecordsBack(t *testing.T) {
-	fetch := func(isolation int8, stable, high int64) [][]byte {
-		got := kmsg.FetchResponseTopicPartition{LastStableOffset: stable, HighWatermark: high}
-		return fetchOf(kmsg.FetchRequest{IsolationLevel: isolation}, []int32{0}, got)
-	}
-	for name, tt := range map[string]struct {
-		steps steps
-		want  string
-	}{
-		"it stays behind":  {steps{fetch(1, 3, 4), fetch(1, 3, 9)}, "partition 0 has stayed at 3 for 1m0s, behind the high watermark 9"},
-		"it catches up":    {steps{fetch(1, 3, 4), fetch(1, 9, 9)}, "^$"},
-		"it does not bind": {steps{fetch(0, 3, 4)}, "^$"},
-	} {
-		r := exchange(t, kafkaframes.Tally, slices.Concat(tt.steps...)...).Read()
-		assert.Regexp(t, tt.want, strings.Join(r.DescribeConsumers(after(time.Minute)), ";"), name)
-		assert.Empty(t, r.DescribeConsumers(after(time.Second)), name)
-	}
 }
 
 func TestPartitionIsAbandonedOnlyIfItIsAssignedAndNoFetchIncludesIt(t *testing.T) {
@@ -140,14 +98,14 @@ func TestPartitionIsAbandonedOnlyIfItIsAssignedAndNoFetchIncludesIt(t *testing.T
 	fails := fetchOf(next, nil, kmsg.FetchResponseTopicPartition{Partition: 1, ErrorCode: 29})
 	alone := fetchOf(kmsg.FetchRequest{SessionEpoch: -1}, []int32{0})
 	for name, tt := range map[string]struct {
-		steps                  steps
-		isLeftOut, isAbandoned bool
+		steps       steps
+		isAbandoned bool
 	}{
 		"its session has it":      {steps: steps{assign(0, 1), both}},
-		"its session forgets it":  {steps{assign(0, 1), both, fetchOf(forgetting, nil)}, true, true},
-		"it is never fetched":     {steps{assign(0, 1), fetchOf(kmsg.FetchRequest{}, []int32{0})}, true, true},
-		"it is no longer its own": {steps{assign(0, 1), both, assign(0), fetchOf(forgetting, nil)}, true, false},
-		"the broker rejects it":   {steps{assign(0, 1), both, fails, fetchOf(forgetting, nil), alone}, true, false},
+		"its session forgets it":  {steps{assign(0, 1), both, fetchOf(forgetting, nil)}, true},
+		"it is never fetched":     {steps{assign(0, 1), fetchOf(kmsg.FetchRequest{}, []int32{0})}, true},
+		"it is no longer its own": {steps{assign(0, 1), both, assign(0), fetchOf(forgetting, nil)}, false},
+		"the broker rejects it":   {steps{assign(0, 1), both, fails, fetchOf(forgetting, nil), alone}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			counted := new(tally.Tally)
@@ -162,7 +120,6 @@ func TestPartitionIsAbandonedOnlyIfItIsAssignedAndNoFetchIncludesIt(t *testing.T
 			time.Sleep(time.Minute)
 			pass(fetchOf(next, nil))
 			r, w, demand := counted.Read(), after(0), counted.Demand("g", tally.Partition{Topic: "t", Number: 1})
-			assert.Equal(t, tt.isLeftOut, r.DescribeDemand(w, demand) != "", name)
 			assert.Equal(t, tt.isAbandoned, r.HasAbandoned(w, demand), name)
 		})
 	}

@@ -172,23 +172,6 @@ func TestConsumerIsStarvedOnlyWhileTheBrokerAcceptsItsPolls(t *testing.T) {
 	}
 }
 
-func TestLineHasOnlyAnErrorThatBearsOnTheFailure(t *testing.T) {
-	for script, want := range map[string]string{
-		"":                                  "",
-		"send:1-25 join=BUSY:2":             "",
-		"send=BUSY:12 send:13":              "",
-		"send=BUSY:12":                      "Produce got BUSY once, last 28s ago",
-		"join=MISSING:1-40 send=BUSY:12-13": "Produce got BUSY 2 times, last 27s ago",
-		"beat>MOVED:11-12 beat=FENCED:20-38 send=BUSY:39": "Heartbeat got FENCED 19 times, and still does",
-	} {
-		r, w := play(script, 40)
-		assert.Equal(t, want, r.Describe(w, Other), script)
-	}
-	r, w := play("send=BUSY:12 send:13 beat=FENCED:20-40", 40)
-	assert.Equal(t, "Produce got BUSY once, last 28s ago", r.Describe(w, Send))
-	assert.Empty(t, r.Describe(w, Acknowledge))
-}
-
 func TestSeriesStaysShortAndKeepsItsEnds(t *testing.T) {
 	var s Series
 	for ms := range 10_000 {
@@ -217,32 +200,5 @@ func TestConsumerHasStoppedOnlyIfNothingKeepsItFromFetching(t *testing.T) {
 	} {
 		r, w := play(script, 40)
 		assert.Equal(t, want, r.HasStopped(w, Receive), script)
-	}
-}
-
-func TestDescriptionSaysWhetherTheConsumerStillFetches(t *testing.T) {
-	for script, want := range map[string]string{
-		"":                        "",
-		"fetch:1-25":              "the consumer has sent no Fetch for 15s",
-		"fetch:1-40 records:1-9":  "the consumer still sends Fetch, and has got no message for 31s",
-		"fetch?:25":               "the consumer still sends Fetch, and has got no message",
-		"fetch:1-40 records:1-40": "the consumer still sends Fetch, and gets messages",
-	} {
-		r, w := play(script, 40)
-		assert.Equal(t, want, r.DescribeRequests(w, Receive), script)
-	}
-}
-
-func TestDescriptionSaysWhetherTheProducerStillSends(t *testing.T) {
-	for script, want := range map[string]string{
-		"send:1-25":              "the producer has sent no Produce for 15s",
-		"send:1-35":              "the producer has sent no Produce for 5s",
-		"send:38":                "the producer has sent no Produce for 2s",
-		"send:1-40":              "the producer still sends Produce, and the broker accepts it",
-		"send:1-35 send?:36":     "the producer still sends Produce, and none has succeeded for 5s",
-		"send:1-35 send=BUSY:38": "the producer still sends Produce, and none has succeeded for 5s",
-	} {
-		r, w := play(script, 40)
-		assert.Equal(t, want, r.DescribeRequests(w, Send), script)
 	}
 }

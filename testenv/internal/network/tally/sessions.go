@@ -13,11 +13,6 @@ func (c *Conn) Confirm(messages int64) {
 	c.update(func(t *Tally, _ time.Time) { t.summary.Confirmed += messages })
 }
 
-// Deduplicate adds to the number of confirmed messages that the broker has dropped as duplicates.
-func (c *Conn) Deduplicate(messages int64) {
-	c.update(func(t *Tally, _ time.Time) { t.summary.Deduplicated += messages })
-}
-
 // Send counts messages that are sent without a sequence number.
 func (c *Conn) Send(topic string, messages int64) {
 	c.update(func(t *Tally, _ time.Time) { t.noteSent(topic, messages) })

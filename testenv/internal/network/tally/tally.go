@@ -1,4 +1,4 @@
-// Package tally counts the requests of a test's clients, and the broker's responses.
+// Package tally counts the requests of a test's clients, and the broker's responses, for the rules of a verdict.
 //
 // [Tally.Tap] is the layer of a link that is nearest to the client, so it sees injected errors as the client does. It
 // changes and delays nothing. Each broker's package has the [Decoder] of its protocol. The rules are pure functions of
@@ -9,9 +9,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 )
 
 // Role is the purpose of a recurring request. Requests with the same role can replace each other, as TxnOffsetCommit
@@ -51,8 +52,6 @@ type Code struct {
 	Remedy string
 	// Disables means that the broker fails the client's other requests too, until the client has sent the Remedy.
 	Disables bool
-	// Closes says that the error is no response, but the broker's notice that it has closed a consumer.
-	Closes bool
 	// Stale says that the request had a generation which the broker had already rejected.
 	Stale bool
 	// Final says that the protocol does not expect the client to try again.
@@ -68,8 +67,6 @@ type Entry struct {
 	Worked time.Time
 	// Unanswered is the time of the oldest request that waits for its response on an open connection, or zero.
 	Unanswered time.Time
-	// Nodes names the nodes that got the latest requests. It is empty if the links have no names.
-	Nodes string
 }
 
 // Errors counts the responses with one error code to one kind of request.
@@ -98,9 +95,9 @@ type Reading struct {
 	SoughtReplays int
 	// Overtaken counts the messages first delivered after a later message of their partition.
 	Overtaken int
-	// Confirmed counts the messages whose sends the broker has confirmed, and Deduplicated those of them that Pulsar has
-	// dropped. Resent counts the messages whose sequence numbers have not advanced, as in a retry.
-	Confirmed, Deduplicated, Resent int64
+	// Confirmed counts the messages whose sends the broker has confirmed. Resent counts the messages whose sequence
+	// numbers have not advanced, as in a retry.
+	Confirmed, Resent int64
 	// MiscountsSends means that a batch was counted as one message.
 	MiscountsSends bool
 	// Resumed is when a client last subscribed or asked for redeliveries.
@@ -114,8 +111,6 @@ type Reading struct {
 	WithoutPermits map[Source]time.Time
 	// Deletions lists the Pulsar subscriptions that the client has deleted, in order.
 	Deletions []Deletion
-	// Unstable has the Kafka partitions whose last stable offset keeps records from a read_committed consumer.
-	Unstable map[Partition]Unstable
 	// IsUnassigned means that the latest member to join a classic Kafka group has got no partition.
 	IsUnassigned bool
 	// Groups maps each group or subscription with deliveries or commits to whether it has committed an offset below an
@@ -131,6 +126,9 @@ type Reading struct {
 
 // Tally counts the requests of all clients of one test. The zero value is ready, and safe for concurrent use.
 type Tally struct {
+	// Log has each request with its outcome.
+	Log requestlog.Log
+
 	mu sync.Mutex
 	// summary lacks Entries and Errors.
 	summary Reading
@@ -144,9 +142,7 @@ type Tally struct {
 	sequences map[string]int64
 	revoked   map[string]*StaleUse
 	// sent counts the messages that were sent to each topic, without the retries of [Reading.Resent].
-	sent map[string]int64
-	// visits has the time of the latest request of each kind to each node.
-	visits    map[Kind]map[string]time.Time
+	sent      map[string]int64
 	consumers map[consumer]*consumerState
 	kafka     partitions
 	// deadline is that of the test's latest wait, and cutShort counts the errors that such deadlines have caused.
@@ -159,11 +155,10 @@ func (t *Tally) Read() Reading {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.summary
-	r.Sends, r.Deletions, r.Unstable = slices.Clone(r.Sends), slices.Clone(r.Deletions), maps.Clone(r.Unstable)
+	r.Sends, r.Deletions = slices.Clone(r.Sends), slices.Clone(r.Deletions)
 	r.Consumers, r.WithoutPermits, r.Groups = t.countConsumers(), t.findWithoutPermits(), t.findGroups()
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
-		e.Nodes = t.recentNodes(e)
 		for q := range t.open {
 			if q.kind == kind && (e.Unanswered.IsZero() || q.asked.Before(e.Unanswered)) {
 				e.Unanswered = q.asked
@@ -203,30 +198,6 @@ func (t *Tally) noteRequest(kind Kind, now time.Time) {
 	if kind.Role == Send {
 		t.summary.Sends.add(now, 1)
 	}
-}
-
-func (t *Tally) noteVisit(kind Kind, node string, now time.Time) {
-	if node == "" {
-		return
-	}
-	if t.visits == nil {
-		t.visits = map[Kind]map[string]time.Time{}
-	}
-	if t.visits[kind] == nil {
-		t.visits[kind] = map[string]time.Time{}
-	}
-	t.visits[kind][node] = now
-}
-
-func (t *Tally) recentNodes(e Entry) string {
-	var nodes []string
-	for node, at := range t.visits[e.Kind] {
-		if e.Asked.Sub(at) < Pause {
-			nodes = append(nodes, node)
-		}
-	}
-	slices.Sort(nodes)
-	return strings.Join(nodes, " and ")
 }
 
 func (t *Tally) noteSuccess(kind Kind, asked, now time.Time) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 )
 
 // Reader reads the first frame of one direction, and returns its length. It must not keep the bytes. It returns
@@ -85,6 +86,7 @@ func (s *side) End() {
 	s.conn.mu.Lock()
 	s.conn.forgetRequests()
 	s.conn.forgetConsumers()
+	s.conn.log.Close()
 	s.conn.mu.Unlock()
 	s.next.End()
 }
@@ -96,6 +98,11 @@ func (s *side) decode(data []byte) {
 	if c.unreadable {
 		return
 	}
+	// The first bytes show whether the connection is that of a broker node.
+	if !c.hasBegun && c.tally != nil && c.link.IsOfClient() {
+		c.log = c.tally.Log.Open(c.node, c.link)
+	}
+	c.hasBegun = true
 	for s.partial.Write(data); s.partial.Len() > 0; {
 		length, err := s.read(s.partial.Bytes())
 		switch {
@@ -103,6 +110,8 @@ func (s *side) decode(data []byte) {
 			return
 		case err != nil:
 			c.unreadable = true
+			c.log.Tell(requestlog.Subject{Request: "unreadable bytes, after which the connection is not logged"}, requestlog.Result{})
+			c.log.Forget()
 			c.update(func(t *Tally, _ time.Time) { t.summary.Unreadable = true })
 			return
 		}
@@ -120,9 +129,14 @@ type Conn struct {
 	mu         sync.Mutex
 	open       map[uint64]*request
 	unreadable bool
+	hasBegun   bool
+	log        *requestlog.Conn
 	// asked is when the request whose response is being read was sent. It is zero outside of [Conn.Respond].
 	asked time.Time
 }
+
+// Log returns the connection's part of [Tally.Log]. It is nil unless the connection is a client's.
+func (c *Conn) Log() *requestlog.Conn { return c.log }
 
 type request struct {
 	kind    Kind
@@ -159,7 +173,6 @@ func (c *Conn) Await(id uint64, kind Kind, respond func(response []byte)) {
 	c.open[id] = q
 	c.update(func(t *Tally, now time.Time) {
 		t.noteRequest(kind, now)
-		t.noteVisit(kind, c.node, now)
 		t.open[q] = true
 	})
 }

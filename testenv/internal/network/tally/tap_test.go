@@ -287,7 +287,7 @@ func TestSuccessIsDatedByItsRequest(t *testing.T) {
 }
 
 // tapped returns a link to a target, with a tap.
-func tapped(t *testing.T, target string, decode tally.Decoder) (*link.Link, *tally.Tally) {
+func tapped(t testing.TB, target string, decode tally.Decoder) (*link.Link, *tally.Tally) {
 	l, err := link.Listen("tapped")
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })

@@ -19,8 +19,10 @@ var requestIDs = map[string]wire.Field{
 	"NEW_TXN": 1, "ADD_PARTITION_TO_TXN": 1, "ADD_SUBSCRIPTION_TO_TXN": 1, "END_TXN": 1,
 }
 
-// responses holds the field numbers of each type of response. code is unset for a type without an error.
-var responses = map[string]struct{ id, code, text wire.Field }{
+// responseFields holds the field numbers of a type of response. code is unset for a type without an error.
+type responseFields struct{ id, code, text wire.Field }
+
+var responses = map[string]responseFields{
 	"SUCCESS": {id: 1}, "PRODUCER_SUCCESS": {id: 1}, "GET_LAST_MESSAGE_ID_RESPONSE": {id: 2}, "ERROR": {1, 2, 3},
 	"PARTITIONED_METADATA_RESPONSE": {2, 4, 5}, "LOOKUP_RESPONSE": {4, 6, 7}, "ACK_RESPONSE": {6, 4, 5},
 	"NEW_TXN_RESPONSE": {1, 4, 5}, "ADD_PARTITION_TO_TXN_RESPONSE": {1, 4, 5}, "ADD_SUBSCRIPTION_TO_TXN_RESPONSE": {1, 4, 5},
@@ -53,14 +55,18 @@ type subscription struct {
 // Tally is the [tally.Decoder] of Pulsar.
 func Tally(conn *tally.Conn) (up, down tally.Reader) {
 	c := counter{conn, map[uint64]subscription{}, map[uint64]string{}, map[[2]uint64]pendingSend{}}
-	parsed := func(note func(string, wire.Command, []byte)) tally.Reader {
+	l := newLogger(conn)
+	parsed := func(note func(string, wire.Command, []byte), log func(string, wire.Command)) tally.Reader {
 		return tally.Whole(read, func(frame []byte, _ framing.Frame) {
 			if command, err := wire.Parse(frame); err == nil {
-				note(typeNames[command.Type], command, frame)
+				name := typeNames[command.Type]
+				if note(name, command, frame); conn.Log() != nil {
+					log(name, command)
+				}
 			}
 		})
 	}
-	return parsed(c.noteRequest), parsed(c.noteResponse)
+	return parsed(c.noteRequest, l.logRequest), parsed(c.noteResponse, l.logResponse)
 }
 
 func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
@@ -158,14 +164,10 @@ func (c counter) noteFlow(command wire.Command) {
 
 // noteReceipt reads a SEND_RECEIPT. That of a duplicate has the entry ID -1.
 func (c counter) noteReceipt(command wire.Command) {
-	const messageID = 3
 	send := c.sends[sendOf(command)]
 	delete(c.sends, sendOf(command))
 	c.SucceedAskedAt(kindOf("SEND"), send.asked)
 	c.Confirm(send.messages)
-	if command.Nested(messageID).Uint(wire.IDEntry) == math.MaxUint64 {
-		c.Deduplicate(send.messages)
-	}
 }
 
 // acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with a bit set
@@ -215,7 +217,7 @@ func (c counter) noteResponse(name string, command wire.Command, frame []byte) {
 		c.Fail(kindOf("PRODUCER"), tally.Code{Name: name, Redirects: true})
 	case name == "CLOSE_CONSUMER":
 		c.CloseConsumer(command.Uint(wire.Handle))
-		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true, Closes: true})
+		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true})
 	case name == "MESSAGE":
 		if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
 			c.Deliver(s.Source, positionOf(command.Nested(wire.MessageID)), nil, 0)

@@ -104,12 +104,24 @@ func headerEnd(frame []byte) int {
 	return headerAt + int(binary.BigEndian.Uint32(frame[framing.SizeBytes:])&0xffffff)
 }
 
-// Fields returns the fields of a whole, valid frame with a JSON header.
-func Fields(frame []byte) map[string]string {
-	var h struct{ ExtFields map[string]string }
-	_ = json.Unmarshal(frame[headerAt:headerEnd(frame)], &h) // malformed fields are left out
-	return h.ExtFields
+// command is a header with its fields. A binary header has none.
+type command struct {
+	header
+	ExtFields map[string]string
 }
+
+// commandOf reads a whole, valid frame.
+func commandOf(frame []byte) (c command) {
+	if frame[framing.SizeBytes] == inBinary {
+		c.header, _, _ = readHeader(frame)
+		return c
+	}
+	_ = json.Unmarshal(frame[headerAt:headerEnd(frame)], &c) // malformed fields are left out
+	return c
+}
+
+// Fields returns the fields of a whole, valid frame with a JSON header.
+func Fields(frame []byte) map[string]string { return commandOf(frame).ExtFields }
 
 // Sender returns the language and the protocol version in a whole, valid frame, or "" unless its header is JSON.
 func Sender(frame []byte) string {

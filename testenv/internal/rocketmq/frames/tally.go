@@ -26,31 +26,33 @@ const sendBatch = 320
 // PULL_RETRY_IMMEDIATELY, QUERY_NOT_FOUND and POLLING_TIMEOUT.
 var harmless = []int{19, 20, 22, 210}
 
-// Tally is the [tally.Decoder] of the remoting protocol. It leaves out the requests that brokers send.
+// Tally is the [tally.Decoder] of the remoting protocol. The requests that brokers send are only logged.
 func Tally(c *tally.Conn) (up, down tally.Reader) {
 	requests, responses := protocol()
 	respond := func(frame []byte, _ framing.Frame) {
 		if h, _, _ := readHeader(frame); h.Flag&isResponse != 0 { // The reader has accepted the header.
 			c.Respond(uint64(h.Opaque), frame)
+		} else {
+			logPush(c, commandOf(frame))
 		}
 	}
 	return tally.Whole(requests, func(frame []byte, _ framing.Frame) { noteRequest(c, frame) }), tally.Whole(responses, respond)
 }
 
 func noteRequest(c *tally.Conn, frame []byte) {
-	h, _, _ := readHeader(frame)
+	h := commandOf(frame)
 	frameType, isKnown := types[h.Code]
 	if !isKnown || h.Flag&isResponse != 0 {
 		return
 	}
 	name := names[frameType]
 	kind := tally.Kind{Name: name, Role: roles[name], Dispatched: name == "POP_MESSAGE", Directs: slices.Contains(directing, name)}
-	confirm := func() {}
+	confirm, logResponse := func() {}, logRequest(c, name, h)
 	if name == pullMessage || name == "UPDATE_CONSUMER_OFFSET" {
-		confirm = noteProgress(c, name, Fields(frame))
+		confirm = noteProgress(c, name, h.ExtFields)
 	}
 	if name == send { // A batch counts as one message.
-		fields := Fields(frame)
+		fields := h.ExtFields
 		if c.Send(cmp.Or(fields["topic"], fields["b"]), 1); h.Code == sendBatch || cmp.Or(fields["batch"], fields["m"]) == "true" {
 			c.SendUncounted()
 		}
@@ -63,7 +65,8 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		return
 	}
 	c.Await(uint64(h.Opaque), kind, func(response []byte) {
-		switch h, _, _ := readHeader(response); {
+		h := commandOf(response)
+		switch logResponse(h); {
 		case h.Code == 0:
 			c.Succeed(kind)
 			confirm()

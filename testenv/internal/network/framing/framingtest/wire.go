@@ -83,6 +83,9 @@ func (*Wire) CountError() {}
 // ExpectNoResponse implements link.Conn.
 func (*Wire) ExpectNoResponse() {}
 
+// Condition implements link.Conn.
+func (w *Wire) Condition() link.Condition { return link.Condition{Hits: w.touched.Load()} }
+
 // Touches returns how often a rule has acted on the connection.
 func (w *Wire) Touches() int { return int(w.touched.Load()) }
 

@@ -1,0 +1,277 @@
+package frames
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+var classOfRole = map[tally.Role]requestlog.Class{
+	tally.Send: requestlog.Sends, tally.Receive: requestlog.Receives, tally.Heartbeat: requestlog.Heartbeat,
+	tally.Acknowledge: requestlog.Progress, tally.Transaction: requestlog.Progress,
+}
+
+// The keys 71 and 72 push a client's metrics (KIP-714).
+var routine = []kmsg.Key{kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate, kmsg.Metadata, kmsg.FindCoordinator, 71, 72}
+
+func classOf(key kmsg.Key) requestlog.Class {
+	switch class, hasRole := classOfRole[roles[key]]; {
+	case hasRole:
+		return class
+	case slices.Contains(routine, key):
+		return requestlog.Routine
+	case slices.Contains(prerequisites, key), key == kmsg.OffsetForLeaderEpoch:
+		return requestlog.Starts
+	}
+	return requestlog.Notable
+}
+
+// part is the whole of a message, or one of its groups, topics or partitions.
+type part struct {
+	group, topic, partition string
+	fields                  reflect.Value
+}
+
+// covers reports whether a part of a response is, or contains, a part of its request. A response may omit the group.
+func (p part) covers(asked part) bool {
+	return (p.group == "" || p.group == asked.group) && (p.topic == "" || asked.topic == "" || p.topic == asked.topic) &&
+		(p.partition == "" || asked.partition == "" || p.partition == asked.partition)
+}
+
+// walk calls visit for a part and all parts within it, the outer ones first. isLeaf says that a part contains no others.
+func walk(c *tally.Conn, p part, visit func(p part, isLeaf bool)) {
+	var inner []part
+	switch {
+	case p.partition != "":
+	case p.topic != "":
+		for _, partition := range listOf(p.fields, "Partitions") {
+			inner = append(inner, part{p.group, p.topic, partitionOf(partition), partition})
+		}
+	default:
+		for _, topic := range listOf(p.fields, "Topics", "TopicNames") {
+			inner = append(inner, part{group: p.group, topic: cmp.Or(nameOfTopic(c, topic), "?"), fields: topic})
+		}
+		for _, group := range listOf(p.fields, "Groups") {
+			inner = append(inner, part{group: cmp.Or(textOf(group), textOf(fieldOf(group, "Group"))), fields: group})
+		}
+	}
+	visit(p, len(inner) == 0)
+	for _, next := range inner {
+		walk(c, next, visit)
+	}
+}
+
+// asked is a part of a request that awaits its response.
+type asked struct {
+	part
+	pending *requestlog.Pending
+}
+
+// logRequest logs a request, which is nil if kmsg does not know its version. The result logs the response, which is nil
+// in the same case.
+func logRequest(c *tally.Conn, key kmsg.Key, request kmsg.Request) (logResponse func(kmsg.Response)) {
+	if c.Log() == nil {
+		return func(kmsg.Response) {}
+	}
+	subject := requestlog.Subject{Request: key.Name(), Class: classOf(key)}
+	produce, _ := request.(*kmsg.ProduceRequest)
+	var all []asked
+	for _, p := range partsOfRequest(c, request) {
+		subject.Group, subject.Topic, subject.Partition, subject.Options = p.group, p.topic, p.partition, optionsOf(request, p)
+		if produce != nil && produce.Acks == 0 {
+			c.Log().Tell(subject, requestlog.Result{})
+			continue
+		}
+		all = append(all, asked{p, c.Log().Ask(subject, positionOf(p, "FetchOffset", "Offset"))})
+	}
+	return func(response kmsg.Response) { logResults(c, key, all, response) }
+}
+
+func partsOfRequest(c *tally.Conn, request kmsg.Request) (leaves []part) {
+	if request == nil {
+		return []part{{}}
+	}
+	whole := part{fields: fieldsOf(request)}
+	if request.Key() != int16(kmsg.Produce) && request.Key() != int16(kmsg.Fetch) {
+		whole.group = textOf(fieldOf(whole.fields, "Group", "GroupID"))
+	}
+	walk(c, whole, func(p part, isLeaf bool) {
+		if isLeaf {
+			leaves = append(leaves, p)
+		}
+	})
+	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.SessionEpoch > 0 {
+		return withSession(leaves, c.InSession(fetch.SessionID))
+	}
+	if request.Key() == int16(shareFetch) { // Its session is not tracked, so only a line for the whole request is complete.
+		return []part{whole}
+	}
+	return leaves
+}
+
+// withSession adds the partitions that a fetch asks for without naming them (KIP-227).
+func withSession(named []part, session []tally.Partition) []part {
+	if len(session) == 0 {
+		return named
+	}
+	all := make([]part, len(session))
+	for i, at := range session {
+		all[i] = part{topic: at.Topic, partition: strconv.FormatInt(at.Number, 10)}
+		if j := slices.IndexFunc(named, func(p part) bool { return p.topic == at.Topic && p.partition == all[i].partition }); j >= 0 {
+			all[i] = named[j]
+		}
+	}
+	return all
+}
+
+var timestamps = map[int64]string{-1: "latest", -2: "earliest", -3: "largest timestamp"}
+
+func optionsOf(request kmsg.Request, p part) string {
+	when := func(applies bool, text string) string {
+		if applies {
+			return text
+		}
+		return ""
+	}
+	switch r := request.(type) {
+	case nil:
+		return ""
+	case *kmsg.ProduceRequest:
+		return when(r.Acks == 0, "acks=0") + when(r.Acks == 1, "acks=1") + when(r.TransactionID != nil, "transactional")
+	case *kmsg.FetchRequest:
+		return when(r.IsolationLevel == 1, "read_committed")
+	case *kmsg.ListOffsetsRequest:
+		timestamp, has := numberIn(p.fields, "Timestamp")
+		return when(has, cmp.Or(timestamps[timestamp], "by time"))
+	case *kmsg.EndTxnRequest:
+		return cmp.Or(when(r.Commit, "commit"), "abort")
+	case *kmsg.JoinGroupRequest:
+		return when(r.InstanceID != nil, "static member")
+	case *kmsg.OffsetCommitRequest:
+		return when(r.MemberID == "", "without a member ID")
+	}
+	if epoch, has := numberIn(p.fields, "MemberEpoch"); has && epoch < 0 && roles[kmsg.Key(request.Key())] == tally.Heartbeat {
+		return "leaves"
+	}
+	return acknowledgeTypesIn(p.fields)
+}
+
+// acknowledgeTypesIn names the types of a share group's acknowledgements (KIP-932), other than a plain acceptance.
+func acknowledgeTypesIn(fields reflect.Value) string {
+	partitions := append(children("Partitions", listOf(fields, "Topics")...), fields)
+	types := children("AcknowledgeTypes", children("AcknowledgementBatches", partitions...)...)
+	var names []string
+	for number, name := range []string{2: "release", 3: "reject", 4: "renew"} {
+		if slices.ContainsFunc(types, func(t reflect.Value) bool { return t.Int() == int64(number) }) {
+			names = append(names, name)
+		}
+	}
+	return seq.Join(", ", names...)
+}
+
+func logResults(c *tally.Conn, key kmsg.Key, all []asked, response kmsg.Response) {
+	results := make([]requestlog.Result, len(all))
+	var throttle int64
+	if response != nil {
+		whole := part{fields: fieldsOf(response)}
+		throttle, _ = numberIn(whole.fields, "ThrottleMillis")
+		note := func(p part, isLeaf bool) {
+			for i := range all {
+				if p.covers(all[i].part) {
+					addToResult(&results[i], key, p, isLeaf && p.partition == all[i].partition)
+				}
+			}
+		}
+		walk(c, whole, note)
+		if key == kmsg.FindCoordinator {
+			for _, coordinator := range listOf(whole.fields, "Coordinators") {
+				note(part{fields: coordinator}, false)
+			}
+		}
+	}
+	for i, r := range results {
+		if r.Throttle = time.Duration(throttle) * time.Millisecond; response == nil && key != kmsg.ApiVersions {
+			r.Error = "a response that the harness cannot read"
+		}
+		all[i].pending.End(r)
+	}
+}
+
+// addToResult adds what a part of a response says. isExact means that it is about the same partition as the request.
+func addToResult(r *requestlog.Result, key kmsg.Key, p part, isExact bool) {
+	code := errorOf("ErrorCode", p.fields)
+	if key == shareFetch {
+		code = cmp.Or(code, errorOf("AcknowledgeErrorCode", p.fields))
+		r.HasMessages = r.HasMessages || len(listOf(p.fields, "AcquiredRecords")) > 0
+	}
+	if code != 0 && r.Error == "" {
+		r.Error = codeOf(key, code, false).Name
+	}
+	switch {
+	case r.Error != "":
+	case key == kmsg.Fetch && p.partition != "":
+		r.HasMessages, r.Values = hasRecords(p.fields), watermarksOf(p.fields)
+	case key == kmsg.SyncGroup:
+		r.Values = describeAssignment(assignedIn(fieldOf(p.fields, "MemberAssignment").Bytes()))
+	case isExact && p.partition != "":
+		if r.Position = positionOf(p, "BaseOffset", "Offset", "EndOffset"); key == kmsg.OffsetFetch && r.Position.String() == "" {
+			r.Values = "no committed offset"
+		} else if key == kmsg.OffsetFetch {
+			r.Values = "a committed offset"
+		}
+	}
+}
+
+func watermarksOf(partition reflect.Value) string {
+	high, _ := numberIn(partition, "HighWatermark")
+	stable, _ := numberIn(partition, "LastStableOffset")
+	start, _ := numberIn(partition, "LogStartOffset")
+	text := "high watermark " + strconv.FormatInt(high, 10)
+	if stable >= 0 && stable < high {
+		text += ", last stable offset " + strconv.FormatInt(stable, 10)
+	}
+	if start > 0 {
+		text += ", log start offset " + strconv.FormatInt(start, 10)
+	}
+	return text
+}
+
+func describeAssignment(partitions []tally.Partition) string {
+	names := seq.Map(partitions, func(p tally.Partition) string { return fmt.Sprint(p.Topic, "/", p.Number) })
+	return "assigned " + cmp.Or(strings.Join(names, " "), "no partition")
+}
+
+func positionOf(p part, fields ...string) requestlog.Position {
+	if offset, has := numberIn(p.fields, fields...); has && p.partition != "" {
+		return requestlog.Offset(offset)
+	}
+	return requestlog.Position{}
+}
+
+func nameOfTopic(c *tally.Conn, topic reflect.Value) string {
+	if name := cmp.Or(textOf(topic), textOf(fieldOf(topic, "Topic"))); name != "" || !fieldOf(topic, "TopicID").IsValid() {
+		return name
+	}
+	id, _ := reflect.TypeAssert[[16]byte](fieldOf(topic, "TopicID"))
+	return cmp.Or(c.TopicName(id), fmt.Sprintf("%x", id))
+}
+
+func partitionOf(partition reflect.Value) string {
+	if partition.CanInt() {
+		return strconv.FormatInt(partition.Int(), 10)
+	}
+	if number, has := numberIn(partition, "Partition"); has {
+		return strconv.FormatInt(number, 10)
+	}
+	return "?"
+}

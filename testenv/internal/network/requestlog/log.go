@@ -1,0 +1,358 @@
+// Package requestlog records the requests of a test's clients and their outcomes, and draws no conclusion from them.
+//
+// Each broker's decoder describes a request with a [Subject] and its response with a [Result]. [Log.Write] writes the
+// whole log, in which a run of similar requests is one line. [Log.Rows] chooses a few totals for a failure's message.
+package requestlog
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+const (
+	// maxLines bounds the lines. Beyond it, the log drops those in its middle.
+	maxLines = 2000
+	// maxStreams bounds the subjects of all nodes, and maxPending the requests that one connection awaits.
+	maxStreams, maxPending = 20_000, 50_000
+	// A line covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
+	shortestSpan, spanShare = 5 * time.Second, 10
+)
+
+// These outcomes do not come from the broker.
+const (
+	connectionEnded = "no response before the connection ended"
+	responseDropped = "a response that the fault dropped"
+)
+
+// Log has the requests of one test. The zero value is ready, and safe for concurrent use.
+type Log struct {
+	mu sync.Mutex
+	// began is when the first connection was opened, and faulted when the first fault began. Zero is never.
+	began, faulted time.Time
+	marks          []mark
+	isFaultActive  bool
+	lastConn       int
+	open           map[*Conn]bool
+	streams        map[streamKey]*stream
+	lines          []*line
+	// dropped counts the lines that no longer fit, and unlisted the requests whose subjects did not.
+	dropped, unlisted int64
+}
+
+type mark struct {
+	at   time.Time
+	text string
+}
+
+// streamKey identifies the requests that are counted together.
+type streamKey struct {
+	Subject
+	node        string
+	isOfWitness bool
+	// conn is an open connection if the subject is a fetch without a group, and otherwise zero. Only their connections
+	// tell such consumers apart.
+	conn int
+}
+
+type stream struct {
+	streamKey
+	totals
+	// runs has the lines that further requests may extend.
+	runs []*line
+}
+
+// touch says how a fault was involved in a request.
+type touch string
+
+const (
+	duringFault touch = "active"
+	hitByFault  touch = "hit"
+)
+
+// line is a run of requests with the same subject and outcome.
+type line struct {
+	key streamKey
+	// first and last are when requests were sent. conn is the connection of the last one. The connections from firstConn
+	// on have followed each other.
+	first, last     time.Time
+	firstConn       int
+	conn            *Conn
+	marks           int
+	touch           touch
+	count, withData int64
+	lowest, highest Position
+	latest          Result
+}
+
+// BeginFault notes that a fault is about to be applied.
+func (l *Log) BeginFault(name string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.mark("the fault begins: "+name, true); l.faulted.IsZero() {
+		l.faulted = time.Now()
+	}
+}
+
+// EndFault notes that a fault is over. anyActive says whether others remain.
+func (l *Log) EndFault(name string, anyActive bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mark("the fault is over: "+name, anyActive)
+}
+
+func (l *Log) mark(text string, isFaultActive bool) {
+	l.marks, l.isFaultActive = append(l.marks, mark{time.Now(), text}), isFaultActive
+}
+
+// Conn records the requests of one connection. A nil Conn records nothing.
+type Conn struct {
+	log         *Log
+	link        link.Conn
+	id          int
+	node        string
+	isOfWitness bool
+	isClosed    bool
+	// oldest and newest are the ends of the list of pending requests.
+	oldest, newest *Pending
+	pending        int
+	// recent spares a busy connection most lookups of its streams.
+	recent [4]*stream
+	next   int
+}
+
+// Open adds a connection to a node, whose name may be empty.
+func (l *Log) Open(node string, c link.Conn) *Conn {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lastConn++; l.open == nil {
+		l.began, l.open, l.streams = time.Now(), map[*Conn]bool{}, map[streamKey]*stream{}
+	}
+	conn := &Conn{log: l, link: c, id: l.lastConn, node: node, isOfWitness: c.Condition().IsOfWitness}
+	l.open[conn] = true
+	return conn
+}
+
+// Pending is a request that awaits its response. A nil Pending records nothing.
+type Pending struct {
+	conn         *Conn
+	older, newer *Pending
+	// stream is nil once the request has ended.
+	stream   *stream
+	asked    time.Time
+	position Position
+	marks    int
+	hits     int64
+	touch    touch
+}
+
+// Ask records a request that awaits a response.
+func (c *Conn) Ask(s Subject, at Position) *Pending {
+	if c == nil {
+		return nil
+	}
+	c.log.mu.Lock()
+	defer c.log.mu.Unlock()
+	p := new(Pending)
+	if !c.begin(p, s, at) {
+		return nil
+	}
+	if c.pending >= maxPending {
+		c.remove(c.oldest).finish(Result{Error: "no response yet"}, p.asked)
+	}
+	if p.older = c.newest; p.older == nil {
+		c.oldest = p
+	} else {
+		p.older.newer = p
+	}
+	c.newest = p
+	c.pending++
+	return p
+}
+
+// Tell records a request without a response, or a command of the broker.
+func (c *Conn) Tell(s Subject, r Result) {
+	if c == nil {
+		return
+	}
+	c.log.mu.Lock()
+	defer c.log.mu.Unlock()
+	var p Pending
+	if r.IsOneWay = true; c.begin(&p, s, Position{}) {
+		if s.Options == FromBroker && c.link.Condition().DropsResponses {
+			r = Result{Error: "a command that the fault dropped", Position: r.Position}
+		}
+		p.finish(r, p.asked)
+	}
+}
+
+// begin counts a request, and reports whether the log has room for it.
+func (c *Conn) begin(p *Pending, s Subject, at Position) bool {
+	l, condition := c.log, c.link.Condition()
+	if p.stream = c.streamOf(s); p.stream == nil {
+		l.unlisted++
+		return false
+	}
+	p.conn, p.asked, p.position, p.marks, p.hits = c, time.Now(), at, len(l.marks), condition.Hits
+	switch {
+	case condition.IsDisturbed:
+		p.touch = hitByFault
+	case l.isFaultActive:
+		p.touch = duringFault
+	}
+	p.stream.count(p.asked, at, !l.faulted.IsZero())
+	return true
+}
+
+func (c *Conn) streamOf(s Subject) *stream {
+	for _, known := range c.recent {
+		if known != nil && known.Subject == s {
+			return known
+		}
+	}
+	key := streamKey{Subject: s, node: c.node, isOfWitness: c.isOfWitness}
+	if s.Class == Receives && s.Group == "" && !c.isClosed {
+		key.conn = c.id
+	}
+	found := c.log.stream(key)
+	c.recent[c.next], c.next = found, (c.next+1)%len(c.recent)
+	return found
+}
+
+// stream returns nil if the log is full.
+func (l *Log) stream(key streamKey) *stream {
+	if l.streams[key] == nil && len(l.streams) < maxStreams {
+		l.streams[key] = &stream{streamKey: key}
+	}
+	return l.streams[key]
+}
+
+func (c *Conn) remove(p *Pending) *Pending {
+	if p.older == nil {
+		c.oldest = p.newer
+	} else {
+		p.older.newer = p.newer
+	}
+	if p.newer == nil {
+		c.newest = p.older
+	} else {
+		p.newer.older = p.older
+	}
+	p.older, p.newer = nil, nil
+	c.pending--
+	return p
+}
+
+// End records the response. Only the first call counts.
+func (p *Pending) End(r Result) {
+	if p == nil {
+		return
+	}
+	c := p.conn
+	c.log.mu.Lock()
+	defer c.log.mu.Unlock()
+	if p.stream == nil {
+		return
+	}
+	if c.link.Condition().DropsResponses {
+		r = Result{Error: responseDropped}
+	}
+	c.remove(p).finish(r, time.Now())
+}
+
+// Close ends the pending requests of a connection that is over.
+func (c *Conn) Close() { c.close(connectionEnded) }
+
+// Forget is like [Conn.Close], for a connection that can no longer be read.
+func (c *Conn) Forget() { c.close("an unknown outcome") }
+
+func (c *Conn) close(outcome string) {
+	if c == nil {
+		return
+	}
+	l := c.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for c.oldest != nil {
+		c.remove(c.oldest).finish(Result{Error: outcome}, time.Now())
+	}
+	delete(l.open, c)
+	c.isClosed, c.recent = true, [4]*stream{}
+	for _, key := range slices.Collect(maps.Keys(l.streams)) {
+		if s := l.streams[key]; key.conn == c.id {
+			delete(l.streams, key)
+			key.conn = 0
+			l.stream(key).add(s.totals)
+		}
+	}
+}
+
+// currentTouch returns how a fault has been involved in a request so far.
+func (p *Pending) currentTouch() touch {
+	switch condition := p.conn.link.Condition(); {
+	case p.touch == hitByFault, condition.IsDisturbed, condition.Hits != p.hits:
+		return hitByFault
+	case len(p.conn.log.marks) != p.marks:
+		return duringFault
+	}
+	return p.touch
+}
+
+func (p *Pending) finish(r Result, now time.Time) {
+	l, s := p.conn.log, p.stream
+	s.conclude(r, now, !l.faulted.IsZero())
+	r.Position = r.Position.or(p.position)
+	l.lineFor(p, r).extend(p, r)
+	p.stream = nil
+}
+
+// lineFor returns the line to which a finished request belongs.
+func (l *Log) lineFor(p *Pending, r Result) *line {
+	s, touched := p.stream, p.currentTouch()
+	span := max(shortestSpan, p.asked.Sub(l.began)/spanShare)
+	isOver := func(run *line) bool { return run.marks < p.marks || p.asked.Sub(run.first) > span }
+	for _, run := range s.runs {
+		isSimilar := run.latest.Error == r.Error && run.touch == touched && run.marks == p.marks
+		if isSimilar && (run.conn == p.conn || run.conn.isClosed) && !isOver(run) {
+			return run
+		}
+	}
+	run := p.newLine(touched)
+	s.runs = append(slices.DeleteFunc(s.runs, isOver), run)
+	if l.lines = append(l.lines, run); len(l.lines) > maxLines {
+		l.lines = slices.Delete(l.lines, maxLines/2, maxLines/2+1)
+		l.dropped++
+	}
+	return run
+}
+
+func (p *Pending) newLine(touched touch) *line {
+	return &line{key: p.stream.streamKey, first: p.asked, last: p.asked, firstConn: p.conn.id, marks: p.marks, touch: touched}
+}
+
+func (run *line) extend(p *Pending, r Result) {
+	run.count++
+	run.conn = p.conn
+	if r.HasMessages {
+		run.withData++
+	}
+	if p.asked.After(run.last) {
+		run.last = p.asked
+	}
+	if at := r.Position; at.isSet {
+		if !run.lowest.isSet || at.isBefore(run.lowest) {
+			run.lowest = at
+		}
+		if !run.highest.isSet || run.highest.isBefore(at) {
+			run.highest = at
+		}
+	}
+	if r.Values == "" {
+		r.Values = run.latest.Values
+	}
+	r.Throttle = max(r.Throttle, run.latest.Throttle)
+	run.latest = r
+}

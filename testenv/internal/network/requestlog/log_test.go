@@ -1,0 +1,256 @@
+package requestlog
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+// connection is a [link.Conn] whose condition a test sets.
+type connection struct {
+	link.Conn
+	condition link.Condition
+}
+
+func (c *connection) Condition() link.Condition { return c.condition }
+
+var (
+	fetch  = Subject{Request: "Fetch", Topic: "orders", Partition: "0", Class: Receives}
+	commit = Subject{Request: "OffsetCommit", Group: "billing", Topic: "orders", Partition: "0", Class: Progress}
+	send   = Subject{Request: "Produce", Topic: "orders", Partition: "0", Class: Sends}
+	lookup = Subject{Request: "Metadata", Class: Routine}
+)
+
+func with(s Subject, change func(*Subject)) Subject {
+	change(&s)
+	return s
+}
+
+// repeat sends a request once a second.
+func repeat(c *Conn, s Subject, times int, r Result) {
+	for range times {
+		c.Ask(s, Position{}).End(r)
+		time.Sleep(time.Second)
+	}
+}
+
+// squeezed returns the lines of a table with single spaces.
+func squeezed(table string) (lines []string) {
+	for line := range strings.Lines(table) {
+		lines = append(lines, strings.Join(strings.Fields(line), " "))
+	}
+	return lines
+}
+
+func written(t *testing.T, l *Log, origin time.Time) string {
+	var text strings.Builder
+	require.NoError(t, l.Write(&text, origin))
+	return text.String()
+}
+
+func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
+	got := Result{HasMessages: true, Position: Offset(7), Values: "high watermark 9"}
+	for name, tt := range map[string]struct {
+		before, after func(*Log, *Conn)
+		want          []string
+	}{
+		"one of two groups stops": {
+			func(_ *Log, c *Conn) { repeat(c, commit, 3, Result{}) },
+			func(_ *Log, c *Conn) { repeat(c, with(commit, func(s *Subject) { s.Group = "audit" }), 10, Result{}) },
+			[]string{
+				"audit OffsetCommit orders/0, kafka-1 new: 10, the last 1s ago",
+				"billing OffsetCommit orders/0, kafka-1 3 before the fault, the last 11s ago; none since",
+			},
+		},
+		"one of two fetchers stops": {
+			func(_ *Log, c *Conn) { repeat(c, fetch, 2, got) },
+			func(l *Log, _ *Conn) { repeat(l.Open("kafka-1", new(connection)), fetch, 10, Result{}) },
+			[]string{
+				"connection 1 Fetch orders/0, kafka-1 2 before the fault, the last 11s ago; none since; last seen: position 7, high watermark 9",
+				"connection 2 Fetch orders/0, kafka-1 new: 10, the last 1s ago; none got messages",
+			},
+		},
+		"a fetcher reconnects": {
+			func(_ *Log, c *Conn) { repeat(c, fetch, 2, Result{}) },
+			func(l *Log, c *Conn) {
+				c.Ask(fetch, Position{})
+				c.Close()
+				repeat(l.Open("kafka-1", new(connection)), fetch, 2, got)
+			},
+			[]string{"consumer Fetch orders/0, kafka-1 2 before the fault; 3 since, the last 1s ago; " +
+				"1 got no response before the connection ended, 2s ago; 2 got messages, the last 1s ago; last seen: position 7, high watermark 9"},
+		},
+		"an error ends": {
+			func(_ *Log, c *Conn) { repeat(c, send, 1, Result{Error: "EARLIER"}) },
+			func(_ *Log, c *Conn) {
+				repeat(c, send, 2, Result{Error: "NOT_LEADER"})
+				repeat(c, send, 1, Result{Throttle: time.Minute})
+			},
+			[]string{"producer Produce orders/0, kafka-1 1 before the fault; 3 since, the last 1s ago; " +
+				"2 got NOT_LEADER, the last 2s ago; 1 got no error, 1s ago; throttled for 1m0s, 1s ago"},
+		},
+		"a lookup hangs": {
+			func(_ *Log, c *Conn) { repeat(c, lookup, 1, Result{}) },
+			func(_ *Log, c *Conn) {
+				c.Ask(lookup, Position{})
+				time.Sleep(20 * time.Second)
+			},
+			[]string{"client Metadata, kafka-1 1 before the fault; 1 since, 20s ago; 1 without a response, the oldest sent 20s ago"},
+		},
+		"lookups work, or fail as before": {
+			func(_ *Log, c *Conn) {
+				repeat(c, with(lookup, func(s *Subject) { s.Topic = "x" }), 1, Result{Error: "UNKNOWN"})
+			},
+			func(_ *Log, c *Conn) {
+				repeat(c, lookup, 3, Result{})
+				repeat(c, with(lookup, func(s *Subject) { s.Topic = "x" }), 1, Result{Error: "UNKNOWN"})
+			},
+			nil,
+		},
+		"a start position precedes the fault": {
+			func(_ *Log, c *Conn) {
+				repeat(c, Subject{Request: "SUBSCRIBE", Group: "billing", Options: "Latest", Class: Starts}, 1, Result{})
+			},
+			func(*Log, *Conn) {},
+			[]string{"billing SUBSCRIBE (Latest), kafka-1 1 before the fault, 1s ago; none since"},
+		},
+		"a witness sends": {
+			func(*Log, *Conn) {},
+			func(l *Log, _ *Conn) {
+				repeat(l.Open("kafka-1", &connection{condition: link.Condition{IsOfWitness: true}}), send, 1, Result{})
+			},
+			nil,
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := new(Log)
+			c := l.Open("kafka-1", new(connection))
+			tt.before(l, c)
+			l.BeginFault("a kill")
+			tt.after(l, c)
+			assert.Equal(t, tt.want, squeezed(l.Rows(time.Time{})), name)
+		})
+	}
+}
+
+func TestRowsOfACaseWithoutAFaultOmitItsSetUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := new(Log)
+		c := l.Open("", new(connection))
+		repeat(c, send, 1, Result{})
+		wait := time.Now()
+		repeat(c, Subject{Request: "ListOffsets", Options: "latest", Class: Starts}, 2, Result{Position: Offset(3)})
+		assert.Equal(t, []string{"client ListOffsets (latest) 2, the last 1s ago; last seen: position 3"}, squeezed(l.Rows(wait)))
+	})
+}
+
+func TestManyPartitionsDoNotHideARareRequest(t *testing.T) {
+	l := new(Log)
+	c := l.Open("", new(connection))
+	l.BeginFault("a kill")
+	for p := range 50 {
+		c.Ask(with(send, func(s *Subject) { s.Partition = fmt.Sprint(p) }), Position{}).End(Result{Error: "NOT_LEADER"})
+	}
+	c.Tell(Subject{Request: "SEEK"}, Result{})
+	rows := squeezed(l.Rows(time.Time{}))
+	require.Len(t, rows, 4)
+	assert.Contains(t, rows[0], "SEEK")
+	assert.Contains(t, rows[3], "48 more")
+}
+
+func TestLinesCollapseRunsAndShowTheFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, origin, conn := new(Log), time.Now(), new(connection)
+		c := l.Open("kafka-1", conn)
+		for offset := range int64(3) {
+			c.Ask(fetch, Offset(offset)).End(Result{HasMessages: offset > 0})
+			repeat(c, commit, 1, Result{})
+		}
+		l.BeginFault("a fault")
+		repeat(c, commit, 1, Result{})
+		hit := c.Ask(commit, Offset(3))
+		conn.condition.Hits++
+		hit.End(Result{Error: "NOT_COORDINATOR"})
+		conn.condition = link.Condition{IsDisturbed: true, DropsResponses: true}
+		repeat(c, send, 1, Result{Position: Offset(4)})
+		conn.condition = link.Condition{}
+		l.EndFault("a fault", false)
+		c.Ask(with(send, func(s *Subject) { s.Topic = "a\nb" }), Position{})
+		assert.Equal(t, []string{
+			"first last count conn node fault group request position outcome",
+			"0.000s 2.000s 3 1 kafka-1 - - Fetch orders/0 0..2 ok, 2 with messages",
+			"0.000s 2.000s 3 1 kafka-1 - billing OffsetCommit orders/0 - ok",
+			"3.000s ---- the fault begins: a fault",
+			"3.000s 1 1 kafka-1 active billing OffsetCommit orders/0 - ok",
+			"4.000s 1 1 kafka-1 hit billing OffsetCommit orders/0 3 NOT_COORDINATOR",
+			"4.000s 1 1 kafka-1 hit - Produce orders/0 - a response that the fault dropped",
+			"5.000s ---- the fault is over: a fault",
+			"5.000s 1 1 kafka-1 - - Produce a?b/0 - no response yet",
+		}, squeezed(written(t, l, origin)))
+	})
+}
+
+func TestLogStaysUnderOneMegabyte(t *testing.T) {
+	long := strings.Repeat("é", 500)
+	for name, tt := range map[string]struct {
+		requests, maxBytes int
+		subject            func(i int) Subject
+	}{
+		"a million messages": {1_000_000, 20_000, func(int) Subject { return send }},
+		"endless long names": {30_000, 1_000_000, func(i int) Subject { return Subject{long, long, fmt.Sprint(long, i), long, long, Sends} }},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := new(Log)
+			c := l.Open(long, new(connection))
+			for i := range tt.requests {
+				if p := c.Ask(tt.subject(i), Offset(int64(i))); i%100 != 1 || tt.requests > 100_000 {
+					p.End(Result{})
+				}
+				if i%10_000 == 0 {
+					time.Sleep(time.Second)
+				}
+			}
+			assert.Less(t, len(written(t, l, time.Now())), tt.maxBytes, name)
+		})
+	}
+}
+
+func TestWitnessIsToldFromTheCasesConsumer(t *testing.T) {
+	receive := func(group string) Subject { return Subject{Request: "ReceiveMessage", Group: group, Class: Receives} }
+	subscribe := Subject{Request: "SUBSCRIBE", Group: "billing", Class: Starts}
+	for name, tt := range map[string]struct {
+		ownConnection bool
+		request       Subject
+		want          Use
+	}{
+		"the same group":                       {true, receive("billing"), Use{[]string{"billing"}, true}},
+		"another group":                        {true, receive("fresh"), Use{[]string{"fresh"}, true}},
+		"no group":                             {true, fetch, Use{nil, true}},
+		"a producer":                           {true, send, Use{}},
+		"another group on the same connection": {false, receive("fresh"), Use{[]string{"fresh"}, true}},
+		"a new consumer on that connection":    {false, subscribe, Use{[]string{"billing"}, true}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := new(Log)
+			c := l.Open("", new(connection))
+			repeat(c, subscribe, 1, Result{})
+			repeat(c, receive("billing"), 1, Result{})
+			began, witness := time.Now(), c
+			if tt.ownConnection {
+				witness = l.Open("", &connection{condition: link.Condition{IsOfWitness: true}})
+			}
+			repeat(c, receive("billing"), 1, Result{})
+			repeat(witness, tt.request, 1, Result{})
+			ofCase, ofWitness := l.Consumers(began)
+			assert.Equal(t, Use{[]string{"billing"}, true}, ofCase, name)
+			assert.Equal(t, tt.want, ofWitness, name)
+		})
+	}
+}

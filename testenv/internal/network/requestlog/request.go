@@ -1,0 +1,98 @@
+package requestlog
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+)
+
+// Class is the purpose of a request. It decides whether the request gets a row in [Log.Rows].
+type Class uint8
+
+const (
+	// Notable is a request that no steady client sends, such as a seek or the deletion of records.
+	Notable Class = iota
+	// Routine is a handshake or a lookup.
+	Routine
+	// Starts is a request with which a producer or a consumer starts, such as a join.
+	Starts
+	// Heartbeat keeps a member in its group.
+	Heartbeat
+	// Progress is an acknowledgement, a request for permits, or a step of a transaction.
+	Progress
+	// Sends produces messages.
+	Sends
+	// Receives asks for messages, or delivers them.
+	Receives
+)
+
+// Subject is what similar requests have in common. A request for several partitions has one subject for each.
+// No field may hold a payload, key, header or credential.
+type Subject struct {
+	// Request is the request's name in the protocol.
+	Request string
+	// Group is the consumer group or subscription. It, Topic and Partition are empty if the request names none.
+	Group, Topic, Partition string
+	// Options has the fields that change the request's meaning, such as "cumulative". It has few distinct values.
+	Options string
+	Class   Class
+}
+
+// FromBroker is the [Subject.Options] of a command that the broker sends.
+const FromBroker = "from the broker"
+
+// Result is what a response has carried. The zero value is a success.
+type Result struct {
+	// Error is the name of an error, or another outcome than a plain success. It has few distinct values.
+	Error string
+	// IsOneWay means that the request gets no response.
+	IsOneWay bool
+	// HasMessages means that the response has delivered messages.
+	HasMessages bool
+	// Position replaces that of the request, unless it is zero.
+	Position Position
+	// Throttle is the pause that the response asks for.
+	Throttle time.Duration
+	// Values has further fields with their names, such as "high watermark 90".
+	Values string
+}
+
+// Position is a place in a partition. The zero value is none.
+type Position struct {
+	ledger, offset   int64
+	isSet, hasLedger bool
+}
+
+// Offset returns the position of an offset. A negative offset is none.
+func Offset(n int64) Position { return Position{offset: n, isSet: n >= 0} }
+
+// Entry returns the position of a Pulsar entry.
+func Entry(ledger, entry int64) Position { return Position{ledger, entry, true, true} }
+
+func (p Position) String() string {
+	switch {
+	case !p.isSet:
+		return ""
+	case !p.hasLedger:
+		return strconv.FormatInt(p.offset, 10)
+	case p.ledger == -1 && p.offset == -1:
+		return "earliest"
+	case p.ledger == math.MaxInt64:
+		return "latest"
+	}
+	return fmt.Sprintf("%d:%d", p.ledger, p.offset)
+}
+
+func (p Position) isBefore(other Position) bool {
+	return cmp.Or(cmp.Compare(p.ledger, other.ledger), cmp.Compare(p.offset, other.offset)) < 0
+}
+
+// or returns p, or other if p is none.
+func (p Position) or(other Position) Position {
+	if p.isSet {
+		return p
+	}
+	return other
+}

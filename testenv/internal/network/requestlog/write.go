@@ -1,0 +1,147 @@
+package requestlog
+
+import (
+	"bufio"
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// FileName is the name of the log in a test's evidence.
+const FileName = "requests.txt"
+
+const (
+	// With these limits, the log stays under 1 MB.
+	maxTextBytes, maxLineBytes, maxListed = 100, 380, 250
+	lineFormat                            = "%9s %9s %7s  %-7s %-12s %-6s %-16s %-44s %-15s %s"
+)
+
+type textLine struct {
+	at   time.Time
+	text string
+}
+
+// IsEmpty reports whether no client has connected.
+func (l *Log) IsEmpty() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lastConn == 0
+}
+
+// Write writes the log as a table. Its times count from origin.
+func (l *Log) Write(w io.Writer, origin time.Time) error {
+	out := bufio.NewWriter(w)
+	fmt.Fprintf(out, lineFormat+"\n", "first", "last", "count", "conn", "node", "fault", "group", "request", "position", "outcome")
+	for _, line := range l.text(origin) {
+		fmt.Fprintln(out, shorten(line.text, maxLineBytes))
+	}
+	return out.Flush()
+}
+
+func (l *Log) text(origin time.Time) (all []textLine) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	note := func(at time.Time, format string, args ...any) {
+		all = append(all, textLine{at, fmt.Sprintf("%9s  ---- ", seconds(at, origin)) + fmt.Sprintf(format, args...)})
+	}
+	for _, m := range l.marks[:min(len(l.marks), maxListed)] {
+		note(m.at, "%s", printable(m.text))
+	}
+	if l.dropped > 0 {
+		note(l.lines[maxLines/2].first, "the log is full, so %d lines before this time are left out", l.dropped)
+	}
+	if l.unlisted > 0 {
+		note(time.Now(), "the log is full, so %d requests are left out", l.unlisted)
+	}
+	waiting := l.pendingLines()
+	for _, run := range slices.Concat(l.lines, waiting[:min(len(waiting), maxListed)]) {
+		all = append(all, textLine{run.first, run.text(origin)})
+	}
+	slices.SortStableFunc(all, func(a, b textLine) int { return a.at.Compare(b.at) })
+	return all
+}
+
+// pendingLines returns a line for the pending requests of each connection and subject, the oldest first.
+func (l *Log) pendingLines() (all []*line) {
+	for c := range l.open {
+		runs := map[*stream]*line{}
+		for p := c.oldest; p != nil; p = p.newer {
+			if runs[p.stream] == nil {
+				runs[p.stream] = p.newLine(p.currentTouch())
+				all = append(all, runs[p.stream])
+			}
+			runs[p.stream].extend(p, Result{Error: "no response yet", Position: p.position})
+		}
+	}
+	slices.SortFunc(all, func(a, b *line) int { return a.first.Compare(b.first) })
+	return all
+}
+
+func (run *line) text(origin time.Time) string {
+	last, conn, position, r := "", strconv.Itoa(run.firstConn), run.lowest.String(), run.latest
+	if run.count > 1 {
+		last = seconds(run.last, origin)
+	}
+	if run.conn.id != run.firstConn {
+		conn += ".." + strconv.Itoa(run.conn.id)
+	}
+	if run.highest != run.lowest {
+		position += ".." + run.highest.String()
+	}
+	outcome := []string{cmp.Or(r.Error, "ok"), "", "", printable(r.Values), ""}
+	if r.IsOneWay && r.Error == "" {
+		outcome[0] = "sent"
+	}
+	if run.key.isPoll() && r.Error == "" {
+		outcome[1] = fmt.Sprintf("%d with messages", run.withData)
+	}
+	if r.Throttle > 0 {
+		outcome[2] = fmt.Sprint("throttled for up to ", r.Throttle)
+	}
+	if run.key.isOfWitness {
+		outcome[4] = "by the witness"
+	}
+	return fmt.Sprintf(lineFormat, seconds(run.first, origin), last, strconv.FormatInt(run.count, 10), conn, dash(run.key.node),
+		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), seq.Join(", ", outcome...))
+}
+
+// isPoll reports whether the responses may deliver messages.
+func (s Subject) isPoll() bool { return s.Class == Receives && s.Options != FromBroker }
+
+// label returns the request with its topic, partition and options, such as "Fetch orders/0 (read_committed)".
+func (s Subject) label() string {
+	text := seq.Join(" ", printable(s.Request), seq.Join("/", printable(s.Topic), printable(s.Partition)))
+	if s.Options != "" {
+		text += " (" + printable(s.Options) + ")"
+	}
+	return text
+}
+
+func seconds(at, origin time.Time) string { return fmt.Sprintf("%.3fs", at.Sub(origin).Seconds()) }
+
+func dash(text string) string { return cmp.Or(printable(text), "-") }
+
+// printable returns a peer's text in a form that fits into one line.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsPrint(r) {
+			return r
+		}
+		return '?'
+	}, shorten(text, maxTextBytes))
+}
+
+// shorten keeps both ends of a text, because names often differ only in a suffix.
+func shorten(text string, limit int) string {
+	if len(text) <= limit {
+		return text
+	}
+	return strings.ToValidUTF8(text[:limit/2]+"..."+text[len(text)-limit/2:], "")
+}

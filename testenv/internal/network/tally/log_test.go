@@ -1,0 +1,194 @@
+package tally_test
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+)
+
+// secret stands for payloads, keys, headers and credentials.
+const secret = "s3cret"
+
+// logOf returns the lines of the log from the column "group" on.
+func logOf(t *testing.T, counted *tally.Tally) (lines []string) {
+	var text strings.Builder
+	require.NoError(t, counted.Log.Write(&text, time.Now()))
+	require.NotContains(t, text.String()+counted.Log.Rows(time.Time{}), secret)
+	for _, line := range slices.Collect(strings.Lines(text.String()))[1:] {
+		fields := strings.Fields(line[len("   0.000s    0.000s "):])
+		lines = append(lines, strings.Join(fields[4:], " "))
+	}
+	return lines
+}
+
+func remotingFrame(header string) []byte { return sized(sized([]byte(header))) }
+
+// grpcCall returns the frames of a call and of its response. The first call of a connection has the ID 1.
+func grpcCall(id uint32, method string, request wire.Fields, responses ...wire.Fields) [][]byte {
+	var up, down bytes.Buffer
+	headers := func(to *bytes.Buffer, name, value string, ends bool) {
+		var block bytes.Buffer
+		_ = hpack.NewEncoder(&block).WriteField(hpack.HeaderField{Name: name, Value: value, Sensitive: true})
+		_ = http2.NewFramer(to, nil).WriteHeaders(http2.HeadersFrameParam{
+			StreamID: id, BlockFragment: block.Bytes(), EndHeaders: true, EndStream: ends,
+		})
+	}
+	if id == 1 {
+		up.WriteString(http2.ClientPreface)
+	}
+	headers(&up, ":path", "/service/"+method, false)
+	_ = http2.NewFramer(&up, nil).WriteData(id, true, append([]byte{0}, sized(request)...))
+	for _, response := range responses {
+		_ = http2.NewFramer(&down, nil).WriteData(id, false, append([]byte{0}, sized(response)...))
+	}
+	if len(responses) > 0 {
+		headers(&down, "grpc-status", "0", true)
+	}
+	return [][]byte{up.Bytes(), down.Bytes()}
+}
+
+func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
+	f := func() wire.Fields { return nil }
+	entry := func(n uint64) wire.Fields { return f().WithUint(wire.IDLedger, 3).WithUint(wire.IDEntry, n) }
+	resource := func(name string) wire.Fields { return f().WithText(2, name) }
+	status := func(code uint64) wire.Fields { return f().WithBytes(1, f().WithUint(1, code).WithText(2, secret)) }
+	kafka := func(request kmsg.Request, response kmsg.Response) [][]byte {
+		response.SetVersion(request.GetVersion())
+		return [][]byte{kafkaRequest(request), kafkaResponse(response)}
+	}
+	success := pulsarCommand("SUCCESS", f().WithUint(1, 9))
+	subscribe := pulsarCommand("SUBSCRIBE", f().WithText(wire.Topic, "orders-partition-2").WithText(wire.SubscribeName, "billing").WithUint(5, 9))
+	const subscribed = "billing SUBSCRIBE orders/2 (Exclusive, initial position Latest) - ok"
+	fetched := kmsg.FetchResponseTopicPartition{Partition: 1, HighWatermark: 9, LastStableOffset: 3, RecordBatches: []byte(secret)}
+	for name, tt := range map[string]struct {
+		decode tally.Decoder
+		steps  steps
+		want   []string
+	}{
+		"a fetch session": {kafkaframes.Tally, steps{
+			fetchOf(kmsg.FetchRequest{IsolationLevel: 1}, []int32{1}),
+			fetchOf(kmsg.FetchRequest{IsolationLevel: 1, SessionID: 5, SessionEpoch: 1}, nil, fetched),
+		}, []string{"- Fetch t/1 (read_committed) 0 ok, 1 with messages, high watermark 9, last stable offset 3"}},
+		"one of two partitions fails": {kafkaframes.Tally, steps{kafka(
+			&kmsg.ProduceRequest{Version: 7, Acks: 1, Topics: []kmsg.ProduceRequestTopic{{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{
+				{Records: []byte(secret)}, {Partition: 1},
+			}}}},
+			&kmsg.ProduceResponse{ThrottleMillis: 5, Topics: []kmsg.ProduceResponseTopic{{Topic: "t", Partitions: []kmsg.ProduceResponseTopicPartition{
+				{BaseOffset: 4}, {Partition: 1, ErrorCode: 19},
+			}}}},
+		)}, []string{
+			"- Produce t/0 (acks=1) 4 ok, throttled for up to 5ms", "- Produce t/1 (acks=1) - NOT_ENOUGH_REPLICAS, throttled for up to 5ms",
+		}},
+		"a login": {kafkaframes.Tally, steps{kafka(
+			&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(secret)}, &kmsg.SASLAuthenticateResponse{ErrorCode: 58, ErrorMessage: new(secret)},
+		)}, []string{"- SASLAuthenticate - SASL_AUTHENTICATION_FAILED"}},
+		"a deletion": {kafkaframes.Tally, steps{kafka(&kmsg.DeleteTopicsRequest{TopicNames: []string{"t"}}, &kmsg.DeleteTopicsResponse{})},
+			[]string{"- DeleteTopics t - ok"}},
+		"a seek": {pulsarframes.Tally, steps{
+			{subscribe, success}, {pulsarCommand("SEEK", f().WithUint(2, 9).WithBytes(3, entry(54))), success},
+			{nil, pulsarCommand("CLOSE_CONSUMER", f().WithUint(wire.Handle, 0))},
+		}, []string{subscribed, "billing SEEK orders/2 3:54 ok", "billing CLOSE_CONSUMER orders/2 (from the broker) - sent"}},
+		"a cumulative acknowledgement": {pulsarframes.Tally, steps{
+			{subscribe, success}, {pulsarCommand("ACK", f().WithUint(2, 1).WithBytes(3, entry(7))), nil},
+		}, []string{subscribed, "billing ACK orders/2 (cumulative) 3:7 sent"}},
+		"a duplicate": {pulsarframes.Tally, steps{
+			{pulsarCommand("CONNECT", f().WithText(wire.ConnectAuthData, secret)), pulsarCommand("CONNECTED", nil)},
+			{pulsarCommand("PRODUCER", f().WithText(wire.Topic, "a/b/dlq").WithUint(3, 9)), success},
+			{pulsarCommand("SEND", nil), pulsarCommand("SEND_RECEIPT", f().WithBytes(3, entry(math.MaxUint64)))},
+		}, []string{"- CONNECT - ok", "- PRODUCER persistent://a/b/dlq - ok", "- SEND persistent://a/b/dlq - the receipt of a duplicate"}},
+		"a filtered pull": {rocketmqframes.Tally, steps{{
+			remotingFrame(`{"code":11,"extFields":{"consumerGroup":"billing","topic":"t","queueId":"1","queueOffset":"5",` +
+				`"subscription":"paid","AccessKey":"s3cret"}}`),
+			remotingFrame(`{"code":19,"flag":1,"remark":"s3cret","extFields":{"minOffset":"0","maxOffset":"8"}}`),
+		}}, []string{"billing PULL_MESSAGE t/1 (filter paid) 5 ok, 0 with messages, the queue's offsets 0 to 8"}},
+		"a one-way send": {rocketmqframes.Tally, steps{{remotingFrame(`{"code":310,"flag":2,"extFields":{"b":"t","e":"0","i":"s3cret"}}`), nil}},
+			[]string{"- SEND_MESSAGE t/0 - sent"}},
+		"a dead letter": {rocketmq.Tally, steps{
+			grpcCall(1, "ReceiveMessage",
+				f().WithBytes(1, resource("billing")).WithBytes(2, f().WithBytes(1, resource("t"))).WithBytes(3, resource("paid")).
+					WithBytes(5, f().WithUint(1, 10)),
+				status(20000), f().WithBytes(2, f().WithBytes(3, f().WithUint(14, 6).WithUint(16, 2)).WithText(4, secret))),
+			grpcCall(3, "ForwardMessageToDeadLetterQueue", f().WithBytes(1, resource("billing")).WithBytes(2, resource("t")), status(42900)),
+			grpcCall(5, "SendMessage", f().WithBytes(1, f().WithBytes(1, resource("t")).WithText(4, secret))),
+		}, []string{
+			"billing ReceiveMessage t (filter paid, invisible for 10s) 6 ok, 1 with messages, queue 0, delivery attempt 2",
+			"billing ForwardMessageToDeadLetterQueue t - TOO_MANY_REQUESTS", "- SendMessage t - no response yet",
+		}},
+	} {
+		assert.Equal(t, tt.want, logOf(t, exchange(t, tt.decode, slices.Concat(tt.steps...)...)), name)
+	}
+}
+
+// fill gives each list one element, and puts the secret into all bytes.
+func fill(v reflect.Value) {
+	switch {
+	case !v.CanSet():
+	case v.Kind() == reflect.Struct:
+		for _, field := range v.Fields() {
+			fill(field)
+		}
+	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8:
+		v.SetBytes([]byte(secret))
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fill(v.Index(0))
+	}
+}
+
+func TestEveryKafkaRequestIsLogged(t *testing.T) {
+	for key := range int16(kmsg.MaxKey + 1) {
+		for version := int16(0); kmsg.RequestForKey(key) != nil && version <= kmsg.RequestForKey(key).MaxVersion(); version++ {
+			if key == int16(kmsg.ControlledShutdown) && version == 0 { // Its header lacks the client ID.
+				continue
+			}
+			request, response := kmsg.RequestForKey(key), kmsg.ResponseForKey(key)
+			fill(reflect.ValueOf(request).Elem())
+			fill(reflect.ValueOf(response).Elem())
+			request.SetVersion(version)
+			response.SetVersion(version)
+			lines := logOf(t, exchange(t, kafkaframes.Tally, kafkaRequest(request), kafkaResponse(response)))
+			require.NotEmpty(t, lines, "%s v%d", kmsg.NameForKey(key), version)
+			assert.Contains(t, lines[0], kmsg.NameForKey(key))
+		}
+	}
+}
+
+func FuzzDecoders(f *testing.F) {
+	decoders := []tally.Decoder{kafkaframes.Tally, pulsarframes.Tally, rocketmqframes.Tally, rocketmq.Tally}
+	for i, frames := range (steps{
+		fetchOf(kmsg.FetchRequest{}, []int32{1}, kmsg.FetchResponseTopicPartition{Partition: 1}),
+		{pulsarCommand("SUBSCRIBE", wire.Fields{}.WithUint(5, 9)), pulsarCommand("SUCCESS", wire.Fields{}.WithUint(1, 9))},
+		{remotingFrame(`{"code":11,"extFields":{"topic":"t"}}`), remotingFrame(`{"flag":1}`)},
+		grpcCall(1, "ReceiveMessage", nil, binary.AppendUvarint(nil, 8)),
+	}) {
+		f.Add(uint8(i), frames[0], frames[1])
+	}
+	f.Fuzz(func(t *testing.T, protocol uint8, up, down []byte) {
+		counted := new(tally.Tally)
+		w := framingtest.Through(t, counted.Tap(decoders[int(protocol)%len(decoders)], link.Unchanged))
+		w.Up.Pass(up)
+		w.Down.Pass(down)
+		require.NoError(t, counted.Log.Write(new(strings.Builder), time.Now()))
+		assert.LessOrEqual(t, strings.Count(counted.Log.Rows(time.Time{}), "\n"), 10)
+	})
+}

@@ -1,0 +1,96 @@
+package rocketmq
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+var classes = map[string]requestlog.Class{
+	SendMessage: requestlog.Sends, ReceiveMessage: requestlog.Receives, AckMessage: requestlog.Progress,
+	"EndTransaction": requestlog.Progress, "Heartbeat": requestlog.Heartbeat,
+	"QueryRoute": requestlog.Routine, "QueryAssignment": requestlog.Routine, Telemetry: requestlog.Routine,
+}
+
+// subjectOf returns what a call to the proxy is about. A consumer often takes the queues in turn, and the proxy need not
+// use the one that it names, so a call has no partition.
+func subjectOf(method string, request fields) requestlog.Subject {
+	s := requestlog.Subject{Request: method, Class: classes[method]}
+	first, second := FirstResource(request), request.Nested(2).Text(2)
+	switch method {
+	case SendMessage:
+		s.Topic = FirstResource(request.Nested(1))
+	case ReceiveMessage:
+		s.Group, s.Topic, s.Options = first, FirstResource(request.Nested(2)), optionsOfReceive(request)
+	case AckMessage, "ForwardMessageToDeadLetterQueue", "ChangeInvisibleDuration":
+		s.Group, s.Topic = first, second
+	case "QueryAssignment":
+		s.Topic, s.Group = first, second
+	case "QueryRoute", "RecallMessage":
+		s.Topic = first
+	case "EndTransaction":
+		s.Topic, s.Options = first, map[uint64]string{1: "commit", 2: "rollback"}[request.Uint(4)]
+	case "Heartbeat", "NotifyClientTermination":
+		s.Group = first
+	}
+	return s
+}
+
+func durationOf(d fields) time.Duration {
+	return time.Duration(d.Uint(1))*time.Second + time.Duration(d.Uint(2))
+}
+
+func optionsOfReceive(request fields) string {
+	var filter, invisible string
+	if expression := request.Nested(3).Text(2); expression != "" && expression != "*" {
+		filter = "filter " + expression
+	}
+	if renews := request.Uint(6) != 0; !renews {
+		invisible = "invisible for " + durationOf(request.Nested(5)).Round(time.Second).String()
+	}
+	return seq.Join(", ", filter, invisible)
+}
+
+// logCall is the [rawgrpc.Asked] that writes to the log of requests.
+func logCall(c *tally.Conn, method string, request []byte) (logResponse func(call rawgrpc.Call, failure string)) {
+	s := subjectOf(method, request)
+	if method == Telemetry {
+		c.Log().Tell(s, requestlog.Result{})
+		return nil
+	}
+	pending := c.Log().Ask(s, requestlog.Position{})
+	return func(call rawgrpc.Call, failure string) {
+		r := resultOf(call)
+		r.Error = cmp.Or(failure, r.Error)
+		pending.End(r)
+	}
+}
+
+func resultOf(call rawgrpc.Call) (r requestlog.Result) {
+	const queueID, queueOffset, attempt, sendOffset = 13, 14, 16, 4
+	if code := statusOf(call); !slices.Contains([]uint64{0, popOK, messageNotFound}, code) {
+		return requestlog.Result{Error: codeOf(tally.Kind{}, code).Name}
+	}
+	for _, response := range call.Answers {
+		switch content := fields(response).Nested(2); {
+		case call.Method == ReceiveMessage && content != nil:
+			properties := content.Nested(3)
+			r.HasMessages, r.Position = true, requestlog.Offset(int64(properties.Uint(queueOffset)))
+			r.Values = fmt.Sprintf("queue %d, delivery attempt %d", properties.Uint(queueID), properties.Uint(attempt))
+		case call.Method == SendMessage && content != nil:
+			r.Position = requestlog.Offset(int64(content.Uint(sendOffset)))
+		case call.Method == "QueryAssignment":
+			r.Values = "assignments " + strconv.Itoa(len(fields(response).Repeated(2)))
+		case call.Method == "ChangeInvisibleDuration":
+			r.Values = "invisible for " + durationOf(fields(call.Request).Nested(4)).String()
+		}
+	}
+	return r
+}
