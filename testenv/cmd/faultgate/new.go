@@ -32,9 +32,12 @@ In a service's directory, it writes the test into the module brokertests. It cre
 pins the service's versions in it as pin does. The service's go.mod stays as it is. In a module that already requires
 brokerfault, it writes into the current directory. --package names another directory.
 
-With --issue or --claim, the test is the skeleton of a case: a client that is kept busy, and a fault. It compiles,
-and fails at the call that you fill in (docs/writing-cases.md). In a checkout of brokerfault, --package and --name
-are enough for a case, and a package that does not exist is created.
+With --issue, --claim or --kind, the test is the skeleton of a case. It compiles, and fails at the call that you
+fill in (docs/writing-cases.md). --kind says whose bug the case is about:
+  producer   a producer, or any other client that makes calls, is kept busy during a fault (the default)
+  consumer   a consumer has to handle numbered messages through a fault
+  broker     the client is only a tool, and the broker has to respond correctly
+In a checkout of brokerfault, --package and --name are enough for a case, and a missing package is created.
 
 With --client alone, the test runs all claims and the sweep. It runs as it is; then call your wrapper in it
 (docs/conformance.md).
@@ -45,6 +48,7 @@ package's sweep or exploration, or the library that --client names.
 Without flags, it writes faultgate.yaml, a commented template for faultgate service (docs/service.md).`
 
 const newExamples = `  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
+  faultgate new --client franz-go --kind consumer --name rebalance --issue https://example.com/incidents/18
   faultgate new --client github.com/IBM/sarama --name orders-bus
   faultgate new --trial start.offset-fetch.not-coordinator.once`
 
@@ -58,12 +62,14 @@ func newNew() *cobra.Command {
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			test := scaffold.ClientTest{Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial, Issue: k.Issue, Claim: k.Claim}
+			test := scaffold.ClientTest{
+				Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial, Issue: k.Issue, Claim: k.Claim, Kind: k.Kind,
+			}
 			switch {
 			case c.Flags().NFlag() == 0:
 				return newServiceFile(c)
 			case trial != "" && test.IsCase():
-				return errors.New("--issue and --claim cannot be used with --trial, whose claim is predefined")
+				return errors.New("--kind, --issue and --claim cannot be used with --trial, whose claim is predefined")
 			case trial != "":
 				return newTrialTest(c, test)
 			case client != "":
@@ -90,7 +96,7 @@ func newNew() *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("name the new file: %w", err)
 			}
-			_, err = fmt.Fprintf(c.OutOrStdout(), nextSteps, written.Case, filepath.ToSlash(file), written.Test, k.Package, k.Name)
+			_, err = fmt.Fprintf(c.OutOrStdout(), nextSteps, written.Case, filepath.ToSlash(file), written.Test, k.Package, written.Red)
 			return err
 		},
 	}
@@ -102,21 +108,22 @@ func newNew() *cobra.Command {
 	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")
+	f.Var(&k.Kind, "kind", "whose bug the case is about: producer (the default), consumer or broker")
 	return c
 }
 
-// nextSteps is a format string for the case, file, test, package and name.
+// nextSteps is a format string for the case, file, test and package, and the arguments that show the case red.
 const nextSteps = `%[1]s is in %[2]s. It compiles, and fails with what is to do first.
 
 Next:
   1. Fill in the call and the fault, and run it:
        go test -count=1 -v -run '^%[3]s$' ./%[4]s
-  2. See it red with a version that has the bug:
-       go tool faultgate run -case '^%[4]s/%[5]s$' -client MODULE=VERSION
+  2. See it red with a version that has the bug, and green with one that has the fix:
+       go tool faultgate %[5]s
   3. List the versions that you ran in the case's KnownBad and KnownGood. A known-bad version also needs an entry in
      testenv/cmd/faultgate/internal/findings/reproduced; CONTRIBUTING.md shows both.
   4. Run all listed versions, and check that the case detects a stall:
-       go tool faultgate controls -own -case '^%[4]s/%[5]s$' -record testenv/testdata/trackrecord.json
+       go tool faultgate controls -own -case '^%[1]s$' -record testenv/testdata/trackrecord.json
   5. Update the generated files:
        go generate ./testenv/cmd/faultgate
 `
@@ -375,8 +382,10 @@ func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenT
 	steps = append(steps, fmt.Sprintf("go test -count=1 -timeout 30m -v -run '^%s$' %s", w.Test, shellescape.Quote(pkg)))
 	next := nextClientSteps
 	switch {
+	case t.Kind == scaffold.Broker:
+		next += aboutCases + aboutBrokerCases
 	case t.IsCase():
-		next += aboutCases
+		next += aboutCases + aboutClientCases
 	case t.Trial == "":
 		next += aboutClientTests
 	}
@@ -384,7 +393,8 @@ func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenT
 	if len(services) > 0 {
 		update = tests.Faultgate() + " pin"
 	}
-	_, err = fmt.Fprintf(c.OutOrStdout(), next, w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "), tests.Faultgate(), update)
+	_, err = fmt.Fprintf(c.OutOrStdout(), next,
+		w.Test, filepath.ToSlash(w.File), strings.Join(steps, "\n  "), tests.Faultgate(), update, w.Red)
 	return err
 }
 
@@ -429,7 +439,7 @@ func pinService(c *cobra.Command, tests, owner *pins.Module, client string) erro
 }
 
 // nextClientSteps is a format string for the test, the file and the commands that run the test. The texts that continue
-// it also take the words that start faultgate, and the command that updates go.mod.
+// it also take the words that start faultgate, the command that updates go.mod, and the arguments that show a case red.
 const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 
   %[3]s
@@ -439,14 +449,23 @@ const aboutCases = `
 It fails until you fill in the call. Whenever you have imported another package, such as your service's code, run:
 
   %[5]s
+`
 
+const aboutBrokerCases = `
+Then see it red on a release of the broker that has the bug, and green on one that has the fix:
+
+  %[4]s %[6]s
+`
+
+const aboutClientCases = `
 After the first green run, check that the case can detect a stall:
 
   %[4]s controls -own
 
-Then see it red on the code that had the incident:
+Then see it red, on the revision of your code that had the incident, or with the library's bad and fixed versions:
 
   %[4]s run -own -at REVISION
+  %[4]s %[6]s
 `
 
 const aboutClientTests = `

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -41,6 +43,7 @@ func TestNewWritesIntoTheCheckoutAndTellsWhatIsNext(t *testing.T) {
 	for _, step := range []string{
 		"pulsarquota/twice-full is in pulsarquota/twicefull_test.go",
 		"go test -count=1 -v -run '^TestTwiceFull$' ./pulsarquota",
+		"go tool faultgate run -own -case '^pulsarquota/twice-full$' -client github.com/apache/pulsar-client-go=BAD,FIXED\n",
 		"go tool faultgate controls -own -case '^pulsarquota/twice-full$'",
 		"go generate ./testenv/cmd/faultgate",
 	} {
@@ -107,6 +110,29 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 	_, words = says(t, exitUsage, "new", "-client", "sarama")
 	assert.Contains(t, words, "there is no go.mod here or above")
 	require.NoFileExists(t, "sarama_test.go")
+}
+
+func TestSkeletonAndNextStepsEndWithTheCommandThatShowsTheCaseRed(t *testing.T) {
+	module(t, "package orders\n")
+	const library = "-client github.com/IBM/sarama"
+	for kind, want := range map[string]struct{ wait, subject string }{
+		"producer": {"client.Survives(", library},
+		"consumer": {"orders.RequireHandled(", library},
+		"broker":   {"env.Within(", "-broker kafka"},
+	} {
+		out, _ := says(t, results.ExitOK, "new", "-client", "sarama", "-kind", kind, "-name", kind)
+		text, err := os.ReadFile(kind + "_test.go")
+		require.NoError(t, err)
+		red := regexp.QuoteMeta("faultgate run -own -case '^orders/"+kind+"$' "+want.subject+"=BAD,FIXED") + `\n$`
+		assert.Contains(t, string(text), want.wait)
+		assert.Regexp(t, red, string(text))
+		assert.Regexp(t, red, out)
+		assert.Equal(t, kind != "broker", strings.Contains(out, "controls -own"), "a case without a client has no control")
+	}
+
+	_, words := says(t, exitUsage, "new", "-client", "sarama", "-kind", "admin", "-name", "admin")
+	assert.Contains(t, words, "the kinds are producer, consumer and broker")
+	assert.NoFileExists(t, "admin_test.go")
 }
 
 func TestNewPinsTheClientOfTheService(t *testing.T) {

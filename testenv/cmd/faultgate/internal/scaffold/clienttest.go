@@ -39,15 +39,21 @@ type ClientTest struct {
 	Name string
 	// Trial is the valid name of the only trial to run. Empty runs all claims and the sweep.
 	Trial string
-	// If Issue or Claim is set, the test is the skeleton of a case named Name.
+	// If Issue, Claim or Kind is set, the test is the skeleton of a case named Name.
 	Issue, Claim string
+	Kind         Kind
 }
 
 // IsCase reports whether the test is the skeleton of a case.
-func (c ClientTest) IsCase() bool { return c.Issue+c.Claim != "" }
+func (c ClientTest) IsCase() bool { return c.Issue+c.Claim != "" || c.Kind != "" }
 
-// WrittenTest is a test that was written: its path, its name, and for a skeleton the full name of its case.
-type WrittenTest struct{ File, Test, Case string }
+// WrittenTest is a test that was written.
+type WrittenTest struct {
+	// File is its path, and Test its name.
+	File, Test string
+	// Case is the full name of a skeleton's case, and Red has the arguments of faultgate that show the case red.
+	Case, Red string
+}
 
 // Write writes the test. It never replaces a file.
 func (c ClientTest) Write() (WrittenTest, error) {
@@ -67,7 +73,7 @@ func (c ClientTest) Write() (WrittenTest, error) {
 		return WrittenTest{}, err
 	}
 	if c.IsCase() {
-		skeleton := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim}
+		skeleton := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim, Kind: c.Kind}
 		return skeleton.writeInto(c.Dir, pins.Harness, module)
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}

@@ -57,6 +57,8 @@ type Case struct {
 	Issue string
 	// Claim states what must hold. If it is empty, it is derived from the test's name.
 	Claim string
+	// Kind selects the skeleton.
+	Kind Kind
 }
 
 const longestName = 60
@@ -136,6 +138,7 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 		Case: c.Package + "/" + c.Name,
 		Test: "Test" + camel(c.Name, true),
 	}
+	s.Red = redArguments(c.Kind, s.Case, module)
 	there, _ := readPackage(dir) // A new package has no names.
 	if file := there.texts[s.Case]; file != "" {
 		return WrittenTest{}, fmt.Errorf("the case %s is there already, in %s", s.Case, file)
@@ -148,9 +151,9 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 	if lib.Package == "rocketmqclients" { // It speaks the remoting protocol.
 		broker.address = "NameServerAddress"
 	}
-	text, err := render(map[string]string{
+	text, err := render(cmp.Or(c.Kind, Producer), map[string]string{
 		"Package": c.Package, "Harness": harness, "Import": entry.alias + strconv.Quote(module+entry.pkg), "Symbol": entry.symbol,
-		"Broker": broker.name, "Address": broker.address,
+		"Broker": broker.name, "BrokerID": lib.Broker, "Address": broker.address, "Red": s.Red,
 		"Test": s.Test, "Name": s.Case, "Claim": strings.Join(strings.Fields(c.Claim), " "), "Issue": c.Issue,
 	})
 	if err != nil {
@@ -190,9 +193,9 @@ func checkout(root string) (module string, err error) {
 	return modfile.ModulePath(text), nil
 }
 
-func render(values map[string]string) ([]byte, error) {
+func render(kind Kind, values map[string]string) ([]byte, error) {
 	var b bytes.Buffer
-	errTemplate := caseTemplate.Execute(&b, values)
+	errTemplate := caseTemplate.ExecuteTemplate(&b, string(kind), values)
 	text, err := format.Source(b.Bytes())
 	if err := cmp.Or(errTemplate, err); err != nil {
 		return nil, fmt.Errorf("write the skeleton: %w", err)

@@ -40,7 +40,7 @@ func copied(t *testing.T, packages ...string) string {
 	return root
 }
 
-func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
+func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 	tier.Harness(t)
 	clients, err := filepath.Abs(filepath.Join(repository, "testenv/clients"))
 	require.NoError(t, err)
@@ -48,11 +48,16 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	var packages []string
 	for i, lib := range library.All {
 		pkg := fmt.Sprint("skeleton", i)
-		written, err := ClientTest{Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: "not-yet-written-7", Claim: "a \"quoted\"\n claim"}.Write()
-		require.NoError(t, err)
-		require.Equal(t, filepath.Join(dir, pkg, "notyetwritten7_test.go"), written.File)
-		require.Equal(t, "TestNotYetWritten7", written.Test)
-		replaced[filepath.Join(clients, pkg, "case_test.go")], packages = written.File, append(packages, "./"+pkg)
+		packages = append(packages, "./"+pkg)
+		for _, kind := range kinds {
+			name := string(kind)
+			test := ClientTest{Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: name + "-7", Claim: "a \"quoted\"\n claim", Kind: kind}
+			written, err := test.Write()
+			require.NoError(t, err)
+			require.Equal(t, filepath.Join(dir, pkg, name+"7_test.go"), written.File)
+			require.Equal(t, "Test"+camel(name, true)+"7", written.Test)
+			replaced[filepath.Join(clients, pkg, name+"_test.go")] = written.File
+		}
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
 	require.NoError(t, err)
@@ -70,12 +75,16 @@ func TestSkeletonOfEachLibraryCompilesAndFailsAtItsCall(t *testing.T) {
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 
-	run := exec.CommandContext(t.Context(), filepath.Join(dir, "bin", "skeleton0.test"), "-test.v")
-	run.Dir = dir
-	out, err = run.CombinedOutput()
-	require.Error(t, err, "%s", out)
-	for _, text := range []string{"verdict environment\n", `a "quoted" claim`, "to do: return the call", "broker   kafka "} {
-		require.Contains(t, string(out), text)
+	for test, toDo := range map[string]string{
+		"TestProducer7": "to do: return the call", "TestConsumer7": "to do: replace this line", "TestBroker7": "to do: make the call",
+	} {
+		run := exec.CommandContext(t.Context(), filepath.Join(dir, "bin", "skeleton0.test"), "-test.v", "-test.run", test)
+		run.Dir = dir
+		out, err = run.CombinedOutput()
+		require.Error(t, err, "%s", out)
+		for _, text := range []string{"verdict environment\n", `a "quoted" claim`, toDo, "broker   kafka "} {
+			require.Contains(t, string(out), text)
+		}
 	}
 }
 
