@@ -75,7 +75,7 @@ jobs:
       # The table goes to the job's summary.
       - run: |
           mkdir "$RUNNER_TEMP/evidence"
-          go tool faultgate run "$FLAG" -runtime container -json -artifacts "$RUNNER_TEMP/evidence" > "$RUNNER_TEMP/evidence/run.json"
+          go run ./testenv/cmd/faultgate run "$FLAG" -runtime container -json -artifacts "$RUNNER_TEMP/evidence" > "$RUNNER_TEMP/evidence/run.json"
           go run ./testenv/cmd/faultgate/internal/ci/fixed "$RUNNER_TEMP/evidence/run.json"
         env:
           FLAG: ${{ matrix.flag }}
@@ -241,7 +241,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       - run: >
-          go tool faultgate controls -runtime ${{ matrix.runtime }} -artifacts "$RUNNER_TEMP/evidence"
+          go run ./testenv/cmd/faultgate controls -runtime ${{ matrix.runtime }} -artifacts "$RUNNER_TEMP/evidence"
           -packages ./pulsarquota,./kafkatxn,./rocketmqpop
           -case '^(${{ matrix.cases }})$'
       - uses: actions/upload-artifact@v7

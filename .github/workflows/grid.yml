@@ -44,7 +44,7 @@ jobs:
             exit 2
           fi
           read -ra flags <<< "$FLAGS"
-          matrix=$(go tool faultgate plan -shards "$SHARDS" "${flags[@]}")
+          matrix=$(go run ./testenv/cmd/faultgate plan -shards "$SHARDS" "${flags[@]}")
           echo "matrix=$matrix" >> "$GITHUB_OUTPUT"
 
   run:
@@ -66,7 +66,7 @@ jobs:
           GOTOOLCHAIN: auto
         run: |
           mkdir -p "$RUNNER_TEMP/evidence"
-          go tool faultgate run ${{ matrix.args }} -runtime "$RUNTIME" -json -artifacts "$RUNNER_TEMP/evidence" \
+          go run ./testenv/cmd/faultgate run ${{ matrix.args }} -runtime "$RUNTIME" -json -artifacts "$RUNNER_TEMP/evidence" \
             > "$RUNNER_TEMP/evidence/run.json" || test -s "$RUNNER_TEMP/evidence/run.json"
       - uses: actions/upload-artifact@v7
         if: always()

@@ -42,7 +42,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       - run: >
-          go -C ${{ matrix.module }} tool faultgate controls ${{ matrix.flags }}
+          go -C ${{ matrix.module }} run github.com/brokerfault/brokerfault/testenv/cmd/faultgate controls ${{ matrix.flags }}
           -packages ${{ matrix.package }} -runtime ${{ matrix.runtime }}
           -artifacts "$RUNNER_TEMP/evidence" -record "$RUNNER_TEMP/trackrecord.json"
       - uses: actions/upload-artifact@v7
@@ -192,7 +192,7 @@ jobs:
         run: go test -count=1 .
       - run: mkdir "$RUNNER_TEMP/clients"
       - run: >
-          go tool faultgate run ${{ matrix.flags }} -runtime process -json
+          go run github.com/brokerfault/brokerfault/testenv/cmd/faultgate run ${{ matrix.flags }} -runtime process -json
           -artifacts "$RUNNER_TEMP/clients" > "$RUNNER_TEMP/clients/run.json"
       - uses: actions/upload-artifact@v7
         if: always()
@@ -215,7 +215,7 @@ jobs:
         with:
           pattern: clients-*
           path: ${{ runner.temp }}/runs
-      - run: go tool faultgate report -markdown "$RUNNER_TEMP/clients.md" -o "$RUNNER_TEMP/clients.html" "$RUNNER_TEMP/runs"
+      - run: go run ./testenv/cmd/faultgate report -markdown "$RUNNER_TEMP/clients.md" -o "$RUNNER_TEMP/clients.html" "$RUNNER_TEMP/runs"
       - uses: actions/upload-artifact@v7
         with:
           name: who-survives-what
@@ -240,7 +240,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       # The table goes to the job's summary.
-      - run: go tool faultgate run -client ${{ matrix.client }}=latest -runtime process
+      - run: go run ./testenv/cmd/faultgate run -client ${{ matrix.client }}=latest -runtime process
         env:
           # setup-go forbids any Go but its own, and a new release may want a newer one.
           GOTOOLCHAIN: auto
@@ -258,7 +258,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       - run: >
-          go tool faultgate sweep -case /sweep/${{ matrix.client }} -budget 15m -seed "$GITHUB_RUN_ID"
+          go run ./testenv/cmd/faultgate sweep -case /sweep/${{ matrix.client }} -budget 15m -seed "$GITHUB_RUN_ID"
           -runtime process -html "$RUNNER_TEMP/sweep.html"
       - uses: actions/upload-artifact@v7
         if: always()

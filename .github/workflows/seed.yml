@@ -28,7 +28,7 @@ jobs:
         with:
           # They would become part of the gate's cache.
           builds: false
-      - run: go tool faultgate prefetch -runtime process
+      - run: go run ./testenv/cmd/faultgate prefetch -runtime process
       # Also after a failed download, so that the next run needs fewer. The key changes only if the jars do.
       - id: jars
         if: ${{ !cancelled() }}

@@ -27,12 +27,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
 )
 
 //go:generate go generate ./internal/adapters
 //go:generate go run ./internal/docgen/generate
 
 func main() {
+	if self, err := os.Executable(); err == nil && isChildOfGoTool() {
+		os.Exit(relay.Run(self))
+	}
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 }
 

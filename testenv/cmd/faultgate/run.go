@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"time"
 
 	"al.essio.dev/pkg/shellescape"
-	"github.com/shirou/gopsutil/v4/process"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -305,15 +303,12 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 
 // fromRepositoryTop returns a shell command that runs faultgate in the current directory, from the top of the repository.
 func fromRepositoryTop(assignments, args []string) string {
-	before, start, dir := "", "go tool faultgate", suite.Below()
+	before, start, dir := "", "faultgate", suite.Below()
 	here, _ := workspace.Root(".") // Without a module, Load fails.
-	if m, err := pins.Load(here); err != nil || m.Tool() == "" {
-		start = "faultgate"
-		if dir != "" {
-			before = "cd " + shellescape.Quote(dir) + " && "
-		}
+	if m, err := pins.Load(here); err == nil && m.Tool() != "" {
+		start = m.GoTool(dir)
 	} else if dir != "" {
-		start = "go -C " + shellescape.Quote(dir) + " tool faultgate"
+		before = "cd " + shellescape.Quote(dir) + " && "
 	}
 	return before + strings.Join(append(assignments, start, shellescape.QuoteCommand(args)), " ")
 }
@@ -332,28 +327,4 @@ func givenFlags(c *cobra.Command, keep func(name string) bool) (words []string) 
 		}
 	})
 	return words
-}
-
-// ownCommand returns the words with which the user has started faultgate, such as "go tool faultgate".
-func ownCommand() []string {
-	args, _ := (&process.Process{Pid: int32(os.Getppid())}).CmdlineSlice() // An unknown parent is not the go command.
-	if i := slices.Index(args, "tool"); i > 0 && filepath.Base(args[0]) == "go" {
-		return slices.Concat([]string{"go"}, args[1:i], []string{"tool", "faultgate"})
-	}
-	return []string{"faultgate"}
-}
-
-// ownBuildTime returns how long ago go tool or go run began to build this command. It is zero with any other parent.
-func ownBuildTime() time.Duration {
-	parent := process.Process{Pid: int32(os.Getppid())}
-	args, _ := parent.CmdlineSlice() // An unknown parent is not the go command.
-	if len(args) < 2 || filepath.Base(args[0]) != "go" || !slices.Contains([]string{"tool", "run"}, args[1]) {
-		return 0
-	}
-	// This process is older than the command if it began as the tool of a tests module, so its own age says nothing.
-	began, err := parent.CreateTime()
-	if err != nil {
-		return 0
-	}
-	return max(0, time.Since(time.UnixMilli(began)))
 }

@@ -155,7 +155,7 @@ note() { echo "GOTOOLCHAIN=$GOTOOLCHAIN go $*" >> '`+calls+`'; }
 case "$*" in
 *none.example*) echo "no such version"; exit 1 ;;
 "install "*/faultgate*) note "$@"; mkdir -p "$GOBIN"; cp "$given" "$GOBIN/faultgate" ;;
-"tool faultgate "*) note "$@"; shift 2; exec "$given" "$@" ;;
+"run ./testenv/cmd/faultgate "*) note "$@"; shift 2; exec "$given" "$@" ;;
 *" build -o "*) note "$@"; mkdir -p "${5%/*}"; cp "$given" "$5" ;;
 *) exec '`+goCommand+`' "$@" ;;
 esac

@@ -53,6 +53,9 @@ func (r *Record) replayOf(assignments []string) evidence.Replay {
 		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
 		replay.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		replay.LacksTool = tests.Tool() == ""
+		if !replay.Installed {
+			replay.Settings = slices.Concat(tests.GoSettings(), assignments)
+		}
 		client := r.c.Client.Built()
 		source, selected := client.Source(), tests.Source(client.Path)
 		// The source of the build also replaces a query such as "latest".

@@ -2,69 +2,79 @@
 // declares this package as its tool, so that go tool faultgate works there.
 //
 // A tests module pins its service's versions, with which the command may not compile. This package therefore imports
-// only the standard library, and builds the command with the requirements in brokerfault's own go.mod. To install the
+// no other module, and builds the command with the requirements in brokerfault's own go.mod. To install the
 // command, use github.com/brokerfault/brokerfault/testenv/cmd/faultgate.
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
-	"slices"
+	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
 )
 
 const (
-	module = "github.com/brokerfault/brokerfault"
-	// exitEnvironment is the command's exit code for a problem of the environment.
-	exitEnvironment = 3
+	module  = "github.com/brokerfault/brokerfault"
+	command = module + "/testenv/cmd/faultgate"
 	// silence is how long the build runs before it is announced. A cached command is found sooner.
 	silence = 5 * time.Second
 	// interruptGrace is how long the go command may take to exit after an interrupt.
 	interruptGrace = 20 * time.Second
 )
 
-func main() {
-	command, err := build()
-	if err == nil {
-		// The command replaces this process, so it receives the signals, and go tool receives its exit code.
-		err = syscall.Exec(command, append([]string{"faultgate"}, os.Args[1:]...), os.Environ())
+func main() { os.Exit(launch()) }
+
+func launch() int {
+	// The signals stay caught until the end, because go tool would exit with 0 if one of them killed this process.
+	ctx, stop := signal.NotifyContext(context.Background(), relay.Endings()...)
+	defer stop()
+	path, temp, err := build(ctx)
+	defer func() { _ = os.RemoveAll(temp) }()
+	if err != nil {
+		return relay.Fail(err)
 	}
-	fmt.Fprintln(os.Stderr, "faultgate: environment:", err)
-	os.Exit(exitEnvironment)
+	return relay.Run(path)
 }
 
-// build returns the path of the command in Go's build cache.
-func build() (string, error) {
-	// A signal that is ignored, as SIGHUP is under nohup, has to stay ignored in the command.
-	endings := slices.DeleteFunc([]os.Signal{os.Interrupt, syscall.SIGHUP}, signal.Ignored)
-	ctx, stop := signal.NotifyContext(context.Background(), append(endings, syscall.SIGTERM)...)
-	defer stop()
+// build returns the path of the command. It is in Go's build cache, or else in the directory temp, which the caller
+// removes, also after an error.
+func build(ctx context.Context) (path, temp string, err error) {
 	notice := time.AfterFunc(silence, func() {
 		fmt.Fprintln(os.Stderr, "building the faultgate command, which can take minutes the first time")
 	})
 	defer notice.Stop()
 
-	flags, err := runGo(ctx, "", nil, "env", "GOFLAGS")
-	if err != nil {
-		return "", fmt.Errorf("read GOFLAGS: %w", err)
+	var settings struct{ GOFLAGS, GOCACHEPROG, GOTMPDIR string }
+	text, err := runGo(ctx, "", nil, "env", "-json", "GOFLAGS", "GOCACHEPROG", "GOTMPDIR")
+	if err := cmp.Or(err, json.Unmarshal([]byte(text), &settings)); err != nil {
+		return "", "", fmt.Errorf("read the settings of the go command: %w", err)
 	}
 	dir, err := source(ctx)
 	if err != nil {
-		return "", fmt.Errorf("find the source of %s: %w", module, err)
+		return "", "", fmt.Errorf("find the source of %s: %w", module, err)
 	}
 	// The last value of a flag counts. The user's values are meant for the user's module, and the command finds its
 	// cases by the paths that -trimpath would remove.
-	flags += " -mod=readonly -modfile= -trimpath=false"
-	command, err := runGo(ctx, dir, []string{"GOWORK=off", "GOFLAGS=" + flags}, "tool", "-n", "faultgate")
-	if err != nil {
-		return "", fmt.Errorf("build the command in %s: %w", dir, err)
+	env := []string{"GOWORK=off", "GOFLAGS=" + settings.GOFLAGS + " -mod=readonly -modfile= -trimpath=false -buildvcs=false"}
+	// With GOCACHEPROG, the go command keeps no executable, and go tool -n prints a path that it then deletes.
+	if settings.GOCACHEPROG == "" {
+		path, err = runGo(ctx, dir, env, "tool", "-n", command)
+	} else if temp, err = os.MkdirTemp(settings.GOTMPDIR, "faultgate-"); err == nil {
+		path = filepath.Join(temp, "faultgate")
+		_, err = runGo(ctx, dir, env, "build", "-ldflags=-s -w", "-o", path, command)
 	}
-	return command, nil
+	if err != nil {
+		return "", temp, fmt.Errorf("build the command in %s: %w", dir, err)
+	}
+	return path, temp, nil
 }
 
 // source returns the directory of the current module's brokerfault.

@@ -3,13 +3,17 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"fmt"
 	gobuild "go/build"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -17,10 +21,11 @@ import (
 	modzip "golang.org/x/mod/zip"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
 )
 
-// command stands for the real one. It compiles only with v1.1.0 of its dependency, which the tests module pins to v1.0.0.
-const command = `package main
+// standIn stands for the command. It compiles only with v1.1.0 of its dependency, which the tests module pins to v1.0.0.
+const standIn = `package main
 
 import ("fmt"; "os"; "os/signal"; "syscall"; "example.com/parser")
 
@@ -29,6 +34,7 @@ func main() {
 	signal.Notify(ended, syscall.SIGTERM)
 	fmt.Printf("%q %s %q\n", os.Args[1:], parser.New, os.Getenv("GOFLAGS"))
 	if os.Args[1] == "wait" {
+		fmt.Println(os.Getpid(), os.Getppid())
 		<-ended
 		os.Exit(7)
 	}
@@ -36,11 +42,20 @@ func main() {
 }
 `
 
-func TestLauncherImportsOnlyTheStandardLibrary(t *testing.T) {
-	p, err := gobuild.ImportDir(".", 0)
-	require.NoError(t, err)
-	for _, path := range p.Imports {
-		assert.NotContains(t, path, ".")
+// packages are the launcher and its imports, relative to the root of the module.
+var packages = []string{"testenv/tool/faultgate", "testenv/internal/system/relay"}
+
+const root = "../../.."
+
+func TestLauncherImportsNoOtherModule(t *testing.T) {
+	for _, dir := range packages {
+		p, err := gobuild.ImportDir(filepath.Join(root, dir), 0)
+		require.NoError(t, err)
+		for _, path := range p.Imports {
+			if strings.Contains(path, ".") {
+				assert.Contains(t, packages, strings.TrimPrefix(path, module+"/"))
+			}
+		}
 	}
 }
 
@@ -71,16 +86,53 @@ func TestToolRunsTheCommandWhateverTheModulePins(t *testing.T) {
 	}
 }
 
-func TestCommandReceivesTheSignalsOfGoTool(t *testing.T) {
+// waiting is a command that waits for a signal under go tool.
+type waiting struct {
+	goTool            *exec.Cmd
+	command, launcher int
+	out               *bufio.Reader
+	stderr            bytes.Buffer
+}
+
+func startWaiting(t *testing.T) *waiting {
+	t.Helper()
+	w := &waiting{goTool: exec.CommandContext(t.Context(), "go", "tool", "faultgate", "wait")}
+	w.goTool.Stderr = &w.stderr
+	out, err := w.goTool.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, w.goTool.Start())
+	w.out = bufio.NewReader(out)
+	_, err = w.out.ReadString('\n')
+	require.NoError(t, err, &w.stderr)
+	_, err = fmt.Fscanln(w.out, &w.command, &w.launcher)
+	require.NoError(t, err)
+	return w
+}
+
+func TestGoToolReportsHowTheCommandEnded(t *testing.T) {
 	enterTestsModule(t)
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "faultgate", "wait")
-	out, err := cmd.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, cmd.Start())
-	_, err = bufio.NewReader(out).ReadString('\n')
-	require.NoError(t, err)
-	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
-	require.EqualError(t, cmd.Wait(), "exit status 7")
+	t.Run("it handles a signal of go tool", func(t *testing.T) {
+		w := startWaiting(t)
+		require.NoError(t, w.goTool.Process.Signal(syscall.SIGTERM))
+		require.EqualError(t, w.goTool.Wait(), "exit status 7")
+	})
+	t.Run("it is killed", func(t *testing.T) {
+		w := startWaiting(t)
+		require.NoError(t, syscall.Kill(w.command, syscall.SIGKILL))
+		require.EqualError(t, w.goTool.Wait(), "exit status 3")
+		assert.Contains(t, w.stderr.String(), "faultgate: environment: the command ended without a result (signal: killed)")
+	})
+	t.Run("it ends with a killed launcher", func(t *testing.T) {
+		if runtime.GOOS != "linux" {
+			t.Skip("only Linux ends a process with its parent")
+		}
+		w := startWaiting(t)
+		require.NoError(t, syscall.Kill(w.launcher, syscall.SIGKILL))
+		survived := time.AfterFunc(time.Minute, func() { _ = syscall.Kill(w.command, syscall.SIGKILL) })
+		_, _ = io.Copy(io.Discard, w.out) // The pipe is open while the command runs.
+		assert.True(t, survived.Stop(), "the command outlives the launcher")
+		_ = w.goTool.Wait()
+	})
 }
 
 func TestCommandThatCannotBeBuiltIsAProblemOfTheEnvironment(t *testing.T) {
@@ -89,16 +141,19 @@ func TestCommandThatCannotBeBuiltIsAProblemOfTheEnvironment(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "faultgate", "run")
 	out, _ := cmd.CombinedOutput()
 	assert.Contains(t, string(out), "faultgate: environment: build the command in ")
-	assert.Equal(t, exitEnvironment, cmd.ProcessState.ExitCode())
+	assert.Equal(t, relay.ExitEnvironment, cmd.ProcessState.ExitCode())
 }
 
-// enterTestsModule publishes a brokerfault that has this launcher and [command], and enters a module that requires it.
+// enterTestsModule publishes a brokerfault that has this launcher and [standIn], and enters a module that requires it.
 func enterTestsModule(t *testing.T) {
 	t.Helper()
 	tier.Harness(t)
-	launcher, err := os.ReadFile("main.go")
-	require.NoError(t, err)
-	t.Chdir(t.TempDir())
+	top := t.TempDir()
+	for _, dir := range packages {
+		require.NoError(t, os.CopyFS(filepath.Join(top, "clone", dir), os.DirFS(filepath.Join(root, dir))))
+	}
+	t.Chdir(top)
+	shell(t, "find clone -name '*_test.go' -exec rm {} +")
 	proxy, err := filepath.Abs("proxy")
 	require.NoError(t, err)
 	for name, value := range map[string]string{
@@ -113,8 +168,7 @@ func enterTestsModule(t *testing.T) {
 	}
 	write(t, "clone", "go.mod", "module "+module+"\n\ngo 1.26\n\nrequire example.com/parser v1.1.0\n\n"+
 		"tool "+module+"/testenv/cmd/faultgate\n")
-	write(t, "clone", "testenv/cmd/faultgate/main.go", command)
-	write(t, "clone", "testenv/tool/faultgate/main.go", string(launcher))
+	write(t, "clone", "testenv/cmd/faultgate/main.go", standIn)
 	shell(t, "go -C clone mod tidy && go clean -modcache")
 	publish(t, "clone", module, "v0.1.0")
 	write(t, "tests", "go.mod", "module example.com/tests\n\ngo 1.26\n\nreplace example.com/parser => example.com/parser v1.0.0\n")

@@ -87,7 +87,7 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 	}
 	pin := "faultgate pin " + shellescape.Quote(m.Dir)
 	if m.Tool() != "" {
-		pin = "go -C " + shellescape.Quote(m.Dir) + " tool faultgate pin"
+		pin = m.GoTool(m.Dir) + " pin"
 	}
 	return fmt.Errorf("the test is not built with the versions of %s:\n  %s;\nto fix this, run:\n  %s\nor run:\n  %s",
 		s.Path, strings.Join(differences, ",\n  "), pin, m.pinCommand(pins))

@@ -24,6 +24,8 @@ type Module struct {
 	work   *modfile.WorkFile // nil outside a workspace
 	peers  []*Module         // the workspace's other modules, except the tests module
 	reader reader
+	// besideWork is set if the go command would find a go.work, in which the module is not built.
+	besideWork bool
 
 	checking   sync.Mutex // Check may change the requirements of the services
 	completion sync.Once

@@ -194,3 +194,16 @@ func TestPinFollowsTheService(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Source{Dir: services[0].Dir}, tests.Source("a.org/orders/v2"))
 }
+
+func TestPrintedToolStartsInAnyWorkspace(t *testing.T) {
+	tests := "module t;tool " + Launcher
+	clone := "module " + Harness + ";tool " + Command
+	for want, all := range map[string]files{
+		"go -C t tool faultgate":            {"go.mod": orders, "t/go.mod": tests},
+		"GOWORK=off go -C t tool faultgate": {"go.work": "use .", "go.mod": orders, "t/go.mod": tests},
+		"go -C t tool " + Launcher:          {"go.work": "use ./t;use ./clone", "clone/go.mod": clone, "t/go.mod": tests},
+	} {
+		m, _ := all.load(t)
+		require.Equal(t, want, m.GoTool("t"))
+	}
+}

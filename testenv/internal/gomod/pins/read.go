@@ -64,6 +64,7 @@ func (r reader) load(dir string) (*Module, error) {
 	// A tests module outside the workspace needs GOWORK=off to run. In that case, the variable does not show whether
 	// the service is built in the workspace.
 	if !uses(dir) || os.Getenv("GOWORK") == "off" && uses(r.tests) {
+		m.besideWork = true
 		return m, nil
 	}
 	m.work = work

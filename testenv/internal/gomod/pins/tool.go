@@ -2,7 +2,9 @@ package pins
 
 import (
 	"slices"
+	"strings"
 
+	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/mod/modfile"
 )
 
@@ -35,7 +37,28 @@ func (m *Module) Faultgate() string {
 	if m.Tool() == "" {
 		return "faultgate"
 	}
-	return "go tool faultgate"
+	return m.GoTool("")
+}
+
+// GoTool returns the words that start the module's tool in dir, or in the current directory if dir is empty.
+func (m *Module) GoTool(dir string) string {
+	words := append(m.GoSettings(), "go")
+	if dir != "" {
+		words = append(words, "-C", shellescape.Quote(dir))
+	}
+	name := "faultgate"
+	if slices.ContainsFunc(m.peers, func(peer *Module) bool { return peer.Tool() != "" && peer.Tool() != m.Tool() }) {
+		name = m.Tool() // Both tools of the workspace have the short name.
+	}
+	return strings.Join(append(words, "tool", name), " ")
+}
+
+// GoSettings returns the assignments that a shell command needs to run the go command in the module.
+func (m *Module) GoSettings() []string {
+	if m.besideWork {
+		return []string{"GOWORK=off"}
+	}
+	return nil
 }
 
 // IsVendored reports whether the module has a vendor directory of its own.

@@ -23,8 +23,20 @@ type Read func(path string) ([]byte, error)
 // Of returns the path of the go.work that uses the module in dir, which must be absolute. It returns "" if there is no
 // go.work, or if the go.work does not list the module, because the go command cannot build the module in that
 // workspace.
-func Of(dir string, read Read) (string, error) {
-	path, text, err := Find(dir, os.Getenv("GOWORK"), read)
+func Of(dir string, read Read) (string, error) { return using(dir, os.Getenv("GOWORK"), read) }
+
+// Disabled returns the go.work that [Of] would return without GOWORK=off. It returns "" if GOWORK has another value, or
+// if that go.work cannot be read.
+func Disabled(dir string, read Read) string {
+	if os.Getenv("GOWORK") != "off" {
+		return ""
+	}
+	path, _ := using(dir, "", read)
+	return path
+}
+
+func using(dir, named string, read Read) (string, error) {
+	path, text, err := Find(dir, named, read)
 	if path == "" || err != nil {
 		return "", err
 	}

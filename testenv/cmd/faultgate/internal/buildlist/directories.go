@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // Dir returns the module's directory. For a revision, it is where the working tree has the module.
@@ -71,7 +73,29 @@ func (m *Module) In(ctx context.Context, dir string) (*Module, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	// A tests module outside its service's workspace runs only with GOWORK=off, which then says nothing about the service.
+	if work := other.DisabledWorkspace(ctx); work != "" && m.DisabledWorkspace(ctx) == "" && other.tracks(ctx, work) {
+		other.work = work
+	}
 	return other, nil
+}
+
+// DisabledWorkspace returns the go.work that the module would be built in without GOWORK=off, or "".
+func (m *Module) DisabledWorkspace(ctx context.Context) string {
+	return workspace.Disabled(filepath.Dir(m.file), m.readFile(ctx))
+}
+
+// tracks reports whether a file belongs to the repository on this side of the comparison, or to a tree without git.
+func (m *Module) tracks(ctx context.Context, file string) bool {
+	if m.commit != nil {
+		return m.commit.holds(file)
+	}
+	dir := filepath.Dir(m.file)
+	if _, err := git(ctx, dir, "rev-parse", "--show-toplevel"); err != nil {
+		return true
+	}
+	_, err := git(ctx, dir, "ls-files", "--error-unmatch", "--", file)
+	return err == nil
 }
 
 // stateOf identifies the content of a directory on this side of the comparison. It returns "" for a directory that the

@@ -277,3 +277,27 @@ func TestTestsInAWorkspaceDoNotLiftTheVersionsOfAService(t *testing.T) {
 	_, head = versions(t, "svc/go.mod", "svc/go.mod")
 	require.Equal(t, Version{Release: "v1.2.0"}, head)
 }
+
+func TestServiceKeepsItsWorkspaceIfOnlyItsTestsModuleNeedsItOff(t *testing.T) {
+	for name, c := range map[string]struct{ work, ignore, want string }{
+		"the tests module is outside": {work: both, want: "v1.1.0"},
+		"the tests module is inside":  {work: both + "use ./svc/tests\n", want: "v1.0.0"},
+		"the go.work is untracked":    {work: both, ignore: "go.work", want: "v1.0.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			proxy(t)
+			t.Setenv("GOWORK", "off")
+			newRepository(t).commit(map[string]string{
+				"lib/go.mod": gomod("lib", "v1.1.0"), "svc/go.mod": gomod("svc", "v1.0.0"), "svc/tests/go.mod": gomod("tests", ""),
+				"go.work": c.work, ".gitignore": c.ignore,
+			})
+			base, head, err := Open(t.Context(), "main", "svc/tests/go.mod")
+			require.NoError(t, err)
+			for _, tests := range []*Module{base, head} {
+				service, err := tests.In(t.Context(), "svc")
+				require.NoError(t, err)
+				assert.Equal(t, Version{Release: c.want}, versionOf(t, service), tests.Name)
+			}
+		})
+	}
+}

@@ -32,6 +32,9 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 			sc.Note(file + " changed too and is another module; compare it with --head")
 		}
 	}
+	if disabled := sc.Head.DisabledWorkspace(ctx); disabled != "" {
+		sc.Note("GOWORK=off is set, so the versions are not those of the workspace " + disabled)
+	}
 	work := sc.Base.UntrackedWorkspace()
 	if work != "" {
 		sc.Note(work + " is not tracked, so it selects versions on both sides; GOWORK=off compares without it")

@@ -128,7 +128,7 @@ func TestManualWorksInEachService(t *testing.T) {
 				shell(t, 0, "rm bus_test.go; cd ..; go get "+s.client+"@"+s.bump+"; go mod tidy")
 				t.Chdir("..")
 				shell(t, 1, "go -C brokertests test ./...")
-				assert.Contains(t, follow("go -C brokertests tool faultgate run -own"), s.bump)
+				assert.Contains(t, follow("GOWORK=off go -C brokertests tool faultgate run -own"), s.bump)
 			}
 		})
 	}

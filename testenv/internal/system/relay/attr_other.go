@@ -1,0 +1,8 @@
+//go:build !linux
+
+package relay
+
+import "syscall"
+
+// endWithParent returns nil, because only Linux ends a process with its parent.
+func endWithParent() *syscall.SysProcAttr { return nil }
