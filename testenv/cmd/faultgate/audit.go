@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
@@ -15,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 const auditHelp = `Audit lists the known bugs of the broker clients in a go.mod, and what each bug needs. With --broker it
@@ -44,7 +46,8 @@ func newAudit() *cobra.Command {
 		Use:   "audit [flags] [DIR]",
 		Short: "list the known bugs of your client and broker versions, without starting a broker",
 		Example: `  faultgate audit
-  faultgate audit -broker kafka=3.9.2 -show loss`,
+  faultgate audit -broker kafka=3.9.2 -ignore transactions
+  faultgate audit -show loss`,
 		Long: auditHelp,
 		Args: arguments(0, 1, "at most one module directory or go.mod"),
 		RunE: a.run,
@@ -53,11 +56,12 @@ func newAudit() *cobra.Command {
 	f := c.Flags()
 	f.StringArrayVar(&a.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION")
 	f.StringArrayVar(&a.view.Show, "show", nil,
-		"show the details of the bugs whose ID, case, title, impact, needs, client or report matches this text")
+		"show the details of the bugs that match this ID, case, title, impact, need, client, report or symptom")
 	f.BoolVar(&a.view.All, "all", false, "show the details of every bug")
 	f.BoolVar(&a.policy.Strict, "strict", false,
 		"fail on every bug except the reported ones of brokers, and on whatever the data does not cover")
-	f.StringSliceVar(&a.policy.Ignore, "ignore", nil, "bug IDs, module paths and brokers that do not fail the audit")
+	f.StringSliceVar(&a.policy.Ignore, "ignore", nil,
+		"bug IDs, module paths and brokers that do not fail the audit, and needs that you do not have, such as transactions")
 	return c
 }
 
@@ -69,17 +73,18 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	for i, name := range a.policy.Ignore {
 		if f := db.Finding(name); f != nil {
 			a.policy.Ignore[i] = f.ID()
-		} else if db.Broker(name) == nil && gomodule.CheckPath(name) != nil {
-			return fmt.Errorf("--ignore %q is not a bug ID, a module path or a broker", name)
+		} else if db.Broker(name) == nil && gomodule.CheckPath(name) != nil && !namesNeed(db, name) {
+			return fmt.Errorf("--ignore %q is not a bug ID, a need, a module path or a broker", name)
 		}
 	}
-	brokers, err := brokerReleases(db, a.brokers)
+	brokers, err := brokerReleases(c, db, a.brokers)
 	if err != nil {
 		return err
 	}
 	path := "."
 	if len(args) > 0 {
 		path = strings.TrimSuffix(args[0], "/...") // govulncheck users type ./...
+		a.view.Dir = args[0]
 	}
 	var module string
 	var dependencies []audit.Dependency
@@ -107,17 +112,27 @@ func namesFinding(db findings.Database, text string) bool {
 	return err == nil || errors.As(err, new(*findings.AmbiguousError))
 }
 
-// brokerReleases returns the versions of --broker by the broker's name.
-func brokerReleases(db findings.Database, flags []string) (map[string]string, error) {
+func namesNeed(db findings.Database, text string) bool {
+	return slices.ContainsFunc(db.Findings(), func(f *findings.Finding) bool { return f.HasNeed(text) })
+}
+
+// brokerReleases returns the versions of --broker by the broker's name. A pair of RocketMQ's versions stands for its broker.
+func brokerReleases(c *cobra.Command, db findings.Database, flags []string) (map[string]string, error) {
 	releases := map[string]string{}
 	for _, flag := range flags {
 		name, release, _ := strings.Cut(flag, "=")
+		rest, broker, _ := strings.Cut(release, "-broker-")
+		if name == "rocketmq" && brokerRelease.MatchString(rest) && brokerRelease.MatchString(broker) {
+			tell(c, "%s is audited as its broker; for the bugs of its name server and proxy, also audit rocketmq=%s", flag, rest)
+			release = broker
+		}
 		switch {
 		case db.Broker(name) == nil:
 			return nil, fmt.Errorf("--broker %q: it takes kafka=VERSION, pulsar=VERSION or rocketmq=VERSION", flag)
+		case settings.IsImage(release):
+			return nil, fmt.Errorf("--broker %q: audit takes a version, such as %s=%s, not an image", flag, name, db.Broker(name).Recommended)
 		case !brokerRelease.MatchString(release):
-			return nil, fmt.Errorf("--broker %q: audit takes one full version, such as %s=%s, not an image", flag, name,
-				db.Broker(name).Recommended)
+			return nil, fmt.Errorf("--broker %q: audit takes one full version, such as %s=%s", flag, name, db.Broker(name).Recommended)
 		case releases[name] != "":
 			return nil, fmt.Errorf("--broker names %s twice", name)
 		}

@@ -63,7 +63,7 @@ func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 	out, _ := says(t, results.ExitFailed, "audit", "./...")
 	summary, list, _ := strings.Cut(out, "\nBLOCKS")
 	assert.Contains(t, summary, "go get "+upgrade.Module+"@"+upgrade.Version)
-	assert.Regexp(t, `^ +loss +tested +v1.20.7 +`+worst.Title, list)
+	assert.Regexp(t, `^loss tested v1.20.7 With `+worst.Needs+": "+worst.Title, strings.Join(strings.Fields(list), " "))
 	assert.Regexp(t, `\nresult +impact +confidence +fix +bug \(ID\)$`, summary)
 	assert.Equal(t, 1, strings.Count(out, "go get"))
 	one, _ := says(t, results.ExitFailed, "audit", "-show", worst.ID)
@@ -290,7 +290,7 @@ func TestAuditLooksBeyondAnUntidyGoMod(t *testing.T) {
 func TestAuditRejectsInvalidInput(t *testing.T) {
 	auditedModule(t, "", "empty/go.mod", "", "branch/go.mod", "module x\nrequire github.com/IBM/sarama main", "go.sum", "")
 	for _, args := range [][]string{
-		{"missing"}, {"empty"}, {"branch"}, {"go.sum"}, {""}, {".", "."}, {"-ignore", "kafkatxn/typo"},
+		{"missing"}, {"empty"}, {"branch"}, {"go.sum"}, {""}, {".", "."}, {"-ignore", "kafkatxn/typo"}, {"-ignore", "transaction"},
 		{"-broker", "nats=2.10.0"}, {"-broker", "kafka"}, {"-broker", "kafka=3.9"}, {"-broker", "kafka=3.9.2,4.0.0"},
 		{"-broker", "kafka=apache/kafka:3.9.2"}, {"-broker", "kafka=3.9.2", "-broker", "kafka=4.0.0"}, {"-broker", "kafka=3.9.2", "missing"},
 	} {
@@ -304,4 +304,35 @@ func TestVersionCommandMatchesTheFlag(t *testing.T) {
 	command, _ := says(t, results.ExitOK, "version")
 	flag, _ := says(t, results.ExitOK, "-version")
 	assert.Equal(t, flag, command)
+}
+
+func TestPrintedCommandAcceptsTheBlocksThatNeedSomething(t *testing.T) {
+	auditedModule(t, "require github.com/twmb/franz-go v1.20.6\nrequire github.com/twmb/franz-go/pkg/kmsg v1.12.0 // indirect")
+	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=3.9.2", ".")
+	assertFits(t, out)
+	assert.NotContains(t, out, "Redpanda")
+	_, command, found := strings.Cut(out, "\n  faultgate ")
+	require.True(t, found, out)
+	command, _, _ = strings.Cut(command, "\n\n")
+	args := strings.Fields(strings.ReplaceAll(command, "\\\n", ""))
+	out, _ = says(t, results.ExitFailed, args...)
+	assert.Contains(t, out, "Failed: 1 blocking bug.")
+	says(t, results.ExitOK, append(args, "-ignore", "kafkaproducer/leaderless")...)
+}
+
+func TestPairOfRocketMQVersionsIsAuditedAsItsBroker(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for pair, broker := range map[string]string{"5.3.3-broker-5.3.2": "5.3.2", "5.5.0-broker-5.2.0": "5.2.0"} {
+		want, _ := says(t, results.ExitFailed, "audit", "-broker", "rocketmq="+broker)
+		out, stderr := says(t, results.ExitFailed, "audit", "-broker", "rocketmq="+pair)
+		assert.Equal(t, want, out)
+		assert.Contains(t, stderr, "name server and proxy")
+	}
+	for flag, isImage := range map[string]bool{
+		"rocketmq=apache/rocketmq:5.3.2": true, "kafka=3.9": false, "kafka=3.9.2-broker-3.9.1": false,
+		"rocketmq=5.3.3-broker-": false, "rocketmq=x-broker-5.3.2": false,
+	} {
+		_, stderr := says(t, exitUsage, "audit", "-broker", flag)
+		assert.Equal(t, isImage, strings.Contains(stderr, "not an image"), flag)
+	}
 }

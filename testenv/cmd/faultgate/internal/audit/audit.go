@@ -51,6 +51,7 @@ type Report struct {
 	Brokers   []Client `json:"brokers,omitempty"`
 
 	db         findings.Database
+	policy     Policy
 	incomplete []Client
 }
 
@@ -106,11 +107,13 @@ type Finding struct {
 	Needs string `json:"needs,omitempty"`
 	// ClientsLack names the needs of a broker's bug that keep all audited clients from meeting it.
 	ClientsLack string `json:"clients_lack,omitempty"`
-	// NeedsBroker describes the broker versions on which a client bug occurs. It is empty if the bug occurs on all.
+	// NeedsBroker describes the brokers on which a client bug occurs. It is empty if the bug occurs on all.
 	NeedsBroker string `json:"needs_broker,omitempty"`
 	// Pair names the audited broker, such as "Kafka 4.0.0", if NeedsBroker includes it.
 	Pair    string `json:"pair,omitempty"`
 	Ignored bool   `json:"ignored,omitempty"`
+	// IgnoredNeed is the need for which the bug is ignored, if there is one.
+	IgnoredNeed string `json:"ignored_need,omitempty"`
 	// Exempt says why the bug blocks only a strict audit, although it was reproduced and an upgrade fixes it.
 	Exempt Exemption `json:"exempt,omitempty"`
 	// Blocking reports whether the finding fails the audit.
@@ -131,7 +134,7 @@ type auditor struct {
 // worst first.
 func Run(db findings.Database, dependencies []Dependency, brokers map[string]string, policy Policy) *Report {
 	a := auditor{db, dependencies, brokers, policy}
-	r := &Report{Clients: []Client{}, db: db}
+	r := &Report{Clients: []Client{}, db: db, policy: policy}
 	for _, d := range dependencies {
 		r.Clients = append(r.Clients, a.examine(db.Client(d.Module), d))
 	}

@@ -14,14 +14,21 @@ import (
 // maxAbsent is how many bugs of other versions one text of [View.Show] prints.
 const maxAbsent = 5
 
-func (c *Client) matches(f Finding, text string) bool {
-	return f.source.Matches(text) || strings.Contains(c.Module, text)
+// search is a text of [View.Show] with the known bugs that it finds.
+type search struct {
+	text  string
+	found []*findings.Finding
+}
+
+func (s search) selects(c Client, f Finding) bool {
+	return strings.Contains(c.Module, s.text) || slices.ContainsFunc(s.found, func(bug *findings.Finding) bool { return bug.ID() == f.ID })
 }
 
 func (p *printer) detailed(r *Report) {
+	searches := seq.Map(p.Show, func(text string) search { return search{text, r.db.Search(text)} })
 	for _, c := range r.results() {
 		selected := seq.Filter(c.Findings, func(f Finding) bool {
-			return p.All || slices.ContainsFunc(p.Show, func(text string) bool { return c.matches(f, text) })
+			return p.All || slices.ContainsFunc(searches, func(s search) bool { return s.selects(c, f) })
 		})
 		if len(selected) > 0 {
 			p.line("\n=== %s ===", c.name())
@@ -31,27 +38,30 @@ func (p *printer) detailed(r *Report) {
 			p.finding(f)
 		}
 	}
-	for _, text := range p.Show {
-		p.absent(r, text)
+	for _, s := range searches {
+		p.absent(r, s)
 	}
 }
 
-// absent prints the known bugs that match a text although the audit does not list them. If the text also matches a listed
-// bug, it prints only those that the text identifies, because a word such as "loss" matches many.
-func (p *printer) absent(r *Report, text string) {
+// absent prints the known bugs that a search finds although the audit does not list them. If it also finds a listed bug,
+// it prints only those that the text identifies, because a word such as "loss" matches many.
+func (p *printer) absent(r *Report, s search) {
 	matchesListed := slices.ContainsFunc(r.results(), func(c Client) bool {
-		return c.count(func(f Finding) bool { return c.matches(f, text) }) > 0
+		return c.count(func(f Finding) bool { return s.selects(c, f) }) > 0
 	})
-	absent := seq.Filter(r.db.Findings(), func(bug *findings.Finding) bool {
+	absent := seq.Filter(s.found, func(bug *findings.Finding) bool {
 		isListed := r.count(func(f Finding) bool { return f.ID == bug.ID() }) > 0
-		return !isListed && (bug.HasID(text) || bug.HasReport(text) || !matchesListed && bug.Matches(text))
+		return !isListed && (!matchesListed || bug.HasID(s.text) || bug.HasReport(s.text))
 	})
 	switch {
 	case matchesListed:
 	case len(absent) == 0:
-		p.line("\nNo known bug matches %q.", text)
+		p.line("\nNo known bug matches %q.", s.text)
 	default:
-		p.line("\nNo bug of these versions matches %q.", text)
+		p.line("\nNo bug of these versions matches %q.", s.text)
+	}
+	if !matchesListed && seq.All(absent, func(bug *findings.Finding) bool { return r.resultOf(bug) == nil }) {
+		p.line("Many bugs have no report number, so search by a symptom or a call, such as -show 'commit hangs' or -show Close.")
 	}
 	slices.SortStableFunc(absent, func(a, b *findings.Finding) int { return trueFirst(r.resultOf(a) != nil, r.resultOf(b) != nil) })
 	for _, bug := range absent[:min(len(absent), maxAbsent)] {
@@ -144,5 +154,6 @@ func (f Finding) describeExemption() string {
 		ReplacedByBug:   "the upgrade only replaces this bug with " + f.source.ReplacedBy,
 		OtherClients:    "none of the audited clients can meet this bug",
 		OtherLine:       "the bug needs an unusual setting or feature, and your release line has no fix",
+		FixAddsLoss:     "every release with the fix adds a loss",
 	}[f.Exempt]
 }

@@ -35,12 +35,14 @@ func (p *printer) list(r *Report) {
 // has a row if it is specific to the audited broker, is ignored by its ID, or has a fix that a fork may lack. The other
 // bugs are only counted.
 func (p *printer) notes(c Client, rows []Finding) {
-	var special, unmet, reported, possible []Finding
+	var special, unmet, ignored, reported, possible []Finding
 	for _, f := range c.Findings {
 		mayBeInFork := c.Coverage == Replaced && f.Reproduced
-		ignoredByID := f.Ignored && !c.Ignored
+		ignoredByID := f.Ignored && !c.Ignored && f.IgnoredNeed == ""
 		switch {
 		case f.Blocking:
+		case f.IgnoredNeed != "" && (f.confirmed() || mayBeInFork):
+			ignored = append(ignored, f)
 		case f.known() && (f.Pair != "" || ignoredByID), mayBeInFork && f.FixedIn != "":
 			rows = append(rows, f)
 		case !f.known() && !mayBeInFork:
@@ -56,6 +58,7 @@ func (p *printer) notes(c Client, rows []Finding) {
 		}
 	}
 	p.table(rows)
+	p.counted("Ignored, by what they need: ", countByNeed(ignored, func(f Finding) string { return f.IgnoredNeed }))
 	p.counted("Other notes, by what they need: ", countByNeed(special, Finding.mainNeed))
 	p.counted("Notes that need what your clients lack: ", countByNeed(unmet, func(f Finding) string { return f.ClientsLack }))
 	if rest := seq.Join(" and ", countByImpact(reported, "reported"), countByImpact(possible, "possible")); rest != "" {

@@ -14,7 +14,7 @@ type Policy struct {
 	// Strict fails on every listed bug except unreproduced broker bugs, and on every client or broker that the data
 	// does not cover.
 	Strict bool
-	// Ignore lists finding IDs, module paths and broker names that never fail the audit.
+	// Ignore lists finding IDs, needs, module paths and broker names that never fail the audit.
 	Ignore []string
 }
 
@@ -27,25 +27,27 @@ const (
 	ReplacedByBug   Exemption = "replaced"
 	OtherClients    Exemption = "other-clients"
 	OtherLine       Exemption = "other-line"
+	FixAddsLoss     Exemption = "adds-loss"
 )
 
 // judge sets the fields of a finding that depend on the policy and on the other audited versions.
 func (a auditor) judge(f *Finding, d Dependency) {
 	bug := f.source
 	ignores := func(name string) bool { return name != "" && slices.Contains(a.policy.Ignore, name) }
-	f.Ignored = ignores(d.Module) || ignores(f.ID) || ignores(bug.ReplacedBy)
+	f.IgnoredNeed = cmp.Or(seq.Map(a.policy.Ignore, bug.NeedNamed)...)
+	f.Ignored = ignores(d.Module) || ignores(f.ID) || ignores(bug.ReplacedBy) || f.IgnoredNeed != ""
 	f.ClientsLack = a.clientsLack(bug)
 
-	// A bug that needs certain broker versions blocks only if such a broker is audited too.
+	// A bug that needs certain brokers blocks only if such a broker is audited too.
 	upgradeFixes := f.confirmed() && f.fixable() && (f.NeedsBroker == "" || f.Pair != "")
 	f.Exempt = ""
 	if upgradeFixes {
-		f.Exempt = f.exemption(d.Version)
+		f.Exempt = a.exemption(f, d.Version)
 	}
 	f.Blocking = !f.Ignored && !bug.ReportedOfBroker() && (a.policy.Strict || upgradeFixes && f.Exempt == "")
 }
 
-func (f Finding) exemption(version string) Exemption {
+func (a auditor) exemption(f *Finding, version string) Exemption {
 	bug := f.source
 	switch {
 	case bug.Impact == "diagnostics":
@@ -56,8 +58,29 @@ func (f Finding) exemption(version string) Exemption {
 		return OtherClients
 	case bug.Product().Module == "" && len(bug.UnusualNeeds()) > 0 && !findings.SameLine(f.FixedIn, version):
 		return OtherLine
+	case bug.Impact == "delay" && a.everyFixAddsLoss(bug, version):
+		return FixAddsLoss
 	}
 	return ""
+}
+
+// everyFixAddsLoss reports whether each later release without a bug has a reproduced loss that a version is not known to
+// have. An ignored loss counts too, so that ignoring one bug never makes another one block.
+func (a auditor) everyFixAddsLoss(bug *findings.Finding, version string) bool {
+	p := bug.Product()
+	var losses []*findings.Finding
+	for _, other := range p.Findings {
+		if other.Impact != "loss" || !other.Reproduced() || a.clientsLack(other) != "" {
+			continue
+		}
+		if other = other.On(a.brokerOf(p)); other != nil && !other.Affects(version).Known() {
+			losses = append(losses, other)
+		}
+	}
+	fixes := seq.Filter(p.Releases(), func(release string) bool { return results.ByVersion(release, version) > 0 && bug.FixedBy(release) })
+	return len(fixes) > 0 && seq.All(fixes, func(release string) bool {
+		return slices.ContainsFunc(losses, func(loss *findings.Finding) bool { return loss.Affects(release).Known() })
+	})
 }
 
 // clientsLack returns what keeps all audited clients of a broker from meeting one of its bugs. It returns "" if a client

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -153,11 +154,11 @@ func TestSummaryNamesTheNearestReleaseThatPasses(t *testing.T) {
 func TestSummaryNamesWhatEachOfferedReleaseAddsOnce(t *testing.T) {
 	for versions, want := range map[string]string{
 		"rocketmq=5.2.0":   "same deadline (rocketmqpop/same-deadline)",
-		"rocketmq=5.1.4":   "Adds a bug that 5.5.1 fixes. With pop consumption and `popConsumerKVServiceEnable`: A message",
+		"rocketmq=5.1.4":   "Adds a bug (loss) that 5.5.1 fixes. With pop consumption and `popConsumerKVServiceEnable`: A message",
 		"pulsar=3.0.7":     "(pulsarconsumer/compacted-caught-up)",
-		"franz-go=v1.18.1": "Adds a risk that is by design. With a recreated topic",
+		"franz-go=v1.18.1": "Adds a risk (stall) that is by design. With a recreated topic",
 		"kafka=3.9.2":      "4.4.0 lacks a known fix for kafkaproducer/first-batch.",
-		"pulsar=3.0.10":    "it has not been tested Adds 3 reported bugs: pulsar/25625,",
+		"pulsar=3.0.10":    "Adds 3 reported bugs: pulsar/25625 (stall),",
 	} {
 		assert.Equal(t, 1, strings.Count(unwrapped(audited(t, versions, Policy{}), View{}), want), "%s: %s", versions, want)
 	}
@@ -188,4 +189,51 @@ func TestIncompleteAuditNamesWhatWasNotAudited(t *testing.T) {
 	} {
 		assert.Contains(t, unwrapped(audited(t, versions, Policy{}), View{}), "Incomplete: "+want, versions)
 	}
+}
+
+func TestDelayDoesNotDemandAnUpgradeThatAddsALoss(t *testing.T) {
+	const busyCPU, timeout = "pulsartest/large-records/pulsar-client-go-unbatched", "pulsarproducer/send-timeout"
+	for _, tt := range []struct {
+		versions, id string
+		policy       Policy
+		blocks       bool
+	}{
+		{"pulsar-client-go=v0.14.0", busyCPU, Policy{}, false},
+		{"pulsar-client-go=v0.19.0", busyCPU, Policy{}, false},
+		{"pulsar-client-go=v0.19.0 pulsar=4.2.5", busyCPU, Policy{}, false},
+		{"pulsar-client-go=v0.19.0", busyCPU, Policy{Ignore: []string{"pulsarconsumer/resubscribe-lost"}}, false},
+		{"pulsar-client-go=v0.19.0", busyCPU, Policy{Strict: true}, true},
+		{"pulsar-client-go=v0.14.0", timeout, Policy{}, true},
+		{"franz-go=v1.20.6", "kafkatest/endless-rebalance/franz-go", Policy{}, true},
+	} {
+		assert.Equal(t, tt.blocks, findingOf(t, audited(t, tt.versions, tt.policy), tt.id).Blocking, tt)
+	}
+	r := audited(t, "pulsar-client-go=v0.14.0", Policy{})
+	assert.Equal(t, "v0.19.0", r.Clients[0].NearestPassing)
+	assert.Contains(t, unwrapped(r, View{Show: []string{busyCPU}}), "Exempt: every release with the fix adds a loss")
+}
+
+func TestEachAddedBugIsNamedOnceWithItsImpact(t *testing.T) {
+	for _, versions := range []string{
+		"pulsar-client-go=v0.14.0", "pulsar-client-go=v0.11.0", "franz-go=v1.18.1", "sarama=v1.45.0", "rocketmq=5.1.4",
+		"pulsar=3.0.7", "pulsar=3.0.10",
+	} {
+		r := audited(t, versions, Policy{})
+		c, summary := r.results()[0], printer{}
+		summary.summary(r, c)
+		text := strings.Join(strings.Fields(summary.String()), " ")
+		added := slices.Concat(c.Upgrade.Introduces, c.NearestUpgrade.Introduces)
+		require.NotEmpty(t, added, versions)
+		for _, f := range added {
+			id, impact := regexp.QuoteMeta(f.ID), `\(`+f.Impact+`\)`
+			pattern := regexp.MustCompile(`\(` + id + `\)|` + id + " " + impact)
+			assert.Len(t, pattern.FindAllString(text, -1), 1, "%s: %s", versions, f.ID)
+			if !f.source.ReportedOfBroker() {
+				before, _, _ := strings.Cut(text, "("+f.ID+")")
+				assert.Regexp(t, `^Adds [^.]*`+impact, before[strings.LastIndex(before, "Adds "):], "%s: %s", versions, f.ID)
+			}
+		}
+	}
+	assert.Contains(t, unwrapped(audited(t, "pulsar-client-go=v0.14.0", Policy{}), View{}),
+		"Nearest: v0.19.0 is the nearest release that passes Adds 2 of the bugs named above (1 stall, 1 leak).")
 }

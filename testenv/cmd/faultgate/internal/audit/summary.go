@@ -37,13 +37,13 @@ func (p *printer) summary(r *Report, c Client) {
 		return
 	}
 	p.line("%s: %s", heading, c.totals())
-	offered := []*Upgrade{c.Upgrade}
+	p.offered = nil
 	if c.isBroker() {
-		offered = p.brokerUpgrades(c)
+		p.brokerUpgrades(c)
 	} else {
 		p.clientUpgrade(c)
 	}
-	p.nearestPassing(c, offered)
+	p.nearestPassing(c)
 	if c.count(Finding.known) == 0 {
 		p.paragraph("Searched:", c.Searched)
 	}

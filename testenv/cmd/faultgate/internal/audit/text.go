@@ -24,8 +24,10 @@ type View struct {
 	Width int
 	// All shows the details of every bug.
 	All bool
-	// Show shows the details of the bugs that match one of these texts, as [findings.Finding.Matches] defines it.
+	// Show shows the details of the bugs that [findings.Database.Search] finds for one of these texts.
 	Show []string
+	// Dir is the argument that names the audited module, or empty. Printed commands repeat it.
+	Dir string
 }
 
 // Text returns the verdict and the upgrades, and then the bugs.
@@ -36,7 +38,11 @@ func (r *Report) Text(v View) string {
 		p.detailed(r)
 		return p.String()
 	}
-	p.line("%s\n", render.Wrap(r.conclusion(), render.Limit(p.Width), "  "))
+	p.line("%s", render.Wrap(r.conclusion(), render.Limit(p.Width), "  "))
+	if command := r.needsCommand(v); command != "" {
+		p.line("You can also accept bugs by what they need. In this command, keep only the features that you do not use:\n%s", command)
+	}
+	p.line("")
 	for _, c := range r.results() {
 		p.summary(r, c)
 	}
@@ -84,6 +90,8 @@ var coverageGaps = map[Coverage]string{
 type printer struct {
 	strings.Builder
 	View
+	// offered holds the upgrades that the current summary has printed.
+	offered []*Upgrade
 }
 
 func (p *printer) line(format string, args ...any) { _, _ = fmt.Fprintf(p, format+"\n", args...) }

@@ -66,3 +66,36 @@ func TestShowFindsABugByItsReportInAnyVersion(t *testing.T) {
 	}
 	assert.NotContains(t, audited(t, "kafka=3.8.0", Policy{}).Text(View{Show: []string{"loss"}}), "this bug:")
 }
+
+func TestShowFindsABugByAWholeNumberOrASymptom(t *testing.T) {
+	const clients, commit = "sarama=v1.44.0 franz-go=v1.16.0", "kafkatest/long-rebalance/franz-go"
+	for _, tt := range []struct{ versions, text, id string }{
+		{clients, "3051", "kafkaclients/admin-coordinator-moved"},
+		{clients, "668", commit},
+		{clients, "#668", commit},
+		{clients, "https://github.com/twmb/franz-go/issues/668", commit},
+		{clients, "CommitRecords", commit},
+		{clients, "deadlock synchronous commit", commit},
+		{clients, "ListConsumerGroupOffsets", "kafkaclients/admin-coordinator-moved"},
+		{"franz-go=v1.22.1", "1484", "kafkaproducer/given-up"},
+		{"pulsar=3.0.2", "21916", "pulsar/21917"},
+		{"pulsar=3.0.2", "21917", "pulsar/21917"},
+		{"rocketmq=5.2.0", "7914", "rocketmqbroker/stored-during-receive"},
+	} {
+		text := unwrapped(audited(t, tt.versions, Policy{}), View{Show: []string{tt.text}})
+		assert.Contains(t, text, "ID: "+tt.id+" Status:", tt.text)
+		assert.NotContains(t, text, "26680", tt.text)
+		assert.NotContains(t, text, "search by a symptom", tt.text)
+	}
+}
+
+func TestMissSuggestsASearchBySymptom(t *testing.T) {
+	r := audited(t, "sarama=v1.44.0 franz-go=v1.16.0", Policy{})
+	for _, text := range []string{"591", "#591", "2668", "6680", "pulsar/2668", "KAFKA-1559", "310", "https://example.com/1", "no such words"} {
+		shown := unwrapped(r, View{Show: []string{text}})
+		assert.Contains(t, shown, "No known bug matches", text)
+		assert.Contains(t, shown, "Many bugs have no report number, so search by a symptom", text)
+	}
+	assert.Contains(t, unwrapped(r, View{Show: []string{"26680"}}), "search by a symptom", "the number may be another project's")
+	assert.NotContains(t, unwrapped(r, View{Show: []string{"3689"}}), "search by a symptom")
+}

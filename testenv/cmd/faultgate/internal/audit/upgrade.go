@@ -123,13 +123,13 @@ func (a auditor) blocks(c *Client, release string) bool {
 
 // nearestPassing prints the nearest release that passes. It also prints what that release adds, unless it is among the
 // upgrades that were already offered.
-func (p *printer) nearestPassing(c Client, offered []*Upgrade) {
+func (p *printer) nearestPassing(c Client) {
 	u := c.NearestUpgrade
 	if u == nil {
 		return
 	}
 	p.paragraph("Nearest:", u.Version+" is the nearest release that passes"+ifUntested(c.product, u.Version, "; it has not been tested"))
-	if !slices.ContainsFunc(offered, func(other *Upgrade) bool { return other != nil && other.Version == u.Version }) {
+	if !slices.ContainsFunc(p.offered, func(other *Upgrade) bool { return other.Version == u.Version }) {
 		p.introduced(u)
 	}
 }
@@ -155,23 +155,21 @@ func (p *printer) clientUpgrade(c Client) {
 	p.introduced(c.Upgrade)
 }
 
-// brokerUpgrades prints the upgrades that are worth offering, and returns them.
-func (p *printer) brokerUpgrades(c Client) (offered []*Upgrade) {
+// brokerUpgrades prints the upgrades that are worth offering.
+func (p *printer) brokerUpgrades(c Client) {
 	label, line, recommended := "Upgrade:", c.LineUpgrade, c.Upgrade
 	if line != nil && (recommended == nil || line.Version != recommended.Version) {
 		p.brokerUpgrade(label, c, line, "within your release line"+ifUntested(c.product, line.Version, " and not tested"))
-		offered = append(offered, line)
 		if recommended != nil && c.gain(recommended.Version) <= c.gain(line.Version) {
-			return offered
+			return
 		}
 		label = "Or:"
 	}
 	if recommended == nil {
-		return offered
+		return
 	}
 	p.brokerUpgrade(label, c, recommended, "the recommended release")
 	p.missingFixes(c.product)
-	return append(offered, recommended)
 }
 
 // missingFixes prints which fixes the recommended release lacks, and which release in its line adds the most.
@@ -218,24 +216,35 @@ func (p *printer) brokerUpgrade(label string, c Client, u *Upgrade, role string)
 	p.introduced(u)
 }
 
-// introduced prints the bugs that an upgrade adds and that the audited clients can meet. A broker's reported bugs are
-// named only by their IDs.
+// introduced prints the bugs that an upgrade adds and that the audited clients can meet, each with its impact. A broker's
+// reported bugs are named only by their IDs, and the bugs that an earlier offer has named are only counted.
 func (p *printer) introduced(u *Upgrade) {
+	var named []Finding
 	var reported []string
 	for _, f := range u.Introduces {
 		switch {
 		case f.ClientsLack != "":
+		case slices.ContainsFunc(p.offered, func(earlier *Upgrade) bool { return earlier.introduces(f.ID) }):
+			named = append(named, f)
 		case f.source.ReportedOfBroker():
-			reported = append(reported, f.ID)
+			reported = append(reported, f.ID+" ("+f.Impact+")")
 		case f.Status == "by-design":
-			p.paragraph("", "Adds a risk that is by design. "+f.statement())
+			p.paragraph("", "Adds a risk ("+f.Impact+") that is by design. "+f.statement())
 		case f.Status == "fixed":
-			p.paragraph("", "Adds a bug that "+f.FixedIn+" fixes. "+f.statement())
+			p.paragraph("", "Adds a bug ("+f.Impact+") that "+f.FixedIn+" fixes. "+f.statement())
 		default:
-			p.paragraph("", "Adds an open bug. "+f.statement())
+			p.paragraph("", "Adds an open bug ("+f.Impact+"). "+f.statement())
 		}
 	}
 	if len(reported) > 0 {
 		p.paragraph("", fmt.Sprintf("Adds %s: %s.", render.Counted(len(reported), "reported bug"), findings.Enumerate(reported)))
 	}
+	if len(named) > 0 {
+		p.paragraph("", fmt.Sprintf("Adds %d of the bugs named above (%s).", len(named), impacts(named, findings.Impacts...)))
+	}
+	p.offered = append(p.offered, u)
+}
+
+func (u *Upgrade) introduces(id string) bool {
+	return slices.ContainsFunc(u.Introduces, func(f Finding) bool { return f.ID == id })
 }

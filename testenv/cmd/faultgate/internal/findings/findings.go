@@ -70,8 +70,9 @@ type Finding struct {
 	// Description gives the trigger and what a service observes. A reported bug has only its title.
 	Description string
 	// Needs names each feature, setting or operation that the bug needs, in a few words that can follow "with". They follow
-	// from the cause, not from the case. The audit counts a note under its first unusual need. Needs is empty if the bug
-	// happens with default settings and ordinary calls, and for the reported bugs of clients.
+	// from the cause, not from the case. The audit counts a note under its first unusual need, and accepts the bug if
+	// -ignore names any of them, so alternatives belong in one need. Needs is empty if the bug happens with default
+	// settings and ordinary calls, and for the reported bugs of clients.
 	Needs []string
 	// Cause is the faulty code, or nil if it has not been found.
 	Cause *Cause
@@ -105,7 +106,7 @@ type Finding struct {
 	// Backports lists the fixed releases of older release lines, such as 3.0.10 when Fixed is 4.0.3. Each applies only
 	// to its own line. If Fixed is empty, the newest line has no fix.
 	Backports []string
-	// Brokers is the range of broker versions on which a client bug occurs. The zero value means all versions.
+	// Brokers describes the brokers on which a client bug occurs. The zero value means all.
 	Brokers Span
 
 	// Reports lists the URLs of public reports. For a reproduced finding, it defaults to the cases' issues.
@@ -131,7 +132,7 @@ func (f *Finding) ShownBy() []string {
 // Stalls returns a subset of [Finding.ShownBy]: the cases written for the bug, and the conformance cases that the bug
 // usually stalls until a deadline. It returns nil if the bug depends on the broker's version.
 func (f *Finding) Stalls() []string {
-	if f.Brokers != (Span{}) {
+	if f.Brokers.Range() != "" {
 		return nil
 	}
 	stalls := f.Impact == "stall" || f.Seen != nil && f.Seen.Symptom == evidence.Stall
@@ -284,40 +285,4 @@ func (f *Finding) Status() string {
 		return "by-design"
 	}
 	return "open"
-}
-
-const maxCandidates = 10
-
-// Matches reports whether a text names one of the finding's reports, or is part of its present or former IDs, its cases,
-// title, impact, product or needs. It ignores case.
-func (f *Finding) Matches(text string) bool {
-	names := []string{f.ID(), f.Title, f.Impact, f.DescribeNeeds(), f.product.Name, f.product.Module}
-	names = slices.Concat(names, f.Formerly, f.ShownBy())
-	return strings.Contains(strings.ToLower(strings.Join(names, "\n")), strings.ToLower(text)) || f.HasReport(text)
-}
-
-// Lookup returns the finding with an ID, or else the only one that [Finding.Matches] the text.
-func (db Database) Lookup(text string) (*Finding, error) {
-	if f := db.Finding(text); f != nil {
-		return f, nil
-	}
-	ids := seq.Map(seq.Filter(db.Findings(), func(f *Finding) bool { return f.Matches(text) }), (*Finding).ID)
-	switch len(ids) {
-	case 0:
-		return nil, fmt.Errorf("%q is not the ID of a finding, nor part of its name or title", text)
-	case 1:
-		return db.Finding(ids[0]), nil
-	}
-	return nil, &AmbiguousError{text, ids}
-}
-
-// AmbiguousError is the error for a text that matches several findings.
-type AmbiguousError struct {
-	Text string
-	IDs  []string
-}
-
-func (e *AmbiguousError) Error() string {
-	listed := strings.Join(e.IDs[:min(len(e.IDs), maxCandidates)], "\n  ")
-	return fmt.Sprintf("%q matches %d findings; name one ID, such as:\n  %s", e.Text, len(e.IDs), listed)
 }

@@ -241,3 +241,9 @@ func combinations(text string) (all []results.Combination) {
 	}
 	return all
 }
+
+// The case imitates the other broker, so it fails with every release of Kafka.
+func TestCaseOfABugThatNeedsAnotherBrokerIsKnownToStall(t *testing.T) {
+	const id = "kafkaconsumer/leaderless-epoch"
+	assert.Equal(t, []string{id}, load(t).Finding(id).Stalls())
+}

@@ -33,6 +33,26 @@ func (f *Finding) UnusualNeeds() []string {
 	return seq.Filter(f.Needs, func(need string) bool { return !slices.Contains(f.product.Common, need) })
 }
 
+var needPunctuation = strings.NewReplacer("`", "", ",", "")
+
+// NeedName returns a need as one word for a command line: "recreated-topic" for "a recreated topic".
+func NeedName(need string) string {
+	words := strings.Fields(needPunctuation.Replace(need))
+	if len(words) > 1 && slices.Contains([]string{"a", "an", "the"}, words[0]) {
+		words = words[1:]
+	}
+	return strings.Join(words, "-")
+}
+
+// NeedNamed returns the bug's need that has a text or a [NeedName], in any case, or else "". A part of a need does not
+// name it, because "idempotence or transactions" is met without transactions.
+func (f *Finding) NeedNamed(name string) string {
+	return seq.Find(f.Needs, func(need string) bool { return strings.EqualFold(NeedName(need), NeedName(name)) })
+}
+
+// HasNeed reports whether a text names one of the bug's needs.
+func (f *Finding) HasNeed(name string) bool { return f.NeedNamed(name) != "" }
+
 // Lacking returns the first need of a broker's bug that a version of this client cannot meet, or "" if it may meet all
 // of them. A release that is newer than the data may have gained any feature. A commit counts as the release before it.
 func (p *Product) Lacking(version string, bug *Finding) string {

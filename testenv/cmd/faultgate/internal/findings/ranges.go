@@ -16,10 +16,15 @@ import (
 )
 
 // Span is a range of broker versions that includes From and excludes Before. An empty bound means no limit.
-type Span struct{ From, Before string }
+type Span struct {
+	From, Before string
+	// Other describes a different implementation of the protocol, such as Redpanda, in words that can follow "with". If it
+	// is set, the span contains no Apache release.
+	Other string
+}
 
 func (s Span) contains(version string) bool {
-	return !before(version, s.From) && (s.Before == "" || before(version, s.Before))
+	return s.Other == "" && !before(version, s.From) && (s.Before == "" || before(version, s.Before))
 }
 
 func (s Span) isOneRelease() bool {
@@ -39,12 +44,14 @@ func (s Span) Range() string {
 	return strings.Join(bounds, " ")
 }
 
-// NeedsBroker returns the broker versions that a client's bug needs, such as "Kafka before 2.7.0". It is empty if
+// NeedsBroker returns the brokers that a client's bug needs, such as "Kafka before 2.7.0". It is empty if
 // the bug is not known to depend on them.
 func (f *Finding) NeedsBroker() string {
 	switch s, name := f.Brokers, f.product.Broker; {
 	case s == Span{}:
 		return ""
+	case s.Other != "":
+		return s.Other
 	case s.From == "":
 		return name + " before " + s.Before
 	case s.Before == "":

@@ -35,7 +35,7 @@ franz-go:
       impact: stall
       since: v1.16.1
       fixed: v1.17.0
-      reports: [https://github.com/twmb/franz-go/commit/2fbbda5eef]
+      reports: [https://github.com/twmb/franz-go/commit/2fbbda5eef, https://github.com/twmb/franz-go/issues/686]
     - id: franz-go/invalid-record-while-full
       title: A record without a topic can deadlock a producer whose buffer is full
       impact: stall
@@ -47,39 +47,40 @@ franz-go:
       impact: stall
       since: v1.15.3
       fixed: v1.18.1
-      reports: [https://github.com/twmb/franz-go/commit/847095b5b3]
+      reports: [https://github.com/twmb/franz-go/commit/847095b5b3, https://github.com/twmb/franz-go/issues/885]
     - id: franz-go/undecodable-batch
       title: A consumer spins without an error on a batch that it cannot decompress
       impact: stall
       since: v1.0.0
       fixed: v1.18.1
-      reports: [https://github.com/twmb/franz-go/commit/1473778f73]
+      reports: [https://github.com/twmb/franz-go/commit/1473778f73, https://github.com/twmb/franz-go/issues/854]
     - id: franz-go/api-versions-downgrade
       title: The client cannot negotiate API versions, so no request succeeds
       impact: stall
       introduced: v1.19.0
       fixed: v1.19.1
       brokers: {from: 2.4.0, before: 3.9.0}
-      reports: [https://github.com/twmb/franz-go/commit/50aa74f17c]
+      reports: [https://github.com/twmb/franz-go/commit/50aa74f17c, https://github.com/twmb/franz-go/issues/1009]
     - id: franz-go/transaction-version
       title: Transactions fail unless the cluster has enabled `transaction.version` 2
       impact: errors
       introduced: v1.19.0
       fixed: v1.19.3
       brokers: {from: 4.0.0}
-      reports: [https://github.com/twmb/franz-go/commit/a13f633b63]
+      reports: [https://github.com/twmb/franz-go/commit/a13f633b63, https://github.com/twmb/franz-go/issues/1017]
     - id: franz-go/api-versions-reset
       title: Event Hubs resets every connection at the first ApiVersions request
       impact: stall
       introduced: v1.19.0
       fixed: v1.19.4
-      reports: [https://github.com/twmb/franz-go/commit/7910f6b6]
+      brokers: {other: Event Hubs}
+      reports: [https://github.com/twmb/franz-go/commit/7910f6b6, https://github.com/twmb/franz-go/issues/1022]
     - id: franz-go/batch-tries-race
       title: A producer has a data race on the number of attempts of a batch
       impact: errors
       introduced: v1.19.0
       fixed: v1.19.4
-      reports: [https://github.com/twmb/franz-go/commit/7a5ddcec]
+      reports: [https://github.com/twmb/franz-go/commit/7a5ddcec, https://github.com/twmb/franz-go/issues/1024]
     - id: franz-go/topic-id-disappears
       title: A metadata update panics after a broker omits a topic ID that it had sent
       impact: panic
@@ -97,6 +98,7 @@ franz-go:
       impact: duplicates
       since: v1.7.0
       fixed: v1.20.6
+      brokers: {other: Event Hubs}
       reports: [https://github.com/twmb/franz-go/commit/7cd5ea6508]
     - id: franz-go/second-poll-blocks
       title: With `BlockRebalanceOnPoll`, a second poll deadlocks with a waiting rebalance
@@ -116,13 +118,13 @@ franz-go:
       since: v1.0.0
       fixed: v1.20.7
       brokers: {from: 4.0.0}
-      reports: [https://github.com/twmb/franz-go/commit/e430ea9385]
+      reports: [https://github.com/twmb/franz-go/commit/e430ea9385, https://github.com/twmb/franz-go/issues/1220]
     - id: franz-go/produce-sync-lingers
       title: Each `ProduceSync` waits for the new default linger of 10 ms
       impact: delay
       introduced: v1.20.0
       fixed: v1.20.7
-      reports: [https://github.com/twmb/franz-go/commit/764eb29d]
+      reports: [https://github.com/twmb/franz-go/commit/764eb29d, https://github.com/twmb/franz-go/issues/1195]
     - id: franz-go/negative-partition
       title: "`ProduceSync` panics on a record with a negative partition"
       impact: panic
@@ -158,7 +160,7 @@ franz-go:
       impact: leak
       since: v1.20.0
       fixed: v1.21.0
-      reports: [https://github.com/twmb/franz-go/commit/63cf8fa69c]
+      reports: [https://github.com/twmb/franz-go/commit/63cf8fa69c, https://github.com/twmb/franz-go/issues/1194]
     - id: franz-go/share-empty-batch
       title: A share consumer panics on an empty batch
       impact: panic
@@ -183,7 +185,8 @@ franz-go:
       impact: stall
       introduced: v1.21.0
       fixed: v1.21.1
-      reports: [https://github.com/twmb/franz-go/commit/3c1d0d2e98]
+      brokers: {other: Event Hubs}
+      reports: [https://github.com/twmb/franz-go/commit/3c1d0d2e98, https://github.com/twmb/franz-go/issues/1312]
     - id: franz-go/resume-with-paused-partitions
       title: A resumed topic stays paused if one of its partitions is paused too
       impact: stall
@@ -195,7 +198,7 @@ franz-go:
       impact: stall
       introduced: v1.21.0
       fixed: v1.21.3
-      reports: [https://github.com/twmb/franz-go/commit/f520e8208e]
+      reports: [https://github.com/twmb/franz-go/commit/f520e8208e, https://github.com/twmb/franz-go/issues/1338]
     - id: franz-go/false-commit
       title: "`GroupTransactSession.End` reports a commit after `UNKNOWN_SERVER_ERROR`"
       impact: loss
@@ -274,6 +277,7 @@ franz-go:
       impact: duplicates
       since: v1.0.0
       fixed: v1.21.4
+      brokers: {other: Redpanda}
       reports: [https://github.com/twmb/franz-go/commit/b9b50cce43]
     - id: franz-go/disconnect-hook
       title: An `OnBrokerDisconnect` hook that waits for a request deadlocks
@@ -334,7 +338,7 @@ franz-go:
       impact: panic
       since: v1.21.0
       fixed: v1.21.6
-      reports: [https://github.com/twmb/franz-go/commit/67ef4c61b3]
+      reports: [https://github.com/twmb/franz-go/commit/67ef4c61b3, https://github.com/twmb/franz-go/issues/1377]
     - id: franz-go/unconfirmed-end
       title: The next transaction can commit the records of one whose end had failed
       impact: duplicates
@@ -453,7 +457,7 @@ franz-go:
       impact: errors
       since: v1.22.4
       fixed: v1.22.5
-      reports: [https://github.com/twmb/franz-go/blob/v1.22.5/CHANGELOG.md]
+      reports: [https://github.com/twmb/franz-go/blob/v1.22.5/CHANGELOG.md, https://github.com/twmb/franz-go/pull/1639]
 
 sarama:
   releases: [
@@ -479,19 +483,20 @@ sarama:
       impact: stall
       introduced: v1.31.0
       fixed: v1.32.0
-      reports: [https://github.com/IBM/sarama/commit/06513c1bde]
+      reports: [https://github.com/IBM/sarama/commit/06513c1bde, https://github.com/IBM/sarama/issues/2129]
     - id: sarama/restart-hang
       title: The producer hangs after a broker restart with several records in flight
       impact: stall
       feature: v1.31.0
       since: v1.32.0
       fixed: v1.33.0
-      reports: [https://github.com/IBM/sarama/commit/d5f076b9e2]
+      reports: [https://github.com/IBM/sarama/commit/d5f076b9e2, https://github.com/IBM/sarama/issues/2150]
     - id: sarama/default-version
       title: The default `Version` of 2.1 does not work with Event Hubs
       impact: errors
       introduced: v1.41.0
       fixed: v1.41.1
+      brokers: {other: Event Hubs}
       reports: [https://github.com/IBM/sarama/pull/2633]
     - id: sarama/seed-reused
       title: The client takes metadata from another cluster at a seed address
@@ -504,19 +509,19 @@ sarama:
       impact: errors
       since: v1.33.0
       fixed: v1.41.3
-      reports: [https://github.com/IBM/sarama/commit/c42b2e0ed0]
+      reports: [https://github.com/IBM/sarama/commit/c42b2e0ed0, https://github.com/IBM/sarama/issues/2664]
     - id: sarama/zero-retention
       title: With `Version` below 2.1, committed offsets get a retention of zero and expire
       impact: loss
       introduced: v1.41.0
       fixed: v1.42.0
-      reports: [https://github.com/IBM/sarama/commit/2e077cf8d8]
+      reports: [https://github.com/IBM/sarama/commit/2e077cf8d8, https://github.com/IBM/sarama/issues/2677]
     - id: sarama/commit-epoch-zero
       title: Offsets are committed with leader epoch 0, so a member with another client can see a truncation and rewind
       impact: duplicates
       introduced: v1.41.0
       fixed: v1.42.1
-      reports: [https://github.com/IBM/sarama/pull/2705]
+      reports: [https://github.com/IBM/sarama/pull/2705, https://github.com/IBM/sarama/issues/2694]
     - id: sarama/group-close
       title: "`ConsumerGroup.Close` can block forever while `Consume` is running"
       impact: stall
@@ -529,13 +534,13 @@ sarama:
       impact: panic
       introduced: v1.41.0
       fixed: v1.43.1
-      reports: [https://github.com/IBM/sarama/pull/2826]
+      reports: [https://github.com/IBM/sarama/pull/2826, https://github.com/IBM/sarama/issues/2823]
     - id: sarama/commits-reordered
       title: Concurrent commits can overtake each other and rewind the group's offset
       impact: duplicates
       since: v1.27.0
       fixed: v1.43.3
-      reports: [https://github.com/IBM/sarama/commit/6b4f9becca]
+      reports: [https://github.com/IBM/sarama/commit/6b4f9becca, https://github.com/IBM/sarama/issues/2940]
     - id: sarama/nil-token
       title: OAuth authentication panics if the token provider returns nil
       impact: panic
@@ -547,7 +552,7 @@ sarama:
       impact: stall
       since: v1.14.0
       fixed: v1.45.2
-      reports: [https://github.com/IBM/sarama/commit/0fb6d9a1e6]
+      reports: [https://github.com/IBM/sarama/commit/0fb6d9a1e6, https://github.com/IBM/sarama/issues/3119]
     - id: sarama/empty-batch
       title: A consumer gets stuck on a batch that compaction has emptied
       impact: stall
@@ -780,7 +785,7 @@ kafka-go:
       impact: errors
       introduced: v0.4.31
       design: true
-      reports: [https://github.com/segmentio/kafka-go/pull/873]
+      reports: [https://github.com/segmentio/kafka-go/pull/873, https://github.com/segmentio/kafka-go/issues/872]
     - id: kafka-go/group-rewrite
       title: Consumer groups stop consuming or mishandle their offsets
       impact: stall
@@ -1123,7 +1128,9 @@ pulsar-client-go:
       impact: stall
       since: v0.10.0
       fixed: v0.13.0
-      reports: [https://github.com/apache/pulsar-client-go/commit/a09ae32253]
+      reports:
+        - https://github.com/apache/pulsar-client-go/commit/a09ae32253
+        - https://github.com/apache/pulsar-client-go/issues/1218
     - id: pulsar-client-go/flush-drops-messages
       title: A message that is sent during `Flush` can be dropped
       impact: loss
@@ -1159,7 +1166,9 @@ pulsar-client-go:
       impact: stall
       since: v0.13.0
       fixed: v0.14.0
-      reports: [https://github.com/apache/pulsar-client-go/commit/98dc8d42ab]
+      reports:
+        - https://github.com/apache/pulsar-client-go/commit/98dc8d42ab
+        - https://github.com/apache/pulsar-client-go/issues/1272
     - id: pulsar-client-go/unaligned-counter
       title: A producer crashes on 32-bit ARM
       impact: panic
@@ -1189,19 +1198,25 @@ pulsar-client-go:
       impact: errors
       since: v0.12.0
       fixed: v0.16.0
-      reports: [https://github.com/apache/pulsar-client-go/commit/67c3d53d83]
+      reports:
+        - https://github.com/apache/pulsar-client-go/commit/67c3d53d83
+        - https://github.com/apache/pulsar-client-go/issues/1371
     - id: pulsar-client-go/concurrent-flushes
       title: One of several concurrent `Flush` calls can hang forever
       impact: stall
       introduced: v0.11.1
       fixed: v0.17.0
-      reports: [https://github.com/apache/pulsar-client-go/commit/7a9a33c178]
+      reports:
+        - https://github.com/apache/pulsar-client-go/commit/7a9a33c178
+        - https://github.com/apache/pulsar-client-go/issues/1357
     - id: pulsar-client-go/invalid-url
       title: An invalid service or redirect URL panics
       impact: panic
       since: v0.13.0
       fixed: v0.17.0
-      reports: [https://github.com/apache/pulsar-client-go/commit/06f4dd8bcf]
+      reports:
+        - https://github.com/apache/pulsar-client-go/commit/06f4dd8bcf
+        - https://github.com/apache/pulsar-client-go/issues/1402
     - id: pulsar-client-go/transactions-disabled
       title: "`NewTransaction` panics unless `EnableTransaction` is set"
       impact: panic

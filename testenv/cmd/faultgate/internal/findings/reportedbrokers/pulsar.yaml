@@ -316,7 +316,7 @@ findings:
     fixed: 3.2.0
     backports: [2.10.6, 2.11.4, 3.0.3, 3.1.3]
     needs: [compaction]
-    reports: [https://github.com/apache/pulsar/pull/21917]
+    reports: [https://github.com/apache/pulsar/pull/21917, https://github.com/apache/pulsar/issues/21916]
 
   - id: pulsar/21947
     title: Replication stops after an unload of the topic has failed

@@ -18,7 +18,7 @@ findings:
     since: 4.9.8
     fixed: 5.3.0
     needs: [synchronous flushing]
-    reports: [https://github.com/apache/rocketmq/pull/8240]
+    reports: [https://github.com/apache/rocketmq/pull/8240, https://github.com/apache/rocketmq/issues/8239]
 
   - id: rocketmq/8404
     title: A group starts at the end of a retry topic that another broker has written to, and skips those retries
@@ -62,7 +62,7 @@ findings:
     introduced: 5.3.1
     fixed: 5.3.2
     needs: [pop consumption, "`enablePopBufferMerge`"]
-    reports: [https://github.com/apache/rocketmq/pull/8836]
+    reports: [https://github.com/apache/rocketmq/pull/8836, https://github.com/apache/rocketmq/issues/8835]
 
   - id: rocketmq/9101
     title: Consumers of light message queues receive messages more than once
@@ -71,7 +71,7 @@ findings:
     since: 5.3.0 # Older releases have the code too, but pop consumption of such queues had other bugs there.
     fixed: 5.3.2
     needs: [pop consumption, light message queues]
-    reports: [https://github.com/apache/rocketmq/pull/9101]
+    reports: [https://github.com/apache/rocketmq/pull/9101, https://github.com/apache/rocketmq/issues/9105]
 
   - id: rocketmq/9370
     title: After its offset is reset backwards, a FIFO group receives the same messages repeatedly
@@ -102,7 +102,7 @@ findings:
     introduced: 5.1.0
     fixed: 5.3.2
     needs: ["`needWaitForService` on the name server"]
-    reports: [https://github.com/apache/rocketmq/pull/9183]
+    reports: [https://github.com/apache/rocketmq/pull/9183, https://github.com/apache/rocketmq/issues/9182]
 
   - id: rocketmq/10550
     title: Consumption of a lite topic stays blocked by an unacknowledged FIFO message after its offset has been reset

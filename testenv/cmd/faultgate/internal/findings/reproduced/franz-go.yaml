@@ -25,16 +25,16 @@
       feature: v1.13.2
       seen: {case: kafkatest/long-rebalance/franz-go, with: v1.16.0, check: consumer/closes, symptom: stall}
       description: >-
-        A synchronous commit waits for a rebalance, and its context ends meanwhile. The call deadlocks, and does not return
-        after the rebalance either.
+        A synchronous commit, such as `CommitRecords` or `CommitOffsetsSync`, waits for a rebalance, and its context ends
+        meanwhile. The call deadlocks, and does not return after the rebalance either.
       workaround: >-
         Give synchronous commits a context that does not end.
-      reports:
-        - https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md
+      reports: [https://github.com/twmb/franz-go/issues/668, https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md]
 
     - title: Close hangs while the group keeps rebalancing
       cases: [kafkatest/endless-rebalance/franz-go]
       impact: delay
+      needs: [consumer groups]
       seen: {case: kafkatest/endless-rebalance/franz-go, with: v1.22.2, check: consumer/closes, symptom: stall}
       fixed: v1.22.3
       description: >-
@@ -129,6 +129,7 @@
     - title: A producer deadlocks when a blocked send is canceled
       cases: [kafkaproducer/canceled-while-full]
       impact: stall
+      needs: [canceled sends]
       seen: {case: kafkatest/buffers-full/franz-go, with: v1.17.1, check: producer/resumes, symptom: stall}
       description: >-
         The producer's buffer is full while a broker hangs. A blocked send is canceled, for example by a request timeout,
@@ -158,16 +159,18 @@
         outage.
       workaround: >-
         Retry records that fail with `no usable partitions`. They were never sent, so a retry cannot duplicate them.
+      reports: [https://github.com/twmb/franz-go/issues/1327, https://github.com/twmb/franz-go/blob/v1.21.3/CHANGELOG.md]
 
     - title: Acknowledged records are lost after earlier sends are canceled
       cases: [kafkatest/callers-give-up/franz-go]
       impact: loss
+      needs: [canceled sends or delivery limits]
       seen: {case: kafkatest/callers-give-up/franz-go, with: v1.20.6, check: topic/no-loss, symptom: loss}
       description: >-
         A follower hangs, and the contexts of `ProduceSync` calls end before their records are acknowledged. When the
         follower recovers, the producer reuses their sequence numbers. The broker treats the next records as duplicates and
         acknowledges them without storing them. No error is reported. That needs a batch of the same size as the canceled
-        one, so the case has a single caller.
+        one, so the case has a single caller. `RecordDeliveryTimeout` and `RecordRetries` can end a send in the same way.
       workaround: >-
         None has been tested.
       reports: [https://github.com/twmb/franz-go/issues/1217]
@@ -175,15 +178,18 @@
     - title: An acknowledged record is lost after a send is canceled during a leader change
       cases: [kafkaproducer/given-up]
       impact: loss
+      needs: [canceled sends or delivery limits]
       since: v1.19.0
       seen: {case: kafkatest/retries-rejected/franz-go, with: v1.22.1, check: topic/no-loss, symptom: loss}
       description: >-
         A leader stores a record and is killed before it responds. The new leader rejects the retry until enough replicas
         are in sync, and meanwhile the record's context ends. The producer reuses the sequence number, so the broker treats
         the next record as a duplicate and acknowledges it without storing it. No error is reported. The case's topic has
-        two replicas, and `min.insync.replicas` is 2.
+        two replicas, and `min.insync.replicas` is 2. `RecordDeliveryTimeout` and `RecordRetries` can end a send in the same
+        way.
       workaround: >-
         None has been tested.
+      reports: [https://github.com/twmb/franz-go/issues/1484, https://github.com/twmb/franz-go/blob/v1.22.2/CHANGELOG.md]
 
     - title: A committed transaction loses records after an earlier one gave up during a leader change
       id: franz-go/sequence-reused-after-abort
@@ -333,6 +339,7 @@
     - title: A consumer skips retained records after its offset falls out of range
       cases: [kafkaconsumer/retention]
       impact: loss
+      needs: [out-of-order timestamps]
       introduced: v1.15.3
       seen: {case: kafkatest/records-expire/franz-go, with: v1.21.6, check: consumer/reads-retained, symptom: stall}
       description: >-
@@ -365,6 +372,7 @@
         `RackAwareReplicaSelector`, without which consumers fetch only from leaders.
       workaround: >-
         Do not set `Rack`. The consumer then fetches from the leaders.
+      reports: [https://github.com/twmb/franz-go/issues/1566, https://github.com/twmb/franz-go/blob/v1.22.4/CHANGELOG.md]
 
     - title: A consumer that commits each record stalls after its coordinator moves
       cases: [kafkaconsumer/coordinator-moved]
@@ -409,8 +417,7 @@
         Call `Client.Ping` periodically, for example in a health check. It returns the error.
       after_fix: >-
         Polls return the error once it has lasted for `MetadataMinAge`.
-      reports:
-        - https://github.com/twmb/franz-go/blob/v1.22.5/CHANGELOG.md
+      reports: [https://github.com/twmb/franz-go/pull/1634, https://github.com/twmb/franz-go/blob/v1.22.5/CHANGELOG.md]
 
     - title: A consumer stalls silently after its topic is recreated
       cases: [kafkametadata/recreated-topic-consumer]
@@ -454,7 +461,7 @@
     - title: A consumer group skips records of a recreated topic
       cases: [kafkametadata/recreated-topic-offsets]
       impact: loss
-      needs: [a recreated topic]
+      needs: [a recreated topic, consumer groups]
       description: >-
         A topic is deleted and recreated. A running consumer commits its old offset to the new topic, for example 310 when
         the new topic ends at 20. The group then skips the new records below that offset. The case sets `DisableAutoCommit`,
@@ -485,7 +492,7 @@
       cases: [kafkaconsumer/leaderless-epoch]
       formerly: [franz-go/leaderless-epoch]
       impact: loss
-      needs: [a broker that omits leader epochs (Redpanda)]
+      brokers: {other: a broker that omits leader epochs (Redpanda)}
       introduced: v1.3.0
       description: >-
         More than five metadata responses have the leader epoch -1 and no error, as Redpanda sends them while it knows no

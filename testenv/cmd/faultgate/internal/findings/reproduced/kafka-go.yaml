@@ -225,6 +225,7 @@
       workaround: >-
         Use `FetchMessage`, and call `CommitMessages` after processing the record.
       workaround_run: The case `kafkaclients/handler-hangs/kafka-go` runs it.
+      reports: [https://github.com/segmentio/kafka-go/issues/629]
 
     - title: A ReadMessage loop exits when a connection is reset
       cases: [kafkaclients/connections-reset/kafka-go-readme]

@@ -48,6 +48,7 @@
     - title: A producer closes itself when a new partition cannot be added
       cases: [pulsarproducer/partition-added]
       impact: stall
+      needs: [added partitions]
       introduced: v0.1.1
       seen: {case: pulsartest/partition-not-ready/pulsar-client-go, with: v0.17.0, check: producer/closes, symptom: panic}
       description: >-
@@ -86,6 +87,7 @@
     - title: A consumer skips its queued messages if its connection is lost again while it resubscribes
       cases: [pulsarconsumer/resubscribe-lost]
       impact: loss
+      introduced: v0.20.0 # Older releases register the consumer after it has subscribed.
       description: >-
         The connection is lost a second time, while the consumer waits for the response to its `SUBSCRIBE`. The client then
         reconnects twice. Messages that arrive between the two reconnects, and that the service has not taken yet, are
@@ -151,6 +153,10 @@
         pause. The case lowers that limit from 64 MiB to 64 KiB.
       workaround: >-
         None has been tested.
+      reports:
+        - https://github.com/apache/pulsar-client-go/issues/1455
+        - https://github.com/apache/pulsar-client-go/issues/1438
+        - https://github.com/apache/pulsar-client-go/pull/1503
 
     - title: Send ignores its timeout while the broker is down
       cases: [pulsarproducer/send-timeout]

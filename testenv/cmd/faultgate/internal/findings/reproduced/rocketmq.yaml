@@ -101,6 +101,7 @@
         that message, the broker does not deliver it again. The case's topic has 256 queues, which makes a receive slow
         enough for the race.
       workaround: None has been tested.
+      reports: [https://github.com/apache/rocketmq/pull/7915, https://github.com/apache/rocketmq/issues/7914]
 
     - title: A message with a delay level is skipped if its write fails once
       cases: [rocketmqbroker/delay-level-write-fails]
@@ -130,6 +131,7 @@
         first message has expired or has left the memory, or with `initPopOffsetByCheckMsgInMem=false`, as in the test. The
         bug needs `useServerSideResetOffset=true`, the default since 5.2.0.
       workaround: None has been tested.
+      reports: [https://github.com/apache/rocketmq/pull/9150, https://github.com/apache/rocketmq/issues/9149]
 
     - title: A recreated group begins at the offset to which the former group was reset
       cases: [rocketmqbroker/group-recreated]
@@ -143,6 +145,7 @@
         and deletes the group with its offsets before it receives again. A new group with the same name begins at that
         offset, and skips the earlier messages that any other new group gets.
       workaround: None has been tested.
+      reports: [https://github.com/apache/rocketmq/pull/9173, https://github.com/apache/rocketmq/issues/9172]
 
     - title: A group stalls after it has exceeded the limit of unacknowledged messages
       cases: [rocketmqbroker/in-flight-limit]
@@ -157,7 +160,10 @@
         nothing from that queue even after its acknowledgements. According to the source, the lock expires within two
         minutes. The case lowers the limit to 4.
       workaround: Leave `enablePopMessageThreshold` at its default, `false`.
-      reports: [https://github.com/apache/rocketmq/pull/8602, https://github.com/apache/rocketmq/issues/8704]
+      reports:
+        - https://github.com/apache/rocketmq/pull/8602
+        - https://github.com/apache/rocketmq/issues/8704
+        - https://github.com/apache/rocketmq/issues/8601
 
     - title: An offset reset does not unblock a FIFO group
       cases: [rocketmqpop/reset-while-blocked]

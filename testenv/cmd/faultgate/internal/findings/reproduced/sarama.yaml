@@ -127,6 +127,10 @@
         `ClusterAdmin` then gets `NOT_COORDINATOR` in every call, because the client never looks the coordinator up again.
       workaround: >-
         Create a new admin client when a response has `ErrNotCoordinatorForConsumer`.
+      reports:
+        - https://github.com/IBM/sarama/issues/3051
+        - https://github.com/IBM/sarama/pull/3053
+        - https://github.com/kedacore/keda/issues/4098
 
     - title: A consumer that starts while one partition has no leader reads none of the topic
       cases: [kafkaclients/leaderless-group]
@@ -167,6 +171,7 @@
     - title: A group misses partitions that are added during a rebalance
       id: sarama/grown-in-rebalance
       impact: stall
+      needs: [added partitions, consumer groups]
       since: v1.24.1
       feature: v1.19.0
       fixed: v1.41.0
@@ -303,6 +308,7 @@
     - title: A group never resumes after its offset has expired
       cases: [kafkaclients/offset-expired]
       impact: stall
+      needs: [consumer groups]
       introduced: v1.36.0
       description: >-
         Retention deletes the records at a group's position. `Consumer.Group.ResetInvalidOffsets` is false by default, so

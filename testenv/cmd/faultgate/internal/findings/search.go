@@ -1,0 +1,77 @@
+package findings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+const maxCandidates = 10
+
+// Matches reports whether a text names one of the finding's reports, or is part of its present or former IDs, its cases,
+// title, impact, product or needs. It ignores case, and a number matches only a whole number.
+func (f *Finding) Matches(text string) bool {
+	return mentions(f.names(), text) || f.HasNeed(text) || f.HasReport(text)
+}
+
+func (f *Finding) names() string {
+	names := []string{f.ID(), f.Title, f.Impact, f.DescribeNeeds(), f.Brokers.Other, f.product.Name, f.product.Module}
+	return strings.Join(slices.Concat(names, f.Formerly, f.ShownBy()), "\n")
+}
+
+// mentions reports whether a text occurs in another, in any case and not as a part of a longer number.
+func mentions(all, text string) bool {
+	all, text = strings.ToLower(all), strings.ToLower(text)
+	if !strings.Contains(all, text) {
+		return false
+	}
+	splitsNumber := func(at int) bool { return at > 0 && at < len(all) && isNumber(all[at-1:at+1]) }
+	for at := range len(all) - len(text) + 1 {
+		if strings.HasPrefix(all[at:], text) && !splitsNumber(at) && !splitsNumber(at+len(text)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Search returns the findings that [Finding.Matches] a text. If there are none, it takes the text for a symptom, and
+// returns the findings that have each of its words, also in their description or cause. A number alone is no symptom.
+func (db Database) Search(text string) []*Finding {
+	found := seq.Filter(db.Findings(), func(f *Finding) bool { return f.Matches(text) })
+	if len(found) > 0 || !strings.ContainsFunc(text, unicode.IsLetter) {
+		return found
+	}
+	return seq.Filter(db.Findings(), func(f *Finding) bool {
+		all := seq.Join("\n", f.names(), f.Description, f.DescribeCause())
+		return seq.All(strings.Fields(text), func(word string) bool { return mentions(all, word) })
+	})
+}
+
+// Lookup returns the finding with an ID, or else the only one that [Finding.Matches] the text.
+func (db Database) Lookup(text string) (*Finding, error) {
+	if f := db.Finding(text); f != nil {
+		return f, nil
+	}
+	ids := seq.Map(seq.Filter(db.Findings(), func(f *Finding) bool { return f.Matches(text) }), (*Finding).ID)
+	switch len(ids) {
+	case 0:
+		return nil, fmt.Errorf("%q is not the ID of a finding, nor part of its name or title", text)
+	case 1:
+		return db.Finding(ids[0]), nil
+	}
+	return nil, &AmbiguousError{text, ids}
+}
+
+// AmbiguousError is the error for a text that matches several findings.
+type AmbiguousError struct {
+	Text string
+	IDs  []string
+}
+
+func (e *AmbiguousError) Error() string {
+	listed := strings.Join(e.IDs[:min(len(e.IDs), maxCandidates)], "\n  ")
+	return fmt.Sprintf("%q matches %d findings; name one ID, such as:\n  %s", e.Text, len(e.IDs), listed)
+}
