@@ -238,7 +238,7 @@ func TestHintAboutAnUntriedProbeIsOnlyForPlainWaits(t *testing.T) {
 				}
 			})
 			require.Equal(t, "client", d.attrs["at_fault"], d.text())
-			require.Equal(t, tt.wantsHint, strings.Contains(d.text(), "may never have worked"), d.text())
+			require.Equal(t, tt.wantsHint, strings.Contains(d.text(), "no wait had passed before the fault"), d.text())
 		})
 	}
 }

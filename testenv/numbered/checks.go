@@ -87,7 +87,7 @@ func (t *Topic) noDuplicates() check.Check {
 	case slices.Contains(t.env.Observed("idempotence"), "off"):
 		return withHint(c, "make the producer idempotent, and leave retries to it")
 	}
-	return withHint(c, "look for code that sends a message again after an error or a timeout")
+	return withHint(c, "") // The claims' hint names a field that a case does not have.
 }
 
 // judgeOrder checks the order. Its hint is relax only if the order was already violated before the first fault.

@@ -3,7 +3,6 @@ package evidence
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +21,11 @@ type Line struct{ Label, Text string }
 // Verbatim reports whether the text is a command or path, which must not be wrapped.
 func (l Line) Verbatim() bool {
 	return l.Label == "replay" || l.Label == "evidence" || l.Label == "next"
+}
+
+// IsTable reports whether the text has aligned columns, so that it must keep its lines and spaces.
+func (l Line) IsTable() bool {
+	return l.Label == "traffic" && (strings.Contains(l.Text, "  ") || strings.Contains(l.Text, "\n"))
 }
 
 // TextColumn is where the text of a line begins.
@@ -60,9 +64,9 @@ type Result struct {
 	Known Combination
 	// FixedIn is the first release of the client that is known to fix it, or empty.
 	FixedIn string
-	// Next is [FailedCheck.Next] for a failure outside any check.
-	Next             string
-	Replay, Evidence string
+	// Responsible and Next are those of [FailedCheck], for a failure outside any check.
+	Responsible, Next string
+	Replay, Evidence  string
 	// NoFault says that the case injects no fault, so there is nothing to recover from.
 	NoFault bool
 }
@@ -111,7 +115,7 @@ func (r Result) Explain() Explanation {
 	} else {
 		x.Headline = strings.TrimSuffix(r.What()+": "+r.Reason, ": ")
 		x.Add("fault", r.Fault)
-		x.Add("responsible", string(r.AtFault))
+		x.Add("responsible", cmp.Or(r.Responsible, string(r.AtFault)))
 		if r.Verdict == Environment {
 			x.Add("responsible", environmentCauses[r.Kind].responsible)
 			x.Add("hint", environmentCauses[r.Kind].hint)
@@ -156,9 +160,9 @@ func (f FailedCheck) qualified() string {
 	return f.What()
 }
 
-// explainCheck explains a failed check, with the cause or the next step in the first four lines.
+// explainCheck explains a failed check, with the facts before the side, the known bug and the advice.
 func (r Result) explainCheck(f FailedCheck) Explanation {
-	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.headline().meaning, f.tag())}
+	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.whatFailed(), f.tag())}
 	switch f.Check {
 	case RecoverySeenCheck:
 		x.Headline = "the client was not seen to recover (warning)" + f.tag()
@@ -166,20 +170,6 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 		x.Headline = "the client did not meet the fault (warning)" + f.tag()
 	}
 	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))
-	x.Add("responsible", cmp.Or(f.Responsible, string(r.AtFault)))
-	if f.Listed {
-		r.addKnown(&x, f.Fix)
-	}
-	hint := f.Hint
-	if f.Cause != "" {
-		x.Add("cause", strings.TrimSuffix(f.Cause+"; "+hint, "; "))
-		hint = ""
-	}
-	for _, candidate := range f.Candidates {
-		x.Add("candidate", candidate)
-	}
-	x.Add("next", f.Next)
-	x.Add("hint", hint)
 	if expected := cmp.Or(f.Expected, f.Claim); f.Fault == "" || expected == "" {
 		x.Add("expected", expected)
 		x.Add("fault", f.Fault)
@@ -187,7 +177,9 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 		x.Add("expected", expected+"; fault: "+f.Fault)
 	}
 	x.Add("handled", f.Handled)
-	x.Add("in call", f.Calls)
+	for _, call := range f.Calls {
+		x.Add("call", call)
+	}
 	x.Add("broker", f.Broker)
 	x.Add("traffic", f.Traffic)
 	x.Add("broker log", f.Exception)
@@ -197,6 +189,20 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	case watched > 0:
 		x.Add("later", fmt.Sprintf("still stalled after %v", watched))
 	}
+	hint := f.Hint
+	if f.Cause != "" {
+		x.Add("cause", strings.TrimSuffix(f.Cause+"; "+hint, "; "))
+		hint = ""
+	}
+	x.Add("responsible", cmp.Or(f.Responsible, string(r.AtFault)))
+	if f.Listed {
+		r.addKnown(&x, f.Fix)
+	}
+	for _, candidate := range f.Candidates {
+		x.Add("candidate", candidate)
+	}
+	x.Add("hint", hint)
+	x.Add("next", f.Next)
 	return x
 }
 
@@ -235,58 +241,3 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 
 	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }
-
-// headline names a kind of failure. An empty symptom or pattern of check IDs matches all.
-type headline struct {
-	symptom               Symptom
-	checks, word, meaning string
-}
-
-// The first match counts.
-var headlines = []headline{
-	{Panic, "", "panic", "the code under test panicked"},
-	{Incompatible, "", "incompatible", "this client does not work with this broker"},
-	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
-	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
-	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
-	{Loss, "consumer/*", "lost", "stored messages were never handled"},
-	{Loss, "", "lost", "acknowledged messages are missing"},
-	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
-	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},
-	{Stall, "consumer/commits", "commits stopped", "the group does not commit what it consumes"},
-	{"", RejoinsCheck, "zombie member", "a member kept working after the broker had rejected its generation"},
-	{Stall, RequestsCheck, "rejected", "a request that worked before the fault has only failed since"},
-	{"", "topic/key-affinity", "out of order", "messages with one key were spread over several partitions"},
-	{Duplicates, "", "duplicated", "messages arrived more often than the client promises"},
-	{Order, "", "out of order", "messages were reordered"},
-	{Phantom, "", "phantom", "messages arrived that were aborted or never sent"},
-	{"", "retries/*", "retry storm", "the client retries without backing off"},
-	{"", "*/no-busy-loop", "busy loop", "a goroutine of the client keeps a CPU busy"},
-	{"", "consumer/leaves", "leak", "a closed consumer is still a member of its group"},
-	{"", "*/released", "leak", "the closed client did not release its resources"},
-	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
-	{"", "resources/*", "leak", "the client's resources grow with every fault"},
-	{Stall, "*/closes", "hang on close", "closing the client did not return"},
-	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
-	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
-	{Stall, "client/*", "stalled", "the client did not work steadily in time"},
-	{Stall, "producer/*", "stalled", "the producer stopped making progress"},
-	{Stall, "consumer/*", "stalled", "the consumer stopped making progress"},
-	{Stall, "", "stalled", "the expected state was not reached in time"},
-	{Violation, "", "check failed", "an unexpected error or result"},
-}
-
-func (f FailedCheck) headline() headline {
-	if f.Late {
-		return headline{word: "late", meaning: "it recovered, but after the time limit"}
-	}
-	for _, h := range headlines {
-		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {
-			return h
-		}
-	}
-	return headline{word: string(NotRecovered), meaning: "a check failed"}
-}
-
-// What returns what happened in a few words, such as "lost" or "hang on close".
-func (f FailedCheck) What() string { return f.headline().word }

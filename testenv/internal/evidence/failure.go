@@ -53,8 +53,8 @@ type FailedCheck struct {
 	Hint        string `json:"hint,omitempty"`
 	// Handled says what the handler has got since the fault.
 	Handled string `json:"handled,omitempty"`
-	// Calls names the calls that the case's goroutines are in, one on each line.
-	Calls string `json:"calls,omitempty"`
+	// Calls names the calls that the case's goroutines are in.
+	Calls []string `json:"calls,omitempty"`
 	// Traffic has rows of the request log, one on each line, with aligned columns.
 	Traffic string `json:"traffic,omitempty"`
 	// Exception is the most frequent new exception in the brokers' logs.

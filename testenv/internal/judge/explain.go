@@ -85,7 +85,8 @@ func (j *Judge) nextStep(f failure) (command, fix string) {
 	return "", ""
 }
 
-// hint returns advice on what to try next. A known bug gets none, because advice on settings would mislead.
+// hint returns advice on what to try next, and never a guess at the cause. A known bug gets none, because advice on
+// settings would mislead.
 func (j *Judge) hint(f failure) string {
 	if f.Listed || f.Symptom == evidence.Incompatible {
 		return ""
@@ -103,12 +104,8 @@ func (j *Judge) hint(f failure) string {
 	// The probe of a named check may belong to a workload, such as package numbered, so that the case cannot try it.
 	isUntried := j.faults.Unprepared() && f.component == ""
 	switch {
-	case f.AtFault == evidence.Broker:
-		hints = append(hints, "read the broker's log, which -artifacts keeps")
-	case f.AtFault == evidence.Unknown && j.c.Client.IsProgram:
-		hints = append(hints, "read the broker's log, and try a newer release of the broker")
 	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && isUntried && j.c.Help == "":
-		hints = append(hints, "no wait had passed before the fault, so the probe may never have worked: try it there with Within")
+		hints = append(hints, "no wait had passed before the fault: try the probe there with Within, to see that it can succeed")
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
 	case j.c.Client.IsProgram:
 		hints = append(hints, "usual causes: "+j.c.Help)

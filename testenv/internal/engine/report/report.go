@@ -135,7 +135,7 @@ func (r Reporter) explain(c check.Check, err error) error {
 		return err
 	}
 	if c.Hint == check.ConsumerOrder.Hint && r.History != nil && r.History.Promises().Keyed {
-		c.Hint = "look for two workers that handle records with the same key"
+		c.Hint = "" // The client has the setting that the hint names.
 	}
 	if c.Hint != "" {
 		err = &evidence.HintedError{Err: err, Hint: c.Hint}

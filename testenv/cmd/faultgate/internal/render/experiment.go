@@ -31,14 +31,18 @@ func experimentMarkdown(r *results.Report) string {
 
 const bisectHeading = "to find the first release with the fix, run:"
 
-// distinctFailures returns one failure for each headline. It removes their "next" lines, which would suggest the
-// experiment that has just run.
+// distinctFailures returns one run for each way to fail. It removes the "next" lines of older reports, which would
+// suggest the experiment that has just run.
 func distinctFailures(r *results.Report) (kept []Failure) {
+	seen := map[string]bool{}
 	for _, f := range Failures(r) {
-		repeats := func(earlier Failure) bool { return earlier.Headline == f.Headline }
-		if f.Cell.Verdict != evidence.Recovered && !slices.ContainsFunc(kept, repeats) {
+		way := f.Headline
+		if check, found := resultOf(*f.Cell).Decisive(); found {
+			way = check.Label() // The headline has the time limit, which may differ between runs.
+		}
+		if f.Cell.Verdict != evidence.Recovered && !seen[way] {
 			f.Lines = slices.DeleteFunc(f.Lines, func(l evidence.Line) bool { return l.Label == "next" })
-			kept = append(kept, f)
+			kept, seen[way] = append(kept, f), true
 		}
 	}
 	return kept

@@ -1,0 +1,90 @@
+package evidence
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"strings"
+)
+
+// headline names a kind of failure. An empty symptom or pattern of check IDs matches all. Without a meaning, the first
+// line of the failure has the words of its claim.
+type headline struct {
+	symptom               Symptom
+	checks, word, meaning string
+}
+
+// The first match counts.
+var headlines = []headline{
+	{Panic, "", "panic", "the code under test panicked"},
+	{Incompatible, "", "incompatible", "this client does not work with this broker"},
+	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
+	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
+	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
+	{Loss, "consumer/*", "lost", "stored messages were never handled"},
+	{Loss, "", "lost", "acknowledged messages are missing"},
+	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
+	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},
+	{Stall, "consumer/commits", "commits stopped", "the group does not commit what it consumes"},
+	{"", RejoinsCheck, "zombie member", "a member kept working after the broker had rejected its generation"},
+	{Stall, RequestsCheck, "rejected", "a request that worked before the fault has only failed since"},
+	{"", "topic/key-affinity", "out of order", "messages with one key were spread over several partitions"},
+	{Duplicates, "", "duplicated", "messages arrived more often than the client promises"},
+	{Order, "", "out of order", "messages were reordered"},
+	{Phantom, "", "phantom", "messages arrived that were aborted or never sent"},
+	{"", "retries/*", "retry storm", "the client retries without backing off"},
+	{"", "*/no-busy-loop", "busy loop", "a goroutine of the client keeps a CPU busy"},
+	{"", "consumer/leaves", "leak", "a closed consumer is still a member of its group"},
+	{"", "*/released", "leak", "the closed client did not release its resources"},
+	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
+	{"", "resources/*", "leak", "the client's resources grow with every fault"},
+	{Stall, "*/closes", "hang on close", "closing the client did not return"},
+	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
+	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
+	{Stall, "", "stalled", ""},
+	{Violation, "", "check failed", ""},
+}
+
+func (f FailedCheck) headline() headline {
+	if f.Late {
+		return headline{word: "late", meaning: "it recovered, but after the time limit"}
+	}
+	for _, h := range headlines {
+		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {
+			return h
+		}
+	}
+	return headline{word: string(NotRecovered)}
+}
+
+// What returns what happened in a few words, such as "lost" or "hang on close".
+func (f FailedCheck) What() string { return f.headline().word }
+
+// Claims are free text, so only the plainest are negated in words: a client, a common verb, and no further clause.
+var (
+	plainClaim = regexp.MustCompile(`^(it|(?:the|an?) (?:\w+ )?(?:client|producer|consumer|reader|group|service)) ` +
+		`(commit|consume|get|handle|reach|read|receive|reconnect|recover|resume|send|work)s((?: [\w']+)*)$`)
+	furtherClause = regexp.MustCompile(`\b(no|not|none|nothing|never|neither|only|and|or|but|is|are|if|when|while|until|unless)\b`)
+)
+
+// whatFailed returns the first line of the failure after its word, as in "it did not send again within 30s".
+func (f FailedCheck) whatFailed() string {
+	if meaning := f.headline().meaning; meaning != "" {
+		return meaning
+	}
+	claim := OneLine(f.Claim)
+	if claim == "" {
+		return "a check failed"
+	}
+	limit := strings.TrimPrefix(strings.TrimPrefix(f.Expected, f.Claim), ",")
+	parts := plainClaim.FindStringSubmatch(claim)
+	switch isWait := strings.HasPrefix(limit, " within "); {
+	case isWait && parts != nil && !furtherClause.MatchString(claim):
+		return parts[1] + " did not " + parts[2] + parts[3] + limit
+	case isWait:
+		return fmt.Sprintf(`"%s" did not come true%s`, claim, limit)
+	case strings.HasPrefix(limit, " for "):
+		return fmt.Sprintf(`"%s" did not stay true%s`, claim, limit)
+	}
+	return fmt.Sprintf(`"%s" was not true`, claim)
+}
