@@ -180,7 +180,7 @@ func (e *Env) ByProfile(fast, full time.Duration) time.Duration {
 func (e *Env) Go(f func(ctx context.Context)) {
 	if f != nil {
 		e.judge.NoteActivity()
-		e.scope.Go(func() { f(e.Context()) })
+		e.scope.Go(func() { judge.RunGoroutine(e.Context(), f) })
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -393,5 +394,26 @@ func TestWrapperFailureNamesBothSuspects(t *testing.T) {
 		require.Regexp(t,
 			`responsible: the wrapper or its library.*\n(.*\n)?.*hint: .*faultgate run -case /leader-killed/ -client `+franzModule,
 			d.text())
+	}
+}
+
+func TestFailureQuotesTheBrokersNewException(t *testing.T) {
+	const record = "2026-01-02 03:04:05,678 ERROR [t] A - x\n"
+	old, fresh := record+"a.OldException: b\n", record+"a.NewException: c\n"
+	for want, noFault := range map[string]bool{
+		"has logged this once since the fault: NewException: c": false, "has logged 3 exceptions like this during the test: OldException: b": true,
+	} {
+		log := filepath.Join(t.TempDir(), "kafka-1.log")
+		d := timedScenario(t, func(tb testing.TB) {
+			e := New(tb, Case{NoFault: noFault})
+			withFake(e, &fakeNode{log: log})
+			require.NoError(tb, os.WriteFile(log, []byte(old), 0o600))
+			if !noFault {
+				e.Inject(harmless.Lasting())
+			}
+			require.NoError(tb, os.WriteFile(log, []byte(old+old+old+fresh), 0o600))
+			e.Check("it works", times)
+		})
+		require.Contains(t, d.text(), want)
 	}
 }

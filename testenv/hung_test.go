@@ -2,10 +2,12 @@ package testenv
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"golang.org/x/sync/semaphore"
 )
 
 // hangPlaces are the places where a call can block for a long time. Only one counts as a hung client call.
@@ -84,4 +86,38 @@ func TestHungProbeIsNotBlamedForTheCallOfABusyClient(t *testing.T) {
 		e.Within("it works", time.Minute, func(context.Context) error { sleepsLong(); return nil })
 	})
 	assertNamesCall(t, d, false)
+}
+
+func TestStallNamesTheCallsOfTheCaseWithTheirLines(t *testing.T) {
+	const line = `hung_test\.go:\d+ \(testenv\.\S+\)`
+	inLibrary := func(ctx context.Context) { _ = semaphore.NewWeighted(0).Acquire(ctx, 1) }
+	stall := func(e *Env) { e.Within("it works", time.Minute, times) }
+	for want, run := range map[string]func(*Env){
+		`call: +a goroutine of env.Go waits in semaphore.\(\*Weighted\).Acquire, called at ` + line: func(e *Env) {
+			e.Go(inLibrary)
+			stall(e)
+		},
+		`call: +a goroutine waits in a receive from a channel at ` + line: func(e *Env) {
+			go func() { <-e.Context().Done() }()
+			stall(e)
+		},
+		`call: +a probe waits in time.Sleep, called at ` + line: func(e *Env) {
+			e.Within("it works", time.Minute, func(context.Context) error { sleepsLong(); return nil })
+		},
+		`call: +when the time ran out, a probe was in semaphore.\S+, called at ` + line: func(e *Env) {
+			e.Within("it works", time.Minute, func(ctx context.Context) error { inLibrary(ctx); return ctx.Err() })
+		},
+		`close it: .*; the closing of a client waits in time.Sleep, called at ` + line: func(e *Env) {
+			e.CloseAtEnd("it", func() { sleepsLong() })
+			stall(e)
+		},
+	} {
+		d := timedScenario(t, func(tb testing.TB) {
+			e := New(tb, Case{})
+			e.Inject(harmless.Lasting())
+			run(e)
+		})
+		assert.Regexp(t, want, d.text())
+		assert.LessOrEqual(t, strings.Count(d.text(), "  call: "), 1, d.text())
+	}
 }

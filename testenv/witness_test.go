@@ -204,7 +204,7 @@ func TestListedFailureHasTheSideAndTheFixOfItsFinding(t *testing.T) {
 		// An entry records the versions in which a failure was seen, not which side has the bug.
 		"orders/of-client": {Combination{Client: franzClient.Version()}, "unknown", "cannot be told apart"},
 		"orders/of-nobody": {Combination{}, "unknown", "cannot be told apart"},
-		"orders/unlisted":  {Combination{Check: "another"}, "unknown", `(?m)^stalled.*\n.*\n.*\n  next: .*faultgate run .*-try-upgrades`},
+		"orders/unlisted":  {Combination{Check: "another"}, "unknown", `(?m)^  responsible: .*\n  next: .*faultgate run .*-try-upgrades`},
 	} {
 		tt.entry.Check = cmp.Or(tt.entry.Check, "it-reads")
 		d, _ := afterFault(t, Case{Name: name, Client: franzClient, KnownBad: []Combination{tt.entry}}, func(e *Env) {

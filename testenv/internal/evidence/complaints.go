@@ -7,6 +7,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Complaint is a kind of error in a Java program's log: records with the same words, apart from
@@ -29,6 +31,9 @@ var (
 	thrown = regexp.MustCompile(`^(Caused by: |Exception in thread |([a-z]\w*\.)+[\w$]*(Exception|Error)\b)`)
 	deadly = regexp.MustCompile(`^(Exception in thread |Terminating due to |Aborting due to |# There is insufficient memory)`)
 	number = regexp.MustCompile(`\b[0-9a-fA-F]{8,}\b|\d+`)
+	// exceptionClass matches the qualified name of an exception, followed by its message or the end of its line. A logger
+	// with such a name is followed by a space.
+	exceptionClass = regexp.MustCompile(`(?m)\b(?:[a-z]\w*\.)+([\w$]*(?:Exception|Error))(?::|$)`)
 )
 
 const (
@@ -41,7 +46,39 @@ const (
 // order of their first appearance. before is the length of the log at the time of the fault:
 // earlier records are only counted.
 func ErrorSummary(log io.Reader, before int64) ([]Complaint, error) {
-	c := complaints{seen: map[string]*Complaint{}, before: before}
+	all, err := summarize(log, before, func(level, text string, throws bool) string {
+		if level == "WARN" && !throws {
+			return ""
+		}
+		return text
+	})
+	return seq.Filter(all, func(c Complaint) bool { return c.Count > 0 }), err
+}
+
+// NewException returns the most frequent exception in a log's errors and warnings that did not occur before the fault, or
+// zero. Its Text is the innermost cause, without the package of its class. before is as in [ErrorSummary].
+func NewException(log io.Reader, before int64) (most Complaint, _ error) {
+	all, err := summarize(log, before, func(_, text string, _ bool) string {
+		found := exceptionClass.FindAllStringSubmatchIndex(text, -1)
+		if found == nil {
+			return ""
+		}
+		cause, _, _ := strings.Cut(text[found[len(found)-1][2]:], "\n")
+		return OneLine(cause)
+	})
+	for _, c := range all {
+		if c.Before == 0 && c.Count > most.Count {
+			most = c
+		}
+	}
+	return most, err
+}
+
+// extract returns the part of a warning or an error that is counted, or "". throws says that a stack trace follows it.
+type extract func(level, text string, throws bool) string
+
+func summarize(log io.Reader, before int64, part extract) ([]Complaint, error) {
+	c := complaints{seen: map[string]*Complaint{}, before: before, part: part}
 	for lines, atEnd := bufio.NewReader(log), false; !atEnd; {
 		line, err := lines.ReadString('\n')
 		if atEnd = errors.Is(err, io.EOF); err != nil && !atEnd {
@@ -51,16 +88,11 @@ func ErrorSummary(log io.Reader, before int64) ([]Complaint, error) {
 		c.at += int64(len(line))
 	}
 	c.flush()
-	var all []Complaint
-	for _, one := range c.order {
-		if one.Count > 0 {
-			all = append(all, *one)
-		}
-	}
-	return all, nil
+	return seq.Map(c.order, func(one *Complaint) Complaint { return *one }), nil
 }
 
 type complaints struct {
+	part       extract
 	seen       map[string]*Complaint
 	order      []*Complaint
 	at, before int64 // offsets in the log: the current line, and the time of the fault
@@ -97,11 +129,13 @@ func (c *complaints) begin(level, line string) {
 }
 
 func (c *complaints) flush() {
-	bad := c.level == "ERROR" || c.level == "FATAL" || c.level == "WARN" && c.throws
-	if !bad {
+	if c.level != "WARN" && c.level != "ERROR" && c.level != "FATAL" {
 		return
 	}
-	text := strings.Join(c.record, "\n")
+	text := c.part(c.level, strings.Join(c.record, "\n"), c.throws)
+	if text == "" {
+		return
+	}
 	kind := number.ReplaceAllString(recordStart.ReplaceAllString(text, ""), "#")
 	one := c.seen[kind]
 	if one == nil {

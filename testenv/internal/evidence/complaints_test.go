@@ -63,3 +63,35 @@ func TestHugeLinesAreClipped(t *testing.T) {
 	require.Len(t, got, 1)
 	require.Less(t, len(got[0].Text), 2*lineLimit)
 }
+
+func TestNewExceptionIsTheMostFrequentOneThatBeganWithTheFault(t *testing.T) {
+	const at = "2026-01-02 03:04:05,678 "
+	logged := func(n int, level, text string) string { return strings.Repeat(at+level+" [t] A - "+text+"\n", n) }
+	reset := "closing\njava.io.IOException: reset by 1"
+	for name, tt := range map[string]struct {
+		before, after string
+		want          Complaint
+	}{
+		"the more frequent": {
+			"", logged(1, "WARN", reset) + logged(2, "ERROR", "x\na.BException: c"), Complaint{Text: "BException: c", Count: 2},
+		},
+		"an old one in another record": {logged(1, "WARN", reset), logged(3, "ERROR", "x\njava.io.IOException: reset by 2"), Complaint{}},
+		"one exception in two records": {
+			"", logged(1, "WARN", reset) + logged(1, "ERROR", "x\njava.io.IOException: reset by 2"),
+			Complaint{Text: "IOException: reset by 1", Count: 2},
+		},
+		"the innermost cause": {
+			"", logged(1, "ERROR", "x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError"), Complaint{Text: "InnerError", Count: 1},
+		},
+		"inside the line": {
+			"", logged(1, "WARN", "failed: a.OuterException: a.B$BusyException: \x1b busy"), Complaint{Text: `B$BusyException: \x1b busy`, Count: 1},
+		},
+		"a logger's name":       {"", at + "ERROR [t] a.b.OnError - x\n", Complaint{}},
+		"an error without one":  {"", logged(1, "ERROR", "bad"), Complaint{}},
+		"a routine information": {"", logged(1, "INFO", reset), Complaint{}},
+	} {
+		got, err := NewException(strings.NewReader(tt.before+tt.after), int64(len(tt.before)))
+		require.NoError(t, err, name)
+		require.Equal(t, tt.want, got, name)
+	}
+}

@@ -165,7 +165,11 @@ func (j *Judge) NoteCleanup(step string, took time.Duration, err error) {
 		j.record.Timeline().Add("cleanup", "%s: done in %v", step, took.Round(time.Millisecond))
 		return
 	}
-	j.record.Say("cleanup", "%s: %v", step, err)
+	leftovers := ""
+	if errors.Is(err, poll.ErrHung) {
+		leftovers = j.describeLeftovers()
+	}
+	j.record.Say("cleanup", "%s: %v%s", step, err, leftovers)
 	if !poll.IsPanic(err) {
 		return
 	}

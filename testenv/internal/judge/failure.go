@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -17,6 +18,8 @@ type failure struct {
 	verdict.Failure
 	component string // empty unless the check is named
 	err       error
+	// activities are the calls that the goroutines of the case were in.
+	activities []activity
 	// explainsAll says that any later stall or violation counts as a consequence of this failure.
 	explainsAll bool
 }
@@ -148,6 +151,7 @@ func (j *Judge) mayContinue(c Check, f failure) bool {
 // classify returns a failure for each symptom of a wait's error.
 func (j *Judge) classify(c Check, claim string, err error) (found []failure, end error) {
 	behind := slices.ContainsFunc(j.failures.roots(), func(f failure) bool { return f.Symptom == evidence.Stall && c.dependsOn(f) })
+	look := sync.OnceValue(func() sight { return j.look(c, err) })
 	for _, s := range symptomsOf(err, behind) {
 		if !slices.Contains(evidence.Symptoms, s) {
 			return nil, evidence.Unproven(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
@@ -159,6 +163,9 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
 		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
 		f.Traffic = j.describeTraffic(f)
+		if f.Follows == "" {
+			f.activities, f.Calls, f.Exception = look().activities, look().lines, look().exception
+		}
 		found = append(found, f)
 	}
 	return found, nil

@@ -3,11 +3,11 @@ package judge
 import (
 	"context"
 	"errors"
-	"path"
+	"runtime"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -18,6 +18,9 @@ func RunCall(ctx context.Context, call poll.Probe) error { return call(ctx) }
 
 // runProbe calls the probe of a wait, and marks its stack as [RunCall] does.
 func runProbe(ctx context.Context, probe poll.Probe) error { return probe(ctx) }
+
+// RunGoroutine calls the function of Env.Go, and marks its stack as [RunCall] does.
+func RunGoroutine(ctx context.Context, f func(context.Context)) { f(ctx) }
 
 // ErrCallHangs is the error of a busy client whose call is still in progress.
 var ErrCallHangs = errors.New("a call has not returned")
@@ -55,9 +58,9 @@ func (j *Judge) describeHungCall(err error) string {
 // functionBelow finds a goroutine of the test whose stack contains caller, and returns the outermost function on that
 // stack that belongs to one of the modules, or "". Earlier modules take precedence.
 func (j *Judge) functionBelow(caller func(context.Context, poll.Probe) error, modules ...string) string {
-	frame := panicking.FunctionName(caller) + "+0x"
-	for stack := range strings.SplitSeq(string(j.record.OwnGoroutines()), "\n\n") {
-		if !strings.Contains(stack, frame) {
+	name := panicking.FunctionName(caller)
+	for _, stack := range j.record.OwnStacks() {
+		if !slices.ContainsFunc(stack, func(f runtime.Frame) bool { return f.Function == name }) {
 			continue
 		}
 		for _, module := range modules {
@@ -69,18 +72,12 @@ func (j *Judge) functionBelow(caller func(context.Context, poll.Probe) error, mo
 	return ""
 }
 
-// outermostFunction returns the outermost function of module in a goroutine profile's stack, or "". It skips test code,
-// which is part of the module if the client is a wrapper.
-func outermostFunction(stack, module string) string {
-	for _, line := range slices.Backward(strings.Split(stack, "\n")) {
-		fields := strings.Fields(line) // "#", the address, function+offset and file:line
-		if len(fields) < 4 || strings.Contains(line, "_test.go:") {
-			continue
-		}
-		// The linker escapes the dots in the last element of a package's path.
-		function, _, _ := strings.Cut(strings.ReplaceAll(fields[2], "%2e", "."), "+0x")
-		if strings.HasPrefix(function, module+"/") || strings.HasPrefix(function, module+".") {
-			return path.Base(function)
+// outermostFunction returns the outermost function of module in a stack, or "". It skips test code, which is part of the
+// module if the client is a wrapper.
+func outermostFunction(stack []runtime.Frame, module string) string {
+	for _, f := range slices.Backward(stack) {
+		if !isTestCode(f) && pins.Within(packageOf(f), module) {
+			return shortName(f)
 		}
 	}
 	return ""

@@ -6,6 +6,7 @@
 package judge
 
 import (
+	"runtime"
 	"sync/atomic"
 	"time"
 
@@ -56,6 +57,7 @@ type Judge struct {
 	beforeEachFault, atEnd []func()
 	requests               requests
 	probeBegan             atomic.Pointer[time.Time]
+	atDeadline             atomic.Pointer[[][]runtime.Frame]
 	activity               atomic.Int64
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"al.essio.dev/pkg/shellescape"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
+	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
 // knownBad returns the case's KnownBad entries that apply to this run. Those in tested were seen with the client's
@@ -145,9 +147,10 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	if f.AtFault != evidence.Broker && j.c.Client.Module != "" {
 		q.Module, q.Version = j.c.Library()
 		q.Version = cmp.Or(j.c.BaseRelease(), q.Version)
-		if errors.Is(f.err, poll.ErrHung) {
-			q.Observed += "; it hangs in " + j.functionInProbe()
-		}
+		q.Observed += j.callsToMatch(f)
+	}
+	if late, is := errors.AsType[*poll.NotWithin](f.err); is && !late.Hung && !errors.As(f.err, new(*ledger.Error)) {
+		q.NothingBlocked = late.Took < time.Duration(late.Probes)*longProbe
 	}
 	// If a case specifies how its bug fails, no other failure matches by its name or its issue.
 	_, isListed := j.listedElsewhere(f)
@@ -160,6 +163,19 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	q.Traffic.Requests = seq.Map(j.leases.Tally().Read().Entries, func(e tally.Entry) string { return e.Name })
 	q.Traffic.Groups = j.leases.Observed().Values(observed.Group)
 	return q
+}
+
+// callsToMatch returns the clauses by which the signature of a finding recognizes a call.
+func (j *Judge) callsToMatch(f failure) (text string) {
+	if errors.Is(f.err, poll.ErrHung) {
+		text = "; it hangs in " + j.functionInProbe()
+	}
+	for _, a := range f.activities {
+		if a.isWaiting && !j.faults.AnyActive() { // A fault may hold up any call.
+			text += "; it waits in " + a.function
+		}
+	}
+	return text
 }
 
 // isLibraryAlone reports whether a suite's client is named as a library without a wrapper, as in an exported test.

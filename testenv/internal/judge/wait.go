@@ -218,6 +218,7 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		j.activity.Add(1)
 		deadline, _ := ctx.Deadline()
 		isCutShort := j.leases.Tally().CutShort(deadline)
+		defer j.watchProbe(ctx)()
 		err := runProbe(ctx, probe)
 		if isTooLate = isTooLate || isCutShort(); isTooLate && err != nil && former != nil {
 			err = former

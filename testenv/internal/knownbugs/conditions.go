@@ -103,7 +103,10 @@ func (c Conditions) Validate() error {
 }
 
 func (c Conditions) areMetBy(f Failure) bool {
-	hasCheck := slices.Contains(c.Checks, f.Check) || c.Symptom != "" && c.Symptom == f.Symptom && isGeneric(f.Check)
+	// Any wait that expires is a stall, also one for wrong data. Without a fault, only a blocked call sets the bug apart.
+	isMereExpiry := f.Symptom == evidence.Stall && f.NothingBlocked && len(c.Faults) == 0
+	hasSymptom := c.Symptom != "" && c.Symptom == f.Symptom && !isMereExpiry
+	hasCheck := slices.Contains(c.Checks, f.Check) || hasSymptom && isGeneric(f.Check)
 	hasFaults := (len(c.Faults) > 0 || len(f.Faults) == 0) && seq.All(c.Faults, func(kind string) bool {
 		return slices.ContainsFunc(f.Faults, func(name string) bool { return isOfKind(name, kind) })
 	})

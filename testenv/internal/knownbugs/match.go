@@ -69,6 +69,8 @@ type Failure struct {
 	SuiteClaim string
 	// Case and Issue are the name and the report of an incident's case. They are empty if its bug fails in another way.
 	Case, Issue string
+	// NothingBlocked says that a wait has expired although its probe kept returning promptly.
+	NothingBlocked bool
 	// Faults names the faults injected so far.
 	Faults []string
 	// Traffic shows which kinds of clients have taken part.
@@ -127,8 +129,11 @@ func contains(versions, version string) bool {
 }
 
 // hasReport reports whether the case's issue is a report of this bug alone. A link to a file, such as a changelog,
-// never counts, because a file covers many bugs.
+// never counts, because a file covers many bugs. Nor does a report count for a failure with another symptom.
 func (b Finding) hasReport(f Failure) bool {
+	if c := b.Conditions; c.Symptom != "" && c.Symptom != f.Symptom && !slices.Contains(c.Checks, f.Check) {
+		return false
+	}
 	report, _, _ := strings.Cut(f.Issue, "#")
 	report = strings.TrimSuffix(report, "/")
 	isOther := func(other Finding) bool { return other.ID != b.ID && slices.Contains(other.Reports, report) }

@@ -209,3 +209,32 @@ func TestEachFindingCanBeMatched(t *testing.T) {
 		require.NoError(t, err, b.ID)
 	}
 }
+
+func TestCandidateNeedsItsOwnSymptom(t *testing.T) {
+	const readerAtEnd, report = "pulsartxn/reader-at-end", "https://github.com/apache/pulsar/pull/22572"
+	for name, tt := range map[string]struct {
+		change func(*Failure)
+		want   string
+	}{
+		"a call blocks":               {func(*Failure) {}, readerAtEnd},
+		"nothing blocks":              {func(f *Failure) { f.NothingBlocked = true }, ""},
+		"its report and its symptom":  {func(f *Failure) { f.Issue, f.Traffic = report, Traffic{} }, readerAtEnd},
+		"its report, another symptom": {func(f *Failure) { f.Issue, f.Symptom = report, evidence.Phantom }, ""},
+	} {
+		f := Failure{
+			FailedCheck: failed("the-reader-ends", evidence.Stall, "timeout"), Broker: "pulsar", BrokerVersion: "3.0.2",
+			Traffic: Traffic{Requests: []string{"NEW_TXN"}, Groups: []string{"reader-1"}},
+		}
+		tt.change(&f)
+		b, _ := Match(f)
+		assert.Equal(t, tt.want, b.ID, name)
+	}
+}
+
+func TestCommitThatDoesNotReturnIdentifiesItsBug(t *testing.T) {
+	for call, want := range map[string]string{"CommitRecords": "kafkatest/long-rebalance/franz-go", "PollFetches": ""} {
+		stall := failed("consumer/complete", evidence.Stall, "not handled; it waits in kgo.(*Client)."+call)
+		b, _ := Match(Failure{FailedCheck: stall, Module: franzModule, Version: "v1.16.0", Faults: []string{"a delay"}})
+		assert.Equal(t, want, b.ID, call)
+	}
+}

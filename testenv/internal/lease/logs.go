@@ -25,6 +25,17 @@ func (l *Lease) LogDir() string { return l.logDir }
 // LogFrom returns the length of a node's log at the start of the lease.
 func (l *Lease) LogFrom(n runtime.Node) int64 { return l.logFrom[n.Name()] }
 
+// LogReady returns the length of a node's log when the cluster was ready for the lease's holder.
+func (l *Lease) LogReady(n runtime.Node) int64 { return l.logReady[n.Name()] }
+
+func (l *Lease) logSizes() map[string]int64 {
+	sizes := map[string]int64{}
+	for _, n := range l.members {
+		sizes[n.Name()] = logfile.Size(n.LogFile())
+	}
+	return sizes
+}
+
 // LogStart returns the offset from which the lease's holder reads a node's log.
 func (l *Lease) LogStart(n runtime.Node) int64 {
 	if l.set.o.Case.IsTrial() {

@@ -167,8 +167,8 @@ type Lease struct {
 	// active means that the cluster has become ready. It is false for an attached cluster.
 	active bool
 	whole  *Selection
-	// logFrom holds the length of each node's log at the start of the lease.
-	logFrom map[string]int64
+	// logFrom holds the length of each node's log at the start of the lease, and logReady when its cluster was ready.
+	logFrom, logReady map[string]int64
 	// clientsAtStart holds the counts that earlier tests have left on each link.
 	clientsAtStart map[string]link.Clients
 	suffix         string

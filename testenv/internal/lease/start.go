@@ -21,7 +21,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
@@ -77,7 +76,7 @@ func (s *Set) StartIn(from *scheduler.Scheduler, rt runtime.Runtime, on Machine,
 	if err != nil {
 		return err
 	}
-	l.active = true
+	l.active, l.logReady = true, l.logSizes()
 	l.grant.Ready(scheduled{l.cluster})
 	return nil
 }
@@ -110,10 +109,7 @@ func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 
 // bind connects the lease and the holder's handle to the nodes of the lease's cluster.
 func (l *Lease) bind() error {
-	l.whole.nodes, l.logFrom = l.members, map[string]int64{}
-	for _, n := range l.members {
-		l.logFrom[n.Name()] = logfile.Size(n.LogFile())
-	}
+	l.whole.nodes, l.logFrom = l.members, l.logSizes()
 	l.plan.Bind(l.whole)
 	if err := l.openLinks(); err != nil {
 		return l.plan.notStarted(err)

@@ -83,9 +83,12 @@ func (s *Scope) CloseClients() {
 	s.mu.Unlock()
 	slices.Reverse(closers) // With slices.Backward, the loop body would be a stack frame that is not marked as a test helper.
 	for _, c := range closers {
-		s.await("close "+c.name, c.close)
+		s.await("close "+c.name, func() { RunClose(c.close) })
 	}
 }
+
+// RunClose closes a client. Its stack frame identifies that call in a goroutine profile.
+func RunClose(closeClient func()) { closeClient() }
 
 // End cancels the context, waits for the goroutines, and closes the clients.
 func (s *Scope) End(cause error) {

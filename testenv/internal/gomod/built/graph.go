@@ -103,6 +103,13 @@ func (g graph) moduleOf(path string) string {
 	return found
 }
 
+// IsLocal reports whether a package is built from a directory, as a service and its tests are, and is no client library.
+func IsLocal(pkg string) bool {
+	g, _ := load()
+	module, isListed := g.modules[pkg]
+	return isListed && g.sources[module].Version == "" && libraryOf(pkg) == ""
+}
+
 // below returns the packages at or below a path, except the test's own.
 func (g graph) below(path string) []string {
 	return slices.DeleteFunc(slices.Collect(maps.Keys(g.modules)), func(p string) bool {

@@ -112,7 +112,7 @@ type Finding struct {
 	// Reports lists the URLs of public reports. For a reproduced finding, it defaults to the cases' issues.
 	Reports []string
 	// Signature is a regular expression that recognizes this bug when a user's case fails. It matches the error, or the
-	// name of the function that hangs.
+	// name of a function after "it hangs in", or after "it waits in" if the call is pending while no fault is active.
 	Signature string
 
 	product *Product

@@ -24,6 +24,7 @@
       needs: [synchronous commits whose context ends]
       feature: v1.13.2
       seen: {case: kafkatest/long-rebalance/franz-go, with: v1.16.0, check: consumer/closes, symptom: stall}
+      signature: 'it (hangs|waits) in kgo\.\(\*Client\)\.Commit(Records|OffsetsSync|UncommittedOffsets|MarkedOffsets)'
       description: >-
         A synchronous commit, such as `CommitRecords` or `CommitOffsetsSync`, waits for a rebalance, and its context ends
         meanwhile. The call deadlocks, and does not return after the rebalance either.

@@ -1,0 +1,245 @@
+package judge
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+const (
+	// One look at the stacks would take a short call for a wait, so there are several.
+	samples     = 5
+	samplePause = 50 * time.Millisecond
+	// maxCalls limits the calls that a failure names.
+	maxCalls = 4
+	// A probe that has run for longProbe is sampled at lastMoment before its deadline, which would end its call.
+	longProbe  = time.Second
+	lastMoment = 100 * time.Millisecond
+)
+
+// role is what a goroutine does for the case. A failure names the earlier roles first.
+type role int
+
+const (
+	ofProbe role = iota
+	ofBusyClient
+	ofClose
+	ofEnvGo
+	ofNothing
+)
+
+var roleNames = []string{"a probe", "a call of the busy client", "the closing of a client", "a goroutine of env.Go", "a goroutine"}
+
+// roleMarks has the functions whose frames show a role.
+var roleMarks = map[string]role{
+	panicking.FunctionName(runProbe): ofProbe, panicking.FunctionName(RunCall): ofBusyClient,
+	panicking.FunctionName(scope.RunClose): ofClose, panicking.FunctionName(RunGoroutine): ofEnvGo,
+}
+
+// call is where a goroutine has left the user's code.
+type call struct {
+	role role
+	// task is the user's outermost function on the stack, which stays the same while the goroutine loops.
+	task string
+	// function is what the user's innermost frame has called, or empty. line is that frame, or empty if the harness has
+	// called the function itself.
+	function, line string
+	isWaiting      bool
+}
+
+// callOf returns the call of a stack, and reports whether the goroutine runs the user's code and has not called the harness.
+func callOf(stack []runtime.Frame) (c call, found bool) {
+	c.role = ofNothing
+	for i, f := range stack {
+		role, isMark := roleMarks[f.Function]
+		isUsers := isTestCode(f) || !isHarness(f) && built.IsLocal(packageOf(f))
+		if !found && (isMark || isUsers) {
+			if found = true; slices.ContainsFunc(stack[:i], isHarness) {
+				return call{}, false
+			}
+			if i > 0 {
+				c.function = shortName(stack[i-1])
+			}
+			if isUsers {
+				c.line = fmt.Sprintf("%s:%d (%s)", path.Base(f.File), f.Line, shortName(f))
+			}
+		}
+		if isMark {
+			c.role = role
+			break
+		}
+		if isUsers {
+			c.task = f.Function
+		}
+	}
+	c.isWaiting = slices.ContainsFunc(stack, func(f runtime.Frame) bool {
+		return f.Function == "runtime.gopark" || f.Function == "runtime.cgocall" || packageOf(f) == "syscall"
+	})
+	return c, found && c.function+c.line != ""
+}
+
+// operations has the words for the runtime's functions that the compiler calls.
+var operations = map[string]string{
+	"runtime.chansend1": "a send on a channel", "runtime.chanrecv1": "a receive from a channel",
+	"runtime.chanrecv2": "a receive from a channel", "runtime.selectgo": "a select", "runtime.block": "a select",
+}
+
+// place returns "in kgo.(*Client).Close, called at worker.go:24 (worker.Run)".
+func (c call) place() string {
+	switch {
+	case c.line == "":
+		return "in " + c.function
+	case operations[c.function] != "":
+		return "in " + operations[c.function] + " at " + c.line
+	case c.function == "", strings.HasPrefix(c.function, "runtime."):
+		return "at " + c.line
+	}
+	return "in " + c.function + ", called at " + c.line
+}
+
+// activity is a call in which count goroutines have waited in every sample. If the call is not waiting, it is the latest
+// one of a task that was running in count samples.
+type activity struct {
+	call
+	count int
+}
+
+func (a activity) String() string {
+	switch {
+	case !a.isWaiting:
+		return fmt.Sprintf("%s was running in %d of %d samples, last %s", roleNames[a.role], a.count, samples, a.place())
+	case a.count > 1:
+		return fmt.Sprintf("%s and %d more wait %s", roleNames[a.role], a.count-1, a.place())
+	}
+	return roleNames[a.role] + " waits " + a.place()
+}
+
+// activities returns the calls that wait in all samples, and the tasks that run in most of them.
+func activities(sampled [][]call) []activity {
+	var all []activity
+	running := map[call]activity{}
+	for i, calls := range sampled {
+		seen := map[call]bool{}
+		for _, c := range calls {
+			if task := (call{role: c.role, task: c.task}); !c.isWaiting && !seen[task] {
+				running[task], seen[task] = activity{c, running[task].count + 1}, true
+			}
+			if i > 0 || !c.isWaiting || seen[c] {
+				continue
+			}
+			seen[c] = true
+			counts := seq.Map(sampled, func(calls []call) int { return len(seq.Filter(calls, func(o call) bool { return o == c })) })
+			if fewest := slices.Min(counts); fewest > 0 {
+				all = append(all, activity{c, fewest})
+			}
+		}
+	}
+	all = append(all, seq.Filter(slices.Collect(maps.Values(running)), func(a activity) bool { return 2*a.count > len(sampled) })...)
+	slices.SortFunc(all, func(a, b activity) int {
+		return cmp.Or(cmp.Compare(a.role, b.role), cmp.Compare(a.String(), b.String()))
+	})
+	return all
+}
+
+func callsOf(stacks [][]runtime.Frame) (calls []call) {
+	for _, stack := range stacks {
+		if c, found := callOf(stack); found {
+			calls = append(calls, c)
+		}
+	}
+	return calls
+}
+
+// sampleCalls returns what the goroutines of the case are doing.
+func (j *Judge) sampleCalls() []activity {
+	sampled := [][]call{callsOf(j.record.OwnStacks())}
+	for len(sampled) < samples && len(sampled[0]) > 0 {
+		time.Sleep(samplePause)
+		sampled = append(sampled, callsOf(j.record.OwnStacks()))
+	}
+	return activities(sampled)
+}
+
+// watchProbe keeps the stacks from just before the deadline of a probe that is still running then, unless stop is called.
+func (j *Judge) watchProbe(ctx context.Context) (stop func() bool) {
+	j.atDeadline.Store(nil)
+	deadline, _ := ctx.Deadline()
+	if time.Until(deadline) < longProbe {
+		return func() bool { return false }
+	}
+	return time.AfterFunc(time.Until(deadline)-lastMoment, func() { j.atDeadline.Store(new(j.record.OwnStacks())) }).Stop
+}
+
+// sight is what the stacks and the brokers' logs show at the moment of a failure, before a witness changes them.
+type sight struct {
+	activities []activity
+	// lines describe the activities, and the call of a probe that its deadline has ended.
+	lines     []string
+	exception string
+}
+
+// look returns the sight of a failed wait. The calls matter only if something has not happened in time.
+func (j *Judge) look(wait Check, err error) sight {
+	s := sight{exception: j.record.NewException()}
+	isLate := slices.Contains(symptomsOf(err, true), evidence.Stall) || errors.Is(err, poll.ErrHung) || errors.Is(err, ErrCallHangs)
+	if !isLate || j.c.IsEpisode() {
+		return s
+	}
+	s.activities = j.sampleCalls()
+	if stacks := j.atDeadline.Swap(nil); stacks != nil && wait.probe != nil && errors.As(err, new(*poll.NotWithin)) {
+		for _, c := range callsOf(*stacks) {
+			if c.role == ofProbe && !slices.ContainsFunc(s.activities, func(a activity) bool { return a.call == c }) {
+				s.lines = append(s.lines, "when the time ran out, a probe was "+c.place())
+			}
+		}
+	}
+	s.lines = seq.Distinct(append(s.lines, seq.Map(s.activities, activity.String)...))
+	if more := len(s.lines) - maxCalls; more > 1 {
+		s.lines = append(s.lines[:maxCalls], fmt.Sprintf("and %d other calls", more))
+	}
+	return s
+}
+
+// describeLeftovers returns the calls that keep a step of the clean-up from returning, each after a semicolon.
+func (j *Judge) describeLeftovers() (text string) {
+	for _, a := range j.sampleCalls() {
+		if a.role == ofClose || a.role == ofEnvGo {
+			text += "; " + a.String()
+		}
+	}
+	return text
+}
+
+// harnessDir is the directory of package testenv, as the frames have it.
+var harnessDir = func() string {
+	_, file, _, _ := runtime.Caller(0)
+	return path.Join(file, "../../..") + "/"
+}()
+
+func isTestCode(f runtime.Frame) bool { return strings.HasSuffix(f.File, "_test.go") }
+
+func isHarness(f runtime.Frame) bool { return strings.HasPrefix(f.File, harnessDir) && !isTestCode(f) }
+
+// packageOf returns the import path of a frame's function. The linker escapes the dots in its last element.
+func packageOf(f runtime.Frame) string {
+	dir, name := path.Split(f.Function)
+	name, _, _ = strings.Cut(name, ".")
+	return dir + strings.ReplaceAll(name, "%2e", ".")
+}
+
+// shortName returns a name such as "kgo.(*Client).Close".
+func shortName(f runtime.Frame) string { return strings.ReplaceAll(path.Base(f.Function), "%2e", ".") }
