@@ -183,7 +183,9 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 // listed.
 func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases results.Catalogue) (*results.Report, error) {
 	if !r.tryUpgrades {
-		return s.Grid(c.Context(), sets, r.parallel), nil
+		report := s.Grid(c.Context(), sets, r.parallel)
+		report.CompareReleases()
+		return report, nil
 	}
 	if err := r.checkCaseOfExperiment(cases); err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ func Run(db findings.Database, latest Latest, today suite.Set, run Runner) (all 
 			e.Conclusion, e.Reason = d.Conclusion, d.Reason
 			e.WrapperEndsIt = d.Conclusion != results.CannotTell && e.Wrapper.Passed > 0 &&
 				effectOf(e.Wrapper, PassesNeeded(e.Today)) == ends
-			e.retractBlame(all)
+			e.tell(all)
 			return all, e.ending()
 		}
 		all.Add(r)
@@ -96,31 +96,35 @@ func (e *experiment) ending() []Upgrade {
 	return ending
 }
 
-// retractBlame removes the side from the failures if only the upgrade of the other side ends them.
-func (e *experiment) retractBlame(all *results.Report) {
-	contradicted, fixed := evidence.Broker, "client"
-	switch {
-	case e.Conclusion == results.BrokerEndsIt && !e.WrapperEndsIt:
-		contradicted, fixed = evidence.Client, "broker"
-	case e.Conclusion == results.WrapperEndsIt:
-		fixed = "wrapper"
-	case e.Conclusion != results.ClientEndsIt:
-		return
-	}
-	retract := func(reason string) string {
-		before, _, _ := strings.Cut(reason, ": the "+string(contradicted)+" is at fault")
-		return before
+// tell adds the conclusion to each failure.
+func (e *experiment) tell(all *results.Report) {
+	var fixes []results.Fix
+	var remains []string
+	for _, u := range []struct {
+		side Step
+		runs results.Attempt
+		ends bool
+	}{
+		{Broker, e.Broker, e.Conclusion == results.BrokerEndsIt || e.Conclusion == results.EitherEndsIt},
+		{Client, e.Client, e.Conclusion == results.ClientEndsIt || e.Conclusion == results.EitherEndsIt},
+		{Wrapper, e.Wrapper, e.WrapperEndsIt},
+	} {
+		if u.ends {
+			fixes = append(fixes, results.Fix{Side: string(u.side), Attempts: []results.Attempt{u.runs}})
+		} else if u.runs.Failed > 0 {
+			remains = append(remains, u.runs.Versions)
+		}
 	}
 	for i := range all.Cells {
-		c := &all.Cells[i]
-		if c.AtFault != contradicted {
-			continue
-		}
-		c.AtFault, c.Reason = evidence.Unknown, retract(c.Reason)
-		for k := range c.FailedChecks {
-			f := &c.FailedChecks[k]
-			f.Reason, f.Hint = retract(f.Reason), ""
-			f.Responsible = "unknown, but the " + fixed + "'s upgrade ends the failure"
+		switch c := &all.Cells[i]; {
+		case len(fixes) > 0:
+			c.NoteFixes(e.Today, fixes)
+		case e.Conclusion == results.CannotTell:
+			c.NoteNoFix("the runs cannot tell whether an upgrade ends the failure")
+		case len(remains) > 0:
+			c.NoteNoFix("the case also fails after an upgrade to " + strings.Join(remains, " or to "))
+		default:
+			c.NoteNoFix("there is no upgrade to try")
 		}
 	}
 }

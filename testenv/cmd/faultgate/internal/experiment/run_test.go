@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -255,7 +256,9 @@ func TestExperimentRetractsABlameThatItContradicts(t *testing.T) {
 		r, _ := Run(products, nil, suite.Set{}, repeating(scripted(blames, tt.withClient, tt.withBroker)))
 		got := r.Cells[0]
 		assert.Equal(t, tt.want, got.AtFault, name)
-		assert.Regexp(t, "^"+string(tt.want), got.FailedChecks[0].Responsible, name)
+		said := got.FailedChecks[0].Responsible
+		assert.Regexp(t, `^the case (passes with only the \w+ changed, to .* \(3 of 3 runs\), and fails with .* \(2 of 2 runs\)|also fails)`, said)
+		assert.Equal(t, tt.want == tt.blamed, strings.HasSuffix(said, "; "+string(tt.blamed)), name)
 		assert.Equal(t, got.Reason, got.FailedChecks[0].Reason, name)
 	}
 }

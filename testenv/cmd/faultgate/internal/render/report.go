@@ -4,7 +4,6 @@ package render
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ReportText returns the verdict table, the failures and a summary, for a terminal.
@@ -98,26 +98,12 @@ func reportTable(r *results.Report, shown func(string) string) Table {
 // otherBrokers returns a clause naming the broker releases on which a failed case always passed with an otherwise
 // identical setup, or "".
 func otherBrokers(r *results.Report, failed results.Cell) string {
-	if failed.Verdict != evidence.NotRecovered {
+	_, passing := r.OtherReleases(failed, evidence.Broker)
+	if len(passing) == 0 {
 		return ""
 	}
-	setUp := func(c results.Cell) [5]string { return [5]string{c.Case, c.Test, clientOf(c), c.BuiltOn, c.Runtime} }
-	verdicts := map[string][]evidence.Verdict{}
-	for _, c := range r.Cells {
-		if setUp(c) == setUp(failed) {
-			verdicts[c.BrokerVersions()] = append(verdicts[c.BrokerVersions()], c.Verdict)
-		}
-	}
-	if slices.Contains(verdicts[failed.BrokerVersions()], evidence.Recovered) { // The case is flaky.
-		return ""
-	}
-	maps.DeleteFunc(verdicts, func(_ string, all []evidence.Verdict) bool {
-		return !slices.Contains(all, evidence.Recovered) || slices.Contains(all, evidence.NotRecovered)
-	})
-	if len(verdicts) == 0 {
-		return ""
-	}
-	return ", but passes on " + version(failed.Broker, strings.Join(slices.SortedFunc(maps.Keys(verdicts), results.ByVersion), ", "))
+	releases := seq.Map(passing, func(a results.Attempt) string { return strings.TrimPrefix(a.Versions, failed.Broker+" ") })
+	return ", but passes on " + version(failed.Broker, strings.Join(releases, ", "))
 }
 
 func list(title string, all []results.Failure) string {

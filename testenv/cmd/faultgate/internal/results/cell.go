@@ -37,6 +37,8 @@ type Cell struct {
 	With    string           `json:"with,omitempty"`
 	Verdict evidence.Verdict `json:"verdict"`
 	AtFault evidence.Blame   `json:"at_fault"`
+	// Responsible says what other releases have shown about a failure, and then the side. It is empty if none ran.
+	Responsible string `json:"responsible,omitempty"`
 	// NoFault reports whether the case declares that it injects no fault. Reports of earlier versions lack it.
 	NoFault bool `json:"no_fault,omitempty"`
 	// RecoveryMS is how long the client took to recover. It is nil if the client did not recover, or no time was

@@ -1,0 +1,142 @@
+package results
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// Fix is a side whose other releases pass a failing case, while everything else stays the same.
+type Fix struct {
+	// Side is "client", "broker" or "wrapper".
+	Side string
+	// Attempts has the runs with each such release.
+	Attempts []Attempt
+}
+
+// CompareReleases tells each failure whether its case has passed with only another release of the broker or the client.
+func (r *Report) CompareReleases() {
+	for i, c := range r.Cells {
+		var fixes []Fix
+		var today Attempt
+		for _, side := range []evidence.Blame{evidence.Broker, evidence.Client} {
+			if failing, passing := r.OtherReleases(c, side); len(passing) > 0 {
+				fixes = append(fixes, Fix{Side: string(side), Attempts: passing})
+				today = Attempt{Versions: seq.Join(", ", today.Versions, failing.Versions), Failed: failing.Failed}
+			}
+		}
+		if len(fixes) > 0 {
+			r.Cells[i].NoteFixes(today, fixes)
+		}
+	}
+}
+
+// OtherReleases returns the runs of a failed cell's test that differ at most in the release of one side: those with the
+// cell's own release, and those of each release that has always passed. It returns nothing for a flaky failure.
+func (r *Report) OtherReleases(failed Cell, side evidence.Blame) (own Attempt, passing []Attempt) {
+	if failed.Verdict != evidence.NotRecovered {
+		return Attempt{}, nil
+	}
+	name, release, other := failed.Broker, Cell.BrokerVersions, Cell.Version
+	if side == evidence.Client {
+		name, release, other = failed.ClientName(), other, release
+	}
+	setUp := func(c Cell) [6]string { return [6]string{c.Package, c.Test, c.Case, c.Client, c.Broker, c.Runtime} }
+	runs := map[string]Attempt{}
+	for _, c := range r.Cells {
+		if setUp(c) != setUp(failed) || other(c) != other(failed) {
+			continue
+		}
+		a := runs[release(c)]
+		a.Versions = seq.Join(" ", name, release(c))
+		switch {
+		case c.Fails():
+			a.Failed++
+		case c.Holds() && !c.MissedFault():
+			a.Passed++
+		}
+		runs[release(c)] = a
+	}
+	if own = runs[release(failed)]; own.Passed > 0 {
+		return Attempt{}, nil
+	}
+	for _, version := range slices.SortedFunc(maps.Keys(runs), ByVersion) {
+		if a := runs[version]; a.Passed > 0 && a.Failed == 0 {
+			passing = append(passing, a)
+		}
+	}
+	return own, passing
+}
+
+// NoteFixes makes a failure say first that other releases pass. today has the runs without them. The failure keeps its
+// side only if another release of that side passes.
+func (c *Cell) NoteFixes(today Attempt, fixes []Fix) {
+	var clauses []string
+	isConfirmed := false
+	for _, fix := range fixes {
+		runs := seq.Map(fix.Attempts, func(a Attempt) string { return a.Versions + " (" + a.runs(a.Passed) + ")" })
+		clauses = append(clauses, fmt.Sprintf("with only the %s changed, to %s", fix.Side, strings.Join(runs, " or ")))
+		isConfirmed = isConfirmed || (fix.Side == string(evidence.Broker)) == (c.AtFault == evidence.Broker)
+	}
+	result := fmt.Sprintf("the case passes %s, and fails with %s (%s)", strings.Join(clauses, ", or "), today.Versions, today.runs(today.Failed))
+	c.noteExperiment(result, isConfirmed && c.AtFault != evidence.Unknown)
+}
+
+// NoteNoFix makes a failure say first that an experiment has found no release that passes.
+func (c *Cell) NoteNoFix(result string) { c.noteExperiment(result, true) }
+
+func (a Attempt) runs(n int) string {
+	if all := a.Failed + a.Passed; all > 1 {
+		return fmt.Sprintf("%d of %d runs", n, all)
+	}
+	return "1 run"
+}
+
+// noteExperiment puts the result of an experiment before the side of each failed check, or in its place.
+func (c *Cell) noteExperiment(result string, keepsSide bool) {
+	if c.Verdict != evidence.NotRecovered {
+		return
+	}
+	c.Responsible = result
+	if keepsSide {
+		c.Responsible = seq.Join("; ", result, string(c.AtFault))
+	}
+	c.FailedChecks = slices.Clone(c.FailedChecks)
+	for i := range c.FailedChecks {
+		f := &c.FailedChecks[i]
+		if f.Follows != "" {
+			continue
+		}
+		if f.Next = ""; keepsSide {
+			f.Responsible = seq.Join("; ", result, cmp.Or(f.Responsible, string(c.AtFault)))
+			continue
+		}
+		reason := withoutBlame(f.Reason, f.Responsible)
+		if c.Reason == f.Reason {
+			c.Reason = reason
+		}
+		if f.Cause == "" && !strings.HasPrefix(f.Responsible, string(evidence.Unknown)) {
+			f.Hint = "" // It is advice for the side that was named.
+		}
+		f.Reason, f.Responsible = reason, result
+	}
+	if !keepsSide && c.AtFault != "" {
+		c.AtFault, c.Reason = evidence.Unknown, withoutBlame(c.Reason, "")
+	}
+}
+
+// withoutBlame returns the reason of a failure without its side, and without the explanation of an unknown side.
+func withoutBlame(reason, responsible string) string {
+	if why, isUnknown := strings.CutPrefix(responsible, "unknown: "); isUnknown {
+		reason = strings.Replace(reason, "; "+why, "", 1)
+	}
+	for _, side := range []evidence.Blame{evidence.Client, evidence.Broker} {
+		reason, _, _ = strings.Cut(reason, ": the "+string(side)+" is at fault")
+	}
+	return reason
+}
