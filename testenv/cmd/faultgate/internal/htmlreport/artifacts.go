@@ -1,6 +1,8 @@
 package htmlreport
 
 import (
+	"errors"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -59,7 +61,8 @@ func addEvidence(cells []*cell, pageDir string, budget int) {
 		}
 		c.Artifacts, c.Chart = look(dir, pageDir, lines), chartOf(plotted{Cell: &c.Cell})
 		c.Timeline, c.TimelineText = readTimeline(dir)
-		budget -= len(c.TimelineText) + 10*markup*len(c.Chart)
+		c.Requests = readRequests(dir)
+		budget -= len(c.TimelineText) + len(c.Requests) + 10*markup*len(c.Chart)
 		if c.Timeline != nil {
 			budget -= markup * len(c.Timeline.Phases)
 		}
@@ -67,6 +70,21 @@ func addEvidence(cells []*cell, pageDir string, budget int) {
 			budget -= markup + len(f.Excerpt)
 		}
 	}
+}
+
+// readRequests returns the log of a test's requests, or "" if the test has left none.
+func readRequests(dir string) string {
+	if dir == "" {
+		return ""
+	}
+	log, err := readRegular(filepath.Join(dir, "requests.txt"))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return ""
+	case err != nil:
+		return "requests.txt cannot be read: " + err.Error()
+	}
+	return shown(string(log))
 }
 
 func look(dir, from string, lines int) artifacts {

@@ -1,6 +1,8 @@
 package htmlreport
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,4 +18,20 @@ func TestPageShowsTheEventsOfAViolatingRecord(t *testing.T) {
 	}}}
 	text, _ := rendered(t, Page{Report: r})
 	require.Regexp(t, `(?s)Record 417, which violates topic/no-loss.*1\.250.*sent.*by caller 3.*injected.*<b>killed.*9\.000.*not stored`, text)
+}
+
+func TestPageShowsTheRequestsAndTheirRowsAsTables(t *testing.T) {
+	const rows, log = "billing   Fetch  61 before the fault\nproducer  SEND   new: 3", "1.000s  SEEK  <b>\n2.000s  SEND  orders"
+	r := fixture(t)
+	c := &r.Cells[1]
+	c.Artifacts, c.FailedChecks = t.TempDir(), []evidence.FailedCheck{{Check: "c", Reason: c.Reason, Traffic: rows}}
+	require.NoError(t, os.WriteFile(filepath.Join(c.Artifacts, "requests.txt"), []byte(log), 0o600))
+	_, elements := rendered(t, Page{Report: r})
+	var tables []string
+	for _, n := range elements {
+		if n.Data == "pre" && attribute(n, "class") == "table" {
+			tables = append(tables, n.FirstChild.Data)
+		}
+	}
+	require.Subset(t, tables, []string{rows, log})
 }

@@ -57,6 +57,8 @@ type cell struct {
 	Timeline  *timeline
 	// TimelineText holds all entries of the timeline, or the read error.
 	TimelineText string
+	// Requests holds the log of the requests, or the read error.
+	Requests string
 }
 
 // meter shows a recovery time relative to its budget.

@@ -156,3 +156,10 @@ func TestAnyOutputIsLegalXML(t *testing.T) {
 	require.Contains(t, c.Failure.Text, "\ufffd[31mred\ufffd[0m ]]> <b>&amp;")
 	require.Contains(t, c.Failure.Message, "]]> <b>&amp;")
 }
+
+func TestRowsOfTheTrafficKeepTheirLines(t *testing.T) {
+	d := read(t, &results.Report{Cells: []results.Cell{{
+		Case: "p/c", Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{{Check: "c", Traffic: "a   Fetch\nbb  SEND"}},
+	}}})
+	require.Contains(t, d.Suites[0].Cases[0].Failure.Text, "  traffic:     a   Fetch\n               bb  SEND")
+}

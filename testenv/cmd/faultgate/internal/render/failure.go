@@ -26,7 +26,7 @@ type Failure struct {
 func resultOf(c results.Cell) evidence.Result {
 	r := evidence.Result{
 		Verdict: c.Verdict, Kind: c.ReasonKind, AtFault: c.AtFault, Reason: c.Reason, Replay: c.Replay, NoFault: c.IsFaultless(),
-		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(), FixedIn: c.FixedIn,
+		Checks: slices.Concat(c.FailedChecks, c.Warnings), Fault: c.Details.FaultNames(), FixedIn: c.FixedIn, Responsible: c.Responsible,
 		Known: evidence.Combination{Evidence: c.KnownBad, Helps: c.Helps, Open: c.Reported, Sometimes: c.Sometimes != ""},
 	}
 	if c.TestFailed() {
@@ -147,6 +147,11 @@ func failuresMarkdown(all []Failure) string {
 func linesMarkdown(lines []evidence.Line, output string) string {
 	var b strings.Builder
 	for _, l := range lines {
+		if l.IsTable() {
+			block := escape.CodeBlock("text", strings.TrimRight(l.Text, "\n"))
+			fmt.Fprintf(&b, "- **%s:**\n  %s\n", l.Label, strings.ReplaceAll(block, "\n", "\n  "))
+			continue
+		}
 		text := escape.Link(l.Text)
 		// Escaping would put invisible characters into a command.
 		if l.Verbatim() && !strings.ContainsAny(l.Text, "`\n") {
@@ -166,7 +171,11 @@ var labelled = regexp.MustCompile(`^  ([a-z ]+): +`)
 func Fit(report string, width int) string {
 	lines := strings.Split(report, "\n")
 	for i, text := range lines {
-		if m := labelled.FindStringSubmatch(text); m != nil && len(m[0]) == evidence.TextColumn && !(evidence.Line{Label: m[1]}).Verbatim() {
+		m := labelled.FindStringSubmatch(text)
+		if m == nil || len(m[0]) != evidence.TextColumn {
+			continue
+		}
+		if l := (evidence.Line{Label: m[1], Text: text[evidence.TextColumn:]}); !l.Verbatim() && !l.IsTable() {
 			lines[i] = Wrap(text, width, strings.Repeat(" ", evidence.TextColumn))
 		}
 	}

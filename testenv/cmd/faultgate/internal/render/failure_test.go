@@ -93,3 +93,12 @@ func TestStoredReportShowsNoFindingThatSharesOnlyTheSymptom(t *testing.T) {
 	assert.NotContains(t, text, "symptom")
 	assert.Contains(t, stored[2], "15 more", "the report itself stays whole")
 }
+
+func TestRowsOfTheTrafficKeepTheirLinesAndSpaces(t *testing.T) {
+	first, second := "billing   Fetch orders, kafka-1   61 before the fault; 2 since, the last 37s ago", "producer  SEND ```                new: 3"
+	r := &results.Report{Cells: []results.Cell{{
+		Case: "p/c", Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{{Check: "c", Traffic: first + "\n" + second}},
+	}}}
+	assert.Contains(t, Fit(ReportText(r), 60), "  traffic:     "+first+"\n               "+second+"\n")
+	assert.Contains(t, ReportMarkdown(r), "- **traffic:**\n  ````text\n  "+first+"\n  "+second+"\n  ````\n")
+}
