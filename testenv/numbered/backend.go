@@ -59,8 +59,8 @@ type backend struct {
 	consumers func(context.Context) (int, error)
 	// partitionName returns the full name of a partition. It is nil except on Pulsar.
 	partitionName func(partition int) string
-	// compacts reports whether the broker may remove a message for a later one with its key. It is nil except on Kafka.
-	compacts func(context.Context) bool
+	// retention returns the settings by which messages leave the topic, as far as the broker reports them.
+	retention func(context.Context) map[string]string
 	// failsOver says that another node can take over the writes to a partition.
 	failsOver bool
 	// subscriptionTypes returns types such as "Key_Shared". It is nil except on Pulsar.
@@ -81,9 +81,12 @@ func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys sto
 }
 
 func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
+	if spec.Headers != nil && k.Before(0, 11) {
+		return backend{}, fmt.Errorf("Spec.Headers needs Kafka 0.11 or later, and the broker is %s", k.Version())
+	}
 	b := backend{kind: onKafka, partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
 	client := store.KafkaClient(env, k)
-	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys}}
+	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys, Headers: spec.Headers}}
 	b.store, b.hidesDelivered = s, func() bool { return false }
 	if !k.Before(4, 1) {
 		s.kind = new(atomic.Value)
@@ -106,20 +109,27 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 		g, _ := client.Describe(ctx, spec.Group)
 		return g.Clients
 	}
-	b.compacts = func(ctx context.Context) bool {
-		for _, address := range k.AdminAddresses() {
-			if config, err := kafka.DescribeTopicConfigs(ctx, address, k.Version(), spec.Name); err == nil {
-				return strings.Contains(config["cleanup.policy"], "compact")
-			}
-		}
-		return true // An old or an attached broker may not tell.
-	}
+	b.retention = func(ctx context.Context) map[string]string { return retentionOnKafka(ctx, k, spec.Name) }
 	if hooks.OfBroker(k).IsAttached() {
 		if err := tryReference(env, k, s.Kafka, spec.Keys > 0); err != nil {
 			return b, fmt.Errorf("the attached broker rejects the harness's own client: %w", err)
 		}
 	}
 	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
+}
+
+// retentionOnKafka returns the settings by which records leave a topic, or nil if no broker reports them.
+func retentionOnKafka(ctx context.Context, k *testenv.Kafka, topic string) map[string]string {
+	for _, address := range k.AdminAddresses() {
+		if config, err := kafka.DescribeTopicConfigs(ctx, address, k.Version(), topic); err == nil {
+			deletes := strings.Contains(config["cleanup.policy"], "delete")
+			maps.DeleteFunc(config, func(name, _ string) bool {
+				return name != "cleanup.policy" && (!deletes || name != "retention.ms" && name != "retention.bytes")
+			})
+			return config
+		}
+	}
+	return nil
 }
 
 // tryReference tests the reference client with two appends to a temporary topic, because a case might otherwise first use
@@ -176,11 +186,12 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 	}
 	s := store.Pulsar{
 		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
-		Partitioned: spec.Partitions > 0, Form: form, Keys: keys,
+		Partitioned: spec.Partitions > 0, Form: form, Keys: keys, Headers: spec.Headers,
 	}
 	b := backend{kind: onPulsar, store: s, partitions: max(1, spec.Partitions), failsOver: true}
 	b.subscriptionTypes, b.acknowledged = s.SubscriptionTypes, s.Acknowledged
 	b.consumers, b.partitionName = s.Consumers, s.Partition
+	b.retention = s.Retention
 	b.hidesDelivered = func() bool { return false }
 	b.withholds = func(ctx context.Context) (string, error) { return s.Withholds(ctx, b.partitions) }
 	if s.Partitioned {
@@ -216,11 +227,12 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 	_, open := r.Proxy().ConnectionCounts()
 	connected := hooks.OfBroker(r.Proxy()).ClientCounts().Connected
 	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected }
+	s := store.RocketMQ{
+		Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO,
+		Form: form, Keys: keys, Headers: spec.Headers,
+	}
 	return backend{
-		kind: onRocketMQ,
-		store: store.RocketMQ{
-			Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO, Form: form, Keys: keys,
-		},
+		kind: onRocketMQ, store: s, retention: s.Retention,
 		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: usesProxy,
 	}, err
 }

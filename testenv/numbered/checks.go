@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 const (
@@ -34,6 +35,8 @@ const (
 // Pulsar and RocketMQ, where a retry may store a message twice. Before the read, a producer that is still sending must
 // get a new acknowledgement within 45 seconds. A message that is stored up to ten seconds after its acknowledgement
 // causes a warning. To find the end of the topic, each read appends a message to each partition.
+//
+// On a compacted Kafka topic, a message may be missing if only later messages with its key remain.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
@@ -58,7 +61,7 @@ func (t *Topic) RequireStored() {
 	defer t.takeWitness()()
 	topic, late := t.awaitLateMessages(topic)
 	t.rejectUnknownStored(topic)
-	if t.judgeWith(topic, check.TopicNoLoss, t.signsOfLostSends) && len(late) > 0 {
+	if t.judgeLoss(topic) && len(late) > 0 {
 		early := check.TopicNoLoss.At(check.Advisory).Saying("a message is stored before it is acknowledged")
 		early.Symptom = evidence.Violation
 		early.Hint = "if the producer only queues a message, use Next in place of Send, and call done with the broker's result"
@@ -107,22 +110,43 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 }
 
 // awaitLateMessages rereads the topic while acknowledged messages are missing, since they may be in the producer's
-// buffer. It returns the latest read and the messages that the first read lacked. Messages acknowledged since the first
-// read are not required.
+// buffer, and since a read that overlaps a compaction sees only a part of its work. It returns the latest read, and the
+// messages in it that the first read lacked. Messages acknowledged since the first read are not required.
 func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Violation) {
 	t.report.T.Helper()
 	missing := first.Evaluate(check.TopicNoLoss).Violations
 	if len(missing) == 0 {
 		return first, nil
 	}
-	latest := first
-	isMissing := func(v check.Violation) bool { return latest.Copies(v.ID) == 0 }
+	latest, excused := first, 0
 	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(lingerLimit))
-	for slices.ContainsFunc(missing, isMissing) && time.Now().Before(deadline) {
+	for {
+		excused += t.excuseUnstored(latest)
+		if len(latest.Evaluate(check.TopicNoLoss).Violations) == 0 || time.Now().After(deadline) {
+			break
+		}
 		poll.Sleep(t.env.Context(), time.Second)
-		latest = cmp.Or(t.appendAndRead(t.messages.Peek), latest)
+		if read := t.appendAndRead(t.messages.Peek); read != nil {
+			latest = check.Peek(t.history, first.Read.AsOf, read.Read.Partitions)
+		}
 	}
-	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), missing
+	t.noteCompacted(excused, "acknowledged")
+	late := slices.DeleteFunc(missing, func(m check.Violation) bool { return latest.Copies(m.ID) == 0 })
+	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), late
+}
+
+// judgeLoss checks that the acknowledged messages are stored, and reports whether they are.
+func (t *Topic) judgeLoss(topic *check.Topic) bool {
+	t.report.T.Helper()
+	result := topic.Evaluate(check.TopicNoLoss)
+	err := t.report.Describe(result)
+	if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
+		err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
+	}
+	if err != nil {
+		err = judge.WithSigns(t.signsOfLostSends(), err)
+	}
+	return t.report.ConcludeAt(check.TopicNoLoss, &result, err)
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
@@ -132,7 +156,11 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 // client yet, RequireHandled first waits up to ten seconds for that.
 //
 // A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
-// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean], [testenv.Kafka.DeleteTopic] or compaction has removed.
+// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. One that Kafka's
+// compaction has removed is not required once the consumer has handled a later message with its key.
+//
+// The new messages come from the reference client, so they have only the headers of [Spec.Headers]. If the consumer passes
+// over them, and handles all that the case has sent itself, the case ends with the verdict environment.
 //
 // If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
 func (t *Topic) RequireHandled(budget time.Duration) {
@@ -249,26 +277,59 @@ func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took tim
 	if topic == nil {
 		return 0, false
 	}
-	limit, began := hooks.Of(t.env).Settings.Scaled(budget), time.Now()
 	removed := t.findRemoved(topic) // The consumer may have fetched them in time.
-	t.await(limit, func() bool {
-		return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 && len(t.unhandledOf(removed)) == 0
+	limit := hooks.Of(t.env).Settings.Scaled(budget)
+	took = t.awaitNone(topic, limit, func() []check.Violation {
+		return append(t.unhandledOf(removed), topic.Evaluate(check.ConsumerComplete).Violations...)
 	})
-	took = min(limit, time.Since(began))
-	c, result := check.ConsumerComplete, topic.Evaluate(check.ConsumerComplete)
-	err := t.report.Describe(result)
-	if err == nil {
-		if lost := t.unhandledOf(removed); len(lost) > 0 {
-			return took, t.reportRemoved(topic, lost, limit)
-		}
-		return took, t.report.ConcludeAt(c, &result, nil)
+	result := topic.Evaluate(check.ConsumerComplete)
+	unhandled := append(t.unhandledOf(removed), result.Violations...)
+	if len(unhandled) == 0 {
+		return took, t.report.ConcludeAt(check.ConsumerComplete, &result, nil)
 	}
 	if !history.Query(t.history, hasDeliveries) {
 		t.rejectUnknownHandled(topic)
 	}
-	c, err = t.explainUnhandled(c, result, fmt.Errorf("after %v, %w", limit, err))
-	defer t.takeWitness()()
-	return took, t.report.ConcludeAt(c, &result, err)
+	return took, t.reportUnhandled(topic, result, unhandled, limit)
+}
+
+// awaitNone waits until no message is unhandled or the limit has passed, and returns how long that took. Meanwhile it
+// excuses the messages that compaction removes.
+func (t *Topic) awaitNone(topic *check.Topic, limit time.Duration, unhandled func() []check.Violation) time.Duration {
+	t.report.T.Helper()
+	isComplete := func() bool { return len(unhandled()) == 0 }
+	began := time.Now()
+	if !t.isCompactable() {
+		t.await(limit, isComplete)
+		return min(limit, time.Since(began))
+	}
+	excused := 0
+	for left := limit; left > 0 && !isComplete() && t.env.Context().Err() == nil; left = limit - time.Since(began) {
+		t.await(min(left, time.Second), isComplete)
+		excused += t.excuseUnhandled(topic, unhandled())
+	}
+	t.noteCompacted(excused, "unhandled")
+	return min(limit, time.Since(began))
+}
+
+// reportUnhandled fails the case, and reports whether the check has passed nevertheless. result has the unhandled messages
+// that topic contains, and unhandled also has those that had been removed before that read.
+func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandled []check.Violation, limit time.Duration) bool {
+	t.report.T.Helper()
+	c := check.ConsumerComplete
+	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	latest := t.reread(topic)
+	gone := slices.DeleteFunc(slices.Clone(unhandled), func(m check.Violation) bool { return latest.Copies(m.ID) > 0 })
+	err := t.explainRemoved(latest, len(unhandled), gone, fmt.Errorf("after %v, %w", limit, check.Listing(c.Finding, unhandled)))
+	if owed := t.stillOwed(latest, unhandled); len(owed) > 0 {
+		c, err = t.explainUnhandled(c, check.Result{Violations: slices.Concat(gone, owed)}, err)
+		defer t.takeWitness()()
+	} else {
+		handled := t.describeHandled(idsOf(gone))
+		c.Symptom, err = evidence.Loss, judge.WithSigns(verdict.Signs{Unexplained: t.causeOfRemoval(), Handled: handled}, err)
+		defer hooks.Of(t.env).Judge.WithWitness("", nil)()
+	}
+	return t.report.ConcludeAt(t.considerFormat(c, latest, unhandled, err), &result, err)
 }
 
 // prepareForFault ensures that the consumer is running, and records which messages must not be redelivered. It appends
@@ -446,6 +507,12 @@ func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) 
 	return check.Peek(t.history, 0, partitions), nil
 }
 
+// reread returns a new read without appending, or the earlier one if that fails.
+func (t *Topic) reread(earlier *check.Topic) *check.Topic {
+	topic, _ := t.readWithoutAppending(lookLimit)
+	return cmp.Or(topic, earlier)
+}
+
 // withReference retries a step of the reference client until it succeeds. A failure says nothing about the client under
 // test.
 func (t *Topic) withReference(step func(context.Context) error) {
@@ -466,18 +533,11 @@ func (t *Topic) takeWitness() (restore func()) {
 	return hooks.Of(t.env).Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
 		hooks.Of(t.env).Record.Timeline().Add("note",
 			"the reference client appends a message to each partition of %q, as a witness", t.Name)
-		topic, err := t.messages.Peek(ctx)
-		if err != nil {
+		if _, err := t.messages.Peek(ctx); err != nil {
 			return err
 		}
-		if _, err := t.Committed(ctx); err != nil {
-			return err
-		}
-		vanished := slices.DeleteFunc(topic.Evaluate(check.TopicNoLoss).Violations, func(v check.Violation) bool {
-			return t.storedAtFault.Copies(v.ID) == 0
-		})
-		return cmp.Or(check.Listing("the broker lost records of the reference client", check.Query(topic, check.LostByBroker)),
-			check.Listing("the broker lost messages that the reference client had read before the fault", vanished))
+		_, err := t.Committed(ctx)
+		return err
 	})
 }
 

@@ -14,6 +14,9 @@
 //	...
 //	orders.RequireStored()
 //
+// If the consumer needs headers or an envelope, set [Spec.Headers], or [Spec.Encode] and [Spec.Decode]. A case needs them
+// even if it sends every message itself, because the checks append messages too.
+//
 // The harness's reference client feeds and reads the topic. It bypasses the links (the proxies that inject network
 // faults), and shares only franz-go's message definitions (kmsg) with the client libraries, so its failure
 // counts against the broker. Its success says nothing about the client, which is blamed for what the links have seen it

@@ -40,7 +40,7 @@ func TestOnlyMessagesThatRemainAreRequiredAfterAnExpiry(t *testing.T) {
 	}
 }
 
-func TestBrokerIsBlamedForTheLossOfMessagesThatItHadStored(t *testing.T) {
+func TestNoSideIsNamedForTheLossOfMessagesThatWereStored(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	reported := map[string]string{}
@@ -62,5 +62,6 @@ func TestBrokerIsBlamedForTheLossOfMessagesThatItHadStored(t *testing.T) {
 		env.Inject(testenv.Fault{Name: "the data are wiped", Apply: kafka.ExpireRecords(orders.Name).Apply, Bites: send, Met: send})
 		orders.RequireStored()
 	})
-	assert.Equal(t, "broker", reported["at_fault"], reported["reason"])
+	assert.Equal(t, "unknown", reported["at_fault"], reported["reason"])
+	assert.Contains(t, reported["reason"], "the topic no longer has them")
 }

@@ -124,7 +124,7 @@ func (t *Topic) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs 
 	return *found.Load()
 }
 
-func (t *Topic) signsOfLostSends(*check.Topic, history.ID) verdict.Signs {
+func (t *Topic) signsOfLostSends() verdict.Signs {
 	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
 		reported := t.sends.read().acknowledged // The links count a confirmation before the client receives it.
 		return facts{requests: counted.Read()}.ofLostSends(reported)

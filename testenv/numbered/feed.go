@@ -144,7 +144,7 @@ func (t *Topic) reachesAllPartitions(context.Context) error {
 		if err := t.appends.check(p, hooks.Of(t.env).Settings.Scaled(check.UsualLimit)); err != nil {
 			return err
 		}
-		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it", p, t.Name)
+		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it; %s", p, t.Name, formatAdvice)
 	}
 	return nil
 }

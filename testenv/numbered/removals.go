@@ -3,17 +3,15 @@ package numbered
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // removals says which messages the case has removed on purpose. The history knows those of ExpireRecords.
@@ -47,8 +45,7 @@ func reachesEnd(v *check.View) bool {
 // findRemoved returns the unhandled messages that are known to have been stored, and that a read lacks although the case
 // has not asked for that.
 func (t *Topic) findRemoved(topic *check.Topic) []check.Violation {
-	t.report.T.Helper()
-	removed := check.Query(topic, func(v *check.View) []check.Violation {
+	return check.Query(topic, func(v *check.View) []check.Violation {
 		if !reachesEnd(v) {
 			return nil
 		}
@@ -56,16 +53,6 @@ func (t *Topic) findRemoved(topic *check.Topic) []check.Violation {
 			return v.Record(id).Handled == 0 && v.IsDue(id) && v.Copies(id) == 0 && t.wasStored(v, id) && !t.removals.isAsked(v, id)
 		})
 	})
-	if len(removed) == 0 || t.spec.Keys == 0 || t.backend.compacts == nil {
-		return removed
-	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
-	defer cancel()
-	if t.backend.compacts(ctx) {
-		t.env.Note("compaction may have removed %d unhandled messages of %q, so they are not required", len(removed), t.Name)
-		return nil
-	}
-	return removed
 }
 
 func (t *Topic) unhandledOf(messages []check.Violation) []check.Violation {
@@ -74,39 +61,84 @@ func (t *Topic) unhandledOf(messages []check.Violation) []check.Violation {
 	})
 }
 
-// reportRemoved fails the case for messages that have left the topic unhandled, and reports whether the check has passed.
-func (t *Topic) reportRemoved(topic *check.Topic, lost []check.Violation, limit time.Duration) bool {
-	t.report.T.Helper()
-	owners, c := hooks.Of(t.env), check.ConsumerComplete
-	c.Symptom = evidence.Loss
-	signs := verdict.Signs{BrokerAct: "it had stored these messages, and no longer has them"}
-	requests := owners.Leases.Tally().Read()
+// onceStored returns those of the missing messages that are known to have been stored.
+func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []check.Violation {
+	return check.Query(topic, func(v *check.View) []check.Violation {
+		return slices.DeleteFunc(slices.Clone(missing), func(m check.Violation) bool { return !t.wasStored(v, m.ID) })
+	})
+}
+
+// stillOwed returns the messages of a read that the consumer can still handle to make up for the unhandled ones: those
+// messages themselves, and the later ones for which compaction has removed them.
+func (t *Topic) stillOwed(topic *check.Topic, unhandled []check.Violation) []check.Violation {
+	ids, keys := map[history.ID]bool{}, map[string]bool{}
+	for _, m := range unhandled {
+		ids[m.ID] = true
+	}
+	for _, id := range t.findCompacted(topic, idsOf(unhandled)) {
+		keys[t.keyOfID(id)] = true
+	}
+	return check.Query(topic, func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool {
+			return ids[p.ID] || len(keys) > 0 && isUnhandled(p) && keys[t.keyOfID(p.ID)]
+		})
+	})
+}
+
+// retention returns the settings by which messages leave the topic, as far as the broker reports them.
+func (t *Topic) retention() map[string]string {
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	defer cancel()
+	return t.backend.retention(ctx)
+}
+
+// causeOfRemoval says why no side is named for messages that have left the topic. A setting, an operator and a bug of the
+// broker all look the same to the reference client.
+func (t *Topic) causeOfRemoval() string {
+	requests := hooks.Of(t.env).Leases.Tally().Read()
 	for _, request := range []string{"DeleteRecords", "DeleteTopics"} {
 		if requests.HasSucceeded(request, time.Time{}) {
-			signs = verdict.Signs{Unexplained: "a client of the case has sent " + request}
+			return "a client of the case has sent " + request
 		}
 	}
-	defer owners.Judge.WithWitness("", nil)()
-	err := fmt.Errorf("after %v, %w", limit, check.Listing(c.Finding, lost))
-	return t.report.Conclude(c, judge.WithSigns(signs, explainRemoved(topic, lost[0].ID, err)))
+	return "the run does not show what has removed the messages"
 }
 
-// explainRemoved adds to err that the topic lacks the unhandled messages, of which first is the oldest.
-func explainRemoved(topic *check.Topic, first history.ID, err error) error {
-	return judge.WithSigns(signsOfStart(topic, first), fmt.Errorf("%w, and the topic no longer has them", err))
+// explainRemoved adds the facts about messages that have left the topic to err, which lists the missing ones. gone has those
+// of them that were stored once, and that the read lacks. It begins with the oldest, and may be empty.
+func (t *Topic) explainRemoved(topic *check.Topic, missing int, gone []check.Violation, err error) error {
+	if len(gone) == 0 {
+		return err
+	}
+	starts := check.Query(topic, func(v *check.View) []string { return describeStarts(v, gone[0].ID) })
+	return fmt.Errorf("%w; %s", err, describeRemoval(missing, len(gone), starts, t.retention()))
 }
 
-// signsOfStart says where the partitions begin whose first message is later than a missing one.
-func signsOfStart(topic *check.Topic, missing history.ID) verdict.Signs {
+// describeRemoval says how many of the missing messages are gone, where the partitions begin, and the topic's settings.
+func describeRemoval(missing, gone int, starts []string, retention map[string]string) string {
+	count := fmt.Sprintf("the topic no longer has them (%d in all)", gone)
+	if gone < missing {
+		count = fmt.Sprintf("%d of these %d have left the topic", gone, missing)
+	}
+	facts := append([]string{count}, starts...)
+	var settings []string
+	for _, name := range slices.Sorted(maps.Keys(retention)) {
+		settings = append(settings, name+"="+retention[name])
+	}
+	if len(settings) > 0 {
+		facts = append(facts, "the topic has the settings "+strings.Join(settings, ", "))
+	}
+	return strings.Join(facts, "; ")
+}
+
+// describeStarts says where the partitions begin whose first message is later than a missing one.
+func describeStarts(v *check.View, missing history.ID) (starts []string) {
 	const maxListed = 3
-	starts := check.Query(topic, func(v *check.View) (starts []string) {
-		for p, records := range v.Read.Partitions {
-			if len(records) > 0 && records[0].ID > missing && records[0].Offset > 0 && len(starts) < maxListed {
-				const format = "partition %d now begins at %s, with message %d"
-				starts = append(starts, fmt.Sprintf(format, p, v.Position(records[0].Offset), records[0].ID))
-			}
+	for p, records := range v.Read.Partitions {
+		if len(records) > 0 && records[0].ID > missing && records[0].Offset > 0 && len(starts) < maxListed {
+			const format = "partition %d now begins at %s, with message %d"
+			starts = append(starts, fmt.Sprintf(format, p, v.Position(records[0].Offset), records[0].ID))
 		}
-		return starts
-	})
-	return verdict.Signs{Unexplained: strings.Join(starts, "; ")}
+	}
+	return starts
 }

@@ -49,7 +49,15 @@ type Spec struct {
 	Decode func(value []byte) (number string, err error)
 	// Keys is the number of keys in each partition, assigned round-robin. Order is then required only within a key. A
 	// producer gets the key from [Topic.Key]. On a FIFO topic the key is the message group. Zero means no keys.
+	//
+	// A compacted Kafka topic needs keys. The checks then do not require a message that compaction may have removed.
 	Keys int
+	// Headers returns the Kafka headers, or the Pulsar or RocketMQ properties, of the message with a number. They are set
+	// on each message that the harness writes: for Feed and Append, and to find the end of the topic. A producer under test
+	// sets its own. Nil means none. The function is called concurrently.
+	//
+	// On RocketMQ, the property "TAGS" is the message's tag, and a property with an empty value is left out.
+	Headers func(number string) map[string]string
 }
 
 // Broker is a running broker of any kind.
@@ -205,7 +213,7 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // Next returns the value of a new message for an asynchronous producer. Call done when the send completes, if it ever
 // does. As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	return t.issue(0, t.sends.begin())
+	return t.issue(queuing, t.sends.begin())
 }
 
 // issue returns the producer's n-th message, and the function that records the result of sending it.
@@ -251,6 +259,9 @@ func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
 	}
 	return offsets, nil
 }
+
+// queuing is the caller of the messages of Next.
+const queuing = 0
 
 // callers numbers the concurrent calls of Send from 1. A number is reused once its call has returned.
 type callers struct {

@@ -17,8 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// explainUnhandled classifies messages that were not handled in time: as a loss if the consumer has moved past them
-// or the topic no longer has them, and otherwise as a stall. Unless the messages are handled in order, one may still wait
+// explainUnhandled classifies messages that were not handled in time: as a loss if the consumer has moved past them,
+// and otherwise as a stall. Unless the messages are handled in order, one may still wait
 // for another worker or member, so it is lost only if it is acknowledged. It adds what each side was seen to do.
 func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) (_ check.Check, explained error) {
 	t.report.T.Helper()
@@ -33,8 +33,6 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {
-	case passed.areRemoved:
-		return c, explainRemoved(passed.topic, result.Violations[0].ID, err)
 	case hides && t.backend.kind == onKafka && passed.isCommitted:
 		err = fmt.Errorf("%w, although the group's position has passed some of them", err)
 	case hides && t.backend.kind == onRocketMQ && t.hasAcknowledged(passed):
@@ -104,8 +102,6 @@ type overtaking struct {
 	isSkipped, isCaughtUp bool
 	// isCommitted says that the group's position is beyond a missing message.
 	isCommitted bool
-	// areRemoved says that the topic no longer has any of the missing messages.
-	areRemoved bool
 }
 
 // lookAhead appends a further message to each partition, since a consumer may have skipped all earlier ones, and gives
@@ -129,9 +125,8 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	}
 	look := func(v *check.View) (p overtaking) {
 		hasGap, handlesNewest := map[int]bool{}, map[int]bool{}
-		p.topic, p.areRemoved = topic, true
+		p.topic = topic
 		for m := range v.Deliverable() {
-			p.areRemoved = p.areRemoved && !missing[m.ID]
 			if missing[m.ID] && m.Handled == 0 {
 				hasGap[m.Partition] = true
 				p.messages, p.isCommitted = append(p.messages, m), p.isCommitted || m.Below(t.group.Position())

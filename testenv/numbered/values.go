@@ -16,7 +16,10 @@ import (
 func (t *Topic) Key(value []byte) string { return t.keyOf(t.form.Value(value)) }
 
 func (t *Topic) keyOf(number string) string {
-	id := cmp.Or(t.find(number), history.ID(t.limit.findExcess(number)))
+	return t.keyOfID(cmp.Or(t.find(number), history.ID(t.limit.findExcess(number))))
+}
+
+func (t *Topic) keyOfID(id history.ID) string {
 	if t.spec.Keys == 0 || id == 0 {
 		return ""
 	}

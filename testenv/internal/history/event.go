@@ -117,6 +117,8 @@ const (
 	Expired
 	// Truncated says that the log may have lost all earlier records, and that later ones reuse their offsets.
 	Truncated
+	// Compacted says that compaction may have removed Span, so a read need not have it.
+	Compacted
 	// Discarded says that the broker has skipped Span and delivered later records, although no handler rejected it.
 	Discarded
 	// Excused says that the check Name has already judged Span, so later checks count its records as handled.
@@ -151,7 +153,7 @@ var kindNames = [...]string{
 	Delivered: "delivered", Handled: "handled", Rejected: "rejected", Committed: "committed", Resumed: "resumed", Floor: "floor",
 	HandledElsewhere: "handled-elsewhere", CommittedElsewhere: "committed-elsewhere",
 	Read: "read", PartitionsAdded: "partitions-added", TopicDeleted: "topic-deleted", Expired: "expired", Truncated: "truncated",
-	Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
+	Compacted: "compacted", Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
 	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted",
 	CheckPassed: "check-passed", CheckFailed: "check-failed", CheckWarned: "check-warned", Concluded: "concluded",
 }

@@ -48,6 +48,8 @@ type Record struct {
 	Excused bool
 	// Discarded says that the broker has skipped the record.
 	Discarded bool
+	// Compacted says that compaction may have removed the record.
+	Compacted bool
 	// Elsewhere says that a group member run by the harness committed the record before the client could fetch it.
 	Elsewhere bool
 
@@ -115,6 +117,8 @@ func (s *State) Apply(e Event) {
 		})
 	case Rejected:
 		s.update(e.Span, func(r *Record) { r.Rejected = true })
+	case Compacted:
+		s.update(e.Span, func(r *Record) { r.Compacted = true })
 	case CommittedElsewhere:
 		s.update(e.Span, func(r *Record) { r.Elsewhere = len(r.Deliveries) == 0 })
 	case Committed:

@@ -39,7 +39,7 @@ func TestKafkaBlameRestsOnTheRequests(t *testing.T) {
 		row{"a consumer rewinds after a commit whose response was lost", rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
 			return k.Lose(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()))
 		}), "", nil, nil},
-		row{"retention removes messages that a consumer has not got", missesRetention, "broker",
+		row{"retention removes messages that a consumer has not got", missesRetention, "unknown",
 			says("the topic no longer has them"), says("stalled")},
 	)
 }

@@ -253,25 +253,18 @@ func failsDuringFault(t testing.TB) {
 }
 
 func TestRemovedMessagesAreLostUnlessTheCaseAskedForThat(t *testing.T) {
-	lost := says("lost: .*consumer/complete", "the topic no longer has them", "traffic: .*partition 0 now begins at offset 8")
-	compacts := func(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
-		deleteRecords(t, env, k, orders) // The cleaner takes too long.
-		policy := []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("compact")}}
-		_, err := kadm.NewClient(outsider(t, env, k)).AlterTopicConfigs(env.Context(), policy, orders.Name)
-		require.NoError(t, err)
-	}
+	lost := says("lost: .*consumer/complete", "the topic no longer has them", "partition 0 now begins at offset 8")
 	recreates := func(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
 		require.NoError(t, k.DeleteTopic(env.Context(), orders.Name))
 		require.NoError(t, k.CreateTopic(env.Context(), orders.Name, 1))
 	}
 	runRows(t,
-		row{"unread records are deleted", removesBacklog(0, false, deleteRecords), "broker", lost, nil},
-		row{"unread records with keys are deleted", removesBacklog(2, false, deleteRecords), "broker", lost, nil},
+		row{"unread records are deleted", removesBacklog(0, false, deleteRecords), "unknown", lost, nil},
+		row{"unread records with keys are deleted", removesBacklog(2, false, deleteRecords), "unknown", lost, nil},
 		row{"the set-up deletes records", removesBacklog(0, true, deleteRecords), "", nil, nil},
-		row{"the topic is compacted", removesBacklog(2, false, compacts), "", says("compaction may have removed 8 unhandled"), nil},
 		row{"the case recreates the topic", removesBacklog(0, false, recreates), "", nil, nil},
-		row{"a producer's records are deleted", deletesSentRecords, "broker",
-			says("lost: .*topic/no-loss", "traffic: .*partition 0 now begins at offset 8"), nil},
+		row{"a producer's records are deleted", deletesSentRecords, "unknown",
+			says("lost: .*topic/no-loss", "partition 0 now begins at offset 8"), nil},
 	)
 }
 
@@ -421,7 +414,7 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown", says("handled: .*5 missing: 1 to 5"), nil},
 		row{"a consumer seeks ahead", seeksToNow, "unknown", says("lost: ", `handled: .*\d+ missing: \d+ to \d+`), nil},
-		row{"the broker loses the topic", losesPulsarTopic, "broker", says("lost: ", "the topic no longer has them"), nil},
+		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
 	)
 }
 

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -162,9 +163,15 @@ func (s Server) SendMessages(ctx context.Context, topic string, queue int, messa
 		maps.Copy(all, m.Properties)
 		body, properties := m.Body, ""
 		for name, value := range all {
+			if strings.ContainsAny(name+value, nameEnd+valueEnd) {
+				return fmt.Errorf("the property %.40q contains the byte 1 or 2, which RocketMQ uses as separators", name)
+			}
 			if value != "" {
 				properties += name + nameEnd + value + valueEnd
 			}
+		}
+		if len(properties) > math.MaxInt16 {
+			return fmt.Errorf("the properties of a message have %d bytes, and RocketMQ takes %d", len(properties), math.MaxInt16)
 		}
 		// Size, magic number, checksum, flag and body length (MessageDecoder.encodeMessage).
 		for _, n := range []int{5*4 + len(body) + 2 + len(properties), 0, 0, 0, len(body)} {

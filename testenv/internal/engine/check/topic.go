@@ -65,7 +65,7 @@ var (
 func transactional(v *View) bool { return v.Transactional }
 
 func lost(v *View) []Violation {
-	return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 })
+	return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !v.Record(id).Compacted })
 }
 
 // LostByBroker returns the lost records of the reference client, for which no client under test is to blame.

@@ -6,8 +6,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
@@ -32,12 +35,28 @@ func (k Keys) of(value string) string {
 	return k(value)
 }
 
+// Headers returns the headers or properties with which a value is appended. A nil Headers means none.
+type Headers func(value string) map[string]string
+
+// of returns pairs of a name and a value, sorted by name.
+func (h Headers) of(value string) (pairs [][2]string) {
+	if h == nil {
+		return nil
+	}
+	all := h(value)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		pairs = append(pairs, [2]string{name, all[name]})
+	}
+	return pairs
+}
+
 // Kafka is a topic and a consumer group.
 type Kafka struct {
 	Client       *reference.Client
 	Topic, Group string
 	Form         traffic.Form
 	Keys         Keys
+	Headers      Headers
 }
 
 func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
@@ -49,6 +68,9 @@ func (s Kafka) Append(ctx context.Context, partition int, values []string) error
 		records[i].Value = s.Form.Stored(v)
 		if key := s.Keys.of(v); key != "" {
 			records[i].Key = []byte(key)
+		}
+		for _, h := range s.Headers.of(v) {
+			records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
 		}
 	}
 	return s.AppendRecords(ctx, partition, records)

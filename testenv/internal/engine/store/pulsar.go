@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -43,6 +44,7 @@ type Pulsar struct {
 	Partitioned         bool
 	Form                traffic.Form
 	Keys                Keys
+	Headers             Headers
 }
 
 func (s Pulsar) String() string {
@@ -61,7 +63,7 @@ func (s Pulsar) Partition(p int) string {
 func (s Pulsar) Append(ctx context.Context, partition int, values []string) error {
 	entries := make([]wire.Entry, len(values))
 	for i, v := range values {
-		entries[i] = wire.Entry{Key: s.Keys.of(v), Payloads: [][]byte{s.Form.Stored(v)}}
+		entries[i] = wire.Item{Key: s.Keys.of(v), Payload: s.Form.Stored(v), Properties: s.Headers.of(v)}.Alone()
 	}
 	return s.Client.Append(ctx, s.Partition(partition), entries...)
 }
@@ -192,6 +194,25 @@ func (s Pulsar) SubscriptionTypes(ctx context.Context) (types []string, err erro
 		types = append(types, subscription.Type)
 	}
 	return types, err
+}
+
+// Retention returns the policies by which messages leave the topic, as JSON under their names in the admin API. It omits
+// those that are not set, or that the broker does not report.
+func (s Pulsar) Retention(ctx context.Context) map[string]string {
+	kind, name, _ := strings.Cut(s.Topic, "://")
+	namespace := "namespaces/" + name[:max(0, strings.LastIndex(name, "/"))]
+	policies := map[string]string{}
+	for _, policy := range []string{"messageTTL", "retention", "backlogQuotaMap"} {
+		// A broker without policies for single topics rejects the first request.
+		for _, path := range []string{kind + "/" + name + "/" + policy + "?applied=true", namespace + "/" + policy} {
+			var value json.RawMessage
+			if s.Broker.Admin(ctx, http.MethodGet, "/admin/v2/"+path, nil, &value) == nil {
+				policies[policy] = string(value)
+				break
+			}
+		}
+	}
+	return policies
 }
 
 func (s Pulsar) adminPath(partition int) string {

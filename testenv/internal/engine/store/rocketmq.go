@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -30,6 +31,8 @@ type RocketMQ struct {
 	FIFO   bool
 	Form   traffic.Form
 	Keys   Keys
+	// Headers has the properties. They cannot replace a key of Keys.
+	Headers Headers
 	// OnRead, if it is not nil, gets each message that is read back.
 	OnRead func(rocketmq.Message)
 }
@@ -45,8 +48,12 @@ func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
 func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
 	messages := make([]rocketmq.Message, len(values))
 	for i, v := range values {
-		key := s.Keys.of(v)
-		messages[i] = rocketmq.Message{Body: string(s.Form.Stored(v)), Properties: map[string]string{"KEYS": key}}
+		key, properties := s.Keys.of(v), map[string]string{}
+		for _, h := range s.Headers.of(v) {
+			properties[h[0]] = h[1]
+		}
+		properties["KEYS"] = cmp.Or(key, properties["KEYS"])
+		messages[i] = rocketmq.Message{Body: string(s.Form.Stored(v)), Properties: properties}
 		if s.FIFO {
 			messages[i].Group = cmp.Or(key, fmt.Sprint("reference-", partition))
 		}
@@ -87,6 +94,13 @@ func (s RocketMQ) Scan(ctx context.Context, partition int, last string, read fun
 		}
 	}
 	return nil
+}
+
+// Retention returns the first master's settings by which messages leave the topic, or nil if it does not report them.
+func (s RocketMQ) Retention(ctx context.Context) map[string]string {
+	config, _ := s.Master(1).Config(ctx)
+	maps.DeleteFunc(config, func(name, _ string) bool { return name != "fileReservedTime" && name != "diskMaxUsedSpaceRatio" })
+	return config
 }
 
 // Committed returns the group's offset of each queue, or -1 where it has none. For a gRPC consumer, the broker

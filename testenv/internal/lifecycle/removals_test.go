@@ -1,0 +1,205 @@
+//go:build harness
+
+package lifecycle_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	rmq "github.com/apache/rocketmq-clients/golang/v5"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
+	const excused = "compaction may have removed"
+	runRows(t,
+		row{"a correct producer", producesToCompacted(promptly, ""), "", says(excused + ` \d+ acknowledged`), says("acknowledged early")},
+		row{"a producer drops the latest of a key", producesToCompacted(promptly, "20"), "client", says("not stored: 20\n"), nil},
+		row{"a producer drops what is not compacted yet", producesToCompacted(never, "7"), "client",
+			says("not stored: 7\n"), says(excused)},
+		row{"a correct consumer is late", consumesCompacted(promptly, nil), "", says(excused + ` \d+ unhandled`), nil},
+		row{"a consumer drops what is not compacted yet", consumesCompacted(never, func(r *kgo.Record) bool { return r.Offset == 7 }),
+			"client", says("lost: ", `not handled: 8 \(`), says(excused)},
+		row{"a consumer stops polling", stopsPollingCompacted, "client",
+			says("stalled: ", "the topic has the settings cleanup.policy=compact\n"), nil},
+	)
+}
+
+func TestRemovedMessagesAreCountedAndAccuseNobody(t *testing.T) {
+	runRows(t,
+		row{"the retention is too short", outlivesRetention, "unknown",
+			says("lost: ", `not handled: 1, 2, 3, 4 and \d+ more; the topic no longer has them \(2[01] in all\)`, "retention.ms=1000"), nil},
+		row{"a consumer deletes what it has dropped", dropsAndDeletes, "unknown",
+			says("lost: ", "not handled: 8[ ;]", "a client of the case has sent DeleteRecords"), nil},
+	)
+}
+
+// The values of segment.ms for a topic whose records are cleaned promptly, and never. Kafka leaves the newest segment alone.
+const promptly, never = "100", "3600000"
+
+// startCleaning creates a topic with two keys and these settings, on a broker that looks for removable records often.
+func startCleaning(t testing.TB, config map[string]string) (*testenv.Env, *testenv.Kafka, *numbered.Topic) {
+	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+	k := env.StartKafka(testenv.KafkaSpec{Config: map[string]string{
+		"log.cleaner.min.cleanable.ratio": "0", "log.cleaner.backoff.ms": "200",
+		"log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "500",
+	}})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Keys: 2})
+	var changes []kadm.AlterConfig
+	for name, value := range config {
+		changes = append(changes, kadm.AlterConfig{Name: name, Value: &value})
+	}
+	_, err := kadm.NewClient(outsider(t, env, k)).AlterTopicConfigs(env.Context(), changes, orders.Name)
+	require.NoError(t, err)
+	return env, k, orders
+}
+
+func compacting(segment string) map[string]string {
+	return map[string]string{"cleanup.policy": "compact", "segment.ms": segment}
+}
+
+// awaitRemoval waits until the topic lacks its first message. It calls roll to make the broker begin a new segment.
+func awaitRemoval(env *testenv.Env, orders *numbered.Topic, roll func()) {
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(300 * time.Millisecond) {
+		if values, err := orders.Read(env.Context()); err == nil && (len(values[0]) == 0 || values[0][0] != "1") {
+			return
+		}
+		roll()
+	}
+	env.Check("the first message is removed", func(context.Context) error { return errors.New("it is still stored") })
+}
+
+// producesToCompacted sends 20 messages, and only pretends to send the one with the value dropped.
+func producesToCompacted(segment, dropped string) func(testing.TB) {
+	return func(t testing.TB) {
+		env, k, orders := startCleaning(t, compacting(segment))
+		client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.DefaultProduceTopic(orders.Name))
+		require.NoError(t, err)
+		env.CloseAtEnd("the producer", client.Close)
+		for i := range 20 {
+			if i == 5 {
+				env.Inject(k.ResetConnections())
+			}
+			require.NoError(t, orders.Send(func(value []byte) error {
+				if string(value) == dropped {
+					return nil
+				}
+				return client.ProduceSync(env.Context(), kgo.KeySliceRecord([]byte(orders.Key(value)), value)).FirstErr()
+			}))
+		}
+		if segment == promptly {
+			awaitRemoval(env, orders, func() { orders.Append(1) })
+		}
+		orders.RequireStored()
+	}
+}
+
+// consumesCompacted has a consumer that fetches nothing until RequireHandled has waited for a while, so that messages are
+// compacted both before and after the first read. It does not handle the records for which drops is true.
+func consumesCompacted(segment string, drops func(*kgo.Record) bool) func(testing.TB) {
+	return func(t testing.TB) {
+		env, k, orders := startCleaning(t, compacting(segment))
+		orders.Append(20)
+		outage := env.Inject(k.Cut())
+		consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) {
+			if drops == nil || !drops(r) {
+				orders.Handled(r.Value)
+			}
+		}, member(orders, kgo.RetryBackoffFn(func(int) time.Duration { return 5 * time.Second }))...)
+		if segment == promptly {
+			awaitRemoval(env, orders, func() { orders.Append(1) })
+			orders.Feed()
+		}
+		outage.Last(time.Second)
+		outage.Heal()
+		orders.RequireHandled(25 * time.Second)
+	}
+}
+
+func stopsPollingCompacted(t testing.TB) {
+	env, k, orders := startCleaning(t, compacting(promptly))
+	stopped := make(chan struct{})
+	consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) {
+		select {
+		case <-stopped:
+			<-env.Context().Done()
+		default:
+			orders.Handled(r.Value)
+		}
+	}, member(orders)...)
+	orders.Feed()
+	env.Inject(k.ResetConnections())
+	close(stopped)
+	orders.RequireHandled(12 * time.Second)
+}
+
+func outlivesRetention(t testing.TB) {
+	env, k, orders := startCleaning(t, map[string]string{"retention.ms": "1000", "segment.ms": promptly})
+	outage := env.Inject(k.Cut())
+	consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) { orders.Handled(r.Value) }, member(orders)...)
+	orders.Append(20)
+	awaitRemoval(env, orders, func() {})
+	outage.Heal()
+	orders.RequireHandled(10 * time.Second)
+}
+
+func dropsAndDeletes(t testing.TB) {
+	env, k, orders := startCleaning(t, map[string]string{"segment.ms": never})
+	consume(t, env, k, func(client *kgo.Client, r *kgo.Record) {
+		if r.Offset != 7 {
+			orders.Handled(r.Value)
+		}
+		if r.Offset == 20 { // RequireHandled has appended this record, so its first read probably has the dropped one.
+			time.Sleep(time.Second)
+			var offsets kadm.Offsets
+			offsets.AddOffset(orders.Name, 0, 10, -1)
+			deleted, err := kadm.NewClient(client).DeleteRecords(env.Context(), offsets)
+			env.Note("the consumer has sent DeleteRecords: %v, %v", deleted, err)
+		}
+	}, member(orders)...)
+	orders.Append(20)
+	env.Inject(k.Cut().For(time.Second))
+	orders.RequireHandled(15 * time.Second)
+}
+
+func TestPulsarLossShowsThePoliciesOfItsTopic(t *testing.T) {
+	runRows(t, row{"the topic is deleted", func(t testing.TB) {
+		env, p, _, client := connectToPulsar(t, numbered.Spec{})
+		namespace, err := p.CreateNamespace(env.Context(), env.UniqueName("expiring"))
+		require.NoError(t, err)
+		require.NoError(t, p.Admin(env.Context(), http.MethodPost, "/admin/v2/namespaces/"+namespace+"/messageTTL", 3600, nil))
+		orders := numbered.NewTopic(env, p, numbered.Spec{Name: namespace + "/orders"})
+		orders.Append(8)
+		fault := env.Inject(p.Latency(10 * time.Millisecond))
+		require.NoError(t, p.Admin(env.Context(), http.MethodDelete, "/admin/v2/persistent/"+orders.Name+"?force=true", nil, nil))
+		consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
+		require.NoError(t, err)
+		handleAll(env, consumer, orders)
+		fault.Heal()
+		orders.RequireHandled(5 * time.Second)
+	}, "unknown", says(`no longer has them \(8 in all\)`, `messageTTL=3600, retention=\{"retentionTimeInMinutes":-1`), nil})
+}
+
+func TestRocketMQLossShowsTheRetentionOfItsBroker(t *testing.T) {
+	runRows(t, row{"the topic is deleted", func(t testing.TB) {
+		const deleteTopicInBroker = 215
+		env := testenv.Incident(t, "", rmq.NewProducer, testenv.Case{Concurrent: true, NoFault: true})
+		r := env.StartRocketMQ(testenv.RocketMQSpec{})
+		orders := numbered.NewTopic(env, r, numbered.Spec{})
+		orders.Append(8)
+		orders.Handled([]byte("1"))
+		_, err := r.Admin(env.Context(), deleteTopicInBroker, testenv.RocketMQCommand{Fields: map[string]string{"topic": orders.Name}})
+		require.NoError(t, err)
+		require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: orders.Name, Queues: 1}))
+		orders.RequireHandled(time.Second)
+	}, "unknown", says("7 of these 8 have left the topic", `diskMaxUsedSpaceRatio=\d+, fileReservedTime=\d+`), nil})
+}

@@ -1,0 +1,64 @@
+package numbered
+
+import (
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// formatAdvice is for a consumer that may reject the reference client's messages, which differ from its producer's.
+const formatAdvice = "if the consumer needs headers, keys or a format, set Headers, Keys or Encode in the topic's Spec"
+
+// senders says whose messages a consumer has handled, and whose it has not.
+type senders struct {
+	// handledOwn and handledReference say that it has handled a message of the case's producer, and of the reference client.
+	handledOwn, handledReference bool
+	// lacksOwn says that one of the unhandled messages is the producer's.
+	lacksOwn bool
+	// isFed says that the case has asked for the reference client's messages, with Feed or Append.
+	isFed bool
+}
+
+// mayRejectReference reports whether the format of the reference client's messages can explain all that is unhandled. If
+// the case has not asked for them, a handled one proves nothing: a consumer that drops repeated IDs accepts the first.
+func (s senders) mayRejectReference() bool {
+	return s.handledOwn && !s.lacksOwn && (!s.isFed || !s.handledReference)
+}
+
+func (t *Topic) sendersOf(unhandled []check.Violation) senders {
+	return history.Query(t.history, func(s *history.State) senders {
+		isOwn := func(id history.ID) bool { return s.Record(id).Caller != history.Reference }
+		found := senders{isFed: t.feeding || t.appended}
+		found.lacksOwn = slices.ContainsFunc(unhandled, func(m check.Violation) bool { return isOwn(m.ID) })
+		for id := range s.All().IDs() {
+			if len(s.Record(id).Deliveries) > 0 {
+				found.handledOwn = found.handledOwn || isOwn(id)
+				found.handledReference = found.handledReference || !isOwn(id)
+			}
+		}
+		return found
+	})
+}
+
+// considerFormat ends the case without a verdict if the consumer has passed over only the reference client's messages, which
+// it may be right to reject. A consumer that has not passed them still stalls, and the returned check has the advice.
+func (t *Topic) considerFormat(c check.Check, topic *check.Topic, unhandled []check.Violation, err error) check.Check {
+	t.report.T.Helper()
+	from := t.sendersOf(unhandled)
+	if !from.mayRejectReference() {
+		return c
+	}
+	position := t.group.Position()
+	isCommitted := func(p check.Placed) bool { return isUnhandled(p) && p.Below(position) }
+	if c.Symptom == evidence.Loss || !t.backend.hidesDelivered() && countStored(topic, isCommitted) > 0 {
+		hooks.Of(t.env).Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
+			"appended (%v): %s; otherwise call Feed before the fault, so that they count", err, formatAdvice)
+	}
+	if !from.handledReference {
+		c.Hint = "only the reference client's messages are unhandled: " + formatAdvice
+	}
+	return c
+}
