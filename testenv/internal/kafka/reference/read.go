@@ -16,12 +16,15 @@ var commitMarker = []byte{0, 0, 0, 1}
 
 // log holds what has been read from a partition.
 type log struct {
+	// start is the log's start offset, if records were deleted. A fetch returns the whole batch in which it lies.
+	start     int64
 	next      int64
 	committed []Record
 	open      map[int64][]Record // by producer ID
 }
 
 func (l *log) add(b batch) {
+	b.records = slices.DeleteFunc(b.records, func(r Record) bool { return r.Offset < l.start })
 	switch {
 	case b.next <= l.next:
 		return
@@ -95,7 +98,7 @@ func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log,
 		}
 		if results[0].ErrorCode == kerr.OffsetOutOfRange.Code { // The retry begins after the deleted records.
 			start, _ := c.Start(ctx, topic, partition)
-			l.next = max(l.next, start)
+			l.start, l.next = start, max(l.next, start)
 			request.Topics[0].Partitions[0].FetchOffset = l.next
 		}
 		watermark = results[0].HighWatermark
