@@ -130,7 +130,8 @@ func brokerReleases(c *cobra.Command, db findings.Database, flags []string) (map
 		case db.Broker(name) == nil:
 			return nil, fmt.Errorf("--broker %q: it takes kafka=VERSION, pulsar=VERSION or rocketmq=VERSION", flag)
 		case settings.IsImage(release):
-			return nil, fmt.Errorf("--broker %q: audit takes a version, such as %s=%s, not an image", flag, name, db.Broker(name).Recommended)
+			return nil, fmt.Errorf("--broker %q: audit takes a version, such as %s=%s, not an image", flag, name,
+				db.Broker(name).Recommended)
 		case !brokerRelease.MatchString(release):
 			return nil, fmt.Errorf("--broker %q: audit takes one full version, such as %s=%s", flag, name, db.Broker(name).Recommended)
 		case releases[name] != "":

@@ -63,7 +63,8 @@ func TestReportedBugsOfABrokerAreCountedAndNeverBlock(t *testing.T) {
 
 func TestUpgradeOfABrokerIsTheSmallestInItsLineThatFixesTheMost(t *testing.T) {
 	const recommended = "to 4.2.4, the recommended release, which fixes "
-	const caveats = " Adds 1 reported bug: pulsar/4 (loss). 4.2.4 lacks a known fix for pulsar/4; 4.2.5, which is not tested, fixes it. Note:"
+	const caveats = " Adds 1 reported bug: pulsar/4 (loss). " +
+		"4.2.4 lacks a known fix for pulsar/4; 4.2.5, which is not tested, fixes it. Note:"
 	for version, want := range map[string]string{
 		"3.0.1":  "Upgrade: to 3.0.3, within your release line and not tested, which fixes 2 of these 3 (1 loss) Or: " + recommended,
 		"3.0.3":  "Upgrade: " + recommended + "it" + caveats,
