@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/doctor"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
@@ -39,6 +41,14 @@ func (e explained) Unwrap() error { return e.exit }
 func exitEnvironment(c *cobra.Command, err error) error {
 	complain(c.ErrOrStderr(), fmt.Errorf("environment: %w", err))
 	return explained{exit(results.ExitEnvironment), err}
+}
+
+// requireGo ends a command that runs the go command, if that is missing. A released binary needs no Go to start.
+func requireGo(c *cobra.Command) error {
+	if _, err := exec.LookPath("go"); err != nil {
+		return exitEnvironment(c, fmt.Errorf("%s needs Go, which is not in PATH: %s", c.Name(), doctor.InstallGo))
+	}
+	return nil
 }
 
 // exitNothing prints why nothing ran, and returns its exit code.

@@ -66,6 +66,9 @@ func (p *exporter) run(c *cobra.Command, args []string) error {
 	}
 	var origin export.Origin
 	if folder.Form != export.Standalone {
+		if err := requireGo(c); err != nil {
+			return err
+		}
 		if origin, err = ownOrigin(c); err != nil {
 			return exitEnvironment(c, err)
 		}

@@ -152,11 +152,25 @@ func TestPackageBehindTheDashesIsRefusedBeforeAnythingRuns(t *testing.T) {
 	assert.NoFileExists(t, ran)
 }
 
-func TestMissingGoIsNoWrongCommandLine(t *testing.T) {
+func TestEachCommandThatNeedsGoSaysSo(t *testing.T) {
 	module(t, recordsItsSettings)
 	t.Setenv("PATH", t.TempDir())
-	_, words := says(t, results.ExitEnvironment, "run", "-own")
-	assert.Contains(t, words, "executable file not found in $PATH; install it, or add its directory to PATH")
+	covered := []string{"audit", "base", "doctor", "heal", "inject", "judge", "merge", "report", "service", "up", "version"} // They need no Go.
+	for _, line := range []string{
+		"bisect -case one -broker kafka -good 3.9.2 -bad 4.4.0", "compare -base go.mod", "controls", "explore",
+		"export kafkatest/topic-recreated/franz-go", "list", "new -client sarama", "new -package kafkalag -name catches-up", "pin",
+		"plan -shards 2", "prefetch", "run", "run -own", "sweep",
+	} {
+		args := strings.Fields(line)
+		_, words := says(t, results.ExitEnvironment, args...)
+		assert.Contains(t, words, "faultgate: environment: "+args[0]+" needs Go, which is not in PATH: install go1.", line)
+		covered = append(covered, args[0])
+	}
+	for _, c := range newRoot().Commands() {
+		assert.Contains(t, covered, c.Name())
+	}
+	says(t, results.ExitOK, "new")
+	says(t, results.ExitOK, "export")
 }
 
 func TestVersionIsPrinted(t *testing.T) {

@@ -62,12 +62,16 @@ func newNew() *cobra.Command {
 		Example: newExamples,
 		Args:    arguments(0, 0, "flags only"),
 		RunE: func(c *cobra.Command, _ []string) error {
+			if c.Flags().NFlag() == 0 {
+				return newServiceFile(c)
+			}
+			if err := requireGo(c); err != nil {
+				return err
+			}
 			test := scaffold.ClientTest{
 				Dir: cmp.Or(k.Package, "."), Client: client, Name: k.Name, Trial: trial, Issue: k.Issue, Claim: k.Claim, Kind: k.Kind,
 			}
 			switch {
-			case c.Flags().NFlag() == 0:
-				return newServiceFile(c)
 			case trial != "" && test.IsCase():
 				return errors.New("--kind, --issue and --claim cannot be used with --trial, whose claim is predefined")
 			case trial != "":

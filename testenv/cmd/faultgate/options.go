@@ -68,6 +68,9 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	if err := o.check(); err != nil {
 		return nil, err
 	}
+	if err := requireGo(c); err != nil {
+		return nil, err
+	}
 	// The pattern of a shard lists all of its cases, so it asks for none of them by name.
 	if !c.Flags().Changed("shard") {
 		env = append(env, evidence.Selection+"="+o.pattern)

@@ -40,6 +40,9 @@ func pin(c *cobra.Command, args []string) error {
 	if at, err := os.Stat(dir); err != nil || !at.IsDir() {
 		return fmt.Errorf("%q is not a directory", dir)
 	}
+	if err := requireGo(c); err != nil {
+		return err
+	}
 	root, err := workspace.Root(dir)
 	if err != nil || root == "" {
 		return errors.Join(errors.New("there is no go.mod in the directory or above it"), err)

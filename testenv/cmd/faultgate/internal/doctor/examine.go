@@ -62,12 +62,15 @@ func (m *machine) judgeSettings(r *Report) {
 // oldestGo is the version in go.mod.
 const oldestGo = "go1.26.0"
 
+// InstallGo is the remedy for a machine without Go.
+const InstallGo = "install " + oldestGo + " or newer; audit, service and up work without it"
+
 var goVersion = regexp.MustCompile(`go1\.[0-9a-z.]+`)
 
 func (m *machine) judgeGo(r *Report) {
 	const remedy = "install " + oldestGo + " or newer and put it in PATH"
 	if m.goTool.err != nil {
-		r.add("go", Missing, m.goTool.err.Error(), remedy)
+		r.add("go", Missing, m.goTool.err.Error(), InstallGo)
 		return
 	}
 	finding := m.goTool.version + ", " + m.goTool.path
