@@ -340,7 +340,7 @@ func TestVersionThatDoesNotExistComesWithMavensWords(t *testing.T) {
 	require.Contains(t, out, "this version does not exist")
 }
 
-func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {
+func TestBrokerThatDiesWhileStartingShowsItsException(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp4", "127.0.0.1:0")
@@ -359,10 +359,24 @@ func TestBrokerThatDiesWhileStartingShowsItsLastLines(t *testing.T) {
 			requirePlace(t, test.place)
 			// The message shows that the broker's exit ended the wait, not the readiness timeout.
 			out := badInput(t, 5*time.Minute, map[string]string{"brokerServicePort": test.port}, "BROKERFAULT_BACKEND="+test.place)
-			require.Contains(t, out, "pulsar exited unexpectedly (exit status 1); its last lines:")
-			require.Contains(t, out, test.want)
+			require.Regexp(t, `pulsar exited unexpectedly \(exit status 1\); pulsar has logged: [\w.]+Exception.*`+test.want, out)
 		})
 	}
+}
+
+// It takes about a minute, and a further release of RocketMQ.
+func TestBrokerThatKeepsLoggingADefectEndsItsStart(t *testing.T) {
+	tier.Harness(t)
+	fullProfile(t)
+	requireRuntime(t)
+	t.Parallel()
+	d, _ := scenario(t, func(tb testing.TB) {
+		// The store needs popConsumerKVServiceInit too.
+		New(tb, Case{}).StartRocketMQ(RocketMQSpec{Version: "5.3.3", Config: map[string]string{"popConsumerKVServiceEnable": "true"}})
+	})
+	d.requireVerdict(t, "environment")
+	require.Regexp(t, `^start rocketmq 5.3.3: wait until it is ready: broker keeps logging java.lang.NullPointerException`, d.attrs["reason"])
+	require.Less(t, len(d.attrs["reason"]), 1000)
 }
 
 func TestInvalidTrialInTheSettingsEndsTheCase(t *testing.T) {

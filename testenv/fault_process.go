@@ -87,7 +87,7 @@ func (c Change) String() string { return lease.Change(c).String() }
 //
 // The change is rejected if the new version needs other nodes or ports, as Kafka with and without ZooKeeper does. If
 // the broker does not start, for example because it cannot read the data, the test ends as an environment failure and
-// quotes the end of the broker's log.
+// quotes the errors in the broker's log.
 func (b *Broker) RestartWith(c Change) Fault {
 	b.requireOwn("RestartWith")
 	f := Fault{Name: b.nodes.Name() + " is restarted with " + c.String(), ofBroker: true, hits: b, harms: true}

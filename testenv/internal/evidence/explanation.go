@@ -229,7 +229,7 @@ func (r Result) addKnown(x *Explanation, fix string) {
 var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	BadScenario:   {"the test's code", ""},
 	BadSettings:   {"the test's configuration", ""},
-	NotStarted:    {"the test environment: the broker did not start", "run faultgate doctor"},
+	NotStarted:    {"the test environment: the broker did not start", "run faultgate doctor, and check the spec's Config"},
 	FaultFailed:   {"the test or its environment: the fault could not be injected or healed", ""},
 	FaultNotMet:   {"the case: its fault did not reach its client", ""},
 	ProofFailed:   {"the test or its environment: the fault could not be verified", ""},

@@ -124,8 +124,12 @@ func (c *cluster) park(l *link.Link) {
 func (c *cluster) NoteExit(node string, err error) {
 	d := &ExitError{node: node, err: err}
 	for _, n := range c.members {
-		if n.Name() == node {
-			d.log = evidence.LogTail(n.LogFile(), lastLines)
+		if n.Name() != node {
+			continue
+		}
+		d.log = evidence.LogTail(n.LogFile(), lastLines)
+		if c.state.isStarting(node) {
+			d.quotes, _ = c.state.quoteLogs(n)
 		}
 	}
 	d.abortedStart = slices.ContainsFunc(c.specs, func(n broker.Node) bool {

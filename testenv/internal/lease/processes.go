@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
 // StopGrace is how long a node may take to exit after SIGTERM. RocketMQ's nodes take 14 s, mostly in the consecutive
@@ -94,7 +95,7 @@ func (s *Selection) ShutDown(ctx context.Context) error {
 
 // StartUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
 func (s *Selection) StartUp(ctx context.Context) error {
-	if err := errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().start(ctx)); err != nil {
+	if err := errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().start(ctx, s.plan.Ready)); err != nil {
 		return s.explain(err)
 	}
 	return s.setLinksDown(false)
@@ -123,8 +124,8 @@ func (s *Selection) eachNodeLink(apply func(*link.Link) error) error {
 	return errs
 }
 
-// start starts the nodes, concurrently where none needs another, and waits until the cluster is ready.
-func (s *Selection) start(ctx context.Context) error {
+// start starts the nodes, concurrently where none needs another, and waits until the probe ready succeeds.
+func (s *Selection) start(ctx context.Context, ready poll.Probe) error {
 	var starting errgroup.Group
 	for _, n := range s.nodes {
 		if needed := s.startPrecondition(n.Name()); needed != nil {
@@ -136,7 +137,7 @@ func (s *Selection) start(ctx context.Context) error {
 			}
 		}
 		starting.Go(func() error {
-			s.state.markStarting(n.Name())
+			s.state.markStarting(n.Name(), logfile.Size(n.LogFile()))
 			s.state.markUp(n.Name())
 			if err := s.launch(ctx, n); err != nil {
 				return err
@@ -148,7 +149,7 @@ func (s *Selection) start(ctx context.Context) error {
 	if err := starting.Wait(); err != nil {
 		return err
 	}
-	if err := s.awaitReady(ctx); err != nil {
+	if err := s.awaitReady(ctx, ready); err != nil {
 		return fmt.Errorf("wait until it is ready: %w", err)
 	}
 	s.state.markReady()
@@ -157,7 +158,7 @@ func (s *Selection) start(ctx context.Context) error {
 
 // awaitReady waits until the broker is ready. If a node aborted its startup because others were slow, it restarts that
 // node and the wait.
-func (s *Selection) awaitReady(ctx context.Context) error {
+func (s *Selection) awaitReady(ctx context.Context, ready poll.Probe) error {
 	var gaveUp runtime.Node
 	_, err := poll.Until(ctx, poll.Options{Budget: s.Scaled(ReadyLimit)}, func(probe context.Context) error {
 		for _, n := range s.nodes {
@@ -166,7 +167,7 @@ func (s *Selection) awaitReady(ctx context.Context) error {
 				return nil
 			}
 		}
-		return s.plan.Ready(probe)
+		return ready(probe)
 	})
 	if err != nil || gaveUp == nil {
 		return err
@@ -175,7 +176,7 @@ func (s *Selection) awaitReady(ctx context.Context) error {
 	if err := s.launch(ctx, gaveUp); err != nil {
 		return err
 	}
-	return s.awaitReady(ctx)
+	return s.awaitReady(ctx, ready)
 }
 
 func (s *Selection) launch(ctx context.Context, n runtime.Node) error {

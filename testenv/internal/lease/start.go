@@ -205,7 +205,9 @@ func (l *Lease) create(rt runtime.Runtime, on Machine) (usable bool, err error) 
 // startFirst starts all nodes except the spares, and warms the cluster up.
 func (l *Lease) startFirst() error {
 	defer measure(&l.set.spent.Starting)()
-	err := l.whole.part(slices.DeleteFunc(l.plan.nodeNames(), l.state.isDown)).start(l.set.ctx())
+	nodes := l.whole.part(slices.DeleteFunc(l.plan.nodeNames(), l.state.isDown))
+	// A start after a fault gets its whole time, because a case may be about a broker that recovers from a defect.
+	err := nodes.start(l.set.ctx(), nodes.unlessStuck(l.plan.Ready, l.Scaled(stuckPeriod)))
 	if err == nil && l.plan.Warm != nil {
 		_, err = poll.Until(l.set.ctx(), poll.Options{Budget: l.Scaled(ReadyLimit)}, l.plan.Warm)
 	}

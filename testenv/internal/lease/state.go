@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -29,6 +30,8 @@ type state struct {
 	paused map[string]bool
 	// starting holds the nodes that have been started since the broker was last ready.
 	starting map[string]*nodeStart
+	// logSizes holds the length of each node's log at its latest start.
+	logSizes map[string]int64
 	// launching counts the nodes whose process is about to run.
 	launching atomic.Int32
 }
@@ -36,7 +39,7 @@ type state struct {
 func newState() *state {
 	return &state{
 		full: map[string]bool{}, mayExit: map[string]bool{}, down: map[string]bool{}, absent: map[string]bool{},
-		paused: map[string]bool{}, starting: map[string]*nodeStart{},
+		paused: map[string]bool{}, starting: map[string]*nodeStart{}, logSizes: map[string]int64{},
 	}
 }
 
@@ -103,12 +106,26 @@ func (s *state) isDown(node string) bool {
 }
 
 // markStarting records that a node is starting. Even if its disk is still full, an exit counts as unexpected until the
-// broker has become ready.
-func (s *state) markStarting(node string) {
+// broker has become ready. logSize is the length of its log so far.
+func (s *state) markStarting(node string, logSize int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.mayExit, node)
 	s.starting[node] = &nodeStart{}
+	s.logSizes[node] = logSize
+}
+
+func (s *state) isStarting(node string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.starting[node] != nil
+}
+
+// logAtStart returns the length of a node's log at its latest start.
+func (s *state) logAtStart(node string) int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.logSizes[node]
 }
 
 // markReady records that the broker is ready. From now on, a node whose disk is full may exit.
@@ -204,6 +221,8 @@ type ExitError struct {
 	node string
 	err  error
 	log  string
+	// quotes replace the log in the message if the node was starting.
+	quotes []string
 	// abortedStart means that the log contains the message of an aborted startup (broker.Node.GivesUp).
 	abortedStart bool
 }
@@ -216,19 +235,11 @@ func (d *ExitError) Error() string {
 	if why != "" {
 		why = ": " + why
 	}
-	return fmt.Sprintf("%s exited unexpectedly (%v)%s; its last lines:\n%s", d.node, d.err, why, d.log)
+	logged := "; its last lines:\n" + d.log
+	if len(d.quotes) > 0 {
+		logged = "\n" + strings.Join(d.quotes, "\n")
+	}
+	return fmt.Sprintf("%s exited unexpectedly (%v)%s%s", d.node, d.err, why, logged)
 }
 
 func (d *ExitError) Unwrap() error { return d.err }
-
-// explain appends the end of each node's log to err, unless err already quotes a log or the broker is attached.
-func (s *Selection) explain(err error) error {
-	var exited *ExitError
-	if errors.As(err, &exited) || s.IsAttached() {
-		return err
-	}
-	for _, n := range s.nodes {
-		err = fmt.Errorf("%w\nlast lines of %s:\n%s", err, n.Name(), evidence.LogTail(n.LogFile(), lastLines))
-	}
-	return err
-}

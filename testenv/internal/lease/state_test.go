@@ -8,7 +8,7 @@ import (
 
 func TestNodeThatGivesUpItsStartIsStartedAgainThreeTimes(t *testing.T) {
 	h, gaveUp := newState(), &ExitError{node: "proxy", abortedStart: true}
-	h.markStarting("proxy")
+	h.markStarting("proxy", 0)
 	require.False(t, h.takeAbortedStart("proxy"), "it has not given up")
 	for range maxRestarts {
 		h.exited(gaveUp)
@@ -23,7 +23,7 @@ func TestNodeThatGivesUpItsStartIsStartedAgainThreeTimes(t *testing.T) {
 
 func TestWhatWasReadyDoesNotGiveUpItsStart(t *testing.T) {
 	h := newState()
-	h.markStarting("proxy")
+	h.markStarting("proxy", 0)
 	h.markReady()
 	h.exited(&ExitError{node: "proxy", abortedStart: true})
 	require.False(t, h.takeAbortedStart("proxy"))
