@@ -7,7 +7,8 @@
 //
 // A pop makes its messages invisible until they are acknowledged or their invisible time ends. In a FIFO group, which
 // RocketMQ calls orderly, they also block their queue meanwhile. PopKv is the broker's newer implementation of pop
-// (popConsumerKVServiceEnable). It is off by default, and on in these cases unless their name says otherwise.
+// (popConsumerKVServiceInit and popConsumerKVServiceEnable). It is off by default, and on in these cases unless their
+// name says otherwise.
 //
 // The proxy runs in cluster mode, because in local mode a route contains the proxy's own port, and clients bypass the
 // link. It accepts polls and invisible times of a second, where its default minimums are 5 s and 10 s.

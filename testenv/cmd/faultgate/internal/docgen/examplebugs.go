@@ -22,7 +22,7 @@ var exampleBugs = []exampleBug{
 	{caseName: "pulsarquota/self-heal"},
 	{caseName: "kafkatxn/hanging"},
 	{caseName: "kafkametadata/bad-name-alone", failsIf: "with topic auto-creation"},
-	{caseName: "rocketmqpop/lost-answer-collides", fixedIf: "with `popConsumerKVServiceEnable`"},
+	{caseName: "rocketmqpop/lost-answer-collides", fixedIf: "with `popConsumerKVServiceInit` and `popConsumerKVServiceEnable`"},
 	{caseName: "kafkaconsumer/retention-reset"},
 	{caseName: "pulsarconsumer/compacted-expired"},
 	{caseName: "kafkaconsumer/retention"},

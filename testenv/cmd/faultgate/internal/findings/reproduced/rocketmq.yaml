@@ -21,9 +21,10 @@
       introduced: 5.3.2
       fixed: 5.5.1
       description: >-
-        The broker runs with `popConsumerKVServiceEnable=true`. A consumer of an unordered group changes a message's
-        invisible time so that it ends in the same millisecond as before, which soon happens if it renews up to a fixed
-        deadline. The broker then forgets the message, and does not deliver it again if the consumer fails.
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. A consumer of an
+        unordered group changes a message's invisible time so that it ends in the same millisecond as before, which soon
+        happens if it renews up to a fixed deadline. The broker then forgets the message, and does not deliver it again if
+        the consumer fails.
       workaround: None has been tested.
 
     - title: A group skips the first messages of a recreated topic
@@ -33,9 +34,9 @@
       introduced: 5.3.2
       fixed: 5.3.4
       description: >-
-        The broker runs with `popConsumerKVServiceEnable=true`. A topic is deleted and created again, and gets messages
-        before an unordered group receives from it. The group continues at its position in the old topic, and skips the
-        messages below that position.
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. A topic is deleted and
+        created again, and gets messages before an unordered group receives from it. The group continues at its position
+        in the old topic, and skips the messages below that position.
       workaround: None has been tested.
 
     - title: A FIFO group skips messages and repeats one batch after a move from pull to pop
@@ -45,9 +46,10 @@
       introduced: 5.3.2
       fixed: 5.3.4
       description: >-
-        The broker runs with `popConsumerKVServiceEnable=true`. A FIFO group moves from a pull consumer of the remoting
-        protocol to a consumer of the proxy. The group skips the messages that the old consumer had only prefetched. Each
-        receive then returns the next batch again, although it was acknowledged, and no later message arrives.
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. A FIFO group moves
+        from a pull consumer of the remoting protocol to a consumer of the proxy. The group skips the messages that the
+        old consumer had only prefetched. Each receive then returns the next batch again, although it was acknowledged,
+        and no later message arrives.
       workaround: None has been tested.
 
     - title: A broker with a DLedger log loses its newest messages after a crash
@@ -172,9 +174,9 @@
       introduced: 5.3.2
       fixed: 5.5.0
       description: >-
-        The broker runs with `popConsumerKVServiceEnable=true`. An unacknowledged message blocks a FIFO queue, and an
-        operator resets the group's offset past it. The broker confirms the reset, but delivers nothing while that message
-        is invisible.
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. An unacknowledged
+        message blocks a FIFO queue, and an operator resets the group's offset past it. The broker confirms the reset, but
+        delivers nothing while that message is invisible.
       workaround: >-
         Stop the consumer that holds the message, so that its invisible time is no longer renewed, and wait for that time.
 
@@ -186,10 +188,11 @@
       unaffected: [5.2.0]
       fixed: 5.5.1
       description: >-
-        The broker runs with `popConsumerKVServiceEnable=true`. A FIFO consumer retries a receive whose response was lost,
-        while the broker is handling another receive of the group. The retry returns no messages, and the queue is blocked
-        until their invisible time ends. The proxy may extend that time to three hours. Releases before 5.3.2 lack the
-        setting. They have the same symptom from the open bug `rocketmqpop/contention-without-popkv`.
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`. A FIFO consumer
+        retries a receive whose response was lost, while the broker is handling another receive of the group. The retry
+        returns no messages, and the queue is blocked until their invisible time ends. The proxy may extend that time to
+        three hours. Releases before 5.3.2 lack the settings. They have the same symptom from the open bug
+        `rocketmqpop/contention-without-popkv`.
       workaround: >-
         Restart the consumer whose response was lost. The queue resumes once the old client has left.
 
