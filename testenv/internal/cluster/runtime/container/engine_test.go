@@ -126,7 +126,8 @@ func TestNothingHangsOnAStuckEngine(t *testing.T) {
 
 func TestMissingImagesAreNamedWithTheirSetting(t *testing.T) {
 	r := newRuntime(t)
-	missing := registry(t, "", "") + "/none:1"
+	host, _ := registry(t, "", "")
+	missing := host + "/none:1"
 	noMaven := *r
 	noMaven.cache = &dist.Cache{Dir: t.TempDir(), Maven: filepath.Join(t.TempDir(), "mvn"), Run: r.cache.Run}
 	noMaven.maven = missing

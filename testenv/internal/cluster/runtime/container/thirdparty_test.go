@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 
 	"github.com/moby/moby/client"
@@ -18,9 +19,11 @@ import (
 )
 
 // registry starts an empty local registry that authenticates only this user, and returns its
-// host:port. A container engine requires no certificate from a registry on loopback.
-func registry(t *testing.T, user, password string) string {
+// host:port, and a flag that it sets when the user asks for an image. A container engine requires no
+// certificate from a registry on loopback.
+func registry(t *testing.T, user, password string) (host string, asked *atomic.Bool) {
 	t.Helper()
+	asked = new(atomic.Bool)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		name, secret, _ := r.BasicAuth()
@@ -30,31 +33,33 @@ func registry(t *testing.T, user, password string) string {
 			w.WriteHeader(http.StatusUnauthorized)
 			_, _ = fmt.Fprint(w, `{"errors":[{"code":"UNAUTHORIZED","message":"authentication required"}]}`)
 		case r.URL.Path != "/v2/":
+			asked.Store(true)
 			w.WriteHeader(http.StatusNotFound)
 			_, _ = fmt.Fprint(w, `{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown"}]}`)
 		}
 	}))
 	t.Cleanup(server.Close)
-	return server.Listener.Addr().String()
+	return server.Listener.Addr().String(), asked
 }
 
 func TestImageIsPulledWithTheUsersLogin(t *testing.T) {
 	r := newRuntime(t)
-	host := registry(t, "ann", "secret")
+	host, asked := registry(t, "ann", "secret")
 	distribution := dist.Distribution{Broker: "kafka", Image: kafka.Layout.In(host + "/acme/kafka:7")}
 	config := t.TempDir()
 	t.Setenv("DOCKER_CONFIG", config)
-	for login, want := range map[string]string{
-		"ann:secret": "manifest unknown",
-		"ann:other":  "no basic auth credentials|unauthorized|authentication required",
-	} {
+	reasons := map[string]bool{}
+	for login, isValid := range map[string]bool{"ann:secret": true, "ann:other": false} {
 		text := fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, host, base64.StdEncoding.EncodeToString([]byte(login)))
 		require.NoError(t, os.WriteFile(filepath.Join(config, "config.json"), []byte(text), 0o600))
 		_, err := r.Prepare(t.Context(), distribution, t.Logf)
 		require.ErrorContains(t, err, fmt.Sprintf("get the image %q: ", distribution.Image.Ref))
 		require.ErrorContains(t, err, "log in to its registry (docker login)")
-		require.Regexp(t, want, err.Error(), login)
+		require.Equal(t, isValid, asked.Swap(false), login)
+		reasons[err.Error()] = true
 	}
+	// The words of the reason depend on the engine and its image store.
+	require.Len(t, reasons, 2, "the error has to tell a missing image from a rejected login")
 	require.NoError(t, r.engine.Close())
 }
 
