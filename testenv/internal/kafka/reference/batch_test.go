@@ -58,6 +58,12 @@ func TestOnlyCommittedTransactionsAreRead(t *testing.T) {
 	require.Equal(t, []Record{{Offset: 1}, {Offset: 5}}, l.committed)
 }
 
+func TestDeletedRecordsOfABatchAreNotRead(t *testing.T) {
+	l := log{start: 2, next: 2}
+	l.add(batch{records: []Record{{Offset: 0}, {Offset: 1}, {Offset: 2}, {Offset: 3}}, next: 4})
+	require.Equal(t, []Record{{Offset: 2}, {Offset: 3}}, l.committed)
+}
+
 func FuzzDecode(f *testing.F) {
 	for _, data := range encodings() {
 		f.Add(data)
