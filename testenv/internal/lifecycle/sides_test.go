@@ -33,9 +33,10 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown", says(`handled: .*5 missing: 4 to 8`), nil},
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
 			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
-		row{"fetches return nothing", fetchesReturnNothing, "unknown", says("handled: +no message since the fault; the last was 3"), nil},
+		row{"fetches return nothing", fetchesReturnNothing, "unknown",
+			says("handled: +no message since the fault; the last was 3", "consumer +Fetch .*last stable offset 3"), nil},
 		row{"a consumer leaves one partition paused", pausesPartition, "client",
-			says("it does not fetch partition 1, which is assigned to it"), nil},
+			says("it does not fetch partition 1, which is assigned to it", `consumer +Fetch \S+/1, kafka-1`), nil},
 		row{"a consumer stops polling", stopsPolling(false), "client", says(`it has not asked for messages for \d+s`), nil},
 		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
 		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ again`), nil},
@@ -409,11 +410,12 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message"), nil},
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE \S+ +new: 1`), nil},
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
-		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown", says("handled: .*5 missing: 1 to 5"), nil},
-		row{"a consumer seeks ahead", seeksToNow, "unknown", says("lost: ", `handled: .*\d+ missing: \d+ to \d+`), nil},
+		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",
+			says("handled: .*5 missing: 1 to 5", "SUBSCRIBE .*initial position Latest"), nil},
+		row{"a consumer seeks ahead", seeksToNow, "unknown", says("lost: ", `handled: .*\d+ missing: \d+ to \d+`, `SEEK .* new: 1`), nil},
 		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
 	)
 }
@@ -490,8 +492,8 @@ func replacesConsumer(unsubscribes bool) func(testing.TB) {
 func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t, row{"the polls of an empty topic", pollsEmptyTopic, "unknown",
-		says("observed: .*MESSAGE_NOT_FOUND"),
-		says("(observed|responsible|broker): .*ILLEGAL_POLLING_TIME")})
+		says("observed: .*MESSAGE_NOT_FOUND", "ReceiveMessage .*none got messages"),
+		says("(observed|responsible): .*ILLEGAL_POLLING_TIME")})
 }
 
 func pollsEmptyTopic(t testing.TB) {

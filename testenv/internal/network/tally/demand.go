@@ -51,7 +51,6 @@ func (c *Conn) Assign(partitions []Partition) {
 
 // Demand has the fetches of a Kafka partition, and the commits of one group. It is zero if the links cannot tell.
 type Demand struct {
-	Partition
 	// Asked is the time of the latest fetch that has included the partition, or zero.
 	Asked time.Time
 	// Offset is where the latest fetch and its response have left the consumer.
@@ -77,7 +76,7 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 	if l == nil || k.runs >= maxRuns || t.summary.Unreadable {
 		return Demand{}
 	}
-	d := Demand{Partition: p, Asked: l.asked}
+	d := Demand{Asked: l.asked}
 	if r := l.latest(); r != nil {
 		d.Offset = r.To
 	}
