@@ -59,11 +59,15 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	if open == nil {
 		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
+	hadConsumer := e.busy.HasEarlierConsumer(e.judge.Activity() > 0)
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
 	e.faults.MakeStrict()
 	c.takeWitness()
 	e.Named("client/starts").Within("the client works before the fault", startLimit, c.client.Starts)
 	c.client.SetBaseline()
+	if !hadConsumer {
+		c.client.NoteConsumer()
+	}
 	e.judge.AtEnd(c.requireWorkAtEnd)
 	return c
 }
@@ -192,8 +196,8 @@ const (
 
 // Recovers requires that the client works steadily again: a call succeeds within the budget, and all calls of the next
 // two seconds succeed without being slow. The budget is measured as in [Env.Recovers], and within it the client also has
-// to exchange traffic with the broker. If the latest fault has not affected the client yet, Recovers first waits up to
-// ten seconds for that.
+// to exchange traffic with the broker: a producer has to send a message, and a consumer has to receive one or ask for
+// one. If the latest fault has not affected the client yet, Recovers first waits up to ten seconds for that.
 func (c *BusyClient) Recovers(budget time.Duration) {
 	e := c.env
 	e.t.Helper()

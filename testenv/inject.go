@@ -65,6 +65,7 @@ func (e *Env) prepareForFault() {
 	e.endIf(e.judge.PrepareFault())
 	if e.faults.Latest() == nil {
 		e.busy.FindProducers()
+		e.busy.FindConsumer()
 	}
 	e.judge.ReportMeetings(e.faults.SettleEarlier())
 }

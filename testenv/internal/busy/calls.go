@@ -190,6 +190,14 @@ func (c *Calls) StreakBegan() time.Time {
 	return c.since
 }
 
+// forecast returns when the observation began, and how long the streak will be at the deadline if it keeps its pace.
+func (c *Calls) forecast(deadline time.Time) (from time.Time, streak int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	pace := float64(c.streak) / max(time.Since(c.since), CallPause).Seconds()
+	return c.from, int64(c.streak) + int64(pace*max(0, time.Until(deadline)).Seconds())
+}
+
 // failedAndSlow returns how many calls have failed, and how many were slow, including one that is in progress.
 func (c *Calls) failedAndSlow() (failed, slow int) {
 	c.mu.Lock()

@@ -46,6 +46,8 @@ type Client struct {
 	opened time.Time
 	// precedesMessages says that the proxies had seen no message when the client was opened.
 	precedesMessages bool
+	// mayConsume says that the proxies saw the test's first consumer while the client started.
+	mayConsume bool
 	// claim describes the traffic that must confirm the client's recovery.
 	claim lifecycle.Claim
 	// recoveredFrom is the latest fault after which it has worked, or nil.
@@ -118,16 +120,25 @@ func (c *Client) SetWitness(claim string, open Open) {
 	calls := new(Calls)
 	start := c.set.starter(open, calls, new(func(context.Context)))
 	var retired sync.Once
+	var replaced time.Time
 	c.witness.Claim, c.witness.Only = claim, "client"
 	c.witness.Probe = func(ctx context.Context) error {
-		retired.Do(func() { c.retire(ctx) })
+		retired.Do(func() {
+			c.retire(ctx)
+			replaced = time.Now()
+		})
 		if err := start(); err != nil {
 			return err
 		}
-		if err := calls.Steady(ctx); err != nil || !c.publishes() || c.set.seesMessage(SteadyFor) {
+		switch err := calls.Steady(ctx); {
+		case err != nil:
 			return err
+		case c.publishes() && !c.set.seesMessage(SteadyFor):
+			return errors.New("its calls send no messages")
+		case c.consumes() && !c.set.hasPolledAfter(replaced):
+			return errors.New("it asks for no messages")
 		}
-		return errors.New("its calls send no messages")
+		return nil
 	}
 }
 
@@ -176,7 +187,9 @@ func (s *Set) FindProducers() {
 // producer gets at least minLimit to send a message while the other clients pause.
 func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Injection, deadline time.Time, minLimit time.Duration) {
 	c.recoveredFrom, c.claim.Publishes = from, c.publishes()
-	j.Confirm(r, deadline, c.claim)
+	claim := c.claim
+	claim.Consumes = c.hasToPoll(j, deadline)
+	j.Confirm(r, deadline, claim)
 	// A closed asynchronous client looks stalled, so a client that the case may have closed needs only one message.
 	hasRival := slices.ContainsFunc(c.others(), func(other *Client) bool { return other.claim.Publishes })
 	mayBeClosed := r.Budget == 0 && (c.latestError() != nil || !hasRival)
@@ -198,7 +211,7 @@ func (c *Client) Stall(r *judge.Recovery) error {
 	case r.Missing == nil:
 	case hanging != nil: // Its buffer has filled up, or its backlog is used up.
 		return fmt.Errorf("%w; %w", hanging, r.Missing)
-	case c.claim.Publishes && r.Budget > 0:
+	case (c.claim.Publishes || errors.Is(r.Missing, lifecycle.ErrNoPoll)) && r.Budget > 0:
 		return fmt.Errorf("its calls succeed, but %w", r.Missing)
 	}
 	return nil
@@ -253,8 +266,12 @@ func (s *Set) messagesCease() bool {
 
 func (s *Set) seesMessage(limit time.Duration) bool {
 	before := s.published()
+	return s.sees(limit, func() bool { return s.published() > before })
+}
+
+func (s *Set) sees(limit time.Duration, hasHappened func() bool) bool {
 	for began := time.Now(); time.Since(began) < limit && s.scope.Pause(judge.ConfirmInterval); {
-		if s.published() > before {
+		if hasHappened() {
 			return true
 		}
 	}

@@ -107,6 +107,9 @@ func (j *Judge) confirmation(c lifecycle.Claim) func() error {
 	return func() error {
 		o := before
 		o.Now.Traffic, o.Now.Published = meter.Traffic(), requests.Sent()
+		if c.Consumes {
+			o.Now.Polled = requests.Read().Polled(time.Now())
+		}
 		return o.Confirm(c)
 	}
 }

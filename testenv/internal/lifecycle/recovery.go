@@ -11,6 +11,8 @@ type Claim struct {
 	Busy bool
 	// Publishes says that those calls made the client send messages before the fault.
 	Publishes bool
+	// Consumes says that the client kept asking for messages before the fault.
+	Consumes bool
 	// Unlinked says that the calls worked without the links before the fault, as those of an HTTP admin client do.
 	Unlinked bool
 }
@@ -19,6 +21,7 @@ type Claim struct {
 var (
 	ErrNoExchange = errors.New("the links saw no exchange between the client and the broker after the fault")
 	ErrNoMessage  = errors.New("the client sent messages to the broker before the fault, and the links see none any more")
+	ErrNoPoll     = errors.New("the client asked for messages before the fault, and has neither received nor asked for one since")
 )
 
 // Confirm returns nil if the links have seen the client work with the broker after the fault.
@@ -26,6 +29,8 @@ func (o Observation) Confirm(c Claim) error {
 	switch {
 	case c.Unlinked && o.Now.FailedCalls+o.Now.SlowCalls > o.Start.FailedCalls+o.Start.SlowCalls:
 		// The fault has shown that the calls need the broker.
+	case c.Consumes && !o.Now.Polled.After(o.over().At):
+		return ErrNoPoll
 	case !o.Now.Traffic.Exchanged.After(o.overAt(c)):
 		return ErrNoExchange
 	case c.Publishes && o.Now.Published <= o.over().Published:

@@ -15,8 +15,8 @@ func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
 	for name, tt := range map[string]struct {
 		Traits
 		Claim
-		exchanged, published, failedCalls int64
-		want                              error
+		exchanged, published, polled, failedCalls int64
+		want                                      error
 	}{
 		"before the harm":                   {exchanged: 12, want: ErrNoExchange},
 		"a retry during the fault":          {exchanged: 17},
@@ -25,6 +25,9 @@ func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
 		"a busy client continues":           {Claim: Claim{Busy: true}, exchanged: 21},
 		"a producer sends only heartbeats":  {Claim: Claim{Publishes: true}, exchanged: 21, want: ErrNoMessage},
 		"a producer sends messages":         {Claim: Claim{Publishes: true}, exchanged: 21, published: 1},
+		"a consumer sends only heartbeats":  {Claim: Claim{Consumes: true}, exchanged: 21, polled: 19, want: ErrNoPoll},
+		"a consumer asks for messages":      {Claim: Claim{Consumes: true}, exchanged: 21, polled: 21},
+		"a consumer waits in silence":       {Claim: Claim{Busy: true, Consumes: true}, exchanged: 17, polled: 21, want: ErrNoExchange},
 		"calls past the links have failed":  {Claim: Claim{Unlinked: true}, failedCalls: 1},
 		"calls past the links never failed": {Claim: Claim{Unlinked: true}, want: ErrNoExchange},
 	} {
@@ -34,6 +37,7 @@ func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
 			End:    &Reading{At: at(20), Traffic: link.Traffic{Harmed: at(15)}},
 			Now:    Reading{Traffic: link.Traffic{Exchanged: at(tt.exchanged)}, Published: tt.published, FailedCalls: tt.failedCalls},
 		}
+		o.Now.Polled = at(tt.polled)
 		assert.Equal(t, tt.want, o.Confirm(tt.Claim), name)
 	}
 }

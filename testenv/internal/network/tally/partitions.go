@@ -114,6 +114,7 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 
 // DeliverRange notes a batch with the offsets first to last.
 func (c *Conn) DeliverRange(p Partition, first, last int64) {
+	c.countDelivered(last - first + 1)
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
 		if r := l.latest(); r == nil || first > r.To {
 			l.runs = append(l.runs, Run{first, first, time.Now(), false})

@@ -136,6 +136,7 @@ func (c *Conn) DeliverRecords() {
 
 // DeliverBatch records a response whose messages are not tracked individually, as one delivery.
 func (c *Conn) DeliverBatch(source Source) {
+	c.countDelivered(usualBatch)
 	c.update(func(t *Tally, now time.Time) {
 		t.summary.Delivered = now
 		t.stream(source).Delivered.add(now, 1)
@@ -144,6 +145,7 @@ func (c *Conn) DeliverBatch(source Source) {
 
 // Deliver notes a message. hidden is the time after which the broker delivers it again, or zero.
 func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duration) {
+	c.countDelivered(1)
 	c.update(func(t *Tally, now time.Time) {
 		t.summary.Delivered = now
 		s := t.stream(source)

@@ -82,6 +82,8 @@ type Reading struct {
 	Errors  []Errors
 	// Sends counts the requests that produce messages.
 	Sends Series
+	// Deliveries counts the messages that the clients have received. It may count too many.
+	Deliveries Series
 	// Began is the time of the first request, and Delivered that of the latest response with messages.
 	Began, Delivered time.Time
 	// Rewound is when a client first asked to go back, with a seek or with a commit below an earlier one. Zero is never.
@@ -156,6 +158,7 @@ func (t *Tally) Read() Reading {
 	defer t.mu.Unlock()
 	r := t.summary
 	r.Sends, r.Deletions = slices.Clone(r.Sends), slices.Clone(r.Deletions)
+	r.Deliveries = slices.Clone(r.Deliveries)
 	r.Consumers, r.WithoutPermits, r.Groups = t.countConsumers(), t.findWithoutPermits(), t.findGroups()
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]

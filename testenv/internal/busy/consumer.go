@@ -1,0 +1,55 @@
+package busy
+
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+)
+
+// The proxies cannot tell clients apart, and a consumer keeps prefetching while its calls pause. A busy client therefore
+// counts as a consumer only if the test's first consumer appears while that client starts.
+
+// HasEarlierConsumer reports whether the test has a consumer before a busy client is opened. If the case may just have
+// started one, that consumer gets a moment to send its first requests.
+func (s *Set) HasEarlierConsumer(mayBeStarting bool) bool {
+	return s.hasConsumer() || mayBeStarting && len(s.leases.All()) > 0 && s.sees(lingerFor, s.hasConsumer)
+}
+
+// NoteConsumer attributes a consumer that the proxies have seen to this client, which has just started.
+func (c *Client) NoteConsumer() { c.mayConsume = c.set.hasConsumer() }
+
+// FindConsumer determines after [Set.FindProducers] which client keeps asking for messages. Heartbeats do not prove the
+// recovery of such a client. One that has prefetched a long backlog asks for nothing, and need not after the fault.
+func (s *Set) FindConsumer() {
+	for _, c := range s.clients {
+		began := time.Now()
+		c.claim.Consumes = c.mayConsume && !c.claim.Publishes && s.sees(SteadyFor, func() bool { return s.hasPolledAfter(began) })
+	}
+}
+
+// consumes reports whether the client asks for messages in a way that the proxies can see.
+func (c *Client) consumes() bool {
+	return c.claim.Consumes && !c.set.leases.Tally().Read().Unreadable
+}
+
+// hasToPoll reports whether the client has to ask for messages by the deadline. A consumer need not while it works off
+// its latest fetch, of which each call may take only one message.
+func (c *Client) hasToPoll(j *judge.Judge, deadline time.Time) bool {
+	if !c.consumes() {
+		return false
+	}
+	const margin = 2 // The calls may slow down.
+	from, calls := c.forecast(deadline)
+	if c.set.hasPolledAfter(from) || margin*c.set.leases.Tally().Read().LatestBurst() <= calls {
+		return true
+	}
+	j.NotChecked(evidence.RecoverySeenCheck, "the consumer need not ask for messages, because it may have prefetched enough for its calls")
+	return false
+}
+
+func (s *Set) hasConsumer() bool { return s.leases.Tally().Read().HasConsumer() }
+
+func (s *Set) hasPolledAfter(t time.Time) bool {
+	return s.leases.Tally().Read().Polled(time.Now()).After(t)
+}

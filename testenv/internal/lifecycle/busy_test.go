@@ -1,0 +1,104 @@
+//go:build harness
+
+package lifecycle_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestBusyConsumerHasToAskForMessagesAgain(t *testing.T) {
+	runRows(t,
+		row{"it pauses forever", polling{isFed: true, pauses: true}.run, "client",
+			says(`\[check client/recovers\]`, "has neither received nor asked for one since"), nil},
+		row{"it gets messages", polling{isFed: true}.run, "", nil, says("warning")},
+		row{"its topic has no more", polling{backlog: 10}.run, "", nil, says("warning")},
+		row{"it has prefetched a long backlog", polling{backlog: 5000}.run, "", nil, says("warning")},
+		row{"it has done so after an earlier fault", polling{isFed: true, burst: 5000}.run, "", says("prefetched enough"), says("warning")},
+		row{"the consumer is another client", consumerBesideABusyClientIsClosed, "", nil, nil},
+	)
+}
+
+// polling is a case whose consumer takes an empty poll for a success.
+type polling struct {
+	// backlog is appended before the consumer starts, and burst during an earlier fault.
+	backlog, burst int
+	isFed, pauses  bool
+}
+
+func (p polling) run(t testing.TB) {
+	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+	k := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Partitions: 1})
+	if p.isFed {
+		orders.Feed()
+	} else {
+		orders.Append(p.backlog)
+	}
+	var latest atomic.Pointer[kgo.Client]
+	var perCall atomic.Int64
+	perCall.Store(1)
+	consumer := env.Busy(func() (testenv.Probe, io.Closer, error) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
+			kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Second))
+		latest.Store(client)
+		unready := errors.New("no message has arrived yet")
+		return func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+			defer cancel()
+			client.PollRecords(ctx, int(perCall.Load())).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value); unready = nil })
+			return unready
+		}, testenv.Closer(client.Close), err
+	})
+	if p.burst > 0 {
+		cut := env.Inject(k.Cut())
+		orders.Append(p.burst)
+		cut.Heal()
+		consumer.Recovers(healthyBudget)
+	}
+	cut, budget := env.Inject(k.Cut()), healthyBudget
+	if p.pauses {
+		latest.Load().PauseFetchTopics(orders.Name)
+		budget = 10 * time.Second
+	}
+	cut.Last(3 * time.Second)
+	cut.Heal()
+	consumer.Recovers(budget)
+	perCall.Store(1000)
+	orders.RequireHandled(healthyBudget)
+}
+
+func consumerBesideABusyClientIsClosed(t testing.TB) {
+	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+	k := env.StartKafka(testenv.KafkaSpec{})
+	topic := env.UniqueName("orders")
+	require.NoError(t, k.CreateTopic(env.Context(), topic, 1))
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.ConsumeTopics(topic), kgo.DefaultProduceTopic(topic))
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", consumer.Close)
+	env.Check("the producer sends", func(ctx context.Context) error { return consumer.ProduceSync(ctx, new(kgo.Record)).FirstErr() })
+	env.Within("the consumer reads", healthyBudget, func(ctx context.Context) error { return consumer.PollFetches(ctx).Err() })
+	admin := env.Busy(pinging(k, func() {}))
+	cut := env.Inject(k.Cut())
+	consumer.Close()
+	cut.Heal()
+	admin.Recovers(healthyBudget)
+}
+
+// pinging returns a client that calls before, and then asks the broker for its metadata.
+func pinging(k *testenv.Kafka, before func()) constructor {
+	return func() (testenv.Probe, io.Closer, error) {
+		client, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...))
+		return func(ctx context.Context) error { before(); return client.Ping(ctx) }, testenv.Closer(client.Close), err
+	}
+}

@@ -1,0 +1,30 @@
+package tally
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
+	earlier, later, now := time.Unix(1, 0), time.Unix(2, 0), time.Unix(3, 0)
+	fetch := Kind{Name: "Fetch", Role: Receive}
+	permits := []Entry{{Kind: Kind{Name: flow}, Asked: earlier}}
+	open := map[string]int{"billing": 1}
+	for name, tt := range map[string]struct {
+		Reading
+		want time.Time
+	}{
+		"only heartbeats":    {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier}, {Kind: Kind{Role: Heartbeat}, Asked: later}}}, earlier},
+		"a late delivery":    {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier}}, Delivered: later}, later},
+		"a long poll":        {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier, Unanswered: earlier}}}, now},
+		"no partition":       {Reading{IsUnassigned: true}, now},
+		"permits":            {Reading{Entries: permits, Consumers: open}, now},
+		"a reader":           {Reading{Entries: permits}, now},
+		"a closed consumer":  {Reading{Entries: permits, Consumers: map[string]int{"billing": 0}}, earlier},
+		"no further permits": {Reading{Entries: permits, Consumers: open, WithoutPermits: map[Source]time.Time{{Group: "billing"}: later}}, earlier},
+	} {
+		assert.Equal(t, tt.want, tt.Polled(now), name)
+	}
+}
