@@ -25,6 +25,7 @@ func (nowhere) HangUp()               {}
 func (nowhere) Touched()              {}
 func (nowhere) IsOfClient() bool      { return true }
 func (nowhere) CountError()           {}
+func (nowhere) CountTransfer()        {}
 func (nowhere) ExpectNoResponse()     {}
 
 // ask sends a Metadata request without a body through the rules, and returns what passed.

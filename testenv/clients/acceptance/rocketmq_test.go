@@ -4,7 +4,10 @@ import (
 	"context"
 	"io"
 	"testing"
+	"time"
 
+	"github.com/apache/rocketmq-client-go/v2/consumer"
+	"github.com/apache/rocketmq-client-go/v2/primitive"
 	rmq "github.com/apache/rocketmq-clients/golang/v5"
 	"github.com/apache/rocketmq-clients/golang/v5/credentials"
 	"github.com/stretchr/testify/require"
@@ -12,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
@@ -48,4 +52,32 @@ func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
 			require.NoError(t, rocketmq.RoundTrip(env.Context(), r.Endpoint(), readiness))
 		}).requireVerdict("recovered", "")
 	}
+}
+
+// The name server leaves a dead broker out of its routes, so the consumer never dials it.
+func TestConsumerThatStartsDuringAnOutageHasMetIt(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	got := runCase(t, consumer.NewPushConsumer, func(env *testenv.Env) {
+		r := env.StartRocketMQ(testenv.RocketMQSpec{Brokers: 2})
+		jobs := numbered.NewTopic(env, r, numbered.Spec{})
+		jobs.Append(10)
+		down := env.Inject(r.Node(2).Kill())
+		worker, err := consumer.NewPushConsumer(consumer.WithNameServer([]string{r.NameServerAddress()}),
+			consumer.WithGroupName(jobs.Group), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))
+		require.NoError(t, err)
+		require.NoError(t, worker.Subscribe(jobs.Name, consumer.MessageSelector{},
+			func(_ context.Context, messages ...*primitive.MessageExt) (consumer.ConsumeResult, error) {
+				for _, m := range messages {
+					jobs.Handled(m.Body)
+				}
+				return consumer.ConsumeSuccess, nil
+			}))
+		require.NoError(t, worker.Start())
+		env.CloseAtEnd("the consumer", func() { _ = worker.Shutdown() })
+		down.Heal()
+		jobs.RequireHandled(75 * time.Second)
+	})
+	got.requireVerdict("recovered", "")
+	require.Contains(t, got.text.String(), "connected during the fault, and used these nodes only afterwards")
 }

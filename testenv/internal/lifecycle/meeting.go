@@ -59,11 +59,25 @@ func (o Observation) effects() (texts []string) {
 	}
 	add(o.Freezes && during.Hit.Sent > o.Start.Hit.Sent, "waited for a response")
 	add(o.OfBroker && o.Now.BehindOthers && during.All.Sent > o.Start.All.Sent, "sent requests that depend on these nodes")
+	add(o.startedWithoutNodes(), "connected during the fault, and used these nodes only afterwards")
 
 	failed, slow := o.Now.FailedCalls-o.Start.FailedCalls, o.Now.SlowCalls-o.Start.SlowCalls
 	add(failed > 0, "had "+Plural(failed, "failed call"))
 	add(slow > 0, "had "+Plural(slow, "slow call"))
 	return texts
+}
+
+// startedWithoutNodes reports whether a client connected to the cluster while the nodes were down, and needed them later.
+// The rest of the cluster does not name such a node, so the client need not even dial it. A later connection alone shows
+// no need, because a client may ask any node for metadata.
+func (o Observation) startedWithoutNodes() bool {
+	wereDown := o.HitsNodes && o.OfBroker && !o.Freezes
+	if !wereDown || o.End == nil {
+		return false
+	}
+	hit, all := o.End.Hit.Since(o.Start.Hit), o.End.All.Since(o.Start.All)
+	avoidedThem := all.Connected > hit.Connected && hit.Transfers+hit.Lost+hit.FailedDials == 0
+	return avoidedThem && o.Now.Hit.Transfers > o.End.Hit.Transfers
 }
 
 // mayHaveDialed reports whether the fault may have caused failed dials that the links could not see: the case was
@@ -87,7 +101,8 @@ func (o Observation) advice() string {
 	case !o.isVisible():
 		return "if the links cannot see the effect of this fault, set Fault.Met to a probe that can"
 	case o.SparesNodes:
-		return "choose a node that the client uses, such as the leader of its partition, and keep the client in use with Env.Busy"
+		return "choose a node that the client uses, such as the leader of its partition, and keep the client in use with Env.Busy; " +
+			"if the links cannot see the effect, set Fault.Met to a probe that can"
 	case busy:
 		return "make its call use what the fault is about, or let the fault last longer with Fault.For"
 	}
@@ -113,6 +128,8 @@ type Reading struct {
 	// Traffic covers all links. Published counts the requests that carried messages and that the links could decode.
 	Traffic   link.Traffic
 	Published int64
+	// Polled is when a consumer last asked for messages or received some. It is read only for a [Claim] that needs it.
+	Polled time.Time
 	// Hit holds the counters of the links to the fault's target nodes, and All those of every broker of the test.
 	Hit, All link.Clients
 	// Open is the number of open connections on the links that Hit counts.

@@ -16,24 +16,28 @@ type Clients struct {
 	Errors int64
 	// FailedDials is the number of dials that the kernel has refused, or dropped until they timed out. Only Linux reports them.
 	FailedDials int64
+	// Transfers is the number of requests that sent messages or asked for some, as a filter has reported them.
+	Transfers int64
 }
 
 // Plus returns the sum of each counter.
 func (c Clients) Plus(other Clients) Clients {
 	return Clients{
 		c.Connected + other.Connected, c.Lost + other.Lost, c.Sent + other.Sent,
-		c.Withheld + other.Withheld, c.Errors + other.Errors, c.FailedDials + other.FailedDials,
+		c.Withheld + other.Withheld, c.Errors + other.Errors, c.FailedDials + other.FailedDials, c.Transfers + other.Transfers,
 	}
 }
 
 // Since returns how much the counts have grown since an earlier reading.
 func (c Clients) Since(earlier Clients) Clients {
-	return c.Plus(Clients{-earlier.Connected, -earlier.Lost, -earlier.Sent, -earlier.Withheld, -earlier.Errors, -earlier.FailedDials})
+	return c.Plus(Clients{
+		-earlier.Connected, -earlier.Lost, -earlier.Sent, -earlier.Withheld, -earlier.Errors, -earlier.FailedDials, -earlier.Transfers,
+	})
 }
 
 type clientCounters struct {
-	connected, lost, sent, withheld, errors atomic.Int64
-	exchanged, harmed                       moment
+	connected, lost, sent, withheld, errors, transfers atomic.Int64
+	exchanged, harmed                                  moment
 }
 
 // harm adds n to a counter, and updates [Traffic.Harmed].
@@ -45,7 +49,7 @@ func (c *clientCounters) harm(counter *atomic.Int64, n int) {
 // Clients returns the counts so far.
 func (l *Link) Clients() Clients {
 	c, failedDials := &l.clients, l.host.port.Load().harness.Failures()
-	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load(), failedDials}
+	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load(), failedDials, c.transfers.Load()}
 }
 
 // countersFor returns the counters of a new connection. The harness's connections get throwaway counters.

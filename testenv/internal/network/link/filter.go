@@ -16,6 +16,8 @@ type Conn interface {
 	IsOfClient() bool
 	// CountError adds an error response to the link's Clients.
 	CountError()
+	// CountTransfer adds a request that sends messages, or asks for some, to the link's Clients.
+	CountTransfer()
 	// ExpectNoResponse declares that the client is working even if the target never responds, as with Kafka's acks=0.
 	ExpectNoResponse()
 	// Condition returns what the link has done to the connection, and is doing to it now.
@@ -90,5 +92,7 @@ func (s *session) IsOfClient() bool {
 }
 
 func (s *session) CountError() { s.clients.harm(&s.clients.errors, 1) }
+
+func (s *session) CountTransfer() { s.clients.transfers.Add(1) }
 
 func (s *session) ExpectNoResponse() { s.dialogue.oneWay.Store(true) }

@@ -154,7 +154,16 @@ func (c *Conn) update(change func(t *Tally, now time.Time)) {
 }
 
 // Ask records a request without tracking its response by ID.
-func (c *Conn) Ask(kind Kind) { c.update(func(t *Tally, now time.Time) { t.noteRequest(kind, now) }) }
+func (c *Conn) Ask(kind Kind) {
+	c.countTransfer(kind)
+	c.update(func(t *Tally, now time.Time) { t.noteRequest(kind, now) })
+}
+
+func (c *Conn) countTransfer(kind Kind) {
+	if (kind.Role == Send || kind.Role == Receive) && c.link.IsOfClient() {
+		c.link.CountTransfer()
+	}
+}
 
 // Tell notes a request that gets no response, and so counts as a success.
 func (c *Conn) Tell(kind Kind) {
@@ -171,6 +180,7 @@ func (c *Conn) Await(id uint64, kind Kind, respond func(response []byte)) {
 	c.take(id)
 	q := &request{kind, time.Now(), respond}
 	c.open[id] = q
+	c.countTransfer(kind)
 	c.update(func(t *Tally, now time.Time) {
 		t.noteRequest(kind, now)
 		t.open[q] = true

@@ -80,6 +80,9 @@ func (*Wire) IsOfClient() bool { return true }
 // CountError implements link.Conn.
 func (*Wire) CountError() {}
 
+// CountTransfer implements link.Conn.
+func (*Wire) CountTransfer() {}
+
 // ExpectNoResponse implements link.Conn.
 func (*Wire) ExpectNoResponse() {}
 

@@ -1,0 +1,38 @@
+package lifecycle
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+)
+
+func TestClientThatStartsDuringAFaultMeetsItOnlyIfItNeedsTheNode(t *testing.T) {
+	killed := Traits{HitsNodes: true, SparesNodes: true, OfBroker: true}
+	paused := killed
+	paused.Freezes = true
+	uses, asksForMetadata := link.Clients{Connected: 1, Transfers: 1}, link.Clients{Connected: 1}
+	for name, tt := range map[string]struct {
+		Traits
+		// connections are those to the other nodes during the fault.
+		connections int64
+		afterwards  link.Clients
+		met         bool
+	}{
+		"it uses the node afterwards":    {killed, 1, uses, true},
+		"it never uses the node":         {killed, 1, link.Clients{}, false},
+		"it only asks it for metadata":   {killed, 1, asksForMetadata, false},
+		"it starts after the healing":    {killed, 0, uses, false},
+		"it never tried the paused node": {paused, 1, uses, false},
+		"it never tried the cut link":    {Traits{HitsNodes: true, SparesNodes: true, OfLinks: true}, 1, uses, false},
+	} {
+		m := Observation{
+			Traits: tt.Traits,
+			End:    &Reading{All: link.Clients{Connected: tt.connections}},
+			Now:    Reading{Hit: tt.afterwards, All: link.Clients{Sent: 1}},
+		}.Meeting()
+		assert.Equal(t, tt.met, m.Met, name)
+		assert.Contains(t, m.Advice, "Fault.Met", name)
+	}
+}
