@@ -132,6 +132,7 @@ func ToDo(phase string) Probe {
 func (e *Env) beginWait(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	e.endIf(checkWait(claim, budget, probe))
+	e.judge.WatchBusyLoops()
 	e.healAfterStall()
 }
 
@@ -149,6 +150,16 @@ func (e *Env) passed(passed bool, end error) bool {
 	e.t.Helper()
 	e.endIf(end)
 	return passed
+}
+
+// ForbidBusyLoops fails the case at its end if a goroutine has kept running in the client's code for about eight seconds,
+// with little traffic. Without this call, that is the warning goroutines/no-busy-loop.
+//
+// The warning covers the client's own goroutines and the calls of [Env.Busy]. The failure also covers the calls that the
+// case makes itself, so the case's loops must pause after an error.
+func (e *Env) ForbidBusyLoops() {
+	e.t.Helper()
+	e.endIf(e.judge.ForbidBusyLoops())
 }
 
 // RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does. Call it after you

@@ -101,6 +101,9 @@ const RequestsCheck = "requests/work-again"
 // RejoinsCheck is the ID of the warning that a member keeps working with a generation that the broker has rejected.
 const RejoinsCheck = "consumer/rejoins"
 
+// BusyLoopCheck is the ID of the check that no goroutine of the client keeps running without work.
+const BusyLoopCheck = "goroutines/no-busy-loop"
+
 // CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
 // joined by dashes.
 func CheckID(claim string) string {

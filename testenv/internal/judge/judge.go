@@ -56,6 +56,7 @@ type Judge struct {
 	control                control
 	beforeEachFault, atEnd []func()
 	requests               requests
+	loops                  busyLoops
 	probeBegan             atomic.Pointer[time.Time]
 	atDeadline             atomic.Pointer[[][]runtime.Frame]
 	activity               atomic.Int64
@@ -90,6 +91,7 @@ func (j *Judge) AtEnd(step func()) { j.atEnd = append(j.atEnd, step) }
 // PrepareFault runs the checks that are due before a fault.
 func (j *Judge) PrepareFault() (end error) {
 	j.t.Helper()
+	j.WatchBusyLoops()
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
@@ -116,7 +118,10 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if end := j.RequireRequests(j.faults.Clock.Start, j.Budget()); end != nil {
 		return end
 	}
-	return j.warnOfZombie()
+	if end := j.warnOfZombie(); end != nil {
+		return end
+	}
+	return j.judgeBusyLoops()
 }
 
 // Finish runs the checks that depend on the final state of the faults, before the clean-up heals them.

@@ -39,6 +39,17 @@ func (m Meter) Traffic() (latest link.Traffic) {
 	return latest
 }
 
+// Bytes returns how many bytes the links have passed on, in both directions.
+func (m Meter) Bytes() (sum int64) {
+	for _, l := range m.leases {
+		for _, at := range l.whole.Links() {
+			counts := at.Counts()
+			sum += counts.BytesUp + counts.BytesDown
+		}
+	}
+	return sum
+}
+
 // Tally returns the tally of the clients' requests. It is nil under faultgate up.
 func (s *Set) Tally() *tally.Tally { return s.o.Tally }
 

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 )
 
 // Owner is the key of a pprof label. Goroutines inherit labels, so it marks all goroutines that one claim's clients
@@ -80,6 +82,30 @@ func outermost(text string, n int) (functions []string) {
 		functions = append(functions, function)
 	}
 	return functions
+}
+
+// StacksOfTest reads the goroutines with a test's label from a profile in text form.
+func StacksOfTest(profile, test string) []Stack {
+	label := fmt.Sprintf("%q:%q", panicking.TestLabel, test)
+	return slices.DeleteFunc(Owner(panicking.TestLabel).Stacks(profile), func(s Stack) bool { return !strings.Contains(s.text, label) })
+}
+
+// Count returns the number of goroutines with this stack.
+func (s Stack) Count() int { return s.count }
+
+// Frames returns the frames, the innermost first. Unlike the text of a profile, they include those of the runtime.
+func (s Stack) Frames() (all []runtime.Frame) {
+	counters := make([]uintptr, len(s.addresses))
+	for i, text := range s.addresses {
+		address, _ := strconv.ParseUint(text, 0, 64) // The runtime has written it.
+		counters[i] = uintptr(address)
+	}
+	for frames, more := runtime.CallersFrames(counters), true; more; {
+		var frame runtime.Frame
+		frame, more = frames.Next()
+		all = append(all, frame)
+	}
+	return all
 }
 
 // runs reports whether the goroutines were interrupted in Go code. Those that have not started have two frames.
@@ -180,6 +206,23 @@ func Profile() string {
 	var profile bytes.Buffer
 	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Buffer returns no error
 	return profile.String()
+}
+
+var recent struct {
+	sync.Mutex
+	profile string
+	taken   time.Time
+}
+
+// RecentProfile returns a profile that is at most half a second old, so that concurrent tests share it without waiting.
+func RecentProfile() string {
+	recent.Lock()
+	defer recent.Unlock()
+	if time.Since(recent.taken) > time.Second/2 {
+		recent.taken = time.Now()
+		recent.profile = Profile()
+	}
+	return recent.profile
 }
 
 // Profiler lets concurrent callers share a profile, since each one stops the world.

@@ -197,7 +197,7 @@ var (
 		Doc: "The functions given to `CloseAtEnd` return.",
 	})
 	GoroutinesNoBusyLoop = define(Check{
-		ID: "goroutines/no-busy-loop", Level: Expected, Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation,
+		ID: evidence.BusyLoopCheck, Level: Expected, Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation,
 		Act: spins,
 		Doc: "No goroutine keeps running for about 8 s while there is little traffic.",
 	})
