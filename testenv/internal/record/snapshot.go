@@ -5,19 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	goruntime "runtime"
 	"runtime/pprof"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 )
 
@@ -105,25 +103,11 @@ func (r *Record) OwnGoroutines() []byte {
 
 // OwnStacks returns the stack of each goroutine with the test's label, the innermost frame first. Any goroutine may call it.
 func (r *Record) OwnStacks() (stacks [][]goruntime.Frame) {
-	// An entry begins with "COUNT @ ADDRESS...". The lines below it omit the runtime's frames, which show a wait.
-	for _, entry := range profileEntry.FindAllStringSubmatch(string(r.OwnGoroutines()), -1) {
-		addresses := seq.Map(strings.Fields(entry[2]), func(text string) uintptr {
-			address, _ := strconv.ParseUint(text, 0, 64) // The pattern admits only numbers.
-			return uintptr(address)
-		})
-		var stack []goruntime.Frame
-		for frames, more := goruntime.CallersFrames(addresses), true; more; {
-			var frame goruntime.Frame
-			frame, more = frames.Next()
-			stack = append(stack, frame)
-		}
-		count, _ := strconv.Atoi(entry[1])
-		stacks = append(stacks, slices.Repeat([][]goruntime.Frame{stack}, count)...)
+	for _, s := range monitor.StacksOfTest(monitor.Profile(), r.t.Name()) {
+		stacks = append(stacks, slices.Repeat([][]goruntime.Frame{s.Frames()}, s.Count())...)
 	}
 	return stacks
 }
-
-var profileEntry = regexp.MustCompile(`(?m)^(\d+) @((?: 0x[0-9a-f]+)+)$`)
 
 // DumpThreads makes a JVM write its threads to its log, and returns them.
 func DumpThreads(ctx context.Context, n runtime.Node) (string, error) {
