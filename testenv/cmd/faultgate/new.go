@@ -199,17 +199,21 @@ func newClientTest(c *cobra.Command, t scaffold.ClientTest) error {
 // addToTestsModule writes a test into an existing module, and completes its go.mod. If that fails, as it may offline,
 // the test stays, and the next steps include the commands that complete the module.
 func addToTestsModule(c *cobra.Command, t scaffold.ClientTest, dir string) error {
+	before, err := readModuleFiles(dir)
+	if err != nil {
+		return err
+	}
 	w, err := writeClientTest(c, t, dir)
 	if err != nil {
 		return err
 	}
-	restore, err := saveModuleFiles(dir)
+	pinned, err := readModuleFiles(dir)
 	if err != nil {
 		return err
 	}
-	incomplete := completeTestsModule(c, dir)
+	incomplete := completeTestsModule(c, dir, before)
 	if incomplete != nil {
-		if err := restore(); err != nil {
+		if err := pinned.restore(); err != nil {
 			return errors.Join(incomplete, err)
 		}
 		tell(c, "the test is written, but go.mod is not complete: %v", incomplete)
@@ -247,7 +251,7 @@ func newTestOfService(c *cobra.Command, t scaffold.ClientTest, service *pins.Mod
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("creating the tests module in "+t.Dir))
-	if err := completeTestsModule(c, dir); err != nil {
+	if err := completeTestsModule(c, dir, moduleFiles{}); err != nil {
 		return exitEnvironment(c, errors.Join(fmt.Errorf("create the tests module: %w", err), os.RemoveAll(dir)))
 	}
 	return printNextSteps(c, t, w, dir, nil)
@@ -297,63 +301,33 @@ func writeClientTest(c *cobra.Command, t scaffold.ClientTest, dir string) (scaff
 }
 
 // completeTestsModule adds a missing requirement of brokerfault to the module in dir, and then pins the service's
-// versions as faultgate pin does.
-func completeTestsModule(c *cobra.Command, dir string) error {
-	var clone string
+// versions as faultgate pin does. It prints how the module differs from before.
+func completeTestsModule(c *cobra.Command, dir string, before moduleFiles) error {
 	tests, services, err := loadTestsModule(dir)
 	if err != nil {
 		return err
 	}
+	var harness suite.Harness
 	isNew := !tests.HasHarness()
 	if isNew {
-		if clone, err = requireHarness(c, tests); err != nil {
+		if harness, err = ownHarness(c); err != nil {
+			return err
+		}
+		if err := tests.RequireHarness(harness.Source, harness.Commit); err != nil {
 			return err
 		}
 	}
 	if len(services) > 0 {
-		err = pinAndPrint(c, tests, services)
+		err = pinAndPrint(c, tests, services, before)
 	} else if isNew {
 		done := progress.Step(c.ErrOrStderr(), downloading)
 		err = runInModule(c, tests, "go mod tidy")
 		done()
 	}
-	if err != nil {
+	if err != nil || !isNew {
 		return err
 	}
-	if clone != "" {
-		_, err = fmt.Fprintf(c.OutOrStdout(), aboutClone, pins.Harness, modfile.AutoQuote(clone))
-	}
-	return err
-}
-
-// aboutClone is a format string for the module path of brokerfault and the directory of the clone.
-const aboutClone = `The module takes brokerfault from your clone, so its go.mod has a path of this machine:
-
-  replace %[1]s => %[2]s
-
-In CI, brokerfault's GitHub action substitutes its own checkout. Colleagues and other CI jobs clone brokerfault,
-and run this in the module's directory:
-
-  go mod edit -replace %[1]s=PATH-OF-THEIR-CLONE
-
-If everybody keeps the clone in the same place beside the service, commit a relative path instead.
-
-`
-
-// requireHarness makes a module require the clone or the release that this command was built from. It returns the
-// directory of the clone, or "" for a release.
-func requireHarness(c *cobra.Command, tests *pins.Module) (clone string, err error) {
-	var s suite.Suite
-	if err := s.Locate(c.Context()); err != nil {
-		return "", err
-	}
-	source := pins.Source{Dir: s.Dir}
-	if s.Dir == "" {
-		return "", errors.New("this command does not know its source")
-	} else if version := s.Release(); version != "" {
-		source = pins.Source{Version: version}
-	}
-	return source.Dir, tests.RequireHarness(source)
+	return printCIStep(c, tests, harness)
 }
 
 // printNextSteps prints the commands that run a new test in the module in dir. incomplete is the error from completing
@@ -433,7 +407,7 @@ func pinService(c *cobra.Command, tests, owner *pins.Module, client string) erro
 		}
 		return nil
 	}
-	if _, err := tests.Pin(c.Context(), owner, client); err != nil {
+	if err := tests.Pin(c.Context(), owner, client); err != nil {
 		return fmt.Errorf("pin the versions of %s: %w", owner.Path, err)
 	}
 	if owner.PathOf(client) == "" {

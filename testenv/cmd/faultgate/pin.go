@@ -4,16 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -21,22 +18,30 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
+const pinHelp = `pin updates the replace directives of the tests module in DIRECTORY, or in the current directory, so that go test
+builds with the service's versions of the clients and of the modules that they import. It prints what has changed,
+names the modules with which the tests do not compile, and updates go.sum and the vendor directory.
+Run it after the service's go.mod or the imports of the tests have changed. The commands with --own do not need it.
+
+With --brokerfault, it also moves the module to another revision of brokerfault (docs/reference/ci.md).`
+
 func newPin() *cobra.Command {
-	return &cobra.Command{
-		Use:   "pin [DIRECTORY]",
-		Short: "update a tests module to the client versions of its service",
-		Long: "pin updates the replace directives of the tests module in DIRECTORY, or in the current directory, so that go test\n" +
-			"builds with the service's versions of the clients and of the modules that they import. It names the modules with\n" +
-			"which the tests do not compile, and updates go.sum and the vendor directory.\n" +
-			"Run it after the service's go.mod or the imports of the tests have changed. The commands with --own do not need it.",
-		Example: "  faultgate pin brokertests",
+	var harness string
+	c := &cobra.Command{
+		Use:     "pin [flags] [DIRECTORY]",
+		Short:   "update a tests module to the client versions of its service",
+		Long:    pinHelp,
+		Example: "  faultgate pin brokertests\n  faultgate pin -brokerfault main brokertests",
 		Args:    arguments(0, 1, "at most one directory"),
-		RunE:    pin,
+		RunE:    func(c *cobra.Command, args []string) error { return pin(c, append(args, ".")[0], harness) },
 	}
+	c.Flags().StringVar(&harness, "brokerfault", "",
+		"move to this brokerfault: a version, branch or commit, MODULE@REVISION, or ./DIRECTORY")
+	return c
 }
 
-func pin(c *cobra.Command, args []string) error {
-	dir := append(args, ".")[0]
+// pin updates the tests module in dir. harness names its new brokerfault, or is empty.
+func pin(c *cobra.Command, dir, harness string) error {
 	if at, err := os.Stat(dir); err != nil || !at.IsDir() {
 		return fmt.Errorf("%q is not a directory", dir)
 	}
@@ -54,12 +59,25 @@ func pin(c *cobra.Command, args []string) error {
 	if len(services) == 0 {
 		return fmt.Errorf("%s is not the tests module of a service; name the directory of that module", tests.Path)
 	}
-	restore, err := saveModuleFiles(root)
+	before, err := readModuleFiles(root)
 	if err != nil {
 		return err
 	}
-	if err := pinAndPrint(c, tests, services); err != nil {
-		return exitEnvironment(c, errors.Join(err, restore()))
+	previous := tests.Source(pins.Harness)
+	var h suite.Harness
+	if harness != "" {
+		if h, err = namedHarness(c, tests, harness); err != nil {
+			return exitEnvironment(c, fmt.Errorf("--brokerfault: %w", err))
+		}
+		if err := tests.RequireHarness(h.Source, h.Commit); err != nil {
+			return err
+		}
+	}
+	if err := pinAndPrint(c, tests, services, before); err != nil {
+		return exitEnvironment(c, errors.Join(err, before.restore()))
+	}
+	if harness != "" && (h.Dir != "" || previous.Dir != "") { // With a clone on neither side, the step is the same.
+		return printCIStep(c, tests, h)
 	}
 	return nil
 }
@@ -75,58 +93,59 @@ func loadTestsModule(dir string) (tests *pins.Module, services []*pins.Module, e
 	return tests, services, nil
 }
 
-func pinAndPrint(c *cobra.Command, tests *pins.Module, services []*pins.Module) error {
-	written, err := followServices(c, tests, services)
+// pinAndPrint pins the services' versions, and prints how the module then differs from before.
+func pinAndPrint(c *cobra.Command, tests *pins.Module, services []*pins.Module, before moduleFiles) error {
+	if err := followServices(c, tests, services); err != nil {
+		return err
+	}
+	after, err := readModuleFiles(tests.Dir)
 	if err != nil {
 		return err
 	}
-	gomod := filepath.Join(tests.Dir, "go.mod")
-	_, err = fmt.Fprintf(c.OutOrStdout(), "%s follows its service:\n\n  replace %s\n\n", gomod, strings.Join(written, "\n  replace "))
+	_, err = fmt.Fprintln(c.OutOrStdout(), after.describeSince(before))
 	return err
 }
 
 const downloading = "downloading the modules that the tests need"
 
-// followServices pins the tests module to the services' versions, and returns the replace directives.
-func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Module) ([]string, error) {
+// followServices pins the tests module to the services' versions.
+func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Module) error {
 	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
-	ofClients, err := pinClients(c, s, tests, services)
-	if err != nil {
-		return nil, err
+	if err := pinClients(c, s, tests, services); err != nil {
+		return err
 	}
-	if tests, err = pins.Load(tests.Dir); err != nil { // The go command has edited go.mod.
-		return nil, err
-	}
-	ofDependencies, err := pinDependencies(c, s, tests)
+	tests, err := pins.Load(tests.Dir) // The go command has edited go.mod.
 	if err != nil {
-		return nil, err
+		return err
+	}
+	if err := pinDependencies(c, s, tests); err != nil {
+		return err
 	}
 	if err := chooseTool(c, tests); err != nil {
-		return nil, err
+		return err
 	}
 	if err := s.Complete(c.Context()); err != nil { // The pinned dependencies may require a module from before its split.
-		return nil, err
+		return err
 	}
-	return append(ofClients, ofDependencies...), runInModule(c, tests, tests.UpdateCommands("./...")...)
+	return runInModule(c, tests, tests.UpdateCommands("./...")...)
 }
 
 // pinClients updates the existing client pins first, and then pins the clients that the tests import, because the
 // imports may not resolve while a pin is out of date. It then adds what the tests require to go.mod.
-func pinClients(c *cobra.Command, s *suite.Suite, tests *pins.Module, services []*pins.Module) ([]string, error) {
+func pinClients(c *cobra.Command, s *suite.Suite, tests *pins.Module, services []*pins.Module) error {
 	defer progress.Step(c.ErrOrStderr(), downloading)()
 	ctx, clients := c.Context(), tests.PinnedClients()
-	if _, err := tests.PinDependencies(nil); err != nil {
-		return nil, err
+	if err := tests.PinDependencies(nil); err != nil {
+		return err
 	}
-	if _, err := tests.Follow(ctx, services, clients); err != nil {
-		return nil, err
+	if err := tests.Follow(ctx, services, clients); err != nil {
+		return err
 	}
 	imported, _ := s.ClientsInSource(ctx)
-	written, err := tests.Follow(ctx, services, slices.Concat(clients, imported))
-	if err != nil {
-		return nil, err
+	if err := tests.Follow(ctx, services, slices.Concat(clients, imported)); err != nil {
+		return err
 	}
-	return written, s.Complete(ctx)
+	return s.Complete(ctx)
 }
 
 // chooseTool makes the module's tool the launcher, which no pin can break. A module with a vendor directory gets the
@@ -175,15 +194,15 @@ func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error
 }
 
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
-func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) ([]string, error) {
+func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) error {
 	s.Stderr = c.ErrOrStderr()
 	deployed, err := comparison.ServiceOf(c.Context(), s, true, tests.Dir)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	shipped, err := s.DependenciesToPin(c.Context(), slices.Concat(deployed...))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var dependencies []pins.Dependency
 	for _, d := range shipped {
@@ -194,19 +213,4 @@ func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) ([]st
 		}
 	}
 	return tests.PinDependencies(dependencies)
-}
-
-// saveModuleFiles returns a function that restores the current content of a module's go.mod and go.sum.
-func saveModuleFiles(dir string) (restore func() error, err error) {
-	gomod, err := os.ReadFile(filepath.Join(dir, "go.mod"))
-	sum, noSum := os.ReadFile(filepath.Join(dir, "go.sum"))
-	return func() error {
-		err := outfile.Write(filepath.Join(dir, "go.mod"), gomod)
-		if errors.Is(noSum, fs.ErrNotExist) {
-			return errors.Join(err, os.RemoveAll(filepath.Join(dir, "go.sum")))
-		} else if noSum == nil {
-			err = errors.Join(err, outfile.Write(filepath.Join(dir, "go.sum"), sum))
-		}
-		return err
-	}, err
 }

@@ -20,7 +20,11 @@ func TestPinMakesPlainGoTestFollowTheService(t *testing.T) {
 	for _, version := range []string{"v1.1.0", "v1.0.0"} { // An upgrade, and its revert.
 		service.goCommand("get", clientModule+"@"+version)
 		out, _ := says(t, results.ExitOK, "pin", "brokertests")
-		require.Contains(t, out, "replace example.com/client => example.com/client "+version)
+		require.Contains(t, out, "+ replace example.com/client => example.com/client "+version)
+		require.NotContains(t, out, "example.com/orders =>", "that directive has not changed")
+		out, words := says(t, results.ExitOK, "pin", "brokertests")
+		require.Equal(t, filepath.Join(tests.dir, "go.mod")+" is up to date.\n\n", out)
+		require.NotContains(t, words, "go: ")
 		require.Contains(t, tests.goCommand("test", "-vet=off", "-v"), "tested with "+version)
 	}
 

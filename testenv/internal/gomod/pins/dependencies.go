@@ -25,18 +25,18 @@ func DropDependencies(f *modfile.File) {
 	f.Cleanup()
 }
 
-// PinDependencies rewrites the replace directives for the clients' imported modules. It returns them as "OLD => NEW".
-func (m *Module) PinDependencies(all []Dependency) (written []string, err error) {
+// PinDependencies rewrites the replace directives for the clients' imported modules.
+func (m *Module) PinDependencies(all []Dependency) error {
 	DropDependencies(m.file)
 	for _, d := range all {
-		written = append(written, m.replace(d))
+		m.replace(d)
 		for _, r := range m.file.Replace {
 			if r.Old.Path == d.Module {
 				r.Syntax.Suffix = []modfile.Comment{{Token: dependencyMark, Suffix: true}}
 			}
 		}
 	}
-	return written, m.save()
+	return m.save()
 }
 
 // staleDependencies returns the service's current versions of the dependencies that changed after they were pinned, and

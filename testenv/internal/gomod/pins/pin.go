@@ -24,39 +24,61 @@ type Dependency struct {
 }
 
 // Pin edits the tests module's go.mod so that it imports a service's packages and builds with the service's version
-// of a client library. It returns the replace directives that it wrote, as "OLD => NEW".
-func (m *Module) Pin(ctx context.Context, s *Module, client string) ([]string, error) {
+// of a client library.
+func (m *Module) Pin(ctx context.Context, s *Module, client string) error {
 	if err := s.complete(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	var written []string
 	for _, d := range s.pins(client) {
 		if d.Module == m.Path || slices.ContainsFunc(m.peers, func(peer *Module) bool { return peer.Path == d.Module }) {
 			continue // The workspace provides it.
 		}
-		written = append(written, m.replace(d))
+		m.replace(d)
 		if d.Module == s.Path && !m.dependsOn(s) {
 			_, major, _ := module.SplitPathVersion(s.Path)
 			_ = m.file.AddRequire(s.Path, cmp.Or(module.PathMajorPrefix(major), "v0")+".0.0") // It never fails.
 		}
 	}
-	return written, m.save()
+	return m.save()
 }
 
-// RequireHarness adds brokerfault, from a release or a directory, and its tool to the module's go.mod.
-func (m *Module) RequireHarness(from Source) error {
-	_ = m.file.AddRequire(Harness, cmp.Or(from.Version, "v0.0.0")) // None of these edits fails.
-	_ = m.file.AddTool(Launcher)
-	if from.Dir != "" {
-		_ = m.file.AddReplace(Harness, "", from.Dir, "")
+// RequireHarness makes the module take brokerfault from a release, a fork or a directory, and declare its tool if the
+// requirement is new. For a directory, commit is the pseudo-version that the requirement records, or empty.
+func (m *Module) RequireHarness(from Source, commit string) error {
+	if !m.HasHarness() {
+		_ = m.file.AddTool(Launcher) // None of these edits fails.
+	}
+	for _, r := range m.file.Replace {
+		if r.Old.Path == Harness {
+			_ = m.file.DropReplace(Harness, r.Old.Version)
+		}
+	}
+	m.file.Cleanup()
+	if to := cmp.Or(from.Fork, from.Dir); to != "" {
+		_ = m.file.AddRequire(Harness, cmp.Or(commit, "v0.0.0"))
+		_ = m.file.AddReplace(Harness, "", to, from.Version)
+	} else {
+		_ = m.file.AddRequire(Harness, from.Version)
 	}
 	return m.save()
 }
 
-func (m *Module) replace(d Dependency) string {
+// Directives returns the module's replace directives and its requirement of brokerfault, as lines of go.mod.
+func (m *Module) Directives() []string {
+	var lines []string
+	if version := m.required(Harness); version != "" && version != "v0.0.0" {
+		lines = append(lines, "require "+Harness+" "+version)
+	}
+	words := func(v module.Version) string { return strings.TrimSpace(modfile.AutoQuote(v.Path) + " " + v.Version) }
+	for _, r := range m.file.Replace {
+		lines = append(lines, "replace "+words(r.Old)+" => "+words(r.New))
+	}
+	return lines
+}
+
+func (m *Module) replace(d Dependency) {
 	to := m.target(d)
 	_ = m.file.AddReplace(d.Module, "", to.Path, to.Version) // It never fails.
-	return strings.TrimSpace(d.Module + " => " + to.Path + " " + to.Version)
 }
 
 func (m *Module) save() error {
@@ -75,25 +97,21 @@ func (m *Module) PinnedClients() []string {
 func (m *Module) InWorkspace() bool { return m.work != nil }
 
 // Follow is [Module.Pin] for several services and clients. It returns an error if the services disagree on a client.
-func (m *Module) Follow(ctx context.Context, services []*Module, clients []string) ([]string, error) {
-	var written []string
+func (m *Module) Follow(ctx context.Context, services []*Module, clients []string) error {
 	owners := map[string]*Module{}
 	for _, s := range services {
 		for _, client := range append([]string{""}, clients...) { // The service's own replacements need no client.
 			if owner := owners[client]; owner == nil && s.Source(client) != (Source{}) {
 				owners[client] = s
 			} else if owner != nil && s.Source(client) != (Source{}) && !owner.Source(client).Same(s.Source(client)) {
-				return nil, fmt.Errorf("%s and %s have different versions of %s; give each service a tests module", owner.Path, s.Path, client)
+				return fmt.Errorf("%s and %s have different versions of %s; give each service a tests module", owner.Path, s.Path, client)
 			}
-			some, err := m.Pin(ctx, s, client)
-			if err != nil {
-				return nil, err
+			if err := m.Pin(ctx, s, client); err != nil {
+				return err
 			}
-			written = append(written, some...)
 		}
 	}
-	slices.Sort(written)
-	return slices.Compact(written), nil
+	return nil
 }
 
 // pins returns the service itself, its versions of a client's modules, and the replacements that its packages need to

@@ -165,7 +165,7 @@ func TestCheckRejectsAPinOfADependencyThatTheServiceHasChanged(t *testing.T) {
 	tests, services := files{"go.mod": orders + ";require a.org/lz4 v1.1.0"}.load(t)
 	b := Build{Clients: []string{franz}}
 	pin := func(version string) {
-		_, err := tests.PinDependencies([]Dependency{{"a.org/lz4", Source{Version: version}}})
+		err := tests.PinDependencies([]Dependency{{"a.org/lz4", Source{Version: version}}})
 		require.NoError(t, err)
 		tests, err = Load(tests.Dir)
 		require.NoError(t, err)
@@ -185,13 +185,13 @@ func TestCheckRejectsAnotherPathOfTheLibrary(t *testing.T) {
 func TestPinFollowsTheService(t *testing.T) {
 	tests, services := files{"go.mod": strings.Replace(orders, "orders", "a.org/orders/v2", 1) + ";require " + kadm + " v1.17.1;" +
 		"require google.golang.org/grpc v1.48.0;require a.org/lib v1.0.0;replace a.org/lib => ./lib"}.load(t)
-	written, err := tests.Pin(t.Context(), services[0], franz)
+	require.NoError(t, tests.Pin(t.Context(), services[0], franz))
+	tests, err := Load(tests.Dir)
 	require.NoError(t, err)
-	require.Equal(t, []string{
-		"a.org/orders/v2 => ..", "a.org/lib => ../lib", franz + " => " + franz + " v1.20.6", kadm + " => " + kadm + " v1.17.1", kmsg + " => " + kmsg + " v1.12.0",
-	}, written)
-	tests, err = Load(tests.Dir)
-	require.NoError(t, err)
+	require.ElementsMatch(t, []string{
+		"replace a.org/orders/v2 => ..", "replace a.org/lib => ../lib", "replace " + franz + " => " + franz + " v1.20.6",
+		"replace " + kadm + " => " + kadm + " v1.17.1", "replace " + kmsg + " => " + kmsg + " v1.12.0",
+	}, tests.Directives())
 	require.Equal(t, Source{Dir: services[0].Dir}, tests.Source("a.org/orders/v2"))
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,19 +20,25 @@ import (
 )
 
 // build returns the path of the command, which finds its own source only when it is not a test binary.
-func build(t *testing.T) string {
+func build(t *testing.T, flags ...string) string {
 	t.Helper()
 	tier.Harness(t)
 	command := filepath.Join(t.TempDir(), "faultgate")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", command, "../..").CombinedOutput()
+	args := slices.Concat([]string{"build", "-ldflags=-w", "-o", command}, flags, []string{"../.."})
+	out, err := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
 	require.NoError(t, err, string(out))
 	return command
 }
 
 // install puts the command on PATH, and gives the go command its default settings.
-func install(t *testing.T) {
+func install(t *testing.T, flags ...string) {
 	t.Helper()
-	t.Setenv("PATH", filepath.Dir(build(t))+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	t.Setenv("PATH", filepath.Dir(build(t, flags...))+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	if len(flags) == 0 { // The tests module must take this checkout, wherever its commit has been pushed.
+		for remote := range strings.FieldsSeq(shell(t, 0, "git remote 2>/dev/null || true")) {
+			configureGit(t, "remote."+remote+".url", os.DevNull)
+		}
+	}
 	t.Setenv("GOWORK", "")
 	t.Setenv("GOFLAGS", "")
 }

@@ -2,14 +2,18 @@ package suite
 
 import (
 	"context"
+	"path"
 	"runtime/debug"
-	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
-const gitLimit = 10 * time.Second
+const (
+	gitLimit = 10 * time.Second
+	// uncommitted ends the revision of a repository with changes.
+	uncommitted = "+changes"
+)
 
 // Revision returns the commit of the suite's repository, with "+changes" if Go files or module files differ from it, or
 // else this command's version. It takes no context, because an interrupted run needs its revision too.
@@ -18,7 +22,7 @@ func (s *Suite) Revision() string {
 	defer cancel()
 	if commit, err := s.git(ctx, "rev-parse", "--short=12", "HEAD"); err == nil {
 		if changes, err := s.git(ctx, "status", "--porcelain", "--", ":/*.go", ":/go.mod", ":/go.sum"); err != nil || changes != "" {
-			commit += "+changes"
+			commit += uncommitted
 		}
 		return commit
 	}
@@ -40,13 +44,21 @@ func Version() string {
 // Below returns the current directory relative to the top of its git repository. It returns "" at the top and outside a
 // repository.
 func Below() string {
+	if dir := InRepository(""); dir != "." {
+		return dir
+	}
+	return ""
+}
+
+// InRepository returns a directory relative to the top of its git repository, or "" outside a repository.
+func InRepository(dir string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), gitLimit)
 	defer cancel()
-	prefix, err := new(Suite).git(ctx, "rev-parse", "--show-prefix")
+	prefix, err := (&Suite{Dir: dir}).git(ctx, "rev-parse", "--show-prefix")
 	if err != nil {
 		return ""
 	}
-	return strings.TrimSuffix(prefix, "/")
+	return path.Clean(prefix)
 }
 
 func (s *Suite) git(ctx context.Context, args ...string) (string, error) {

@@ -45,9 +45,10 @@ func (s *Suite) Complete(ctx context.Context) error {
 	if work, err := s.workspace(); work != "" || err != nil {
 		return err
 	}
+	quiet := Suite{Dir: s.Dir}
 	// go mod tidy loads more packages than the tests import, so a known split is resolved even if the tests avoid it.
 	for module, least := range afterSplit {
-		selected, _ := s.goCommand(ctx, "list", "-mod=mod", "-m", "-f={{.Version}}", module) // It fails if nothing requires the module.
+		selected, _ := quiet.goCommand(ctx, "list", "-mod=mod", "-m", "-f={{.Version}}", module) // It fails without a requirement.
 		if selected != "" && semver.Compare(selected, least) < 0 {
 			if _, err := s.goCommand(ctx, "get", module+"@"+least); err != nil {
 				return err

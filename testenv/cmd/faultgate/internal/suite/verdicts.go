@@ -71,7 +71,7 @@ func (s *Suite) cacheFile(set Set, cache string) (string, error) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
 	revision := s.Revision()
-	if strings.Contains(revision, "+changes") || revision == "unknown" || revision == "(devel)" {
+	if strings.HasSuffix(revision, uncommitted) || revision == "unknown" || revision == "(devel)" {
 		return "", errors.New("its source has changes that are not committed") // Nobody could say later whether it is the same.
 	}
 	var inForce []string

@@ -1,0 +1,175 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/modfile"
+	gomodule "golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+)
+
+// Harness is a revision of brokerfault, as a tests module names it.
+type Harness struct {
+	pins.Source
+	// Commit is the pseudo-version of the commit of Source.Dir. It is empty for other sources, and if the directory is not
+	// the top of a git repository.
+	Commit string
+	// Remote is the URL of a remote that has Commit, without credentials. It is empty if none is known.
+	Remote string
+	// NotFetched says why the source is a directory.
+	NotFetched error
+}
+
+// fetchLimit is how long the go command may take to download brokerfault from one remote.
+const fetchLimit = 3 * time.Minute
+
+// HarnessIn returns the revision of the brokerfault in dir, which is absolute. For a clone, it prefers a remote from which
+// the go command can download the clone's commit.
+func HarnessIn(ctx context.Context, dir string) (Harness, error) {
+	if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || modfile.ModulePath(text) != rootModule {
+		return Harness{}, fmt.Errorf("%s is not a clone of brokerfault: it has no go.mod of %s", dir, rootModule)
+	}
+	clone := &Suite{Dir: dir}
+	if version := clone.Release(); version != "" {
+		module, err := cachedModule(ctx, dir)
+		return Harness{Source: pins.Release(rootModule, module, version)}, err
+	}
+	h := Harness{Source: pins.Source{Dir: dir}, Commit: clone.pseudoVersion(ctx)}
+	if h.Commit == "" {
+		h.NotFetched = errors.New("the directory is not a git repository")
+		return h, nil
+	}
+	remotes := clone.remotesWithHead(ctx)
+	if len(remotes) == 0 {
+		h.NotFetched = errors.New("its commit is on none of its remotes")
+		return h, nil
+	}
+	h.Remote = withoutCredentials(remotes[0])
+	commit := clone.Revision()
+	if strings.HasSuffix(commit, uncommitted) {
+		h.NotFetched = errors.New("it has changes that are not committed")
+		return h, nil
+	}
+	for _, remote := range remotes {
+		module := moduleAt(remote)
+		if module == "" {
+			continue
+		}
+		fetched, err := FetchHarness(ctx, module, commit)
+		if err == nil {
+			return fetched, nil
+		}
+		h.NotFetched = errors.Join(h.NotFetched, err)
+	}
+	if h.NotFetched == nil {
+		h.NotFetched = fmt.Errorf("its remote %s has no module path, because it is a directory or has a port of its own", h.Remote)
+	}
+	return h, ctx.Err()
+}
+
+// FetchHarness downloads a revision of brokerfault or of a fork. The revision is a version, a branch, a commit or "latest".
+func FetchHarness(ctx context.Context, module, revision string) (Harness, error) {
+	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
+	defer cancel()
+	// Run outside the user's module, whose replace directives would apply.
+	outside, env := Suite{Dir: os.TempDir()}, []string{inWorkspace("")}
+	version, err := outside.goCommandIn(ctx, env, "list", "-m", "-f={{.Version}}", "--", module+"@"+revision)
+	if err == nil {
+		_, err = outside.goCommandIn(ctx, env, "mod", "download", "--", module+"@"+version)
+	}
+	return Harness{Source: pins.Release(rootModule, module, version)}, err
+}
+
+// cachedModule returns the path of the module whose directory in the module cache is dir.
+func cachedModule(ctx context.Context, dir string) (string, error) {
+	cache, err := tool.Output(tool.Go(ctx, os.TempDir(), nil, "env", "GOMODCACHE"))
+	if err != nil {
+		return "", err
+	}
+	below, isBelow := strings.CutPrefix(dir, cache+string(filepath.Separator))
+	if !isBelow { // The command was built with another module cache.
+		return rootModule, nil
+	}
+	escaped, _, _ := strings.Cut(filepath.ToSlash(below), "@")
+	return gomodule.UnescapePath(escaped)
+}
+
+// pseudoVersion returns a version that names the current commit, or "" if the suite's directory is not the top of a
+// repository.
+func (s *Suite) pseudoVersion(ctx context.Context) string {
+	if prefix, err := s.git(ctx, "rev-parse", "--show-prefix"); err != nil || prefix != "" {
+		return ""
+	}
+	line, _ := s.git(ctx, "log", "-1", "--no-show-signature", "--abbrev=12", "--format=%h %ct")
+	hash, date, _ := strings.Cut(line, " ")
+	seconds, err := strconv.ParseInt(date, 10, 64)
+	if err != nil {
+		return ""
+	}
+	return gomodule.PseudoVersion("v0", "", time.Unix(seconds, 0), hash)
+}
+
+// remotesWithHead returns the URLs of the remotes that had the current commit when they were last fetched, beginning with
+// origin. Tags do not belong to one remote, so a tagged commit may be on any.
+func (s *Suite) remotesWithHead(ctx context.Context) (urls []string) {
+	listed, _ := s.git(ctx, "remote")
+	names := strings.Fields(listed)
+	if i := slices.Index(names, "origin"); i > 0 {
+		names[0], names[i] = names[i], names[0]
+	}
+	for _, name := range names {
+		if refs, _ := s.git(ctx, "for-each-ref", "--count=1", "--contains=HEAD", "refs/remotes/"+name, "refs/tags"); refs == "" {
+			continue
+		}
+		remote, _ := s.git(ctx, "config", "--get", "remote."+name+".url")
+		if moduleAt(remote) == "" { // It may be an alias that insteadOf expands.
+			remote, _ = s.git(ctx, "ls-remote", "--get-url", "--", remote)
+		}
+		if remote != "" {
+			urls = append(urls, remote)
+		}
+	}
+	return urls
+}
+
+// moduleAt returns the module path under which the go command finds the repository with a URL, or "" if there is none.
+func moduleAt(remote string) string {
+	if host, path, isShort := strings.Cut(remote, ":"); isShort && !strings.HasPrefix(path, "//") {
+		remote = "ssh://" + host + "/" + path
+	}
+	u, err := url.Parse(remote)
+	// A module path has no port. A server with a port for SSH usually has the repository on HTTPS too.
+	if err != nil || u.Scheme != "ssh" && u.Port() != "" {
+		return ""
+	}
+	host := strings.ToLower(u.Hostname())
+	module := host + "/" + strings.TrimSuffix(strings.Trim(u.Path, "/"), ".git")
+	if host != "github.com" && host != "bitbucket.org" { // The suffix spares other servers the go-import meta tag.
+		module += ".git"
+	}
+	if gomodule.CheckPath(module) != nil {
+		return ""
+	}
+	return module
+}
+
+// withoutCredentials removes the user and the password from a remote's URL. SSH keeps its user, which is no secret.
+func withoutCredentials(remote string) string {
+	scheme, rest, isURL := strings.Cut(remote, "://")
+	at := strings.LastIndex(rest, "@")
+	if !isURL || at < 0 || scheme == "ssh" && !strings.Contains(rest[:at], ":") {
+		return remote
+	}
+	return scheme + "://" + rest[at+1:]
+}
