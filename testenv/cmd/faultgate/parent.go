@@ -18,22 +18,27 @@ type goCall struct {
 	subcommand string
 }
 
-// goCallOf returns the zero value if a process is unknown, or is not the go command.
+// goCallOf returns a call without a subcommand if a process is unknown, or is not the go command.
 func goCallOf(p *process.Process) goCall {
 	args, _ := p.CmdlineSlice()
+	before, subcommand := splitGoCall(args)
+	return goCall{p, before, subcommand}
+}
+
+func splitGoCall(args []string) (before []string, subcommand string) {
 	if len(args) < 2 || filepath.Base(args[0]) != "go" {
-		return goCall{}
+		return nil, ""
 	}
 	at := 1
-	if _, _, hasValue := strings.Cut(args[1], "="); hasValue {
+	if strings.Contains(args[1], "=") {
 		at = 2
 	} else if strings.HasPrefix(args[1], "-") {
 		at = 3
 	}
 	if at >= len(args) {
-		return goCall{}
+		return nil, ""
 	}
-	return goCall{p, args[1:at], args[at]}
+	return args[1:at], args[at]
 }
 
 func parent() *process.Process { return &process.Process{Pid: int32(os.Getppid())} }

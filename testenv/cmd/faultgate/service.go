@@ -147,7 +147,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	if s.base != "" || s.baseBroker != "" {
 		return s.compare(c, head)
 	}
-	began := time.Now()
+	began := time.Now().Add(-ownBuildTime())
 	report := s.report(c.Context(), head)
 	report.Origins = []results.Origin{originOf(c, nil, began, suite.Version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
