@@ -216,7 +216,9 @@ func (sc *Scope) classify(changes []clientChange) error {
 		case !tested && ownerOf(module, slices.Concat(sc.tested, library.Paths())) != "":
 			sc.Note(ch.note("it is an add-on that the client is not built from"))
 		case !tested && !known && ch.inPlace():
-			sc.Note(ch.note("it is local code; compare --own runs your tests of it"))
+			if !sc.Own { // The user's cases may import it, and are compared by their files.
+				sc.Note(ch.note("it is local code; compare --own runs your tests of it"))
+			}
 		case !tested:
 			sc.untested = append(sc.untested, ch.untested(sc.noCase(module)))
 		case !sc.Own && slices.ContainsFunc(sc.changed, sibling):

@@ -32,3 +32,17 @@ func TestBrokerUpgradeIsUndecidedForTheSecondPathOfALibrary(t *testing.T) {
 	require.Empty(t, one.untested)
 	require.Empty(t, classified("pulsar").untested)
 }
+
+func TestLocalCodeIsNotCalledUncomparedWithTheOwnCases(t *testing.T) {
+	local := func(state string) build {
+		return build{{"example.com/kafka/bus", buildlist.Version{Source: "/shop/bus", Instead: state}}}
+	}
+	for own, want := range map[bool]int{false: 1, true: 0} {
+		var notes []string
+		sc := &Scope{tested: []string{"example.com/kafka/bus/orders"}}
+		sc.Own, sc.Note = own, func(note string) { notes = append(notes, note) }
+		require.NoError(t, sc.classify([]clientChange{{local("before"), local("after")}}))
+		require.Len(t, notes, want)
+		require.Empty(t, sc.untested)
+	}
+}
