@@ -15,9 +15,12 @@ const (
 	uncommitted = "+changes"
 )
 
-// Revision returns the commit of the suite's repository, with "+changes" if Go files or module files differ from it, or
-// else this command's version. It takes no context, because an interrupted run needs its revision too.
+// Revision returns the suite's release, or the commit of its repository, with "+changes" if Go files or module files differ
+// from it, or else this command's version. It takes no context, because an interrupted run needs its revision too.
 func (s *Suite) Revision() string {
+	if release := s.Release(); release != "" { // A repository around the module cache is not the suite's.
+		return release
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), gitLimit)
 	defer cancel()
 	if commit, err := s.git(ctx, "rev-parse", "--short=12", "HEAD"); err == nil {

@@ -32,6 +32,10 @@ func TestRevisionNamesTheCommitAndSaysWhetherItIsAllThereIs(t *testing.T) {
 	git("config", "status.showUntrackedFiles", "no")
 	require.Equal(t, commit+"+changes", s.Revision())
 
+	cached := Suite{Dir: filepath.Join(dir, "go", "pkg", "mod", "brokerfault@v0.3.0")}
+	require.NoError(t, os.MkdirAll(cached.Dir, 0o755))
+	require.Equal(t, "v0.3.0", cached.Revision(), "the repository around a module cache is not brokerfault's")
+
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "tests"), 0o755))
 	t.Chdir(filepath.Join(dir, "tests"))
 	require.Equal(t, "tests", Below())
