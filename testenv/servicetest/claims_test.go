@@ -1,6 +1,7 @@
 package servicetest
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -57,6 +58,8 @@ type recorder struct {
 	testing.TB
 	failed bool
 	attrs  map[string]string
+	log    bytes.Buffer
+	logs   sync.Mutex
 }
 
 func (r *recorder) Fail()                             { r.failed = true }
@@ -66,6 +69,13 @@ func (r *recorder) Error(args ...any)                 { r.Log(args...); r.Fail()
 func (r *recorder) Errorf(format string, args ...any) { r.Logf(format, args...); r.Fail() }
 func (r *recorder) Fatal(args ...any)                 { r.Log(args...); r.FailNow() }
 func (r *recorder) Fatalf(format string, args ...any) { r.Logf(format, args...); r.FailNow() }
+
+func (r *recorder) Log(args ...any) {
+	r.TB.Log(args...)
+	r.logs.Lock()
+	defer r.logs.Unlock()
+	fmt.Fprintln(&r.log, args...)
+}
 
 func (r *recorder) Attr(key, value string) {
 	of, part, _ := evidence.Continues(key, value)
@@ -86,6 +96,7 @@ type expectation struct {
 	mistake, setting string // mistake is in the reason for "environment"; setting is in the details of "recovered"
 	says             string // a part of the reason for a failure
 	reports          string // a pattern of the attributes of a claim that holds
+	logs             string // a part of the log of a claim that holds
 	green            bool   // the test passes although a check fails
 	full             bool
 }
@@ -116,6 +127,7 @@ const (
 
 var expectations = []expectation{
 	{name: "topics", claim: "sigkill", setting: `"acks":"all"`},
+	{name: "no group", claim: "sigkill", flags: []string{"-group="}, logs: "the service uses no group"},
 	{name: "second instance, stdout", claim: "second-instance", out: "stdout", setting: `"session timeout":"6s"`},
 	{name: "group that is not named", claim: "second-instance", adjust: func(s *Service) { s.Command[3] = "-group=fixed" }},
 	{name: "HTTP input", claim: "sigterm", in: endpointURL},
@@ -240,6 +252,7 @@ func (e expectation) test(t *testing.T) {
 		assert.Equal(t, "recovered", attrs["verdict"], attrs["reason"])
 		assert.Contains(t, attrs["details"], e.setting)
 		assert.Regexp(t, e.reports, fmt.Sprint(attrs))
+		assert.Contains(t, test.log.String(), e.logs)
 		if e.setting != "" {
 			assert.NotEmpty(t, attrs[evidence.TraitsAttr], "the fields of the requests are reported")
 		}

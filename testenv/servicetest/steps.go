@@ -271,6 +271,10 @@ func (r *run) watchCommits() time.Duration {
 	if !isKafka || r.in.shape != viaTopic {
 		return commitInterval
 	}
+	if _, groups := k.requested(); len(groups) == 0 {
+		r.env.Note("the service uses no group, so no kill can follow a commit")
+		return commitInterval
+	}
 	var longest time.Duration
 	began := time.Now()
 	for seen := range 2 {

@@ -54,8 +54,12 @@ func watch(pause time.Duration, broken func()) {
 }
 
 func kafkaSource() source {
-	client := newKafka(kgo.ConsumerGroup(*group), kgo.ConsumeTopics(strings.Split(*in, ",")...), kgo.DisableAutoCommit(), kgo.FetchMaxWait(time.Second),
-		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(time.Second))
+	options := []kgo.Opt{kgo.ConsumeTopics(strings.Split(*in, ",")...), kgo.FetchMaxWait(time.Second)}
+	if *group != "" { // Without a group, each start reads the whole input, and commits fail without a request.
+		options = append(options, kgo.ConsumerGroup(*group), kgo.DisableAutoCommit(),
+			kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(time.Second))
+	}
+	client := newKafka(options...)
 	var ended atomic.Bool
 	switch *bug {
 	case "ends-silently":
