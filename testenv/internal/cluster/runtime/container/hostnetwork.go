@@ -35,19 +35,28 @@ func (r *Runtime) CheckHostNetwork(ctx context.Context) error {
 }
 
 func (r *Runtime) checkRoute(ctx context.Context, network container.NetworkMode) error {
+	advice, err := r.loopbackAdvice(ctx, network)
+	if advice != "" {
+		return fmt.Errorf("a container does not reach the loopback of this machine, where the broker listens: "+
+			"%s, or test the program without -image", advice)
+	}
+	return err
+}
+
+// loopbackAdvice returns what to do if a container in a network cannot reach this machine's loopback, and otherwise "".
+func (r *Runtime) loopbackAdvice(ctx context.Context, network container.NetworkMode) (string, error) {
 	engine, err := r.engine.Info(ctx, client.InfoOptions{})
 	if err != nil {
-		return fmt.Errorf("inspect the engine: %w", err)
+		return "", fmt.Errorf("inspect the engine: %w", err)
 	}
 	host, _ := os.Hostname() // Without a name, the full check runs.
 	if _, err := r.engine.ImageInspect(ctx, r.base); err != nil && engine.Info.Name == host && !isRootless(engine.Info) {
-		return nil
+		return "", nil
 	}
 	if base, err := r.Image(ctx, r.base); err == nil && base.missesLoopback(ctx, network) {
-		return fmt.Errorf("a container does not reach the loopback of this machine, where the broker listens: %s, or test the program without -image",
-			hostNetworkAdvice(engine.Info))
+		return hostNetworkAdvice(engine.Info), nil
 	}
-	return nil
+	return "", nil
 }
 
 // missesLoopback reports whether a container has tried to connect to a port of this process, and failed.

@@ -67,7 +67,8 @@ func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) 
 		Type: mount.TypeVolume, Source: mavenVolume(), Target: mavenRepository,
 		VolumeOptions: &mount.VolumeOptions{Labels: map[string]string{imageLabel: "maven"}},
 	}
-	name, remove, err := r.startShell(ctx, r.maven, r.mavenNetwork(settings), repository)
+	network := r.mavenNetwork(settings)
+	name, remove, err := r.startShell(ctx, r.maven, network, repository)
 	if err != nil {
 		return err
 	}
@@ -83,7 +84,7 @@ func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) 
 		return err
 	}
 	if status != 0 {
-		return fmt.Errorf("exit status %d", status)
+		return r.mavenFailure(ctx, status, settings, network)
 	}
 	return r.walk(ctx, name, "/"+mavenProject, func(file string, content io.Reader) error {
 		if isJar, _ := path.Match("*.jar", file); !isJar {
@@ -96,6 +97,20 @@ func (r *Runtime) runMaven(ctx context.Context, args []string, dir, log string) 
 		_, err = io.Copy(jar, content)
 		return errors.Join(err, jar.Close())
 	})
+}
+
+// mavenFailure returns the error for Maven's exit status. The route to the loopback is checked only after a failure,
+// because the settings may name it in a profile that is not active.
+func (r *Runtime) mavenFailure(ctx context.Context, status int, settings string, network container.NetworkMode) error {
+	failure := fmt.Errorf("exit status %d", status)
+	if !namesLoopback(settings) {
+		return failure
+	}
+	if advice, _ := r.loopbackAdvice(ctx, network); advice != "" { // A failed check adds nothing to Maven's failure.
+		return fmt.Errorf("%w; Maven's settings name the loopback of this machine, which its container does not reach: "+
+			"%s, or install Maven", failure, advice)
+	}
+	return failure
 }
 
 // mavenFiles returns the project files in dir and the user's settings files, keyed by their paths in the container, and
@@ -146,8 +161,13 @@ func (r *Runtime) mavenNetwork(settings string) container.NetworkMode {
 	switch {
 	case r.route.job != nil:
 		return container.NetworkMode("container:" + r.route.job.ID)
-	case loopbackHost.MatchString(settings + strings.Join(mavenEnv(settings), " ")):
+	case namesLoopback(settings):
 		return "host"
 	}
 	return ""
+}
+
+// namesLoopback reports whether Maven's settings or variables have a mirror or a proxy on this machine's loopback.
+func namesLoopback(settings string) bool {
+	return loopbackHost.MatchString(settings + strings.Join(mavenEnv(settings), " "))
 }
