@@ -12,6 +12,7 @@ func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
 	fetch := Kind{Name: "Fetch", Role: Receive}
 	permits := []Entry{{Kind: Kind{Name: flow}, Asked: earlier}}
 	open := map[string]int{"billing": 1}
+	starved := map[Source]time.Time{{Group: "billing"}: later}
 	for name, tt := range map[string]struct {
 		Reading
 		want time.Time
@@ -23,7 +24,7 @@ func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
 		"permits":            {Reading{Entries: permits, Consumers: open}, now},
 		"a reader":           {Reading{Entries: permits}, now},
 		"a closed consumer":  {Reading{Entries: permits, Consumers: map[string]int{"billing": 0}}, earlier},
-		"no further permits": {Reading{Entries: permits, Consumers: open, WithoutPermits: map[Source]time.Time{{Group: "billing"}: later}}, earlier},
+		"no further permits": {Reading{Entries: permits, Consumers: open, WithoutPermits: starved}, earlier},
 	} {
 		assert.Equal(t, tt.want, tt.Polled(now), name)
 	}
