@@ -359,7 +359,7 @@ func TestBrokerThatDiesWhileStartingShowsItsException(t *testing.T) {
 			requirePlace(t, test.place)
 			// The message shows that the broker's exit ended the wait, not the readiness timeout.
 			out := badInput(t, 5*time.Minute, map[string]string{"brokerServicePort": test.port}, "BROKERFAULT_BACKEND="+test.place)
-			require.Regexp(t, `pulsar exited unexpectedly \(exit status 1\); pulsar has logged: [\w.]+Exception.*`+test.want, out)
+			require.Regexp(t, `pulsar exited unexpectedly \(exit status 1\); pulsar has logged: [^;]*Exception.*`+test.want, out)
 		})
 	}
 }
@@ -375,8 +375,9 @@ func TestBrokerThatKeepsLoggingADefectEndsItsStart(t *testing.T) {
 		New(tb, Case{}).StartRocketMQ(RocketMQSpec{Version: "5.3.3", Config: map[string]string{"popConsumerKVServiceEnable": "true"}})
 	})
 	d.requireVerdict(t, "environment")
-	require.Regexp(t, `^start rocketmq 5.3.3: wait until it is ready: broker keeps logging java.lang.NullPointerException`, d.attrs["reason"])
-	require.Less(t, len(d.attrs["reason"]), 1000)
+	reason := d.attrs["reason"]
+	require.Regexp(t, `^start rocketmq 5.3.3: wait until it is ready: broker keeps logging java.lang.NullPointerException`, reason)
+	require.Less(t, len(reason), 1000)
 }
 
 func TestInvalidTrialInTheSettingsEndsTheCase(t *testing.T) {

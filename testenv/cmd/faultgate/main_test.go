@@ -155,7 +155,8 @@ func TestPackageBehindTheDashesIsRefusedBeforeAnythingRuns(t *testing.T) {
 func TestEachCommandThatNeedsGoSaysSo(t *testing.T) {
 	module(t, recordsItsSettings)
 	t.Setenv("PATH", t.TempDir())
-	covered := []string{"audit", "base", "doctor", "heal", "inject", "judge", "merge", "report", "service", "up", "version"} // They need no Go.
+	// These commands need no Go.
+	covered := []string{"audit", "base", "doctor", "heal", "inject", "judge", "merge", "report", "service", "up", "version"}
 	for _, line := range []string{
 		"bisect -case one -broker kafka -good 3.9.2 -bad 4.4.0", "compare -base go.mod", "controls", "explore",
 		"export kafkatest/topic-recreated/franz-go", "list", "new -client sarama", "new -package kafkalag -name catches-up", "pin",

@@ -172,7 +172,7 @@ func TestStartEndsEarlyOnlyForADefectThatKeepsComing(t *testing.T) {
 					return
 				}
 				require.Error(t, err)
-				require.Contains(t, whole.explain(err).Error(), "broker keeps logging "+test.exception+"\nthe last probe: not ready; gave up")
+				require.ErrorContains(t, whole.explain(err), "broker keeps logging "+test.exception+"\nthe last probe: not ready; gave up")
 			})
 		})
 	}
