@@ -30,7 +30,8 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"an operator deletes the offsets", offsetsChange(deleteGroup), "unknown", says(`handled: .*1 to 3 \(again\)`), nil},
 		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown", says(`handled: .*2 missing: 4 to 5`), nil},
-		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown", says(`handled: .*5 missing: 4 to 8`), nil},
+		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown",
+			says(`handled: .*5 missing: 4 to 8`, `ListOffsets \S+ \(latest\).* new: 1`), nil},
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
 			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
 		row{"fetches return nothing", fetchesReturnNothing, "unknown",
@@ -410,7 +411,7 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE \S+ +new: 1`), nil},
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE .* new: 1`), nil},
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",

@@ -182,14 +182,14 @@ func choose(rows []*row) (chosen []*row) {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Class, a.Class), byName(a, b))
 	})
 	type kind struct {
-		who, request, topic string
-		rank                rank
+		who, request, topic, options string
+		rank                         rank
 	}
 	// Each kind of row gets its place before any kind gets a second one.
 	for limit := 1; limit <= maxAlike; limit++ {
 		alike := map[kind]int{}
 		for _, r := range rows {
-			k := kind{r.who, r.Request, r.Topic, r.rank}
+			k := kind{r.who, r.Request, r.Topic, r.Options, r.rank}
 			if alike[k]++; alike[k] == limit && len(chosen) < maxRows {
 				chosen = append(chosen, r)
 			}
