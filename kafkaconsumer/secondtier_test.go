@@ -18,6 +18,9 @@ var secondTier = []func(*testing.T){
 	TestStaticMemberRejoinsItsFullGroup,
 	TestOffsetOfATransactionOutlastsTheExpiryOfGroups,
 
+	// This one deletes the offsets of every group, so it needs a dedicated broker.
+	TestGroupCommitsAfterTheOffsetsTopicWasDeleted,
+
 	// This one has no known bug.
 	TestShareConsumerOutlastsALostAcknowledgement,
 }

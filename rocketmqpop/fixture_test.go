@@ -96,6 +96,21 @@ func newFixture(t *testing.T, env *testenv.Env, o fixtureSpec) *fixture {
 	return f
 }
 
+// resetTo returns the one-shot fault in which an operator resets the group to the message with this offset.
+func (f *fixture) resetTo(offset int) testenv.Fault {
+	return testenv.Fault{
+		Name:  fmt.Sprintf("the group is reset to message %d", offset),
+		Apply: func(ctx context.Context) error { return f.topic.ResetOffset(ctx, f.group, offset) },
+		Bites: func(ctx context.Context) error {
+			at, err := f.broker.ConsumerOffset(ctx, f.group, f.topic.Name, 0)
+			if err == nil && at != int64(offset) {
+				return fmt.Errorf("the group is at offset %d", at)
+			}
+			return err
+		},
+	}
+}
+
 // allConsumed is the probe "the group is at the end of the queue", so no message is missing.
 func (f *fixture) allConsumed(ctx context.Context) error { return f.consumedBy(f.group)(ctx) }
 

@@ -1,8 +1,6 @@
 package rocketmqpop
 
 import (
-	"context"
-	"fmt"
 	"testing"
 	"time"
 
@@ -22,17 +20,7 @@ func TestOffsetResetUnblocksOrderlyGroup(t *testing.T) {
 
 	// Fault: message 0 is popped for an hour and not acknowledged, and the group is reset to message 1.
 	env.Inject(f.abandonPop(p, popRequest{batch: 1, invisible: time.Hour}, 0))
-	env.Inject(testenv.Fault{
-		Name:  "the group is reset to message 1",
-		Apply: func(ctx context.Context) error { return f.topic.ResetOffset(ctx, f.group, 1) },
-		Bites: func(ctx context.Context) error {
-			at, err := f.broker.ConsumerOffset(ctx, f.group, f.topic.Name, 0)
-			if err == nil && at != 1 {
-				return fmt.Errorf("the group is at offset %d", at)
-			}
-			return err
-		},
-	})
+	env.Inject(f.resetTo(1))
 
 	// Expectation: the group gets message 1 within 15 s.
 	env.Recovers(getsAfterReset, 15*time.Second, f.consumesAll(p, 1))

@@ -45,7 +45,8 @@ type Client struct {
 	Name string
 	// Ordered says that the client is for FIFO topics: the producer gives all of its messages the
 	// same message group, and they are consumed in the order in which they were sent. Without it
-	// topics are of the type NORMAL, and messages may come in any order.
+	// topics are of the type NORMAL, and messages may come in any order. Only first deliveries are
+	// compared, so later messages may overtake one whose handler has failed.
 	Ordered bool
 	// Remoting says that the client speaks the remoting protocol, as github.com/apache/rocketmq-client-go
 	// does: it asks a name server for the brokers, and connects to them without the proxy. Claims about the

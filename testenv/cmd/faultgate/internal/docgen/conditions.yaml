@@ -83,3 +83,4 @@ rocketmqclients/redeliver.send-back.system-busy.once/rocketmq-client-go:
 # RocketMQ
 rocketmqpop/topic-recreated: {faults: [topic-recreated], clients: [consumer], symptom: loss, checks: [consumer/complete]}
 rocketmqpop/reset-while-blocked: {faults: [offset-reset], clients: [consumer], symptom: stall}
+rocketmqpop/reset-repeats: {faults: [offset-reset], clients: [consumer], symptom: stall}

@@ -51,7 +51,9 @@ func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 		packages = append(packages, "./"+pkg)
 		for _, kind := range kinds {
 			name := string(kind)
-			test := ClientTest{Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: name + "-7", Claim: "a \"quoted\"\n claim", Kind: kind}
+			test := ClientTest{
+				Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: name + "-7", Claim: "a \"quoted\"\n claim", Kind: kind,
+			}
 			written, err := test.Write()
 			require.NoError(t, err)
 			require.Equal(t, filepath.Join(dir, pkg, name+"7_test.go"), written.File)

@@ -73,14 +73,6 @@ findings:
     needs: [pop consumption, light message queues]
     reports: [https://github.com/apache/rocketmq/pull/9101, https://github.com/apache/rocketmq/issues/9105]
 
-  - id: rocketmq/9370
-    title: After its offset is reset backwards, a FIFO group receives the same messages repeatedly
-    impact: duplicates
-    introduced: 5.3.2
-    fixed: 5.3.3
-    needs: [pop consumption, "`popConsumerKVServiceEnable`", FIFO groups]
-    reports: [https://github.com/apache/rocketmq/pull/9370, https://github.com/apache/rocketmq/issues/9369]
-
   - id: rocketmq/10200
     title: A stale write timestamp makes the broker commit a transactional message twice
     impact: duplicates

@@ -239,3 +239,17 @@
       reports:
         - https://issues.apache.org/jira/browse/KAFKA-1884
         - https://issues.apache.org/jira/browse/KAFKA-2393
+
+    - title: Groups cannot commit after `__consumer_offsets` is deleted
+      cases: [kafkaconsumer/offsets-deleted]
+      impact: errors
+      needs: [a deleted offsets topic]
+      introduced: 4.0.0 # The new group coordinator became the default.
+      fixed: 4.0.1
+      description: >-
+        An operator deletes `__consumer_offsets`, and the broker creates the topic again. The group coordinator keeps its
+        state of the old topic, whose log was longer, and rejects commits with `UNKNOWN_SERVER_ERROR`.
+      workaround: None has been tested.
+      reports:
+        - https://github.com/apache/kafka/pull/19713
+        - https://issues.apache.org/jira/browse/KAFKA-19274

@@ -168,3 +168,24 @@
       workaround: >-
         Stop the consumer before rotating its key, and start it with the new key. A running consumer resumes once the new
         key is in its configuration.
+
+    - title: A FIFO push consumer continues with later messages while it retries a failed one
+      cases: [rocketmqpop/retry-overtaken]
+      impact: order
+      needs: [push consumers, FIFO groups]
+      introduced: v5.1.3
+      description: >-
+        The listener returns `FAILURE` for a message, and later messages of the same message group were received in the same
+        batch. The consumer passes those to the listener before it retries the failed one, so the messages 0 to 3 are
+        processed as 0, 2, 3, 1. The Java client waits for the retry. The case shortens the group's backoff and the proxy's
+        polls, and sets `popConsumerKVServiceEnable`.
+      cause:
+        function: (*fifoConsumeService).consumeIteratively
+        file: golang/consumer_service.go
+        release: v5.1.4
+        text: >-
+          It continues with the next message as soon as `eraseFifoMessage` returns, but that function only schedules the
+          retry.
+      workaround: >-
+        Set `WithPushMaxCacheMessageCount(1)`, so that each batch has one message. That lowers the throughput.
+      workaround_run: With that option, the case passes with v5.1.4.

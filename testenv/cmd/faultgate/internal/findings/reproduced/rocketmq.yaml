@@ -261,3 +261,17 @@
         `popConsumerKVServiceEnable`.
       workaround: >-
         Shorten the poll (the consumer's await duration).
+
+    - title: After its offset is reset backwards, a FIFO group receives the same messages repeatedly
+      cases: [rocketmqpop/reset-repeats]
+      formerly: [rocketmq/9370]
+      impact: duplicates
+      needs: [pop consumption, "`popConsumerKVServiceEnable`", FIFO groups, an offset reset]
+      introduced: 5.3.2
+      fixed: 5.3.3
+      description: >-
+        The broker runs with `popConsumerKVServiceInit=true` and `popConsumerKVServiceEnable=true`, and an operator resets a
+        FIFO group to an earlier offset. Each pop then returns the batch at that offset, although the group has
+        acknowledged it, so later messages do not arrive.
+      workaround: None has been tested.
+      reports: [https://github.com/apache/rocketmq/pull/9370, https://github.com/apache/rocketmq/issues/9369]
