@@ -60,5 +60,5 @@ var offsetsDeleted = testenv.Case{
 	KnownBad: []testenv.Combination{
 		{Broker: "4.0.0", Check: "group/commits-again", Symptom: testenv.Violation, Evidence: "the commit fails with UNKNOWN_SERVER_ERROR"},
 	},
-	KnownGood: []testenv.Combination{{Broker: "4.0.1"}},
+	KnownGood: []testenv.Combination{{Broker: "4.0.1"}, {Broker: "4.4.0"}},
 }

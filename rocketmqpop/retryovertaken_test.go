@@ -42,6 +42,7 @@ var retryOvertaken = testenv.Case{
 	NoFault:    true,
 	Concurrent: true,
 	KnownBad: []testenv.Combination{
+		{Client: "v5.1.3", Check: "consumer/retry-order", Symptom: testenv.Order, Evidence: overtaken},
 		{
 			Client: "v5.1.4", Versions: ">=v5.1.4", Check: "consumer/retry-order", Symptom: testenv.Order, Evidence: overtaken,
 			Open: rocketmqkit.NotReported,

@@ -253,3 +253,17 @@
       reports:
         - https://github.com/apache/kafka/pull/19713
         - https://issues.apache.org/jira/browse/KAFKA-19274
+
+    - title: ListOffsets returns a wrong offset for the largest timestamp
+      cases: [kafkaconsumer/max-timestamp]
+      impact: diagnostics
+      needs: [queries for the largest timestamp]
+      feature: 3.0.0
+      fixed: 3.8.0
+      description: >-
+        A client asks for the offset of the record with the largest timestamp (KIP-734), and that record is not the last
+        of its batch. The broker returns the last offset of the batch, and no error.
+      workaround: None has been tested.
+      reports:
+        - https://github.com/apache/kafka/pull/15621
+        - https://issues.apache.org/jira/browse/KAFKA-16310
