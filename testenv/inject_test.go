@@ -98,7 +98,7 @@ func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
 					e.Inject(fault(b.part("unused"))).Heal()
 					e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 				})
-				assert.Contains(t, d.text(), "the links saw no effect on the client")
+				assert.Contains(t, d.text(), "the links saw the client lose no connection")
 				if isIncident {
 					d.requireVerdict(t, "environment")
 					assert.Equal(t, string(evidence.FaultNotMet), d.attrs["reason_kind"])

@@ -28,8 +28,9 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	}
 	asOf := t.history.Now()
 	passed := t.lookAhead(missing)
-	handled := t.describeHandled(t.stillMissing(passed.topic, asOf, missing))
-	defer func() { explained = judge.WithSigns(verdict.Signs{Handled: handled}, explained) }()
+	defer func() { // The line has the age of the last message, and the questions to the broker take seconds.
+		explained = judge.WithSigns(verdict.Signs{Handled: t.describeHandled(t.stillMissing(passed.topic, asOf, missing))}, explained)
+	}()
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {

@@ -55,12 +55,15 @@ func ErrorSummary(log io.Reader, before int64) ([]Complaint, error) {
 	return seq.Filter(all, func(c Complaint) bool { return c.Count > 0 }), err
 }
 
+// proxysOwnTopic is in the errors with which a RocketMQ proxy keeps looking for other proxies, whatever its clients do.
+const proxysOwnTopic = "DefaultHeartBeatSyncerTopic"
+
 // NewException returns the most frequent exception in a log's errors and warnings that did not occur before the fault, or
 // zero. Its Text is the innermost cause, without the package of its class. before is as in [ErrorSummary].
 func NewException(log io.Reader, before int64) (most Complaint, _ error) {
 	all, err := summarize(log, before, func(_, text string, _ bool) string {
 		found := exceptionClass.FindAllStringSubmatchIndex(text, -1)
-		if found == nil {
+		if found == nil || strings.Contains(text, proxysOwnTopic) {
 			return ""
 		}
 		cause, _, _ := strings.Cut(text[found[len(found)-1][2]:], "\n")

@@ -88,6 +88,7 @@ func TestNewExceptionIsTheMostFrequentOneThatBeganWithTheFault(t *testing.T) {
 		},
 		"a logger's name":       {"", at + "ERROR [t] a.b.OnError - x\n", Complaint{}},
 		"an error without one":  {"", logged(1, "ERROR", "bad"), Complaint{}},
+		"a proxy's own lookup":  {"", logged(1, "ERROR", "x\na.BException: no [CID_DefaultHeartBeatSyncerTopic]"), Complaint{}},
 		"a routine information": {"", logged(1, "INFO", reset), Complaint{}},
 	} {
 		got, err := NewException(strings.NewReader(tt.before+tt.after), int64(len(tt.before)))

@@ -23,8 +23,8 @@ func TestFirstLineHasTheWordsOfTheCase(t *testing.T) {
 		{"it reads and commits", within, `"it reads and commits" did not come true within 30s`},
 		{"no producer sends", within, `"no producer sends" did not come true within 30s`},
 		{"it sends", ", for 5s", `"it sends" did not stay true for 5s`},
-		{"it sends", "", `"it sends" was not true`},
-		{"two\nlines", "", `"two; lines" was not true`},
+		{"it sends", "", `"it sends" did not come true in time`},
+		{"two\nlines", "", `"two; lines" did not come true in time`},
 	} {
 		x := explained(FailedCheck{Check: "c", Symptom: Stall, Claim: tt.claim, Expected: tt.claim + tt.limit})
 		assert.Equal(t, "stalled: "+tt.want+" [check c]", x.Headline)

@@ -25,7 +25,7 @@ var headlines = []headline{
 	{Loss, "", "lost", "acknowledged messages are missing"},
 	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
 	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},
-	{Stall, "consumer/commits", "commits stopped", "the group does not commit what it consumes"},
+	{Stall, "consumer/commits", "uncommitted", "the group's commits do not cover what it has consumed"},
 	{"", RejoinsCheck, "zombie member", "a member kept working after the broker had rejected its generation"},
 	{Stall, RequestsCheck, "rejected", "a request that worked before the fault has only failed since"},
 	{"", "topic/key-affinity", "out of order", "messages with one key were spread over several partitions"},
@@ -85,6 +85,8 @@ func (f FailedCheck) whatFailed() string {
 		return fmt.Sprintf(`"%s" did not come true%s`, claim, limit)
 	case strings.HasPrefix(limit, " for "):
 		return fmt.Sprintf(`"%s" did not stay true%s`, claim, limit)
+	case f.Symptom == Stall:
+		return fmt.Sprintf(`"%s" did not come true in time`, claim)
 	}
 	return fmt.Sprintf(`"%s" was not true`, claim)
 }

@@ -30,7 +30,7 @@ func (m Meeting) String() string {
 	case m.Met:
 		return "the client connected only afterwards, and the links cannot see its earlier dials"
 	}
-	return "the links saw no effect on the client"
+	return "the links saw the client lose no connection, wait for nothing and get no error response"
 }
 
 // Meeting returns what the fault has done to the client.

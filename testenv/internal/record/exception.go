@@ -10,7 +10,7 @@ import (
 )
 
 // NewException describes the most frequent exception that a broker has logged only since the first fault, or in a test
-// without one since the broker was ready. It returns "" if there is none, and for a trial, whose broker has served others.
+// without one since the broker was ready. It returns "" if there is none. A broker that serves other tests does not count.
 func (r *Record) NewException() (line string) {
 	if r.c.IsTrial() {
 		return ""
@@ -21,8 +21,8 @@ func (r *Record) NewException() (line string) {
 	}
 	most := 0
 	for _, l := range r.leases.All() {
-		if l.IsAttached() {
-			continue // Its logs are its owner's.
+		if l.IsAttached() || l.IsShared() {
+			continue
 		}
 		for _, n := range l.Whole().Processes() {
 			found := newException(n.LogFile(), l.LogStart(n), max(l.LogReady(n), r.logsAtFault[n.LogFile()]))
@@ -30,9 +30,6 @@ func (r *Record) NewException() (line string) {
 				continue
 			}
 			node, what := n.Name()+l.Suffix(), "this once"
-			if l.IsShared() {
-				node += ", which other tests may use too,"
-			}
 			if most = found.Count; most > 1 {
 				what = fmt.Sprintf("%d exceptions like this", most)
 			}

@@ -26,7 +26,9 @@ func subjectOf(method string, request fields) requestlog.Subject {
 	first, second := FirstResource(request), request.Nested(2).Text(2)
 	switch method {
 	case SendMessage:
+		const properties, messageType = 3, 6
 		s.Topic = FirstResource(request.Nested(1))
+		s.Options = map[uint64]string{2: "FIFO", 3: "delayed", 4: "transactional"}[request.Nested(1).Nested(properties).Uint(messageType)]
 	case ReceiveMessage:
 		s.Group, s.Topic, s.Options = first, FirstResource(request.Nested(2)), optionsOfReceive(request)
 	case AckMessage, "ForwardMessageToDeadLetterQueue", "ChangeInvisibleDuration":
@@ -36,7 +38,10 @@ func subjectOf(method string, request fields) requestlog.Subject {
 	case "QueryRoute", "RecallMessage":
 		s.Topic = first
 	case "EndTransaction":
-		s.Topic, s.Options = first, map[uint64]string{1: "commit", 2: "rollback"}[request.Uint(4)]
+		const resolution, source = 4, 5
+		s.Topic = first
+		s.Options = seq.Join(", ", cmp.Or(map[uint64]string{1: "commit", 2: "rollback"}[request.Uint(resolution)], "no resolution"),
+			map[uint64]string{2: "after the broker's check"}[request.Uint(source)])
 	case "Heartbeat", "NotifyClientTermination":
 		s.Group = first
 	}
@@ -83,7 +88,7 @@ func resultOf(call rawgrpc.Call) (r requestlog.Result) {
 		case call.Method == ReceiveMessage && content != nil:
 			properties := content.Nested(3)
 			r.HasMessages, r.Position = true, requestlog.Offset(int64(properties.Uint(queueOffset)))
-			r.Values = fmt.Sprintf("queue %d, delivery attempt %d", properties.Uint(queueID), properties.Uint(attempt))
+			r.Values, r.HasRedelivery = fmt.Sprint("queue ", properties.Uint(queueID)), r.HasRedelivery || properties.Uint(attempt) > 1
 		case call.Method == SendMessage && content != nil:
 			r.Position = requestlog.Offset(int64(content.Uint(sendOffset)))
 		case call.Method == "QueryAssignment":

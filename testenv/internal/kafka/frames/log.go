@@ -88,6 +88,9 @@ func logRequest(c *tally.Conn, key kmsg.Key, request kmsg.Request) (logResponse 
 	var all []asked
 	for _, p := range partsOfRequest(c, request) {
 		subject.Group, subject.Topic, subject.Partition, subject.Options = p.group, p.topic, p.partition, optionsOf(request, p)
+		if key == kmsg.Fetch && request != nil && p.topic == "" { // It only keeps or closes an empty session.
+			subject.Class = requestlog.Routine
+		}
 		if produce != nil && produce.Acks == 0 {
 			c.Log().Tell(subject, requestlog.Result{})
 			continue

@@ -84,6 +84,7 @@ type line struct {
 	marks           int
 	touch           touch
 	count, withData int64
+	redeliveries    int64
 	lowest, highest Position
 	latest          Result
 }
@@ -203,7 +204,7 @@ func (c *Conn) begin(p *Pending, s Subject, at Position) bool {
 	case l.isFaultActive:
 		p.touch = duringFault
 	}
-	p.stream.count(p.asked, at, !l.faulted.IsZero())
+	p.stream.asked.note(p.asked, !l.faulted.IsZero())
 	return true
 }
 
@@ -303,8 +304,11 @@ func (p *Pending) currentTouch() touch {
 
 func (p *Pending) finish(r Result, now time.Time) {
 	l, s := p.conn.log, p.stream
-	s.conclude(r, now, !l.faulted.IsZero())
 	r.Position = r.Position.or(p.position)
+	s.conclude(r, now, !l.faulted.IsZero())
+	if p.marks == 0 && len(l.marks) > 0 {
+		s.inFlight++
+	}
 	l.lineFor(p, r).extend(p, r)
 	p.stream = nil
 }
@@ -339,6 +343,9 @@ func (run *line) extend(p *Pending, r Result) {
 	if r.HasMessages {
 		run.withData++
 	}
+	if r.HasRedelivery {
+		run.redeliveries++
+	}
 	if p.asked.After(run.last) {
 		run.last = p.asked
 	}
@@ -346,9 +353,7 @@ func (run *line) extend(p *Pending, r Result) {
 		if !run.lowest.isSet || at.isBefore(run.lowest) {
 			run.lowest = at
 		}
-		if !run.highest.isSet || run.highest.isBefore(at) {
-			run.highest = at
-		}
+		run.highest = run.highest.Max(at)
 	}
 	if r.Values == "" {
 		r.Values = run.latest.Values

@@ -73,7 +73,8 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 			func(_ *Log, c *Conn) { repeat(c, fetch, 2, got) },
 			func(l *Log, _ *Conn) { repeat(l.Open("kafka-1", new(connection)), fetch, 10, Result{}) },
 			[]string{
-				"connection 1 Fetch orders/0, kafka-1 2 before the fault, the last 11s ago; none since; last seen: position 7, high watermark 9",
+				"connection 1 Fetch orders/0, kafka-1 2 before the fault, the last 11s ago; none since; " +
+					"last seen: position 7, high watermark 9",
 				"connection 2 Fetch orders/0, kafka-1 new: 10, the last 1s ago; none got messages",
 			},
 		},
@@ -85,7 +86,8 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				repeat(l.Open("kafka-1", new(connection)), fetch, 2, got)
 			},
 			[]string{"consumer Fetch orders/0, kafka-1 2 before the fault; 3 since, the last 1s ago; " +
-				"1 got no response before the connection ended, 2s ago; 2 got messages, the last 1s ago; last seen: position 7, high watermark 9"},
+				"1 got no response before the connection ended, 2s ago; 2 got messages, the last 1s ago; " +
+				"last seen without an error: position 7, high watermark 9"},
 		},
 		"an error ends": {
 			func(_ *Log, c *Conn) { repeat(c, send, 1, Result{Error: "EARLIER"}) },
@@ -95,6 +97,30 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 			},
 			[]string{"producer Produce orders/0, kafka-1 1 before the fault; 3 since, the last 1s ago; " +
 				"2 got NOT_LEADER, the last 2s ago; 1 got no error, 1s ago; throttled for 1m0s, 1s ago"},
+		},
+		"a commit in flight is rejected": {
+			func(l *Log, c *Conn) {
+				c.Ask(commit, Offset(11)).End(Result{})
+				inFlight := c.Ask(commit, Offset(17))
+				l.BeginFault("an eviction")
+				inFlight.End(Result{Error: "UNKNOWN_MEMBER_ID"})
+			},
+			func(_ *Log, c *Conn) {
+				c.Ask(commit, Offset(18))
+				time.Sleep(2 * time.Second)
+			},
+			[]string{"billing OffsetCommit orders/0, kafka-1 2 before the fault; 1 since, 2s ago; 1 in flight at the fault; " +
+				"1 got UNKNOWN_MEMBER_ID, 2s ago, at position 17; 1 without a response, the oldest sent 2s ago, at position 18; " +
+				"last seen without an error: position 11"},
+		},
+		"a redelivery is not the latest message": {
+			func(*Log, *Conn) {},
+			func(_ *Log, c *Conn) {
+				repeat(c, fetch, 1, Result{HasMessages: true, HasRedelivery: true, Position: Offset(3)})
+				repeat(c, fetch, 1, got)
+			},
+			[]string{"consumer Fetch orders/0, kafka-1 new: 2, the last 1s ago; 2 got messages, the last 1s ago; " +
+				"1 marked as redelivered, 2s ago; last seen: position 7, high watermark 9"},
 		},
 		"a lookup hangs": {
 			func(_ *Log, c *Conn) { repeat(c, lookup, 1, Result{}) },
@@ -140,14 +166,16 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 	}
 }
 
-func TestRowsOfACaseWithoutAFaultOmitItsSetUp(t *testing.T) {
+func TestRowsOfACaseWithoutAFaultHaveTheSendsBeforeItsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := new(Log)
 		c := l.Open("", new(connection))
 		repeat(c, send, 1, Result{})
 		wait := time.Now()
 		repeat(c, Subject{Request: "ListOffsets", Options: "latest", Class: Starts}, 2, Result{Position: Offset(3)})
-		assert.Equal(t, []string{"client ListOffsets (latest) 2, the last 1s ago; last seen: position 3"}, squeezed(l.Rows(wait)))
+		assert.Equal(t, []string{
+			"client ListOffsets (latest) 2, the last 1s ago; last seen: position 3", "producer Produce orders/0 1, 3s ago",
+		}, squeezed(l.Rows(wait)))
 	})
 }
 

@@ -51,6 +51,8 @@ type Result struct {
 	IsOneWay bool
 	// HasMessages means that the response has delivered messages.
 	HasMessages bool
+	// HasRedelivery means that the broker has marked one of them as delivered before.
+	HasRedelivery bool
 	// Position replaces that of the request, unless it is zero.
 	Position Position
 	// Throttle is the pause that the response asks for.
@@ -83,6 +85,14 @@ func (p Position) String() string {
 		return "latest"
 	}
 	return fmt.Sprintf("%d:%d", p.ledger, p.offset)
+}
+
+// Max returns the later of two positions.
+func (p Position) Max(other Position) Position {
+	if !p.isSet || other.isSet && p.isBefore(other) {
+		return other
+	}
+	return p
 }
 
 func (p Position) isBefore(other Position) bool {

@@ -36,9 +36,10 @@ const (
 type row struct {
 	streamKey
 	totals
-	// waiting counts the pending requests, of which the oldest was sent at waitingSince.
+	// waiting counts the pending requests, of which the oldest was sent at waitingSince, with the position waitingAt.
 	waiting      int
 	waitingSince time.Time
+	waitingAt    Position
 	who          string
 	rank         rank
 }
@@ -47,8 +48,8 @@ type row struct {
 type view struct{ faulted, wait, now time.Time }
 
 // Rows returns a table of the requests that fail, are new or have stopped since the first fault, and of those that carry
-// messages. It returns "" if there are none. Without a fault, it leaves out the short series of requests that ended
-// before the failed wait began. The requests of a witness never count.
+// messages. It returns "" if there are none. Without a fault, the short series of requests that ended before the
+// failed wait began have the lowest rank. The requests of a witness never count.
 func (l *Log) Rows(waitBegan time.Time) string {
 	l.mu.Lock()
 	v, rows, unlisted := view{l.faulted, waitBegan, time.Now()}, l.rows(), l.unlisted
@@ -61,7 +62,7 @@ func (l *Log) Rows(waitBegan time.Time) string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, r := range chosen {
-		fmt.Fprintf(table, "%s\t%s\t%s\n", r.who, seq.Join(", ", r.label(), printable(r.node)), v.describe(r))
+		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", r.who, seq.Join(", ", r.label(), printable(r.node)), v.describe(r))
 	}
 	_ = table.Flush() // A builder never fails.
 	if more := len(rows) - len(chosen); more > 0 {
@@ -109,7 +110,7 @@ func (l *Log) rows() (all []*row) {
 		for p := c.oldest; p != nil && !c.isOfWitness; p = p.newer {
 			r := ofStream[p.stream]
 			if r.waiting++; r.waiting == 1 || p.asked.Before(r.waitingSince) {
-				r.waitingSince = p.asked
+				r.waitingSince, r.waitingAt = p.asked, p.position
 			}
 		}
 	}
@@ -141,9 +142,9 @@ func (v view) rank(r *row) rank {
 		return background
 	case r.Class == Starts && isRejected:
 		return recovered
-	case isSetUp, r.Class == Starts && r.asked.since == 0:
+	case r.Class == Starts && r.asked.since == 0:
 		return hidden
-	case r.Class == Starts:
+	case isSetUp, r.Class == Starts:
 		return background
 	case r.asked.before == 0 && r.Class != Heartbeat:
 		return isNew
@@ -214,8 +215,11 @@ func (v view) describe(r *row) string {
 		add("%d before the fault; %s", asked.before, v.counted(asked.since, " since", asked.last))
 	}
 	errs := v.errorsOf(r)
+	if r.inFlight > 0 && (len(errs) > 0 || r.isPoll()) { // The outcomes include theirs.
+		add("%d in flight at the fault", r.inFlight)
+	}
 	for _, e := range errs[:min(len(errs), 2)] {
-		add("%s", v.counted(v.recent(e.events), " got "+e.name, e.last))
+		add("%s%s", v.counted(v.recent(e.events), " got "+e.name, e.last), e.position.phrase(", at position "))
 	}
 	switch delivered, succeeded := v.recent(r.delivered), v.recent(r.succeeded); {
 	case r.isPoll() && delivered > 0:
@@ -225,20 +229,31 @@ func (v view) describe(r *row) string {
 	case len(errs) > 0 && succeeded > 0:
 		add("%s", v.counted(succeeded, " got no error", r.succeeded.last))
 	}
+	if n := v.recent(r.redelivered); n > 0 {
+		add("%s", v.counted(n, " marked as redelivered", r.redelivered.last))
+	}
 	if r.waiting > 0 && v.now.Sub(r.waitingSince) > time.Second {
-		add("%d without a response, the oldest sent %s", r.waiting, v.ago(r.waitingSince))
+		add("%d without a response, the oldest sent %s%s", r.waiting, v.ago(r.waitingSince), r.waitingAt.phrase(", at position "))
 	}
 	if v.isThrottled(r) {
 		add("throttled for %v, %s", r.throttle, v.ago(r.throttled))
 	}
-	position := r.position.String()
-	if position != "" {
-		position = "position " + position
-	}
-	if values := seq.Join(", ", position, printable(r.values)); values != "" {
+	switch values := seq.Join(", ", r.position.phrase("position "), printable(r.values)); {
+	case values == "":
+	case len(r.errors) > 0:
+		add("last seen without an error: %s", values)
+	default:
 		add("last seen: %s", values)
 	}
 	return strings.Join(parts, "; ")
+}
+
+// phrase returns the position after some words, or "" if there is none.
+func (p Position) phrase(words string) string {
+	if !p.isSet {
+		return ""
+	}
+	return words + p.String()
 }
 
 // recent returns the count since the fault, or the whole count if there is no fault.

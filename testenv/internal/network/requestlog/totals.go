@@ -37,9 +37,11 @@ func (e *events) add(other events) {
 
 // totals sums up the requests of a stream. Unlike the lines, it is complete.
 type totals struct {
-	asked, succeeded, delivered events
-	errors                      []errorTotal
-	// position and values are the latest that a frame has carried.
+	asked, succeeded, delivered, redelivered events
+	errors                                   []errorTotal
+	// inFlight counts the requests that were sent before the first fault, and have ended since.
+	inFlight int64
+	// position and values are the latest of a request that got no error.
 	position  Position
 	values    string
 	throttle  time.Duration
@@ -49,25 +51,27 @@ type totals struct {
 type errorTotal struct {
 	name string
 	events
-}
-
-func (t *totals) count(now time.Time, at Position, isSinceFault bool) {
-	t.asked.note(now, isSinceFault)
-	t.position = at.or(t.position)
+	// position is that of the latest request with this error.
+	position Position
 }
 
 func (t *totals) conclude(r Result, now time.Time, isSinceFault bool) {
-	if r.Error == "" {
-		t.succeeded.note(now, isSinceFault)
-	} else {
-		t.errorNamed(r.Error).note(now, isSinceFault)
+	if r.Throttle > 0 {
+		t.throttle, t.throttled = r.Throttle, now
 	}
 	if r.HasMessages {
 		t.delivered.note(now, isSinceFault)
 	}
-	if r.Throttle > 0 {
-		t.throttle, t.throttled = r.Throttle, now
+	if r.HasRedelivery {
+		t.redelivered.note(now, isSinceFault)
 	}
+	if r.Error != "" {
+		e := t.errorNamed(r.Error)
+		e.note(now, isSinceFault)
+		e.position = r.Position
+		return
+	}
+	t.succeeded.note(now, isSinceFault)
 	if t.position = r.Position.or(t.position); r.Values != "" {
 		t.values = r.Values
 	}
@@ -88,7 +92,7 @@ func (t *totals) errorNamed(name string) *errorTotal {
 }
 
 func (t *totals) add(other totals) {
-	if other.asked.last.After(t.asked.last) {
+	if other.succeeded.last.After(t.succeeded.last) {
 		t.position, t.values = other.position, other.values
 	}
 	if other.throttled.After(t.throttled) {
@@ -97,7 +101,13 @@ func (t *totals) add(other totals) {
 	t.asked.add(other.asked)
 	t.succeeded.add(other.succeeded)
 	t.delivered.add(other.delivered)
+	t.redelivered.add(other.redelivered)
+	t.inFlight += other.inFlight
 	for _, e := range other.errors {
-		t.errorNamed(e.name).add(e.events)
+		sum := t.errorNamed(e.name)
+		if e.last.After(sum.last) {
+			sum.position = e.position
+		}
+		sum.add(e.events)
 	}
 }

@@ -38,9 +38,10 @@ func (l *Log) IsEmpty() bool {
 // Write writes the log as a table. Its times count from origin.
 func (l *Log) Write(w io.Writer, origin time.Time) error {
 	out := bufio.NewWriter(w)
-	fmt.Fprintf(out, lineFormat+"\n", "first", "last", "count", "conn", "node", "fault", "group", "request", "position", "outcome")
+	// Flush returns the first error.
+	_, _ = fmt.Fprintf(out, lineFormat+"\n", "first", "last", "count", "conn", "node", "fault", "group", "request", "position", "outcome")
 	for _, line := range l.text(origin) {
-		fmt.Fprintln(out, shorten(line.text, maxLineBytes))
+		_, _ = fmt.Fprintln(out, shorten(line.text, maxLineBytes))
 	}
 	return out.Flush()
 }
@@ -95,18 +96,21 @@ func (run *line) text(origin time.Time) string {
 	if run.highest != run.lowest {
 		position += ".." + run.highest.String()
 	}
-	outcome := []string{cmp.Or(r.Error, "ok"), "", "", printable(r.Values), ""}
+	outcome := []string{cmp.Or(r.Error, "ok")}
 	if r.IsOneWay && r.Error == "" {
 		outcome[0] = "sent"
 	}
 	if run.key.isPoll() && r.Error == "" {
-		outcome[1] = fmt.Sprintf("%d with messages", run.withData)
+		outcome = append(outcome, fmt.Sprintf("%d with messages", run.withData))
+	}
+	if run.redeliveries > 0 {
+		outcome = append(outcome, fmt.Sprintf("%d marked as redelivered", run.redeliveries))
 	}
 	if r.Throttle > 0 {
-		outcome[2] = fmt.Sprint("throttled for up to ", r.Throttle)
+		outcome = append(outcome, fmt.Sprint("throttled for up to ", r.Throttle))
 	}
-	if run.key.isOfWitness {
-		outcome[4] = "by the witness"
+	if outcome = append(outcome, printable(r.Values)); run.key.isOfWitness {
+		outcome = append(outcome, "by the witness")
 	}
 	return fmt.Sprintf(lineFormat, seconds(run.first, origin), last, strconv.FormatInt(run.count, 10), conn, dash(run.key.node),
 		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), seq.Join(", ", outcome...))

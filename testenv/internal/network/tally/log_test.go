@@ -77,7 +77,8 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 		return [][]byte{kafkaRequest(request), kafkaResponse(response)}
 	}
 	success := pulsarCommand("SUCCESS", f().WithUint(1, 9))
-	subscribe := pulsarCommand("SUBSCRIBE", f().WithText(wire.Topic, "orders-partition-2").WithText(wire.SubscribeName, "billing").WithUint(5, 9))
+	subscribe := pulsarCommand("SUBSCRIBE",
+		f().WithText(wire.Topic, "orders-partition-2").WithText(wire.SubscribeName, "billing").WithUint(5, 9))
 	const subscribed = "billing SUBSCRIBE orders/2 (Exclusive, initial position Latest) - ok"
 	fetched := kmsg.FetchResponseTopicPartition{Partition: 1, HighWatermark: 9, LastStableOffset: 3, RecordBatches: []byte(secret)}
 	for name, tt := range map[string]struct {
@@ -90,12 +91,12 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 			fetchOf(kmsg.FetchRequest{IsolationLevel: 1, SessionID: 5, SessionEpoch: 1}, nil, fetched),
 		}, []string{"- Fetch t/1 (read_committed) 0 ok, 1 with messages, high watermark 9, last stable offset 3"}},
 		"one of two partitions fails": {kafkaframes.Tally, steps{kafka(
-			&kmsg.ProduceRequest{Version: 7, Acks: 1, Topics: []kmsg.ProduceRequestTopic{{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{
-				{Records: []byte(secret)}, {Partition: 1},
-			}}}},
-			&kmsg.ProduceResponse{ThrottleMillis: 5, Topics: []kmsg.ProduceResponseTopic{{Topic: "t", Partitions: []kmsg.ProduceResponseTopicPartition{
-				{BaseOffset: 4}, {Partition: 1, ErrorCode: 19},
-			}}}},
+			&kmsg.ProduceRequest{Version: 7, Acks: 1, Topics: []kmsg.ProduceRequestTopic{
+				{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: []byte(secret)}, {Partition: 1}}},
+			}},
+			&kmsg.ProduceResponse{ThrottleMillis: 5, Topics: []kmsg.ProduceResponseTopic{
+				{Topic: "t", Partitions: []kmsg.ProduceResponseTopicPartition{{BaseOffset: 4}, {Partition: 1, ErrorCode: 19}}},
+			}},
 		)}, []string{
 			"- Produce t/0 (acks=1) 4 ok, throttled for up to 5ms", "- Produce t/1 (acks=1) - NOT_ENOUGH_REPLICAS, throttled for up to 5ms",
 		}},
@@ -111,6 +112,14 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 		"a cumulative acknowledgement": {pulsarframes.Tally, steps{
 			{subscribe, success}, {pulsarCommand("ACK", f().WithUint(2, 1).WithBytes(3, entry(7))), nil},
 		}, []string{subscribed, "billing ACK orders/2 (cumulative) 3:7 sent"}},
+		"grouped acknowledgements of redeliveries": {pulsarframes.Tally, steps{
+			{subscribe, success},
+			{nil, pulsarCommand("MESSAGE", f().WithBytes(2, entry(7)).WithUint(3, 2))},
+			{nil, pulsarCommand("MESSAGE", f().WithBytes(2, entry(9)))},
+			{pulsarCommand("ACK", f().WithBytes(3, entry(9)).WithBytes(3, entry(7))), nil},
+		}, []string{
+			subscribed, "billing MESSAGE orders/2 (from the broker) 3:7..3:9 sent, 1 marked as redelivered", "billing ACK orders/2 3:9 sent",
+		}},
 		"a duplicate": {pulsarframes.Tally, steps{
 			{pulsarCommand("CONNECT", f().WithText(wire.ConnectAuthData, secret)), pulsarCommand("CONNECTED", nil)},
 			{pulsarCommand("PRODUCER", f().WithText(wire.Topic, "a/b/dlq").WithUint(3, 9)), success},
@@ -128,11 +137,14 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 				f().WithBytes(1, resource("billing")).WithBytes(2, f().WithBytes(1, resource("t"))).WithBytes(3, resource("paid")).
 					WithBytes(5, f().WithUint(1, 10)),
 				status(20000), f().WithBytes(2, f().WithBytes(3, f().WithUint(14, 6).WithUint(16, 2)).WithText(4, secret))),
-			grpcCall(3, "ForwardMessageToDeadLetterQueue", f().WithBytes(1, resource("billing")).WithBytes(2, resource("t")), status(42900)),
-			grpcCall(5, "SendMessage", f().WithBytes(1, f().WithBytes(1, resource("t")).WithText(4, secret))),
+			grpcCall(3, "ForwardMessageToDeadLetterQueue", f().WithBytes(1, resource("billing")).WithBytes(2, resource("t")),
+				status(42900)),
+			grpcCall(5, "EndTransaction", f().WithBytes(1, resource("t")).WithUint(5, 2), status(20000)),
+			grpcCall(7, "SendMessage", f().WithBytes(1, f().WithBytes(1, resource("t")).WithBytes(3, f().WithUint(6, 4)).WithText(4, secret))),
 		}, []string{
-			"billing ReceiveMessage t (filter paid, invisible for 10s) 6 ok, 1 with messages, queue 0, delivery attempt 2",
-			"billing ForwardMessageToDeadLetterQueue t - TOO_MANY_REQUESTS", "- SendMessage t - no response yet",
+			"billing ReceiveMessage t (filter paid, invisible for 10s) 6 ok, 1 with messages, 1 marked as redelivered, queue 0",
+			"billing ForwardMessageToDeadLetterQueue t - TOO_MANY_REQUESTS",
+			"- EndTransaction t (no resolution, after the broker's check) - ok", "- SendMessage t (transactional) - no response yet",
 		}},
 	} {
 		assert.Equal(t, tt.want, logOf(t, exchange(t, tt.decode, slices.Concat(tt.steps...)...)), name)

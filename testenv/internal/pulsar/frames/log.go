@@ -2,7 +2,6 @@ package frames
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -72,6 +71,14 @@ func entryOf(id wire.Fields) requestlog.Position {
 	return requestlog.Entry(int64(id.Uint(wire.IDLedger)), int64(id.Uint(wire.IDEntry)))
 }
 
+// highestOf returns the highest of a command's message IDs, which need not be in order.
+func highestOf(command wire.Command, ids wire.Field) (highest requestlog.Position) {
+	for _, id := range command.Repeated(ids) {
+		highest = highest.Max(entryOf(id))
+	}
+	return highest
+}
+
 func when(applies bool, text string) string {
 	if applies {
 		return text
@@ -105,7 +112,7 @@ func (l *logger) describe(name string, command wire.Command) (s requestlog.Subje
 			s.Options = "to " + time.UnixMilli(int64(command.Uint(seekTime))).UTC().Format("2006-01-02 15:04")
 		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
-		s, at = l.consumers[command.Uint(wire.Handle)], entryOf(command.Nested(redeliverIDs))
+		s, at = l.consumers[command.Uint(wire.Handle)], highestOf(command, redeliverIDs)
 		s.Options = when(command.Nested(redeliverIDs) == nil, "all")
 	case "SUBSCRIBE":
 		s, at = l.subscribe(command), entryOf(command.Nested(wire.SubscribeStart))
@@ -144,14 +151,14 @@ func (l *logger) subscribe(command wire.Command) requestlog.Subject {
 	return s
 }
 
-// describeAcknowledgement returns the options of an ACK, and the last of its messages.
-func describeAcknowledgement(command wire.Command) (options string, last requestlog.Position) {
+// describeAcknowledgement returns the options of an ACK, and the highest of its messages.
+func describeAcknowledgement(command wire.Command) (options string, highest requestlog.Position) {
 	const ackType, messageIDs, validationError, transaction = 2, 3, 4, 6
 	if cumulative := command.Uint(ackType) == 1; cumulative || command.HasUint(transaction) || command.HasUint(validationError) {
 		options = seq.Join(", ", when(cumulative, "cumulative"), when(command.HasUint(transaction), "in a transaction"),
 			when(command.HasUint(validationError), "discards an invalid message"))
 	}
-	return options, entryOf(command.Nested(messageIDs))
+	return options, highestOf(command, messageIDs)
 }
 
 func (l *logger) logRequest(name string, command wire.Command) {
@@ -181,9 +188,7 @@ func (l *logger) logResponse(name string, command wire.Command) {
 	var r requestlog.Result
 	switch name {
 	case "MESSAGE":
-		if r.Position = entryOf(command.Nested(wire.MessageID)); command.Uint(redeliveries) > 0 {
-			r.Values = fmt.Sprint("a redelivery count of ", command.Uint(redeliveries))
-		}
+		r.Position, r.HasRedelivery = entryOf(command.Nested(wire.MessageID)), command.Uint(redeliveries) > 0
 		l.logPush(name, l.consumers[command.Uint(wire.Handle)], r)
 	case "SEND_RECEIPT", "SEND_ERROR":
 		switch id := command.Nested(receiptID); {
