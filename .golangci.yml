@@ -57,7 +57,7 @@ linters:
             - "**/testenv/internal/**"
             - "!**/testenv/internal/{engine,hooks}/**"
             - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,subject}/**"
-            - "!**/testenv/internal/**/{framingtest,linktest,tmpfs}/**"
+            - "!**/testenv/internal/**/{framingtest,leaktest,linktest,tmpfs}/**"
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/busy, desc: &owners the owners lie above this layer}

@@ -401,7 +401,8 @@ func TestFailureQuotesTheBrokersNewException(t *testing.T) {
 	const record = "2026-01-02 03:04:05,678 ERROR [t] A - x\n"
 	old, fresh := record+"a.OldException: b\n", record+"a.NewException: c\n"
 	for want, noFault := range map[string]bool{
-		"has logged this once since the fault: NewException: c": false, "has logged 3 exceptions like this during the test: OldException: b": true,
+		"has logged this once since the fault: NewException: c":              false,
+		"has logged 3 exceptions like this during the test: OldException: b": true,
 	} {
 		log := filepath.Join(t.TempDir(), "kafka-1.log")
 		d := timedScenario(t, func(tb testing.TB) {

@@ -150,12 +150,12 @@ func (t *Topic) watchProducer() func() verdict.Signs {
 }
 
 // judgeWith is like the reporter's Judge, and adds the evidence about the first violation.
-func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.Topic, history.ID) verdict.Signs) bool {
+func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.Topic, history.ID) verdict.Signs) {
 	t.report.T.Helper()
 	result := topic.Evaluate(c)
 	err := t.report.Describe(result)
 	if err != nil {
 		err = judge.WithSigns(signs(topic, result.Violations[0].ID), err)
 	}
-	return t.report.ConcludeAt(c, &result, err)
+	t.report.ConcludeAt(c, &result, err)
 }

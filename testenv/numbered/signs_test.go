@@ -116,11 +116,13 @@ func TestLossIsTheClientsIfItHasReceivedOrSkippedTheMessage(t *testing.T) {
 	}
 	acknowledged := got(5, tally.Message{Deliveries: 1, Acknowledged: at(25)})
 	accusations{
-		"Kafka has delivered it":         {factsOf(onKafka, fetched(0, 9)), holdsFive},
-		"it is asked for again":          {factsOf(onKafka, fetched(0, 9), fetched(3, 3)), ""},
-		"its offset may be reused":       {factsOf(onKafka, fetched(0, 9), func(f *facts) { f.firstGone = 1 }), ""},
-		"a connection is unreadable":     {factsOf(onKafka, fetched(0, 9), unreadable), ""},
-		"a fetch has skipped it":         {factsOf(onKafka, fetched(0, 3), fetched(8, 9)), "it has fetched offset 8 of partition 0 instead of 3"},
+		"Kafka has delivered it":     {factsOf(onKafka, fetched(0, 9)), holdsFive},
+		"it is asked for again":      {factsOf(onKafka, fetched(0, 9), fetched(3, 3)), ""},
+		"its offset may be reused":   {factsOf(onKafka, fetched(0, 9), func(f *facts) { f.firstGone = 1 }), ""},
+		"a connection is unreadable": {factsOf(onKafka, fetched(0, 9), unreadable), ""},
+		"a fetch has skipped it": {
+			factsOf(onKafka, fetched(0, 3), fetched(8, 9)), "it has fetched offset 8 of partition 0 instead of 3",
+		},
 		"the first fetch is later":       {factsOf(onKafka, fetched(8, 9)), ""},
 		"it is acknowledged":             {factsOf(onPulsar, acknowledged), holdsFive},
 		"it may be in the retry topic":   {factsOf(onPulsar, acknowledged, usesRetries), ""},
@@ -247,7 +249,9 @@ func TestProducerIsAccusedByItsOwnCounts(t *testing.T) {
 	}.run(t, func(f facts) verdict.Signs { return f.ofLostSends(10) })
 
 	accusations{
-		"it sends more":        {factsOf(onKafka), "it was given 10 messages, and has sent 12, not counting retries with the same sequence number"},
+		"it sends more": {
+			factsOf(onKafka), "it was given 10 messages, and has sent 12, not counting retries with the same sequence number",
+		},
 		"it has to start over": {factsOf(onKafka, failed(send, tally.Code{Final: true}, 15, 15)), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofRepeatedSends(10, 12) })
 	assert.Zero(t, factsOf(onKafka).ofRepeatedSends(10, 10))

@@ -81,10 +81,12 @@ func TestNewExceptionIsTheMostFrequentOneThatBeganWithTheFault(t *testing.T) {
 			Complaint{Text: "IOException: reset by 1", Count: 2},
 		},
 		"the innermost cause": {
-			"", logged(1, "ERROR", "x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError"), Complaint{Text: "InnerError", Count: 1},
+			"", logged(1, "ERROR", "x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError"),
+			Complaint{Text: "InnerError", Count: 1},
 		},
 		"inside the line": {
-			"", logged(1, "WARN", "failed: a.OuterException: a.B$BusyException: \x1b busy"), Complaint{Text: `B$BusyException: \x1b busy`, Count: 1},
+			"", logged(1, "WARN", "failed: a.OuterException: a.B$BusyException: \x1b busy"),
+			Complaint{Text: `B$BusyException: \x1b busy`, Count: 1},
 		},
 		"a logger's name":       {"", at + "ERROR [t] a.b.OnError - x\n", Complaint{}},
 		"an error without one":  {"", logged(1, "ERROR", "bad"), Complaint{}},

@@ -53,9 +53,10 @@ func TestRequestsAccuseOnlyTheirOwnGroupAndNeverTheBrokerOfACase(t *testing.T) {
 			inCase, stall, failing("Heartbeat", tally.Code{Name: "UNRECOGNIZED_CLIENT_TYPE", Remedy: "Telemetry", Disables: true}, nil),
 			verdict.Signs{Omission: "Heartbeat has got UNRECOGNIZED_CLIENT_TYPE, and it does not send Telemetry"},
 		},
-		"a stale generation": {inCase, stall, failing("OffsetCommit", tally.Code{Name: "ILLEGAL_GENERATION", Stale: true}, nil), verdict.Signs{
-			Omission: "it keeps sending OffsetCommit with a generation that the broker has rejected with ILLEGAL_GENERATION",
-		}},
+		"a stale generation": {inCase, stall, failing("OffsetCommit", tally.Code{Name: "ILLEGAL_GENERATION", Stale: true}, nil),
+			verdict.Signs{
+				Omission: "it keeps sending OffsetCommit with a generation that the broker has rejected with ILLEGAL_GENERATION",
+			}},
 	} {
 		f := failure{component: "consumer"}
 		f.Symptom = tt.symptom

@@ -37,7 +37,8 @@ func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
 func TestRemovedMessagesAreCountedAndAccuseNobody(t *testing.T) {
 	runRows(t,
 		row{"the retention is too short", outlivesRetention, "unknown",
-			says("lost: ", `not handled: 1, 2, 3, 4 and \d+ more; the topic no longer has them \(2[01] in all\)`, "retention.ms=1000"), nil},
+			says("lost: ", `not handled: 1, 2, 3, 4 and \d+ more; the topic no longer has them \(2[01] in all\)`,
+				"retention.ms=1000"), nil},
 		row{"a consumer deletes what it has dropped", dropsAndDeletes, "unknown",
 			says("lost: ", "not handled: 8[ ;]", "a client of the case has sent DeleteRecords"), nil},
 	)

@@ -18,7 +18,7 @@ type Buffer struct {
 
 // Reserve returns once the buffer has room.
 func (b *Buffer) Reserve() {
-	for b.IsFull.Load() { //nolint:revive // This is the bug.
+	for b.IsFull.Load() { // This is the bug.
 	}
 }
 

@@ -47,15 +47,17 @@ func TestPulsarConsumersLackPermitsOnlyIfNoneHasGrantedAny(t *testing.T) {
 		// deletions has Deletion.IsAtEnd for each deletion.
 		deletions []bool
 	}{
-		"it grants permits":         {steps: steps{subscribe, flow}},
-		"it grants them early":      {steps: steps{{request(0, 0), nil}, {flow[0], success}}},
-		"it repeats its request":    {steps: steps{subscribe, flow, subscribe}},
-		"another one has permits":   {steps: steps{subscribe, flow, {request(1, 0), success}}},
-		"it grants none":            {steps: steps{subscribe}, lacksPermits: true},
-		"it grants none again":      {steps: steps{subscribe, flow, closed, subscribe}, lacksPermits: true},
-		"it is kept out":            {steps: steps{subscribe, closed, {request(0, 0), rejection}}},
-		"it fails to unsubscribe":   {steps: steps{subscribe, flow, {unsubscribe, rejection}}},
-		"it begins again":           {steps{subscribe, {unsubscribe, success}, {request(0, earliest), success}, flow}, false, []bool{false}},
+		"it grants permits":       {steps: steps{subscribe, flow}},
+		"it grants them early":    {steps: steps{{request(0, 0), nil}, {flow[0], success}}},
+		"it repeats its request":  {steps: steps{subscribe, flow, subscribe}},
+		"another one has permits": {steps: steps{subscribe, flow, {request(1, 0), success}}},
+		"it grants none":          {steps: steps{subscribe}, lacksPermits: true},
+		"it grants none again":    {steps: steps{subscribe, flow, closed, subscribe}, lacksPermits: true},
+		"it is kept out":          {steps: steps{subscribe, closed, {request(0, 0), rejection}}},
+		"it fails to unsubscribe": {steps: steps{subscribe, flow, {unsubscribe, rejection}}},
+		"it begins again": {
+			steps{subscribe, {unsubscribe, success}, {request(0, earliest), success}, flow}, false, []bool{false},
+		},
 		"it begins again at latest": {steps{subscribe, {unsubscribe, success}, subscribe, flow}, false, []bool{true}},
 	} {
 		r, w := exchange(t, pulsarframes.Tally, slices.Concat(tt.steps...)...).Read(), after(time.Minute)

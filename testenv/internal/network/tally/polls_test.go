@@ -17,7 +17,9 @@ func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
 		Reading
 		want time.Time
 	}{
-		"only heartbeats":    {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier}, {Kind: Kind{Role: Heartbeat}, Asked: later}}}, earlier},
+		"only heartbeats": {
+			Reading{Entries: []Entry{{Kind: fetch, Asked: earlier}, {Kind: Kind{Role: Heartbeat}, Asked: later}}}, earlier,
+		},
 		"a late delivery":    {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier}}, Delivered: later}, later},
 		"a long poll":        {Reading{Entries: []Entry{{Kind: fetch, Asked: earlier, Unanswered: earlier}}}, now},
 		"no partition":       {Reading{IsUnassigned: true}, now},

@@ -32,7 +32,7 @@ func Run(path string) int {
 	signals := make(chan os.Signal, len(Endings()))
 	signal.Notify(signals, Endings()...)
 
-	cmd := exec.Command(path, os.Args[1:]...)
+	cmd := exec.Command(path, os.Args[1:]...) //nolint:noctx // It runs until it ends by itself or by a forwarded signal.
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	cmd.SysProcAttr = endWithParent()
 	if err := cmd.Start(); err != nil {

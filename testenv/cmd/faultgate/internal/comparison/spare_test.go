@@ -100,8 +100,10 @@ func TestOnlyPassingOwnCasesWithAFaultGetSpareRuns(t *testing.T) {
 		"brokerfault's case": {&machine{}, "core-a", [2]int{0, 1}, "allow"},
 		"no fault":           {&machine{flags: ownCodeChanged}, "feature-codecs", [2]int{1, 1}, "allow"},
 		"episodes":           {&machine{flags: ownCodeChanged}, "explore", [2]int{0, 1}, "allow"},
-		"no time left":       {&machine{flags: ownCodeChanged, takes: durations{"core-b": 4 * time.Minute}}, "core-a", [2]int{0, 1}, "allow"},
-		"a regression":       {&machine{flags: ownCodeChanged, scripts: onHead("core-b")}, "core-a", [2]int{0, 1}, "block"},
+		"no time left": {
+			&machine{flags: ownCodeChanged, takes: durations{"core-b": 4 * time.Minute}}, "core-a", [2]int{0, 1}, "allow",
+		},
+		"a regression": {&machine{flags: ownCodeChanged, scripts: onHead("core-b")}, "core-a", [2]int{0, 1}, "block"},
 
 		"not applicable":       {ownCase("n", "n"), "core-a", [2]int{0, 1}, "allow"},
 		"fails on both sides":  {ownCase("l", "l"), "core-a", [2]int{1, 1}, "allow"},
@@ -112,7 +114,8 @@ func TestOnlyPassingOwnCasesWithAFaultGetSpareRuns(t *testing.T) {
 		"a late set-up error":  {ownCase(".", ".b."), "core-a", [2]int{0, 3}, "allow"},
 	} {
 		assert.Equal(t, test.decision, compared(t, test.machine).Decision(), name)
-		assert.Equal(t, test.runs, [2]int{test.machine.count("base " + test.claim), test.machine.count("head " + test.claim)}, name)
+		runs := [2]int{test.machine.count("base " + test.claim), test.machine.count("head " + test.claim)}
+		assert.Equal(t, test.runs, runs, name)
 	}
 }
 

@@ -257,7 +257,8 @@ func TestExperimentRetractsABlameThatItContradicts(t *testing.T) {
 		got := r.Cells[0]
 		assert.Equal(t, tt.want, got.AtFault, name)
 		said := got.FailedChecks[0].Responsible
-		assert.Regexp(t, `^the case (passes with only the \w+ changed, to .* \(3 of 3 runs\), and fails with .* \(2 of 2 runs\)|also fails)`, said)
+		assert.Regexp(t,
+			`^the case (passes with only the \w+ changed, to .* \(3 of 3 runs\), and fails with .* \(2 of 2 runs\)|also fails)`, said)
 		assert.Equal(t, tt.want == tt.blamed, strings.HasSuffix(said, "; "+string(tt.blamed)), name)
 		assert.Equal(t, got.Reason, got.FailedChecks[0].Reason, name)
 	}

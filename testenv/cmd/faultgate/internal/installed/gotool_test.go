@@ -43,7 +43,7 @@ func TestGoToolFailsIfTheCommandIsKilledWithoutALauncher(t *testing.T) {
 		command = below[0]
 	}
 	require.NoError(t, command.Kill())
-	<-ended
+	require.Error(t, <-ended)
 	assert.Equal(t, results.ExitEnvironment, goTool.ProcessState.ExitCode())
 	assert.Contains(t, stderr.String(), "the command ended without a result (signal: killed)")
 }

@@ -95,7 +95,8 @@ func TestStoredReportShowsNoFindingThatSharesOnlyTheSymptom(t *testing.T) {
 }
 
 func TestRowsOfTheTrafficKeepTheirLinesAndSpaces(t *testing.T) {
-	first, second := "billing   Fetch orders, kafka-1   61 before the fault; 2 since, the last 37s ago", "producer  SEND ```                new: 3"
+	first := "billing   Fetch orders, kafka-1   61 before the fault; 2 since, the last 37s ago"
+	second := "producer  SEND ```                new: 3"
 	r := &results.Report{Cells: []results.Cell{{
 		Case: "p/c", Verdict: evidence.NotRecovered, FailedChecks: []evidence.FailedCheck{{Check: "c", Traffic: first + "\n" + second}},
 	}}}

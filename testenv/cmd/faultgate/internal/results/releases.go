@@ -83,7 +83,8 @@ func (c *Cell) NoteFixes(today Attempt, fixes []Fix) {
 		clauses = append(clauses, fmt.Sprintf("with only the %s changed, to %s", fix.Side, strings.Join(runs, " or ")))
 		isConfirmed = isConfirmed || (fix.Side == string(evidence.Broker)) == (c.AtFault == evidence.Broker)
 	}
-	result := fmt.Sprintf("the case passes %s, and fails with %s (%s)", strings.Join(clauses, ", or "), today.Versions, today.runs(today.Failed))
+	result := fmt.Sprintf("the case passes %s, and fails with %s (%s)",
+		strings.Join(clauses, ", or "), today.Versions, today.runs(today.Failed))
 	c.noteExperiment(result, isConfirmed && c.AtFault != evidence.Unknown)
 }
 

@@ -23,12 +23,12 @@ func TestContainerWithALoopbackOfItsOwnIsFound(t *testing.T) {
 		t.Skip(err)
 	}
 	require.NoError(t, r.CheckHostNetwork(t.Context()))
-	assert.ErrorContains(t, r.checkRoute(t.Context(), "none"), "does not reach the loopback of this machine")
+	require.ErrorContains(t, r.checkRoute(t.Context(), "none"), "does not reach the loopback of this machine")
 
 	t.Setenv("MAVEN_OPTS", "")
 	const localProxy = "<host>localhost</host>"
-	assert.ErrorContains(t, r.mavenFailure(t.Context(), 1, localProxy, "none"), "which its container does not reach")
-	assert.EqualError(t, r.mavenFailure(t.Context(), 1, localProxy, "host"), "exit status 1")
+	require.ErrorContains(t, r.mavenFailure(t.Context(), 1, localProxy, "none"), "which its container does not reach")
+	require.EqualError(t, r.mavenFailure(t.Context(), 1, localProxy, "host"), "exit status 1")
 	assert.EqualError(t, r.mavenFailure(t.Context(), 1, "", "none"), "exit status 1")
 }
 
