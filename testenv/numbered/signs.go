@@ -30,6 +30,8 @@ type facts struct {
 	// isUndisturbed says that all faults are over, and that none can have told the client to stop in a way that the links
 	// do not read.
 	isUndisturbed bool
+	// awaitsReceipt says that a send on an open connection has no response, although later ones may have.
+	awaitsReceipt bool
 	// members is the number of consumers that the broker reports, or zero.
 	members int
 	// firstGone is the oldest message that has left the topic, or zero. A later message may reuse its offset.
@@ -224,7 +226,7 @@ func (f facts) ofRepeatedSends(given, sent int64) verdict.Signs {
 // still be with the broker, unless hasReconnected says that the fault has closed its connection.
 func (f facts) ofStoppedProducer(hasReconnected bool) verdict.Signs {
 	last := f.requests.Of(tally.Send)
-	mayAwaitResult := last.Asked.After(last.Succeeded) && !hasReconnected
+	mayAwaitResult := f.awaitsReceipt || last.Asked.After(last.Succeeded) && !hasReconnected
 	if !f.isUndisturbed || mayAwaitResult || !f.requests.HasStopped(f.window, tally.Send) {
 		return verdict.Signs{}
 	}

@@ -260,6 +260,7 @@ func TestProducerIsAccusedByItsOwnCounts(t *testing.T) {
 		"it has stopped":              {factsOf(onKafka, succeeded(send, 9)), "it has sent no message for 31s"},
 		"it still sends":              {factsOf(onKafka, succeeded(send, 38)), ""},
 		"it may await a receipt":      {factsOf(onPulsar, entry(tally.Entry{Kind: send, Asked: at(9), Succeeded: at(8)})), ""},
+		"one partition awaits one":    {factsOf(onPulsar, succeeded(send, 9), func(f *facts) { f.awaitsReceipt = true }), ""},
 		"it was fenced":               {factsOf(onKafka, succeeded(send, 9), failed(send, tally.Code{Final: true}, 15, 15)), ""},
 		"a fault may have stopped it": {factsOf(onKafka, succeeded(send, 9), disturbed), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofStoppedProducer(false) })

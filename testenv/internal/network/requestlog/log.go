@@ -109,6 +109,13 @@ func (l *Log) mark(text string, isFaultActive bool) {
 	l.marks, l.isFaultActive = append(l.marks, mark{time.Now(), text}), isFaultActive
 }
 
+// AwaitsReceipt reports whether a send on an open connection has no response yet.
+func (l *Log) AwaitsReceipt() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.pendingLines(), func(run *line) bool { return run.key.Class == Sends })
+}
+
 // Conn records the requests of one connection. A nil Conn records nothing.
 type Conn struct {
 	log         *Log

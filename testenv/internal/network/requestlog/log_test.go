@@ -179,6 +179,18 @@ func TestRowsOfACaseWithoutAFaultHaveTheSendsBeforeItsWait(t *testing.T) {
 	})
 }
 
+func TestSendAwaitsItsReceiptUntilItsConnectionEnds(t *testing.T) {
+	l := new(Log)
+	c := l.Open("", new(connection))
+	c.Ask(fetch, Position{})
+	assert.False(t, l.AwaitsReceipt())
+	c.Ask(send, Position{})
+	c.Ask(with(send, func(s *Subject) { s.Partition = "1" }), Position{}).End(Result{})
+	assert.True(t, l.AwaitsReceipt())
+	c.Close()
+	assert.False(t, l.AwaitsReceipt())
+}
+
 func TestManyPartitionsDoNotHideARareRequest(t *testing.T) {
 	l := new(Log)
 	c := l.Open("", new(connection))
