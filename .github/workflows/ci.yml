@@ -34,7 +34,7 @@ jobs:
           check-latest: true
           cache: false
       - id: plan
-        run: go run ./testenv/cmd/faultgate/internal/ci/plan "$BASE" | tee -a "$GITHUB_OUTPUT"
+        run: go run ./testenv/cmd/faultgate/internal/dev/ci/plan "$BASE" | tee -a "$GITHUB_OUTPUT"
         shell: bash
         env:
           # A pull request is checked out as its merge into the target. A push has no base.
@@ -76,7 +76,7 @@ jobs:
       - run: |
           mkdir "$RUNNER_TEMP/evidence"
           go run ./testenv/cmd/faultgate run "$FLAG" -runtime container -json -artifacts "$RUNNER_TEMP/evidence" > "$RUNNER_TEMP/evidence/run.json"
-          go run ./testenv/cmd/faultgate/internal/ci/fixed "$RUNNER_TEMP/evidence/run.json"
+          go run ./testenv/cmd/faultgate/internal/dev/ci/fixed "$RUNNER_TEMP/evidence/run.json"
         env:
           FLAG: ${{ matrix.flag }}
       - uses: actions/upload-artifact@v7

@@ -25,7 +25,7 @@ jobs:
           check-latest: true
           cache: false
       - id: plan
-        run: go run ./testenv/cmd/faultgate/internal/ci/plan -nightly | tee -a "$GITHUB_OUTPUT"
+        run: go run ./testenv/cmd/faultgate/internal/dev/ci/plan -nightly | tee -a "$GITHUB_OUTPUT"
         shell: bash
 
   # A job for each package of cases and each runtime.

@@ -31,7 +31,7 @@ import (
 )
 
 //go:generate go generate ./internal/adapters
-//go:generate go run ./internal/docgen/generate
+//go:generate go run ./internal/dev/docgen/generate
 
 func main() {
 	if self, err := os.Executable(); err == nil && isChildOfGoTool() {

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/clientgrid"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"

@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"

@@ -4,7 +4,7 @@
 # earlier releases. The history is read from late 2023 to the last entry of releases, for loss, duplicates, hangs and
 # panics. To list the releases that are still to be read:
 #
-#   go run ./testenv/cmd/faultgate/internal/findings/uncovered
+#   go run ./testenv/cmd/faultgate/internal/dev/uncovered
 
 franz-go:
   releases: [

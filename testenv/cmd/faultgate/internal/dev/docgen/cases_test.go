@@ -28,7 +28,7 @@ func TestCaseTablesSeparateBugsFromPropertiesAndLinkTheirTests(t *testing.T) {
 	root := repositoryWith(t, map[string]string{
 		"p/a_test.go": "TestAAgain", "p/b_test.go": "TestA", "q/b_test.go": "TestB", "q/suite_test.go": "TestSuite",
 	})
-	record, err := trackrecord.Read("../../../../testdata/trackrecord_example.json")
+	record, err := trackrecord.Read("../../../../../testdata/trackrecord_example.json")
 	require.NoError(t, err)
 	const issue = "https://github.com/x/y/issues/1"
 	bad := []results.Combination{{Client: "v1.0.0"}, {Broker: "3.0.2", Open: "nowhere", Sometimes: true}, {Client: "v2.0.0", Broker: "3.0.2"}}

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
-const repository = "../../../../../.."
+const repository = "../../../../../../.."
 
 func TestEachClientHasAGroupOfItsOwn(t *testing.T) {
 	c, err := readConfig(repository + "/.github/dependabot.yml")

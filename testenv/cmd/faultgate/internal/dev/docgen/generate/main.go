@@ -21,8 +21,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/clientgrid"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/docgen"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/clientgrid"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/docgen"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
