@@ -125,8 +125,8 @@ func resume(patience time.Duration) conformance.Step {
 	return conformance.ResumeWithin(conformance.Sending(patience), conformance.Consuming(patience))
 }
 
-// wait lets the active faults last, without the engine's check of the retry rate. If each reconnect succeeds, that
-// check would only measure the machine's speed; "storage-fails" has a check for that situation.
+// wait lets the active faults last, and skips the engine's check of the retry rate. It is for faults that let each
+// reconnect succeed: the client then has no reason to back off, so its rate would only show the machine's speed.
 func wait(duration time.Duration) conformance.Step {
 	return func(r *conformance.Run) { r.Sleep(duration) }
 }

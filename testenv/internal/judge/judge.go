@@ -1,8 +1,8 @@
 // Package judge decides a test: it runs the waits, keeps the failed checks, assigns blame, looks up known bugs, and
 // reports the verdict. Package verdict has the pure rules.
 //
-// A judge never ends a test. If the test cannot continue, a method returns an error named end. The caller passes it to
-// [Judge.End], and ends the test with the result.
+// A judge never ends a test. If the test cannot continue, a method returns the reason in its error result, which is
+// called end. The caller passes that error to [Judge.End], and fails or skips the test with the message that End returns.
 package judge
 
 import (

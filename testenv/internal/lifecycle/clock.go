@@ -12,8 +12,8 @@ type Clock struct {
 	Start time.Time
 	// Event names what happened at Start, such as "healing" or "fault".
 	Event string
-	// Hidden is how long the latest injection spent in follow-up steps (Then), which may have hidden a stall of the
-	// client. It is zero unless the fault hits only connections or frames. A successful recovery resets it.
+	// Hidden is how long the follow-up steps (Then) of the latest fault of connections or frames took, until a recovery
+	// resets it. If it exceeds a budget, the client may have stalled and recovered unseen, so the wait proves nothing.
 	Hidden time.Duration
 	// Slowest holds the slowest recovery of each wait, by the wait's description.
 	Slowest map[string]evidence.Recovery

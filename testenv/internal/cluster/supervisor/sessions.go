@@ -26,8 +26,8 @@ func sessions(ctx context.Context, root string) (inUse, abandoned int, err error
 	if _, err := os.Stat(gate); errors.Is(err, fs.ErrNotExist) {
 		return 0, 0, nil
 	}
-	// Wait for the gate: this check must not hold the lock of a session that is just being
-	// created.
+	// The loop below briefly locks each session, which would keep a new session from taking its own lock.
+	// newDir holds this lock file while it creates a session, so holding it too rules that out.
 	lock := flock.New(gate)
 	if _, err := lock.TryRLockContext(ctx, 50*time.Millisecond); err != nil {
 		return 0, 0, fmt.Errorf("wait for another process to make its session (%s): %w", gate, err)

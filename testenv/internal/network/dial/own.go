@@ -19,8 +19,10 @@ var listeners sync.Map
 // Listener distinguishes the harness's connections to a local address from those of clients.
 type Listener struct {
 	address string
-	// cookies identifies the harness's unconnected sockets. failures counts the failed dials of clients.
-	cookies  sync.Map
+	// cookies holds the kernel's IDs (SO_COOKIE) of the harness's sockets that have not connected, so that their failed
+	// dials are not counted as those of clients.
+	cookies sync.Map
+	// failures counts the failed dials of clients.
 	failures atomic.Int64
 
 	mu sync.Mutex

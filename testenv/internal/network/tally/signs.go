@@ -173,7 +173,7 @@ func (r Reading) GrantsNoPermits(w Window, source Source) bool {
 }
 
 // HasAbandoned reports whether a Kafka consumer's fetches leave out a partition that is assigned to it, although nothing
-// keeps it from that partition. Any error but one about its membership may be about that partition.
+// keeps it from that partition. Errors do not name their partition, so any later error excuses it, except one of its group.
 func (r Reading) HasAbandoned(w Window, d Demand) bool {
 	mayKeepIt := func(e Errors) bool {
 		isOfGroup := e.Kind.Role == Heartbeat || e.Kind.Role == Acknowledge || e.Kind.Waits

@@ -22,8 +22,8 @@ func (p *Plan) comparesCosts() bool {
 	return len(p.Cases.Explorations()) > 0 && slices.Equal(p.Base.Brokers, p.Head.Brokers)
 }
 
-// queueCosts queues a job that compares the costs of an exploration's episodes on both sides. The job is optional,
-// because a regression makes it pointless. Without a time limit, it runs last.
+// queueCosts queues a job that compares the costs of an exploration's episodes on both sides. A decision does not
+// need the job, so it is optional. It is not queued once a regression is confirmed, which blocks whatever the costs are.
 func (r *runner) queueCosts(explored *job) {
 	if r.suspectDir == "" || len(r.announced) > 0 {
 		return

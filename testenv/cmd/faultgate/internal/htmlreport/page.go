@@ -57,7 +57,8 @@ func Write(w io.Writer, p Page) error {
 	return layout.Execute(visibleWriter{w}, viewOf(p, dir))
 }
 
-// visibleWriter replaces the control characters of logs and messages. A template writes each value whole.
+// visibleWriter replaces the control characters of logs and messages. It needs no buffer for a character that is split
+// between two writes, because a template passes each value to a single Write.
 type visibleWriter struct{ io.Writer }
 
 func (w visibleWriter) Write(p []byte) (int, error) {
