@@ -1,7 +1,11 @@
 name: ci
 
 # A pull request runs what its change needs, and a push to main runs everything. Make the job "required" the
-# required check. docs/reference/performance.md derives the time limits.
+# required check.
+#
+# No job has been timed on GitHub. A comment at a time limit gives the time of the job's work on two CPUs, which is what
+# the runner of a private repository has, with brokers as processes. Some of those runs were on a busy machine. The
+# limit is at least twice the sum of that time and 15 minutes for empty caches.
 
 on:
   push:
@@ -64,6 +68,7 @@ jobs:
     needs: plan
     if: needs.plan.outputs.cases != '[]'
     runs-on: ubuntu-latest
+    # At most 60 minutes: the steps of .ci/run all up to and including every case.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -91,6 +96,7 @@ jobs:
     needs: plan
     if: needs.plan.outputs.gates != '[]'
     runs-on: ubuntu-latest
+    # 5 minutes: the limit of the comparison.
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -123,6 +129,7 @@ jobs:
     name: checks (${{ needs.plan.outputs.checks }})
     needs: plan
     runs-on: ubuntu-latest
+    # 125 minutes for .ci/run all, and 40 for .ci/run.
     timeout-minutes: ${{ needs.plan.outputs.checks == 'all' && 300 || 120 }}
     steps:
       - uses: actions/checkout@v7
@@ -137,6 +144,7 @@ jobs:
     needs: plan
     if: needs.plan.outputs.checks == 'all'
     runs-on: ubuntu-latest
+    # At most 60 minutes for the cases and suites, and 48 for the command and the harness.
     timeout-minutes: 150
     strategy:
       # One runtime's failure says nothing about the other's.
@@ -190,6 +198,7 @@ jobs:
     needs: plan
     if: needs.plan.outputs.checks == 'all'
     runs-on: ${{ matrix.os }}
+    # 10 minutes: go test -short ./..., and the tests of ./testenv.
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -229,6 +238,7 @@ jobs:
     needs: plan
     if: needs.plan.outputs.checks == 'all'
     runs-on: ubuntu-latest
+    # 11 minutes: its three packages in go test ./...
     timeout-minutes: 60
     strategy:
       fail-fast: false

@@ -1,7 +1,7 @@
 name: nightly
 
 # Every combination that a case lists, and the newest releases of the clients.
-# docs/reference/performance.md derives the time limits.
+# The top of ci.yml explains the time limits.
 
 on:
   schedule:
@@ -33,6 +33,7 @@ jobs:
     name: controls (${{ matrix.runtime }}, ${{ matrix.name }})
     needs: plan
     runs-on: ubuntu-latest
+    # An estimate: every case takes at most 60 minutes, without its further versions.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -63,6 +64,7 @@ jobs:
   faulty-clients:
     name: faulty clients (${{ matrix.suite }})
     runs-on: ubuntu-latest
+    # An estimate: the cases and suites take at most 60 minutes, without the full profile.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -80,6 +82,7 @@ jobs:
   harness:
     name: harness (${{ matrix.runtime }})
     runs-on: ubuntu-latest
+    # 48 minutes, of which the full profile takes 14.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -97,6 +100,7 @@ jobs:
   # The manual's steps in a service with the oldest and with the newest release of each client.
   services:
     runs-on: ubuntu-latest
+    # 60 minutes: the whole table of services.
     timeout-minutes: 150
     steps:
       - uses: actions/checkout@v7
@@ -112,6 +116,7 @@ jobs:
   releases:
     name: releases (${{ matrix.broker }})
     runs-on: ubuntu-latest
+    # 20 minutes for the releases of all three brokers.
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -132,6 +137,7 @@ jobs:
   flaky:
     name: unit tests, 10 times on busy CPUs (${{ matrix.share }} of 5)
     runs-on: ubuntu-latest
+    # 52 minutes: ten times go test -short ./..., doubled for the busy CPUs.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -171,6 +177,7 @@ jobs:
   clients:
     name: clients (${{ matrix.of }})
     runs-on: ubuntu-latest
+    # At most 60 minutes: the steps of .ci/run all up to and including every case.
     timeout-minutes: 150
     strategy:
       fail-fast: false
@@ -224,6 +231,7 @@ jobs:
   newest:
     name: newest ${{ matrix.client }}
     runs-on: ubuntu-latest
+    # At most 60 minutes: the steps of .ci/run all up to and including every case.
     timeout-minutes: 150
     strategy:
       fail-fast: false

@@ -1,6 +1,7 @@
 name: seed
 
 # Saves the caches of the other workflows, because a pull request can restore only the caches of its target.
+# The top of ci.yml explains the time limits.
 
 on:
   push:
@@ -47,6 +48,7 @@ jobs:
   # The modules and their builds, also for the race detector, the linter and the released APIs.
   builds:
     runs-on: ubuntu-latest
+    # At most 40 minutes: .ci/run, which includes these builds.
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
