@@ -275,6 +275,17 @@ func TestAuditUsesTheVersionOfTheWorkspace(t *testing.T) {
 	assert.Equal(t, "v1.47.0", auditClients(t, results.ExitFailed, "-strict", "go.mod")[0].Version)
 }
 
+func TestAuditOfAWorkspaceAsksForAModule(t *testing.T) {
+	auditedModule(t, "", "go.work", "go 1.22\nuse ./shop", "shop/go.mod", "module shop\nrequire github.com/IBM/sarama v1.47.0", "ops/a", "")
+	require.NoError(t, os.Remove("go.mod"))
+	for _, args := range [][]string{{"audit"}, {"audit", "-broker", "kafka=3.9.2", "-ignore", "kafka"}} {
+		_, words := says(t, exitUsage, args...)
+		assert.Contains(t, words, "is a workspace")
+	}
+	t.Chdir("ops")
+	says(t, results.ExitOK, "audit", "-broker", "kafka=3.9.2", "-ignore", "kafka")
+}
+
 func TestAuditLooksBeyondAnUntidyGoMod(t *testing.T) {
 	auditedModule(t, "require example.com/bus v1.0.0\nreplace example.com/bus => ./bus\nreplace github.com/IBM/sarama => ./fork",
 		"bus/go.mod", "module example.com/bus\nrequire github.com/IBM/sarama v1.60.0", "fork/go.mod", "module github.com/IBM/sarama")

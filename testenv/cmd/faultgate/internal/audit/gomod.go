@@ -60,6 +60,10 @@ func findGoMod(path string) (string, error) {
 		if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
 			return file, err
 		}
+		// An audit of only the brokers would pass here, whatever clients the workspace's modules have.
+		if _, err := os.Stat(filepath.Join(dir, "go.work")); err == nil && dir == path {
+			return "", fmt.Errorf("%s is a workspace, and not a module; name the directory of each of its modules in turn", path)
+		}
 		if dir == filepath.Dir(dir) {
 			return "", fmt.Errorf("%w in %s or above; name a module's directory", ErrNoModule, path)
 		}
