@@ -105,7 +105,7 @@ func describeMissing(missing []history.ID) string {
 	for _, id := range missing {
 		all.add(id, "")
 	}
-	return fmt.Sprintf("; %d missing: %v", len(missing), all)
+	return fmt.Sprintf("; %d missing by now: %v", len(missing), all)
 }
 
 // ranges lists rising numbers. It has the first maxRanges ranges, and counts the messages of all.

@@ -41,5 +41,5 @@ func TestHandledMessagesAreListedAsRangesWithTheirRepeats(t *testing.T) {
 
 func TestMissingMessagesAreCountedInFull(t *testing.T) {
 	assert.Empty(t, describeMissing(nil))
-	assert.Equal(t, "; 9 missing: 1 to 2, 4, 6, 8, 10, 12 and 2 more", describeMissing([]history.ID{1, 2, 4, 6, 8, 10, 12, 14, 15}))
+	assert.Equal(t, "; 9 missing by now: 1 to 2, 4, 6, 8, 10, 12 and 2 more", describeMissing([]history.ID{1, 2, 4, 6, 8, 10, 12, 14, 15}))
 }

@@ -29,9 +29,10 @@ import (
 func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"an operator deletes the offsets", offsetsChange(deleteGroup), "unknown", says(`handled: .*1 to 3 \(again\)`), nil},
-		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown", says(`handled: .*2 missing: 4 to 5`), nil},
+		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown",
+			says(`handled: .*2 missing by now: 4 to 5`), nil},
 		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown",
-			says(`handled: .*5 missing: 4 to 8`, `ListOffsets \S+ \(latest\).* new: 1`), nil},
+			says(`handled: .*5 missing by now: 4 to 8`, `ListOffsets \S+ \(latest\).* new: 1`), nil},
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
 			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
 		row{"fetches return nothing", fetchesReturnNothing, "unknown",
@@ -415,8 +416,9 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",
-			says("handled: .*5 missing: 1 to 5", "SUBSCRIBE .*initial position Latest"), nil},
-		row{"a consumer seeks ahead", seeksToNow, "unknown", says("lost: ", `handled: .*\d+ missing: \d+ to \d+`, `SEEK .* new: 1`), nil},
+			says("handled: .*5 missing by now: 1 to 5", "SUBSCRIBE .*initial position Latest"), nil},
+		row{"a consumer seeks ahead", seeksToNow, "unknown",
+			says("lost: ", `handled: .*\d+ missing by now: \d+ to \d+`, `SEEK .* new: 1`), nil},
 		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
 	)
 }
