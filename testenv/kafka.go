@@ -161,7 +161,7 @@ func (k *Kafka) TransactionCoordinator(ctx context.Context, id string) (int, err
 	return broker, nil
 }
 
-// DeleteTopic deletes a topic and returns once no broker knows it. Brokers before
+// DeleteTopic deletes a topic and returns once no running broker knows it. Brokers before
 // 0.10.1 have no such request.
 func (k *Kafka) DeleteTopic(ctx context.Context, topic string) error {
 	return k.control.DeleteTopic(ctx, topic)

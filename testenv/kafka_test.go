@@ -228,4 +228,5 @@ func TestTopicIsLedByTheBrokersItWasPlacedOn(t *testing.T) {
 	e.Inject(k.Node(3).Kill().Lasting())
 	e.Recovers("the second broker leads", 30*time.Second, leads(0, 2))
 	e.Recovers("a partition without another replica has no leader", 30*time.Second, k.Leaderless(alone, 0))
+	require.NoError(t, k.DeleteTopic(t.Context(), topic), "the killed broker is not asked")
 }

@@ -90,7 +90,7 @@ func (c *Cluster) createOwnTopic(ctx context.Context, t Topic) error {
 	return nil
 }
 
-// DeleteTopic deletes a topic, and waits until no broker knows it.
+// DeleteTopic deletes a topic, and waits until no running broker knows it.
 func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
 	if c.Attached != nil && !c.Created.Has(topic) {
 		return fmt.Errorf("delete topic %q: the broker is attached, and CreateTopic has not created this topic", topic)
@@ -213,10 +213,10 @@ func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, 
 	}
 }
 
-// awaitTopic waits until every broker reports want partitions with a leader.
+// awaitTopic waits until every running broker reports want partitions with a leader.
 func (c *Cluster) awaitTopic(ctx context.Context, topic string, want int) error {
 	_, err := poll.Until(ctx, poll.Options{Budget: c.Scaled(TopicLimit)}, func(ctx context.Context) error {
-		for _, id := range c.IDs() {
+		for _, id := range c.Running() {
 			known, err := c.partitionsAt(ctx, c.Admin(id), topic)
 			if err != nil {
 				return err
