@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -419,9 +420,11 @@ func hasDeliveries(s *history.State) bool {
 	return false
 }
 
-// excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default.
+// excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default. It
+// warns if the consumer has then missed a backlog, which the case has probably appended for it.
 func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
-	started := map[int]bool{}
+	t.report.T.Helper()
+	started, ofBacklog := map[int]bool{}, 0
 	for _, missed := range check.Query(topic, func(v *check.View) []check.Violation {
 		return v.Where(func(p check.Placed) bool {
 			started[p.Partition] = started[p.Partition] || p.Handled > 0
@@ -429,6 +432,15 @@ func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 		})
 	}) {
 		t.history.Append(history.Event{Kind: history.Excused, Name: check.ConsumerStarts.ID, Span: history.One(missed.ID)})
+		if t.appended && missed.ID > t.beforeBacklog {
+			ofBacklog++
+		}
+	}
+	if ofBacklog > 0 {
+		c := check.ConsumerStarts.At(check.Advisory).Saying("the consumer begins with the backlog of Append")
+		c.Symptom, c.Hint = evidence.Violation, "to require these messages, leave out Feed"
+		err := fmt.Errorf("it has begun after %s, which the case therefore does not require", tally.Count(ofBacklog, "message"))
+		t.report.Conclude(c, judge.Unexplained("with Feed, a consumer may begin at the end of the topic", err))
 	}
 }
 

@@ -24,7 +24,8 @@ import (
 // consumer waits for full batches. It adds few messages during an outage. For a large backlog, call [Topic.Append].
 //
 // Network faults do not affect the reference client. Injecting the first fault blocks until Handled has seen a message of
-// every partition.
+// every partition. The messages before that one are not required, because a consumer may begin at the end. If some of them
+// are those of Append, the case gets a warning.
 func (t *Topic) Feed() {
 	t.report.T.Helper()
 	if !t.feeding {

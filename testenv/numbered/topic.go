@@ -87,6 +87,8 @@ type Topic struct {
 	callers callers
 	// feeding, appended and checked say that the case has called Feed, Append and a check.
 	feeding, appended, checked bool
+	// beforeBacklog is the latest message before the first call of Append.
+	beforeBacklog history.ID
 	// subscriptionTypes has the types that Pulsar has reported so far.
 	subscriptionTypes []string
 	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
@@ -165,7 +167,9 @@ func (t *Topic) Append(n int) {
 		hooks.Of(t.env).Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
 			n, t.Name, total, t.limit.messages)
 	}
-	t.appended = true
+	if !t.appended {
+		t.appended, t.beforeBacklog = true, history.ID(t.history.Len())
+	}
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
 	t.withReference(func(ctx context.Context) error {
 		_, err := t.messages.AppendToAll(ctx, n)

@@ -126,6 +126,31 @@ func TestKafkaConsumerMeetsTheFaultsOfItsGroup(t *testing.T) {
 	}
 }
 
+func TestBacklogThatFeedExcusesGetsAWarning(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		start    kgo.Offset
+		warnings string
+	}{
+		"it reads the backlog": {kgo.NewOffset().AtStart(), "^$"},
+		"it skips a part":      {kgo.NewOffset().At(3), "consumer/starts.*3 messages"},
+	} {
+		reported := map[string]string{}
+		t.Run(name, func(t *testing.T) {
+			env := testenv.Incident(attributes{t, reported}, "", kgo.NewClient, concurrent)
+			kafka := env.StartKafka(testenv.KafkaSpec{})
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+			orders.Append(20)
+			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { orders.Handled(r.Value) }, kgo.ConsumeResetOffset(tt.start)))
+			orders.Feed()
+			env.Inject(kafka.ResetConnections())
+			orders.RequireHandled(time.Minute)
+		})
+		assert.Regexp(t, tt.warnings, reported["warnings"], name)
+	}
+}
+
 func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
