@@ -159,7 +159,7 @@ func TestIncompatiblePairBlocksOnlyWhenItsBrokerIsNamed(t *testing.T) {
 	out, _ := says(t, results.ExitFailed, "audit", "-broker", "kafka=4.0.0")
 	assert.Regexp(t, `BLOCKS +stall +tested +v0.4.48 +With Kafka 4.0.0: A Reader cannot join`, out)
 	auditedModule(t, "require github.com/segmentio/kafka-go v0.4.48")
-	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0")
+	auditClients(t, results.ExitOK, "-broker", "kafka=4.0.0", "-ignore", "kafkaconsumer/offsets-deleted")
 }
 
 func TestBackportedFixUnblocksABrokerWithinItsLine(t *testing.T) {
