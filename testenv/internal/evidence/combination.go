@@ -60,6 +60,12 @@ func (c Combination) Validate() error {
 // Tested reports whether the entry names this client version, or applies to all versions.
 func (c Combination) Tested(client string) bool { return c.Client == "" || c.Client == client }
 
+// OnBroker reports whether the entry names the broker version that a test has reported, or applies to all versions. A test
+// with a pair of RocketMQ's versions, such as "5.3.3-broker-5.3.2", reports that of the broker.
+func (c Combination) OnBroker(reported string) bool {
+	return c.Broker == "" || c.Broker == reported || strings.HasSuffix(c.Broker, "-broker-"+reported)
+}
+
 // Covers reports whether the entry applies to a client version: it was tested, or is in the range Versions.
 func (c Combination) Covers(client string) bool {
 	versions, err := versionrange.Parse(c.Versions)

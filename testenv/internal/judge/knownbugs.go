@@ -55,7 +55,7 @@ func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
 }
 
 func (j *Judge) appliesToBroker(c evidence.Combination) bool {
-	return c.Broker == "" || c.Broker == j.leases.Version()
+	return c.OnBroker(j.leases.Version())
 }
 
 // fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or "".

@@ -40,7 +40,7 @@ const (
 // Judge compares a report with the control's KnownBad or KnownGood entry, and sets Outcome and Reason.
 func (c *Control) Judge(r *Report) {
 	cells := seq.Filter(r.Cells, func(cell Cell) bool {
-		return cell.Case == c.Case && (c.At.Broker == "" || cell.BrokerVersion == c.At.Broker) && c.At.Tested(cell.ClientVersion)
+		return cell.Case == c.Case && c.At.OnBroker(cell.BrokerVersion) && c.At.Tested(cell.ClientVersion)
 	})
 	// A flaky failure may be absent from a run that has another listed one.
 	bad := slices.IndexFunc(cells, func(cell Cell) bool {

@@ -50,6 +50,17 @@ func TestOnlyTheListedFailureIsAsListed(t *testing.T) {
 	}
 }
 
+func TestControlFindsTheBrokerOfAPairOfVersions(t *testing.T) {
+	run := &Report{Cells: []Cell{{Case: "c", BrokerVersion: "5.3.2", Verdict: evidence.Recovered, Result: "pass"}}}
+	for broker, want := range map[string]string{
+		"": AsListed, "5.3.2": AsListed, "5.3.3-broker-5.3.2": AsListed, "5.3.2-broker-5.3.3": NotTold, "5.3.3": NotTold,
+	} {
+		c := Control{Case: "c", At: Combination{Broker: broker}}
+		c.Judge(run)
+		assert.Equal(t, want, c.Outcome, broker)
+	}
+}
+
 func TestStallControlCountsOnlyAFailureAfterTheLastFault(t *testing.T) {
 	run := func(verdict evidence.Verdict, kind evidence.ReasonKind, faultsEnded int) *Report {
 		cell := Cell{Case: "orders/killed", Test: "TestKilled", Client: "bus", Verdict: verdict, ReasonKind: kind, Result: "fail"}

@@ -115,7 +115,7 @@ func symptom(reason string) string {
 func (r Record) Of(name, client, broker string) []Sighting {
 	latest := map[string]Sighting{}
 	for _, s := range r {
-		hasVersions := (client == "" || s.ClientVersion == client) && (broker == "" || s.BrokerVersion == broker)
+		hasVersions := (client == "" || s.ClientVersion == client) && results.Combination{Broker: broker}.OnBroker(s.BrokerVersion)
 		if s.Case == name && hasVersions && s.Date > latest[s.Runtime].Date {
 			latest[s.Runtime] = s
 		}

@@ -35,7 +35,7 @@ func notices(cells []results.Cell, cases []findings.Case) (all []string) {
 		if i < 0 || cell.Outcome() != results.Held {
 			continue
 		}
-		onBroker := func(c results.Combination) bool { return c.Broker == "" || c.Broker == cell.BrokerVersion }
+		onBroker := func(c results.Combination) bool { return c.OnBroker(cell.BrokerVersion) }
 		isGood := func(c results.Combination) bool { return onBroker(c) && c.Client == cell.ClientVersion }
 		isInferred := func(c results.Combination) bool {
 			return onBroker(c) && !c.Sometimes && !c.Tested(cell.ClientVersion) && c.Covers(cell.ClientVersion)
