@@ -75,10 +75,11 @@ func superseded(unhandled []keyed, handled iter.Seq[keyed]) []keyed {
 // Kafka topic rejects messages without keys.
 func (t *Topic) isCompactable() bool { return t.backend.kind == onKafka && t.spec.Keys > 0 }
 
-// mayCompact asks the broker whether it may remove a message for a later one with its key.
-func (t *Topic) mayCompact() bool {
-	policy, isKnown := t.retention()["cleanup.policy"] // An old or an attached broker may not tell.
-	return !isKnown || strings.Contains(policy, "compact")
+// compacts asks the broker whether it may remove a message for a later one with its key. An old or an attached broker may
+// not tell, and the result is then ifUnknown.
+func (t *Topic) compacts(ifUnknown bool) bool {
+	policy, isKnown := t.retention()["cleanup.policy"]
+	return strings.Contains(policy, "compact") || !isKnown && ifUnknown
 }
 
 func (t *Topic) keyed(s *history.State, id history.ID) keyed {
@@ -95,13 +96,13 @@ func idsOf(messages []check.Violation) []history.ID {
 	return seq.Map(messages, func(m check.Violation) history.ID { return m.ID })
 }
 
-// findCompacted returns those of the messages that a read lacks, and that compaction may have removed.
+// findCompacted returns those of the messages that a read lacks, and that compaction would explain.
 func (t *Topic) findCompacted(topic *check.Topic, messages []history.ID) []history.ID {
 	missing := seq.Filter(messages, func(id history.ID) bool { return topic.Copies(id) == 0 })
 	if len(missing) == 0 || !t.isCompactable() {
 		return nil
 	}
-	explained := check.Query(topic, func(v *check.View) []history.ID {
+	return check.Query(topic, func(v *check.View) []history.ID {
 		return compacted(t.allKeyed(v.State, missing), func(yield func(keyed) bool) {
 			for p := range v.Deliverable() {
 				m := t.keyed(v.State, p.ID)
@@ -111,15 +112,14 @@ func (t *Topic) findCompacted(topic *check.Topic, messages []history.ID) []histo
 			}
 		})
 	})
-	if len(explained) == 0 || !t.mayCompact() {
-		return nil
-	}
-	return explained
 }
 
 // excuseUnstored frees the producer from the messages that compaction may have removed, and returns their number.
 func (t *Topic) excuseUnstored(topic *check.Topic) int {
 	explained := t.findCompacted(topic, idsOf(topic.Evaluate(check.TopicNoLoss).Violations))
+	if len(explained) == 0 || !t.compacts(false) { // The loss of any key's first message looks the same.
+		return 0
+	}
 	for _, id := range explained {
 		t.history.Append(history.Event{Kind: history.Compacted, Span: history.One(id)})
 	}
@@ -142,6 +142,9 @@ func (t *Topic) excuseUnhandled(topic *check.Topic, unhandled []check.Violation)
 		return 0
 	}
 	explained := t.findCompacted(t.reread(topic), seq.Map(candidates, func(m keyed) history.ID { return m.id }))
+	if len(explained) == 0 || !t.compacts(true) { // The topic has lost these messages since it stored them.
+		return 0
+	}
 	for _, id := range explained {
 		t.history.Append(history.Event{Kind: history.Excused, Name: check.ConsumerComplete.ID, Span: history.One(id)})
 	}
