@@ -49,7 +49,9 @@ func (j *Judge) WatchBusyLoops() {
 		return
 	}
 	library, _ := j.c.Library()
-	client := monitor.Suspect{Test: j.t.Name(), Modules: []string{library, j.c.Client.Module}, Caller: panicking.FunctionName(RunCall)}
+	client := monitor.Suspect{
+		Test: j.t.Name(), Modules: []string{library, j.c.Client.Module}, Caller: panicking.FunctionName(RunCall), IsOfService: isOfService,
+	}
 	traffic := func() (bytes, messages int64) { return j.loops.meter.Load().Bytes(), j.leases.Tally().Read().Confirmed }
 	j.scope.Go(func() {
 		for bytes, messages := traffic(); j.scope.Pause(time.Second); {

@@ -66,7 +66,7 @@ func callOf(stack []runtime.Frame) (c call, found bool) {
 	c.role = ofNothing
 	for i, f := range stack {
 		role, isMark := roleMarks[f.Function]
-		isUsers := isTestCode(f) || !isHarness(f) && built.IsLocal(packageOf(f))
+		isUsers := isTestCode(f) || isOfService(f)
 		if !found && (isMark || isUsers) {
 			if found = true; slices.ContainsFunc(stack[:i], isHarness) {
 				return call{}, false
@@ -233,6 +233,8 @@ var harnessDir = func() string {
 func isTestCode(f runtime.Frame) bool { return strings.HasSuffix(f.File, "_test.go") }
 
 func isHarness(f runtime.Frame) bool { return strings.HasPrefix(f.File, harnessDir) && !isTestCode(f) }
+
+func isOfService(f runtime.Frame) bool { return !isHarness(f) && built.IsLocal(packageOf(f)) }
 
 // packageOf returns the import path of a frame's function. The linker escapes the dots in its last element.
 func packageOf(f runtime.Frame) string {

@@ -3,6 +3,7 @@ package monitor
 import (
 	"fmt"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 )
@@ -16,6 +17,8 @@ type Suspect struct {
 	Modules []string
 	// Caller is the function through which the harness makes a single call of the client.
 	Caller string
+	// IsOfService reports whether a frame is in the packages of the user's service, which may have the client's handler.
+	IsOfService func(runtime.Frame) bool
 }
 
 // RunningIn maps the client's outermost function to its innermost one, for each goroutine that was interrupted in the
@@ -27,12 +30,12 @@ func (s Suspect) RunningIn(profile string) (own, called map[string]string) {
 		if !stack.runs() {
 			continue
 		}
-		frames := framesOf(stack)
-		known := slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return !f.isOfTest() && !s.owns(f) })
-		if len(known) == 0 || known[0].isOfTest() {
+		frames := s.framesOf(stack)
+		known := slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return !f.isOfCase && !s.owns(f) })
+		if len(known) == 0 || known[0].isOfCase {
 			continue
 		}
-		inside := slices.DeleteFunc(slices.Clone(known), frame.isOfTest)
+		inside := slices.DeleteFunc(slices.Clone(known), func(f frame) bool { return f.isOfCase })
 		function, location := path.Base(inside[len(inside)-1].function), known[0].String()
 		// A closure of an inlined function is named after the caller's package, so only its file shows whose it is.
 		entry := frames[len(frames)-1]
@@ -56,19 +59,23 @@ func (s Suspect) owns(f frame) bool {
 }
 
 // frame is a function, with the file and the line that it has reached.
-type frame struct{ function, line string }
-
-func (f frame) isOfTest() bool { return strings.Contains(f.line, "_test.go:") }
+type frame struct {
+	function, line string
+	// isOfCase says that the function is in a test, or in the service outside the client.
+	isOfCase bool
+}
 
 func (f frame) String() string { return path.Base(f.function) + " at " + path.Base(f.line) }
 
 // framesOf leaves out the frames of the runtime, and those of package sync, because [sync.WaitGroup.Go] does not say who
 // has started a goroutine.
-func framesOf(stack Stack) (frames []frame) {
+func (s Suspect) framesOf(stack Stack) (frames []frame) {
 	for _, f := range stack.Frames() {
 		if !strings.HasPrefix(f.Function, "runtime.") && !strings.HasPrefix(f.Function, "sync.") {
 			// The linker escapes the dots in the last element of a package's path.
-			frames = append(frames, frame{strings.ReplaceAll(f.Function, "%2e", "."), fmt.Sprintf("%s:%d", f.File, f.Line)})
+			next := frame{function: strings.ReplaceAll(f.Function, "%2e", "."), line: fmt.Sprintf("%s:%d", f.File, f.Line)}
+			next.isOfCase = strings.HasSuffix(f.File, "_test.go") || !s.owns(next) && s.IsOfService(f)
+			frames = append(frames, next)
 		}
 	}
 	return frames

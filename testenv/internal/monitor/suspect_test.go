@@ -2,6 +2,8 @@ package monitor
 
 import (
 	"fmt"
+	"runtime"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -14,6 +16,24 @@ import (
 )
 
 func callOnce(call func()) { call() }
+
+func inSpintest(f runtime.Frame) bool { return strings.HasPrefix(f.Function, spintest.Module) }
+
+// Package assert stands for a client that calls a handler on its own goroutine, and package spintest for the service.
+func TestLoopInTheServicesHandlerIsNotTheClients(t *testing.T) {
+	var b spintest.Buffer
+	defer b.Close()
+	b.IsFull.Store(true)
+	panicking.Label(t.Name())
+	go assert.NotPanics(t, b.Reserve)
+	client := Suspect{Test: t.Name(), Modules: []string{"github.com/stretchr/testify"}, IsOfService: inSpintest}
+	var profile string
+	for began := time.Now(); !strings.Contains(profile, "(*Buffer).Reserve+"); profile = Profile() {
+		require.Less(t, time.Since(began), time.Minute)
+	}
+	own, called := client.RunningIn(profile)
+	assert.NotContains(t, fmt.Sprint(own, called), "NotPanics")
+}
 
 func TestLoopIsTheClientsOnlyIfTheCaseCannotBeRepeatingTheCall(t *testing.T) {
 	const nothing, location = `^map\[\]$`, `:spintest.\(\*Buffer\).Reserve at spintest.go:\d+\]$`
@@ -48,7 +68,9 @@ func TestLoopIsTheClientsOnlyIfTheCaseCannotBeRepeatingTheCall(t *testing.T) {
 			b.IsFull.Store(true)
 			panicking.Label(t.Name())
 			tt.start(&b, &stop)
-			client := Suspect{Test: t.Name(), Modules: []string{spintest.Module}, Caller: panicking.FunctionName(callOnce)}
+			client := Suspect{
+				Test: t.Name(), Modules: []string{spintest.Module}, Caller: panicking.FunctionName(callOnce), IsOfService: inSpintest,
+			}
 			require.EventuallyWithT(t, func(c *assert.CollectT) {
 				profile := Profile()
 				assert.Regexp(c, `\(\*Buffer\)\.Reserve\+|monitor\.spin\+`, profile)
