@@ -42,6 +42,8 @@ type part struct {
 	fields                  reflect.Value
 }
 
+func (p part) key() [2]string { return [2]string{p.topic, p.partition} }
+
 // covers reports whether a part of a response is, or contains, a part of its request. A response may omit the group.
 func (p part) covers(asked part) bool {
 	return (p.group == "" || p.group == asked.group) && (p.topic == "" || asked.topic == "" || p.topic == asked.topic) &&
@@ -127,12 +129,14 @@ func withSession(named []part, session []tally.Partition) []part {
 	if len(session) == 0 {
 		return named
 	}
+	fields := map[[2]string]reflect.Value{}
+	for _, p := range named {
+		fields[p.key()] = p.fields
+	}
 	all := make([]part, len(session))
 	for i, at := range session {
 		all[i] = part{topic: at.Topic, partition: strconv.FormatInt(at.Number, 10)}
-		if j := slices.IndexFunc(named, func(p part) bool { return p.topic == at.Topic && p.partition == all[i].partition }); j >= 0 {
-			all[i] = named[j]
-		}
+		all[i].fields = fields[all[i].key()]
 	}
 	return all
 }
@@ -182,14 +186,34 @@ func acknowledgeTypesIn(fields reflect.Value) string {
 	return seq.Join(", ", names...)
 }
 
+// indexParts returns a function with the indexes of the parts that a part of the response may cover. Without it, a fetch
+// of many partitions would compare each of them with all others.
+func indexParts(all []asked) func(part) []int {
+	every, byPartition := make([]int, len(all)), map[[2]string][]int{}
+	areAllPartitions := true
+	for i, a := range all {
+		every[i], areAllPartitions = i, areAllPartitions && a.partition != ""
+		if len(all) > 1 {
+			byPartition[a.key()] = append(byPartition[a.key()], i)
+		}
+	}
+	return func(p part) []int {
+		if len(all) > 1 && areAllPartitions && p.partition != "" {
+			return byPartition[p.key()]
+		}
+		return every
+	}
+}
+
 func logResults(c *tally.Conn, key kmsg.Key, all []asked, response kmsg.Response) {
 	results := make([]requestlog.Result, len(all))
 	var throttle int64
 	if response != nil {
 		whole := part{fields: fieldsOf(response)}
 		throttle, _ = numberIn(whole.fields, "ThrottleMillis")
+		mayBeCovered := indexParts(all)
 		note := func(p part, isLeaf bool) {
-			for i := range all {
+			for _, i := range mayBeCovered(p) {
 				if p.covers(all[i].part) {
 					addToResult(&results[i], key, p, isLeaf && p.partition == all[i].partition)
 				}

@@ -5,7 +5,6 @@
 package requestlog
 
 import (
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -289,8 +288,8 @@ func (c *Conn) close(outcome string) {
 	}
 	delete(l.open, c)
 	c.isClosed, c.recent = true, [4]*stream{}
-	for _, key := range slices.Collect(maps.Keys(l.streams)) {
-		if s := l.streams[key]; key.conn == c.id {
+	for key, s := range l.streams {
+		if key.conn == c.id {
 			delete(l.streams, key)
 			key.conn = 0
 			l.stream(key).add(s.totals)
