@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
@@ -241,7 +241,7 @@ func (f search) at(version string) suite.Set {
 // that service's client version.
 func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (results.Catalogue, error) {
 	r := run{options: b.options}
-	var deployed comparison.Deployed
+	var deployed changes.Deployed
 	if f.broker != "" {
 		var err error
 		if deployed, err = r.deployed(c, s, f.fixed); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -124,7 +125,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 		s.Builds.Binaries, s.Grace = true, limitGrace
 	}
 	var at about
-	sc := &comparison.Scope{Options: comparison.Options{
+	sc := &changes.Scope{Options: changes.Options{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
 		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
@@ -153,7 +154,7 @@ func (p *compare) checkWithin(c *cobra.Command) error {
 	return nil
 }
 
-func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
+func (p *compare) open(c *cobra.Command, sc *changes.Scope, at *about) (err error) {
 	if p.base == "" {
 		return p.openHead(c, sc, at)
 	}
@@ -173,7 +174,7 @@ func (p *compare) open(c *cobra.Command, sc *comparison.Scope, at *about) (err e
 
 // openHead opens the module of --head as both base and head, when only the brokers change. An operator may have no
 // module at all.
-func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (err error) {
+func (p *compare) openHead(c *cobra.Command, sc *changes.Scope, at *about) (err error) {
 	if _, err := os.Stat(p.head); errors.Is(err, fs.ErrNotExist) && !c.Flags().Changed("head") {
 		root, err := workspace.Root(".")
 		if root == "" && !p.own {
@@ -190,7 +191,7 @@ func (p *compare) openHead(c *cobra.Command, sc *comparison.Scope, at *about) (e
 
 // judge compares the two sides and writes the result. It fills in sc and at, which [compare.refused] needs after an
 // error.
-func (p *compare) judge(c *cobra.Command, sc *comparison.Scope, at *about) error {
+func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 	s := sc.Suite
 	if err := p.open(c, sc, at); err != nil {
 		return unresolved(c, err)
@@ -260,7 +261,7 @@ func ofComparison(result *gate.Comparison, both *results.Report, at about) shown
 }
 
 // unchanged reports a change that touches no broker client.
-func (p *compare) unchanged(c *cobra.Command, sc *comparison.Scope, at about) error {
+func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error {
 	same, err := sc.Unchanged()
 	if err != nil {
 		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have %w", p.base, p.head, err))
@@ -309,7 +310,7 @@ func nameOf(set suite.Set, argument string) string {
 
 // refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an
 // earlier run could be mistaken for the result.
-func (p *compare) refused(c *cobra.Command, sc *comparison.Scope, at about, err error) error {
+func (p *compare) refused(c *cobra.Command, sc *changes.Scope, at about, err error) error {
 	reason := err
 	switch printed, wasPrinted := errors.AsType[explained](err); {
 	case wasPrinted:

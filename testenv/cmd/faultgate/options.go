@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -103,7 +103,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	if o.own {
 		// Without the service's versions, the tests check their versions themselves, and report what to do.
-		if deployed, err := comparison.ServiceHere(c.Context(), s, true); err == nil {
+		if deployed, err := changes.ServiceHere(c.Context(), s, true); err == nil {
 			s.Pinned = slices.Concat(deployed...)
 		}
 	}

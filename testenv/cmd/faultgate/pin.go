@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -196,7 +196,7 @@ func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
 func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) error {
 	s.Stderr = c.ErrOrStderr()
-	deployed, err := comparison.ServiceOf(c.Context(), s, true, tests.Dir)
+	deployed, err := changes.ServiceOf(c.Context(), s, true, tests.Dir)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -113,7 +113,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	s.SkipsUncompiled = true
 	if r.at != "" {
-		remove, err := comparison.MoveToRevision(c.Context(), s, sets, r.at)
+		remove, err := changes.MoveToRevision(c.Context(), s, sets, r.at)
 		if err != nil {
 			return unresolved(c, fmt.Errorf("--at: %w", err))
 		}
@@ -195,12 +195,12 @@ func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases
 
 // deployed returns the client versions of the user's service. brokerfault's cases run with these unless --client names
 // others.
-func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (comparison.Deployed, error) {
+func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (changes.Deployed, error) {
 	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
 	if r.own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
 		return nil, nil
 	}
-	builds, err := comparison.ServiceHere(c.Context(), s, r.own)
+	builds, err := changes.ServiceHere(c.Context(), s, r.own)
 	if err != nil {
 		return nil, unresolved(c, err)
 	}
@@ -208,7 +208,7 @@ func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (compari
 }
 
 // withService adds to a set the service's versions of the clients that the cases test.
-func withService(set suite.Set, deployed comparison.Deployed, cases results.Catalogue) suite.Set {
+func withService(set suite.Set, deployed changes.Deployed, cases results.Catalogue) suite.Set {
 	given := set.Modules()
 	for _, b := range deployed {
 		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
@@ -220,7 +220,7 @@ func withService(set suite.Set, deployed comparison.Deployed, cases results.Cata
 
 // noteOtherVersions prints the tested clients that the service does not use, and the service's clients that are not
 // tested.
-func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed, cases results.Catalogue) {
+func noteOtherVersions(w io.Writer, set suite.Set, deployed changes.Deployed, cases results.Catalogue) {
 	for _, client := range cases.Clients() {
 		if !slices.Contains(set.Modules(), client) {
 			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
@@ -234,7 +234,7 @@ func noteOtherVersions(w io.Writer, set suite.Set, deployed comparison.Deployed,
 }
 
 // selected returns the cases that match the pattern and test these clients and brokers.
-func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed comparison.Deployed) (results.Catalogue, error) {
+func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed changes.Deployed) (results.Catalogue, error) {
 	modules := set.Modules()
 	if err := s.Requires(c.Context(), modules...); err != nil {
 		return nil, err

@@ -3,8 +3,10 @@
 package comparison
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
@@ -128,3 +130,15 @@ func (p *Plan) note(format string, args ...any) {
 		p.Note(fmt.Sprintf(format, args...))
 	}
 }
+
+// asReleases returns the side's set with each fork as the release that it replaces. It is used to order the tests.
+func (s *Side) asReleases() suite.Set {
+	set := s.Set
+	set.Clients = slices.Clone(set.Clients)
+	for i, c := range set.Clients {
+		set.Clients[i].Version = cmp.Or(s.Forks[c.Module], c.Version)
+	}
+	return set
+}
+
+func (p *Plan) hasFork() bool { return len(p.Base.Forks)+len(p.Head.Forks) > 0 }

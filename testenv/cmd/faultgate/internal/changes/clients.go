@@ -1,4 +1,4 @@
-package comparison
+package changes
 
 import (
 	"cmp"
@@ -147,15 +147,3 @@ func (sc *Scope) forksOf(ctx context.Context, side *buildlist.Module, of func(cl
 	}
 	return forks
 }
-
-// asReleases returns the side's set with each fork as the release that it replaces. It is used to order the tests.
-func (s *Side) asReleases() suite.Set {
-	set := s.Set
-	set.Clients = slices.Clone(set.Clients)
-	for i, c := range set.Clients {
-		set.Clients[i].Version = cmp.Or(s.Forks[c.Module], c.Version)
-	}
-	return set
-}
-
-func (p *Plan) hasFork() bool { return len(p.Base.Forks)+len(p.Head.Forks) > 0 }

@@ -1,4 +1,4 @@
-package comparison
+package changes
 
 import (
 	"cmp"
@@ -7,15 +7,16 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
 // Plan selects the cases, and exports the directories of git revisions so that they can be built. It moves the clients
 // that turn out to be untestable to sc.untested.
-func (sc *Scope) Plan(ctx context.Context) (*Plan, error) {
+func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	s := sc.Suite
-	t := &Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
+	t := &comparison.Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
 	t.Head.Unlisted = s.Unlisted()
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
 	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set); err != nil {
@@ -71,7 +72,7 @@ func (sc *Scope) Plan(ctx context.Context) (*Plan, error) {
 }
 
 // listBase makes the base use its own source, and returns the base's cases.
-func (sc *Scope) listBase(ctx context.Context, base *Side) (cases results.Catalogue, err error) {
+func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (cases results.Catalogue, err error) {
 	here, err := filepath.Abs(".")
 	if err != nil {
 		return nil, err

@@ -1,4 +1,6 @@
-package comparison
+// Package changes finds which versions a service is built with, which of them differ between the base and the head of a
+// comparison, and which cases that affects. Package comparison runs the resulting plan.
+package changes
 
 import (
 	"cmp"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -29,7 +32,7 @@ type Options struct {
 	Own, OwnCode bool
 	// Ignored has the patterns of modules whose changes need no verdict.
 	Ignored []string
-	// Quick, FailFast and Within are copied to the [Plan].
+	// Quick, FailFast and Within are copied to the [comparison.Plan].
 	Quick, FailFast bool
 	Within          time.Duration
 	// List returns the selected cases. It may keep only those of the preferred clients, if they have any. SelectsCases
@@ -38,7 +41,7 @@ type Options struct {
 	SelectsCases bool
 	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.
 	Announce func(gate.Known)
-	// Note is copied to the [Plan].
+	// Note is copied to the [comparison.Plan].
 	Note func(string)
 }
 
@@ -47,7 +50,7 @@ type Scope struct {
 	Options
 	// Known holds the upgrade's retractions and known bugs, which need no test.
 	Known    gate.Known
-	findings Findings
+	findings comparison.Findings
 	// brokerClients are the libraries whose cases run on the brokers that change. Nil means all libraries.
 	brokerClients []string
 	// changed are the clients that need a verdict, and same those under test that did not change.
