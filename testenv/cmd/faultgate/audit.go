@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -103,7 +103,7 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 		return exitEnvironment(c, errors.New("interrupted"))
 	}
 	r := audit.Run(db, dependencies, brokers, a.policy)
-	r.Module, r.Faultgate, a.view.Width = module, suite.Version(), terminalWidth(c.OutOrStdout())
+	r.Module, r.Faultgate, a.view.Width = module, repo.Version(), terminalWidth(c.OutOrStdout())
 	return a.print(c, shown{result: r, text: r.Text(a.view)}, r.ExitCode)
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
@@ -88,7 +89,7 @@ func (b *bisect) run(c *cobra.Command, goTestFlags []string) error {
 	if search.broker != "" {
 		_, err = fetchBrokers(c, s, suite.Broker{Name: search.broker, Version: b.bad}, suite.Broker{Name: search.broker, Version: b.good})
 	} else {
-		releases, err = s.Releases(c.Context(), b.module, b.versions, b.good, b.bad)
+		releases, err = s.Module().Releases(c.Context(), b.module, b.versions, b.good, b.bad)
 	}
 	if err != nil {
 		return err
@@ -220,7 +221,7 @@ func (b *bisect) newSearch() (search, error) {
 	case found.broker != "":
 		found.releases, err = upgrade.Releases(found.broker, b.good, b.bad, b.versions)
 	default:
-		err = suite.CheckReleases(b.good, b.bad, b.versions)
+		err = gobuild.CheckReleases(b.good, b.bad, b.versions)
 	}
 	found.fixed = sets[0]
 	return found, err

@@ -19,6 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
@@ -81,7 +82,7 @@ func newControls() *cobra.Command {
 			}
 			n := controls.ExitCode()
 			if record != "" {
-				if err := trackrecord.Note(record, controls, time.Now(), s.Revision()); err != nil {
+				if err := trackrecord.Note(record, controls, time.Now(), repo.Revision(s.Dir)); err != nil {
 					_ = exitEnvironment(c, err) // it prints the error
 					n = cmp.Or(n, results.ExitEnvironment)
 				}

@@ -13,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/export"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -143,9 +143,6 @@ func labelsOf(failures []export.Failure) (text string) {
 // ownOrigin returns where an exported test gets brokerfault: the checkout that has this command's cases, or else the
 // published version.
 func ownOrigin(c *cobra.Command) (export.Origin, error) {
-	var s suite.Suite
-	if err := s.Locate(c.Context()); err != nil {
-		return export.Origin{}, err
-	}
-	return export.Origin{Dir: s.Dir, Version: s.Release()}, nil
+	at, err := repo.Locate(c.Context(), nil)
+	return export.Origin{Dir: at.Dir, Version: repo.Release(at.Dir)}, err
 }

@@ -14,49 +14,49 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 const findingHarness = "finding the revision of brokerfault"
 
 // ownHarness returns the revision of brokerfault that this command was built from.
-func ownHarness(c *cobra.Command) (suite.Harness, error) {
-	var s suite.Suite
-	if err := s.Locate(c.Context()); err != nil {
-		return suite.Harness{}, err
+func ownHarness(c *cobra.Command) (repo.Harness, error) {
+	at, err := repo.Locate(c.Context(), nil)
+	if err != nil {
+		return repo.Harness{}, err
 	}
-	if s.Dir == "" {
-		return suite.Harness{}, errors.New("this command does not know its source")
+	if at.Dir == "" {
+		return repo.Harness{}, errors.New("this command does not know its source")
 	}
 	defer progress.Step(c.ErrOrStderr(), findingHarness)()
-	return suite.HarnessIn(c.Context(), s.Dir)
+	return repo.HarnessIn(c.Context(), at.Dir)
 }
 
 // namedHarness returns the revision of brokerfault that pin's flag names for a tests module.
-func namedHarness(c *cobra.Command, tests *pins.Module, name string) (suite.Harness, error) {
+func namedHarness(c *cobra.Command, tests *pins.Module, name string) (repo.Harness, error) {
 	defer progress.Step(c.ErrOrStderr(), findingHarness)()
 	if modfile.IsDirectoryPath(name) {
 		dir, err := filepath.Abs(name)
 		if err != nil {
-			return suite.Harness{}, err
+			return repo.Harness{}, err
 		}
-		return suite.HarnessIn(c.Context(), dir)
+		return repo.HarnessIn(c.Context(), dir)
 	}
 	if module, revision, hasModule := strings.Cut(name, "@"); hasModule {
-		return suite.FetchHarness(c.Context(), module, revision)
+		return repo.FetchHarness(c.Context(), module, revision)
 	}
 	current := tests.Source(pins.Harness)
 	if current.Dir != "" {
-		return suite.Harness{}, fmt.Errorf("the module takes brokerfault from %s: check out %q there, and name that directory, "+
+		return repo.Harness{}, fmt.Errorf("the module takes brokerfault from %s: check out %q there, and name that directory, "+
 			"or name MODULE@REVISION", current.Dir, name)
 	}
-	return suite.FetchHarness(c.Context(), cmp.Or(current.Fork, pins.Harness), name)
+	return repo.FetchHarness(c.Context(), cmp.Or(current.Fork, pins.Harness), name)
 }
 
 // printCIStep prints what a colleague or a CI job runs in a fresh checkout, for a tests module that requires h.
-func printCIStep(c *cobra.Command, tests *pins.Module, h suite.Harness) error {
-	dir := cmp.Or(suite.InRepository(tests.Dir), filepath.Base(tests.Dir))
+func printCIStep(c *cobra.Command, tests *pins.Module, h repo.Harness) error {
+	dir := cmp.Or(repo.InRepository(tests.Dir), filepath.Base(tests.Dir))
 	goCommand := "go -C " + shellescape.Quote(dir)
 	if !tests.InWorkspace() {
 		goCommand = "GOWORK=off " + goCommand
@@ -80,7 +80,7 @@ func printCIStep(c *cobra.Command, tests *pins.Module, h suite.Harness) error {
 const jobsClone = "/tmp/brokerfault"
 
 // cloneSteps returns the commands that give a CI job the brokerfault of the tests module in dir.
-func cloneSteps(h suite.Harness, dir string) []string {
+func cloneSteps(h repo.Harness, dir string) []string {
 	if h.Commit == "" {
 		return []string{"cp -R YOUR-COPY-OF-BROKERFAULT " + jobsClone}
 	}

@@ -24,8 +24,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
 )
@@ -92,7 +92,7 @@ func newVersion() *cobra.Command {
 		Example: `  faultgate version`,
 		Args:    arguments(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", suite.Version())
+			_, err := fmt.Fprintln(c.OutOrStdout(), "faultgate version", repo.Version())
 			return err
 		},
 	}
@@ -103,7 +103,7 @@ func newRoot() *cobra.Command {
 		Use:           "faultgate",
 		Short:         "run fault cases and report their verdicts",
 		Long:          rootHelp,
-		Version:       suite.Version(),
+		Version:       repo.Version(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 

@@ -16,10 +16,11 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -82,8 +83,7 @@ func newNew() *cobra.Command {
 			if k.Package == "" || k.Name == "" {
 				return errors.New("name your library with --client; without it, --package and --name are both needed")
 			}
-			s := suite.Suite{Stderr: c.ErrOrStderr()}
-			root, err := s.Checkout(c.Context())
+			root, err := repo.Writable(c.Context(), c.ErrOrStderr())
 			if err != nil {
 				return err
 			}
@@ -268,7 +268,7 @@ func moduleOfPackage(c *cobra.Command, dir string) (*pins.Module, error) {
 		return nil, fmt.Errorf("--package %s: %s is a file; name the directory of a new or existing package", dir, existing)
 	}
 	const missing = "there is no go.mod here or above; run this in your service's directory, or create a module with go mod init"
-	gomod, err := (&suite.Suite{Dir: existing}).Module(c.Context(), missing)
+	gomod, err := gocmd.Runner{Dir: existing}.GoMod(c.Context(), missing)
 	if err != nil {
 		return nil, err
 	}
@@ -307,7 +307,7 @@ func completeTestsModule(c *cobra.Command, dir string, before moduleFiles) error
 	if err != nil {
 		return err
 	}
-	var harness suite.Harness
+	var harness repo.Harness
 	isNew := !tests.HasHarness()
 	if isNew {
 		if harness, err = ownHarness(c); err != nil {
@@ -347,7 +347,7 @@ func printNextSteps(c *cobra.Command, t scaffold.ClientTest, w scaffold.WrittenT
 		pkg = "."
 	}
 	steps = append(steps, tests.SetUpCommands(c.Context())...)
-	if in := (suite.Suite{Dir: t.Dir}); !in.Provides(c.Context()) {
+	if in := (gocmd.Runner{Dir: t.Dir}); !in.Provides(c.Context()) {
 		update := tests.UpdateCommands(pkg)
 		if len(update) == 0 { // a workspace that lacks the client
 			update = []string{"go get -t " + shellescape.Quote(pkg)}

@@ -82,7 +82,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	_, _ = fmt.Fprintln(stderr, "finding the cases and reading the module versions")
 	if o.own {
-		_, err = s.Module(c.Context(), "there is no go.mod here or above: --own runs the cases of the module in the current directory")
+		_, err = s.Module().GoMod(c.Context(), "there is no go.mod here or above: --own runs the cases of the module in the current directory")
 	} else {
 		err = s.Locate(c.Context())
 	}

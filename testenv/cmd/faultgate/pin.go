@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
@@ -64,7 +65,7 @@ func pin(c *cobra.Command, dir, harness string) error {
 		return err
 	}
 	previous := tests.Source(pins.Harness)
-	var h suite.Harness
+	var h repo.Harness
 	if harness != "" {
 		if h, err = namedHarness(c, tests, harness); err != nil {
 			return exitEnvironment(c, fmt.Errorf("--brokerfault: %w", err))
@@ -124,7 +125,7 @@ func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Modul
 	if err := chooseTool(c, tests); err != nil {
 		return err
 	}
-	if err := s.Complete(c.Context()); err != nil { // The pinned dependencies may require a module from before its split.
+	if err := s.Module().Complete(c.Context()); err != nil { // The pinned dependencies may require a module from before its split.
 		return err
 	}
 	return runInModule(c, tests, tests.UpdateCommands("./...")...)
@@ -145,7 +146,7 @@ func pinClients(c *cobra.Command, s *suite.Suite, tests *pins.Module, services [
 	if err := tests.Follow(ctx, services, slices.Concat(clients, imported)); err != nil {
 		return err
 	}
-	return s.Complete(ctx)
+	return s.Module().Complete(ctx)
 }
 
 // chooseTool makes the module's tool the launcher, which no pin can break. A module with a vendor directory gets the
@@ -200,7 +201,7 @@ func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) error
 	if err != nil {
 		return err
 	}
-	shipped, err := s.DependenciesToPin(c.Context(), slices.Concat(deployed...))
+	shipped, err := s.Module().DependenciesToPin(c.Context(), slices.Concat(deployed...))
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -170,7 +171,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		return fmt.Errorf("--trial: %s", report.Rejection())
 	}
 	report.Shard = r.shard
-	report.Origins = []results.Origin{originOf(c, goTestFlags, began, s.Revision())}
+	report.Origins = []results.Origin{originOf(c, goTestFlags, began, repo.Revision(s.Dir))}
 	all := ofReport(report)
 	if r.sweep != nil && (r.episodes == nil || len(r.sweep.Trials) > 0) && report.ExitCode() == results.ExitOK && !report.TrialsRan() {
 		complain(c.ErrOrStderr(), errors.New("no selected trial reached its fault, so nothing was tested"))
@@ -305,7 +306,7 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 
 // fromRepositoryTop returns a shell command that runs faultgate in the current directory, from the top of the repository.
 func fromRepositoryTop(assignments, args []string) string {
-	before, start, dir := "", "faultgate", suite.Below()
+	before, start, dir := "", "faultgate", repo.Below()
 	here, _ := workspace.Root(".") // Without a module, Load fails.
 	if m, err := pins.Load(here); err == nil && m.Tool() != "" {
 		start = m.GoTool(dir)

@@ -268,7 +268,7 @@ func TestClientOfAnIncidentIsFoundInTheSource(t *testing.T) {
 		`func TestCase(*testing.T) { testenv.Incident(wrapper.Version) }`,
 	}, "\n")), 0o600))
 	s := &suite.Suite{Packages: []string{"./..."}}
-	_, noModule := s.Module(t.Context(), "")
+	_, noModule := s.Module().GoMod(t.Context(), "")
 	require.NoError(t, noModule)
 	clients, _ := s.ClientsInSource(t.Context())
 	assert.Equal(t, []string{driverModule}, clients)

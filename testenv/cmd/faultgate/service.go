@@ -16,10 +16,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
@@ -149,7 +149,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	}
 	began := time.Now().Add(-ownBuildTime())
 	report := s.report(c.Context(), head)
-	report.Origins = []results.Origin{originOf(c, nil, began, suite.Version())}
+	report.Origins = []results.Origin{originOf(c, nil, began, repo.Version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
 	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
 }

@@ -50,7 +50,7 @@ func (r *run) runExperiment(c *cobra.Command, s *suite.Suite, today suite.Set, e
 	if err != nil {
 		return nil, exitEnvironment(c, err)
 	}
-	latest := func(module string) (string, error) { return s.Latest(c.Context(), module) }
+	latest := func(module string) (string, error) { return s.Module().Latest(c.Context(), module) }
 	report, ending := experiment.Run(db, latest, today, func(set suite.Set, n int, failFast bool) *results.Report {
 		if failFast {
 			return s.Times(n).FailingFast().Run(c.Context(), set)

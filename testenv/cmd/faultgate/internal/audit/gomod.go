@@ -15,7 +15,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
@@ -127,7 +127,7 @@ func (m *Module) candidates() []string {
 			prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
 			return prefix != client && pins.Within(prefix, client) && m.Source(client) != pins.Source{}
 		}
-		if suite.IsBrokerClient(r.Mod.Path) && !slices.Contains(paths, r.Mod.Path) && !slices.ContainsFunc(paths, extends) {
+		if gobuild.IsBrokerClient(r.Mod.Path) && !slices.Contains(paths, r.Mod.Path) && !slices.ContainsFunc(paths, extends) {
 			paths = append(paths, r.Mod.Path)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -23,7 +24,7 @@ type dependency struct {
 	buildlist.Version
 }
 
-// build is a client module on the base or the head, followed by the submodules that it imports (see [suite.Parts]). It
+// build is a client module on the base or the head, followed by the submodules that it imports (see [gobuild.Parts]). It
 // is empty if that side does not have the client.
 type build []dependency
 
@@ -78,7 +79,7 @@ func family(module string) string {
 
 // pairClients returns each client that a side has. A client that moved to another module path is paired with its former
 // path.
-func pairClients(clients []string, parts suite.Parts, base, head map[string]buildlist.Version) []clientChange {
+func pairClients(clients []string, parts gobuild.Parts, base, head map[string]buildlist.Version) []clientChange {
 	buildOf := func(side map[string]buildlist.Version, client string) build {
 		if _, has := side[client]; !has {
 			return nil

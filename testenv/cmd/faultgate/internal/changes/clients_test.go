@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -36,7 +37,7 @@ func TestClientsArePairedAcrossModulePathsAndWithTheirCarriers(t *testing.T) {
 		"carrier of no library": {side{ibm: one, grpc: one}, side{ibm: one, grpc: two}, nil},
 	} {
 		var got []gate.Untested
-		for _, ch := range pairClients(library.Paths(), suite.Parts{}.WithCarriers(), tt.base, tt.head) {
+		for _, ch := range pairClients(library.Paths(), gobuild.Parts{}.WithCarriers(), tt.base, tt.head) {
 			if ch.differs() {
 				got = append(got, ch.untested(""))
 			}

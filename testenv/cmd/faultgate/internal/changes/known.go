@@ -8,7 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -53,7 +53,7 @@ func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
 		if slices.Contains(ch.base.clients(), client) {
 			continue
 		}
-		if reason, err := suite.Retraction(ctx, client); err != nil {
+		if reason, err := gobuild.Retraction(ctx, client); err != nil {
 			sc.Note(fmt.Sprintf("it is not known whether %s %s is retracted: %v", client.Module, client.Version, err))
 		} else if reason != "" {
 			sc.Known.Retracted = append(sc.Known.Retracted, gate.Retraction{Module: client.Module, Version: client.Version, Reason: reason})

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
@@ -87,7 +88,7 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	var parts suite.Parts
+	var parts gobuild.Parts
 	sc.tested, parts = s.ClientsInSource(ctx)
 	if sc.Own || sc.tested == nil {
 		if sc.cases, err = sc.List(nil); err != nil {
@@ -160,7 +161,7 @@ func (sc *Scope) builtAnyway() (clients []suite.Client) {
 }
 
 // changes returns the broker clients of both sides, in the versions that are deployed.
-func (sc *Scope) changes(ctx context.Context, parts suite.Parts) ([]clientChange, error) {
+func (sc *Scope) changes(ctx context.Context, parts gobuild.Parts) ([]clientChange, error) {
 	if sc.Head == nil {
 		return nil, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -31,7 +32,7 @@ func servicesOf(m *buildlist.Module, own bool) ([]string, error) {
 }
 
 // changesIn returns the broker clients of one module on both sides. base is nil if only the head has it.
-func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts, base, head *buildlist.Module) ([]clientChange, error) {
+func changesIn(ctx context.Context, own bool, tested []string, parts gobuild.Parts, base, head *buildlist.Module) ([]clientChange, error) {
 	known := slices.Concat(tested, library.Paths())
 	required := head.Requires()
 	if base != nil {
@@ -43,7 +44,7 @@ func changesIn(ctx context.Context, own bool, tested []string, parts suite.Parts
 		case slices.Contains(parts[owner], module), pins.IsBrokerfault(module):
 		case own && slices.Contains(library.Paths(), owner): // A wrapper may be built on it.
 			parts[owner] = append(parts[owner], module)
-		case suite.IsBrokerClient(module), slices.ContainsFunc(known, func(c string) bool { return family(c) == family(module) }):
+		case gobuild.IsBrokerClient(module), slices.ContainsFunc(known, func(c string) bool { return family(c) == family(module) }):
 			clients = append(clients, module)
 		}
 	}
@@ -77,7 +78,7 @@ func pairServices(ctx context.Context, dirs []string, base, head *buildlist.Modu
 // serviceChanges returns the broker clients of the services in dirs, each once. Where services have different
 // versions, the one that changed counts. base is nil if only the head is of interest.
 func serviceChanges(
-	ctx context.Context, own bool, dirs, tested []string, parts suite.Parts, base, head *buildlist.Module,
+	ctx context.Context, own bool, dirs, tested []string, parts gobuild.Parts, base, head *buildlist.Module,
 ) ([]clientChange, error) {
 	services, err := pairServices(ctx, dirs, base, head)
 	if err != nil {
@@ -108,7 +109,7 @@ func indexOf(changes []clientChange, module string) int {
 	return slices.IndexFunc(changes, func(ch clientChange) bool { return ch.module() == module })
 }
 
-// Deployed has one list for each client of a service: the client module, followed by its [suite.Parts].
+// Deployed has one list for each client of a service: the client module, followed by its [gobuild.Parts].
 type Deployed [][]suite.Client
 
 // ServiceHere returns the clients of the service that the command runs in. It returns nil outside a module, or if the
@@ -141,7 +142,7 @@ func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deplo
 }
 
 // shippedBy returns a function that looks up which module versions the services in dirs use on one side.
-func shippedBy(dirs []string, side *buildlist.Module) suite.ServiceVersions {
+func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
 	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
 		versions, unknown := map[string]string{}, map[string]error{}
 		services, err := pairServices(ctx, dirs, nil, side)
@@ -189,7 +190,7 @@ func deployedIn(ctx context.Context, s *suite.Suite, own bool, here *buildlist.M
 		s.Untidy = true
 		inSource, _ := s.ClientsInSource(ctx)
 		tested = append(inSource, slices.DeleteFunc(here.Requires(), func(m string) bool {
-			return !suite.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
+			return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
 		})...)
 	}
 	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, side)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -66,8 +67,8 @@ func changedFunctions(ctx context.Context, base []suite.Client, head suite.Clien
 	if i < 0 || base[i] == head {
 		return nil, nil
 	}
-	before, errBase := suite.SourceOf(ctx, base[i], scratch)
-	after, errHead := suite.SourceOf(ctx, head, scratch)
+	before, errBase := gobuild.SourceOf(ctx, base[i], scratch)
+	after, errHead := gobuild.SourceOf(ctx, head, scratch)
 	if err := errors.Join(errBase, errHead); err != nil {
 		return nil, err
 	}

@@ -69,7 +69,7 @@ func TestCIStepKeepsPassingAsItsModuleAges(t *testing.T) {
 	newer := f.commit(t)
 	f.run(t, "git push -q origin HEAD:next; git checkout -q "+older)
 	// The command finds its clone by the file names of one package, so the others need not be compiled there.
-	install(t, "-gcflags="+pins.Harness+`/testenv/cmd/faultgate/internal/suite="-trimpath=`+root+"=>"+f.clone+`"`)
+	install(t, "-gcflags="+pins.Harness+`/testenv/cmd/faultgate/internal/repo="-trimpath=`+root+"=>"+f.clone+`"`)
 
 	service{client: franz, version: "v1.22.4"}.create(t)
 	shell(t, 0, "go work init .; git init -q")

@@ -2,8 +2,6 @@ package suite
 
 import (
 	"context"
-	"crypto/sha256"
-	"fmt"
 	"os"
 	"os/exec"
 	"path"
@@ -12,10 +10,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Builds caches what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
@@ -48,7 +46,7 @@ func (s *Suite) KeepBuilds(sets []Set) (remove func(), err error) {
 	}
 	distinct := map[string]bool{}
 	for _, set := range sets {
-		distinct[s.buildKey(set.Clients)] = true
+		distinct[s.Module().Key(set.Clients)] = true
 	}
 	// Concurrent runs must not write the same binary, as they would if they differ only in another module's client or in the broker.
 	s.Builds.Binaries = len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0
@@ -80,17 +78,11 @@ func (b *Builds) module(library string, write func() (string, func(), error)) (d
 	return b.modules[library], func() {}, nil
 }
 
-func (s *Suite) buildKey(clients []Client) string {
-	names := append(seq.Map(clients, Client.flag), s.Dir)
-	slices.Sort(names)
-	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
-}
-
-// withKeptClients is like withShipped, but reuses the environment that Build created for the same set.
+// withKeptClients is like WithShipped, but reuses the environment that Build created for the same set.
 func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
-	b, key := s.Builds, s.buildKey(clients)
+	b, key := s.Builds, s.Module().Key(clients)
 	if b == nil {
-		return s.withShipped(ctx, clients)
+		return s.Module().WithShipped(ctx, clients)
 	}
 	b.mu.Lock()
 	env = b.envs[key]
@@ -98,7 +90,7 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 	if env != nil {
 		return env, func() {}, nil
 	}
-	if env, done, err = s.withShipped(ctx, clients); err != nil || !s.builds {
+	if env, done, err = s.Module().WithShipped(ctx, clients); err != nil || !s.builds {
 		return env, done, err
 	}
 	b.mu.Lock()
@@ -128,12 +120,12 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 		}
 		named[name] = p
 	}
-	dir := s.buildKey(clients)
+	dir := s.Module().Key(clients)
 	if slices.Contains(s.Flags, raceFlag) {
 		dir += raceFlag
 	}
 	flags := []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
-	if !strings.Contains(goFlags(), "ldflags") {
+	if !strings.Contains(gocmd.Flags(), "ldflags") {
 		flags = append(flags, "-ldflags=-s -w") // With -o, go test would link debug information too, which takes longer.
 	}
 	return flags
@@ -160,7 +152,7 @@ func (s *Suite) WithRace() *Suite { return s.withFlags(raceFlag) }
 
 // CanRace reports whether the race detector is available, which requires a C compiler.
 func (s *Suite) CanRace(ctx context.Context) bool {
-	text, err := s.goCommand(ctx, "env", "CGO_ENABLED", "CC")
+	text, err := s.Module().Run(ctx, "env", "CGO_ENABLED", "CC")
 	words := strings.Fields(text)
 	if err != nil || len(words) < 2 || words[0] != "1" {
 		return false

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -135,7 +136,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 			progress.Detail(s.Stderr, "list %6.1fs %s", time.Since(began).Seconds(), p.Package)
 		}
 	}
-	r, err := one.run(ctx, Set{Clients: s.withPinned(s.ListWith)})
+	r, err := one.run(ctx, Set{Clients: gobuild.WithPinned(s.ListWith, s.Pinned)})
 	// Retry without those versions. The runs that use them report the error.
 	if (err != nil || len(r.Uncompiled()) > 0) && len(s.ListWith) > 0 && ctx.Err() == nil {
 		r, err = one.run(ctx, Set{Clients: s.Pinned})
@@ -241,4 +242,13 @@ func (s *Suite) hasOthers(e results.Entry, test string) bool {
 			return strings.HasPrefix(t, test+"/")
 		})
 	})
+}
+
+// CasePackages returns the import paths of the packages that [Suite.List] would build, without building anything.
+func (s *Suite) CasePackages(ctx context.Context) ([]string, error) {
+	src, err := s.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return src.packages, nil
 }

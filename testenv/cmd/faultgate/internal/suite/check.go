@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -15,8 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
@@ -28,9 +26,8 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 	if len(modules) == 0 {
 		return nil
 	}
-	quiet := *s
-	quiet.Stderr = io.Discard // the listing repeats any error
-	text, err := quiet.goCommand(ctx, append([]string{"list", "-mod=readonly", "-m", "-e", "-f", "{{.Path}}\t{{with .Error}}{{.Err}}{{end}}"}, modules...)...)
+	quiet := gocmd.Runner{Dir: s.Dir} // the listing repeats any error
+	text, err := quiet.Run(ctx, append([]string{"list", "-mod=readonly", "-m", "-e", "-f", "{{.Path}}\t{{with .Error}}{{.Err}}{{end}}"}, modules...)...)
 	if err != nil {
 		return nil
 	}
@@ -39,24 +36,6 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 			return fmt.Errorf("no case here is about %s, because the tests do not import it; "+
 				"name a client by its module path, as in github.com/twmb/franz-go=v1.22.3; "+
 				"faultgate list -json prints the clients of the cases, and with --own those of yours", module)
-		}
-	}
-	return nil
-}
-
-// CheckReleases rejects invalid module versions, equal good and bad versions, and versions outside that range.
-func CheckReleases(good, bad string, among []string) error {
-	for _, v := range append([]string{good, bad}, among...) {
-		if !semver.IsValid(v) {
-			return fmt.Errorf("%q is not a version of a module, such as v1.2.3", v)
-		}
-	}
-	if semver.Compare(good, bad) == 0 {
-		return fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
-	}
-	for _, v := range among {
-		if semver.Compare(v, good)*semver.Compare(v, bad) > 0 {
-			return fmt.Errorf("--versions %s is not between --good %s and --bad %s", v, good, bad)
 		}
 	}
 	return nil
@@ -131,7 +110,7 @@ func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {
 	var words bytes.Buffer
 	// The first flag ends the list of packages.
 	args := append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)
-	cmd := tool.Go(ctx, s.Dir, []string{"GO111MODULE=off", inWorkspace("")}, args...)
+	cmd := tool.Go(ctx, s.Dir, []string{"GO111MODULE=off", gocmd.InWorkspace("")}, args...)
 	cmd.Stderr = &words
 	if ended, is := errors.AsType[*exec.ExitError](cmd.Run()); !is || ended.ExitCode() != 2 {
 		return "" // the run reports other errors

@@ -1,8 +1,6 @@
 package suite
 
 import (
-	"context"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 )
 
 // Coverage collects the coverage profiles of some packages.
@@ -35,7 +35,7 @@ func (c *Coverage) profile(run int64) string { return filepath.Join(c.Dir, strco
 
 // MeasuresCoverage reports whether the user's flags of go test ask for coverage.
 func (s *Suite) MeasuresCoverage() bool {
-	return slices.ContainsFunc(slices.Concat(strings.Fields(goFlags()), s.Flags), func(flag string) bool {
+	return slices.ContainsFunc(slices.Concat(strings.Fields(gocmd.Flags()), s.Flags), func(flag string) bool {
 		return strings.HasPrefix(flag, "-cover") || strings.HasPrefix(flag, "--cover")
 	})
 }
@@ -57,17 +57,4 @@ type withoutUnlinked struct{ io.Writer }
 func (w withoutUnlinked) Write(p []byte) (int, error) {
 	_, err := w.Writer.Write(unlinkedWarning.ReplaceAll(p, nil))
 	return len(p), err
-}
-
-// SourceOf returns the directory of a client's code, downloading it if necessary. scratch is an empty directory outside
-// any module.
-func SourceOf(ctx context.Context, c Client, scratch string) (string, error) {
-	if c.isDirectory() {
-		return c.Version, nil
-	}
-	outside, env := &Suite{Dir: scratch}, withoutVendor()
-	if _, err := outside.goCommandIn(ctx, env, "mod", "download", c.query()); err != nil {
-		return "", fmt.Errorf("download %s: %w", c.query(), err)
-	}
-	return outside.goCommandIn(ctx, env, "list", "-m", "-f={{.Dir}}", c.query())
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -70,7 +71,7 @@ func (s *Suite) skipping(tests []string) string {
 	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
-	if flags := picked(slices.Concat(strings.Fields(goFlags()), s.selects, s.Flags), "skip"); len(flags) > 0 {
+	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), s.selects, s.Flags), "skip"); len(flags) > 0 {
 		if _, own, _ := strings.Cut(flags[len(flags)-1], "="); own != "" {
 			patterns = append(patterns, own)
 		}
@@ -85,7 +86,7 @@ func (s *Suite) keepCrash(cell *results.Cell, set Set) error {
 	})
 	r := evidence.Replay{
 		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
-		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, Client.flag),
+		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, Client.Flag),
 	}
 	for _, flag := range picked(s.Flags, "tags") {
 		_, r.Tags, _ = strings.Cut(flag, "=")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -17,27 +18,16 @@ func ParseDependencies(given []string) ([]Client, error) {
 	var all []Client
 	for _, one := range given {
 		module, versions, err := split(one)
-		if err != nil || len(versions) > 1 || oneOf(all, module) {
+		if err != nil || len(versions) > 1 || gobuild.OneOf(all, module) {
 			return nil, fmt.Errorf("--dependency %q: want MODULE=VERSION, once for each module", one)
 		}
-		source, err := parseSource(module, versions[0])
+		source, err := gobuild.ParseSource(module, versions[0])
 		if err != nil {
 			return nil, fmt.Errorf("--dependency %q: %w", one, err)
 		}
 		all = append(all, Client{Module: module, Version: source})
 	}
 	return all, nil
-}
-
-func (s Set) modules() []Client {
-	all := slices.Clone(s.Clients)
-	for _, d := range s.Dependencies {
-		if !oneOf(all, d.Module) {
-			d.isDependency = true
-			all = append(all, d)
-		}
-	}
-	return all
 }
 
 // inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
@@ -68,7 +58,7 @@ func (s *Suite) Imports(ctx context.Context, build []Client) (modules []string, 
 		}
 		return err
 	})
-	return slices.DeleteFunc(modules, func(m string) bool { return oneOf(build, m) || pins.IsBrokerfault(m) }), err
+	return slices.DeleteFunc(modules, func(m string) bool { return gobuild.OneOf(build, m) || pins.IsBrokerfault(m) }), err
 }
 
 // Compile compiles the tests of a client's cases with a set. It links and runs nothing.
@@ -77,17 +67,27 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 		if !s.embeds(client) {
 			one = one.Only(cases)
 		}
-		set.Clients = one.withPinned(set.Clients)
-		env, done, err := one.withShipped(ctx, set.modules())
+		set.Clients = gobuild.WithPinned(set.Clients, one.Pinned)
+		env, done, err := one.Module().WithShipped(ctx, set.modules())
 		if err != nil {
 			return err
 		}
 		defer done()
 		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, picked(s.Flags, "tags"), one.Packages)
-		if _, err = one.goCommandIn(ctx, env, args...); err != nil {
+		if _, err = one.Module().RunWith(ctx, env, args...); err != nil {
 			_, reason, _ := strings.Cut(strings.TrimPrefix(err.Error(), "go "+strings.Join(args, " ")+": "), ": ")
 			return fmt.Errorf("compile the tests: %s", reason)
 		}
 		return nil
+	})
+}
+
+// Download gets the Go modules that the tests need with these clients, and builds the
+// tests, so that a later run with them needs no network.
+func (s *Suite) Download(ctx context.Context, clients []Client) error {
+	some := *s
+	some.Libraries = Set{Clients: clients}.Modules()
+	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []Client) error {
+		return one.Module().Download(ctx, gobuild.WithPinned(own, s.Pinned))
 	})
 }

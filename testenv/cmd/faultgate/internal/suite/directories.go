@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -12,7 +11,7 @@ import (
 // CheckDirectories checks that the tests can write to their working directories and run programs from them. It runs
 // before the build, because no case can report the problem if go test cannot run its binaries.
 func (s *Suite) CheckDirectories(ctx context.Context, in settings.Settings) error {
-	temp, build := directory.Temp(), directory.Build(s.goTmpDir(ctx))
+	temp, build := directory.Temp(), directory.Build(s.Module().TmpDir(ctx))
 	for _, check := range []func() error{
 		temp.CheckName, temp.CheckWrite, build.CheckWrite,
 		func() error { return build.CheckExecute(ctx) },
@@ -26,20 +25,4 @@ func (s *Suite) CheckDirectories(ctx context.Context, in settings.Settings) erro
 		return nil
 	}
 	return directory.CheckProcesses(ctx, in.Cache)
-}
-
-// buildDir returns the environment that gives go test and its tests a dedicated temporary directory, because they leave
-// their files behind if they are killed. The name is short because tests may create sockets there, whose path length is
-// limited.
-func (s *Suite) buildDir(ctx context.Context) (env []string, remove func(), err error) {
-	dir, remove, err := supervisor.TempDir(directory.Build(s.goTmpDir(ctx)).Path, "fg")
-	if err != nil {
-		return nil, nil, err
-	}
-	return []string{"GOTMPDIR=" + dir}, remove, nil
-}
-
-func (s *Suite) goTmpDir(ctx context.Context) string {
-	dir, _ := (&Suite{Dir: s.Dir}).goCommand(ctx, "env", "GOTMPDIR") // The listing or the build reports any error.
-	return dir
 }

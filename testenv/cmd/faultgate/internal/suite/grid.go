@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -53,7 +54,7 @@ func (s *Suite) WithFewTrials() *Suite {
 
 // withDefault returns a copy of the suite with a flag of go test, unless the user has set that.
 func (s *Suite) withDefault(flag string, value int) *Suite {
-	if len(picked(slices.Concat(s.Flags, strings.Fields(goFlags())), flag)) > 0 {
+	if len(picked(slices.Concat(s.Flags, strings.Fields(gocmd.Flags())), flag)) > 0 {
 		return s.withFlags()
 	}
 	return s.withFlags("-" + flag + "=" + strconv.Itoa(value))

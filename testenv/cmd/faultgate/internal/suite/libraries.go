@@ -114,7 +114,7 @@ var errNeedsCgo = errors.New("it needs cgo: install a C compiler and set CGO_ENA
 func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) error) error {
 	lib, _ := library.Of(module)
 	if lib.Cgo {
-		if enabled, err := s.goCommand(ctx, "env", "CGO_ENABLED"); err == nil && enabled != "1" {
+		if enabled, err := s.Module().Run(ctx, "env", "CGO_ENABLED"); err == nil && enabled != "1" {
 			return fmt.Errorf("build %s: %w", module, errNeedsCgo)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -52,7 +53,7 @@ func Sets(clients, brokers []string) ([]Set, error) {
 			return nil, fmt.Errorf("--client names %s twice; separate its versions with commas", module)
 		}
 		for i, v := range versions {
-			if versions[i], err = parseSource(module, v); err != nil {
+			if versions[i], err = gobuild.ParseSource(module, v); err != nil {
 				return nil, fmt.Errorf("--client %q: %w", given, err)
 			}
 		}
@@ -135,8 +136,8 @@ func SetOf(e results.Entry, at results.Combination) Set {
 // name fills in the versions that a cell's test could not report: directories, and all versions if it did not run.
 func (s Set) name(cell *results.Cell) {
 	for _, c := range s.Clients {
-		if c.isDirectory() && c.Module == cell.Client && !semver.IsValid(cell.ClientVersion) {
-			cell.ClientVersion = c.shown()
+		if c.IsDirectory() && c.Module == cell.Client && !semver.IsValid(cell.ClientVersion) {
+			cell.ClientVersion = c.Shown()
 		}
 	}
 	if cell.ReasonKind != evidence.NoVerdict {
@@ -159,7 +160,7 @@ func (s Set) name(cell *results.Cell) {
 func (s Set) verify(cell *results.Cell) {
 	for _, c := range s.Clients {
 		got := cell.ClientVersion
-		exact := c.isDirectory() || semver.Canonical(c.Version)+semver.Build(c.Version) == c.Version
+		exact := c.IsDirectory() || semver.Canonical(c.Version)+semver.Build(c.Version) == c.Version
 		if c.Module != cell.Client || got == c.Version || !semver.IsValid(got) || !exact {
 			continue
 		}

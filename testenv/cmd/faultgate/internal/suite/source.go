@@ -17,6 +17,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -33,7 +34,7 @@ type source struct {
 	// declared are the top-level declarations of each package's tests, by name.
 	declared map[string]declarations
 	// imported are the packages that the tests are built from, by import path.
-	imported map[string]listedPackage
+	imported map[string]gobuild.Package
 	// incidents are the imports of the test packages that call testenv.Incident, which names its client by a function.
 	incidents []string
 	// built maps the packages that depend on testenv to their names.
@@ -46,38 +47,25 @@ type declarations map[string]map[string]bool
 // usesTestenv represents a reference to testenv or to a package that depends on it.
 const usesTestenv = "testenv."
 
-type listedPackage struct {
-	ImportPath, ForTest, Name, Dir string
-	GoFiles, Imports, Deps         []string
-	Module                         pins.Listed
-	Error                          *struct{ Err string }
-}
-
-// isLocal reports whether a package is built from a directory, not from the module cache.
-func (p listedPackage) isLocal() bool {
-	m := p.Module
-	return m.Main || m.Replace != nil && m.Replace.Version == ""
-}
-
 // harnessPackage matches the packages whose tests use testenv to test the harness, and have no cases.
 var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(internal/|cmd/|clients/acceptance$|servicetest$|numbered$)`)
 
 // read asks the go command for the packages and what they import. With the flag -e, it tolerates a missing import, which
 // only the service's version of a module may have.
 func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
-	quiet := *s
+	quiet := s.Module()
 	quiet.Stderr = io.Discard // the run repeats any error
-	env, done, err := quiet.withClients(ctx, s.Pinned)
+	env, done, err := quiet.WithClients(ctx, s.Pinned)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, flags...)
-	packages, err := quiet.listPackages(ctx, env, flags...)
+	packages, err := quiet.ListPackages(ctx, env, flags...)
 	if err != nil {
 		return nil, err
 	}
-	src := &source{declared: map[string]declarations{}, imported: map[string]listedPackage{}, built: map[string]string{}}
+	src := &source{declared: map[string]declarations{}, imported: map[string]gobuild.Package{}, built: map[string]string{}}
 	linked := src.built // dependencies come first
 	mentions, recording := map[string]bool{}, map[string]bool{}
 	conforms := map[string]bool{} // packages whose cases our own suites name
@@ -254,24 +242,13 @@ func (src *source) shortened() (packages, tests []string) {
 func (src *source) mentions(pkg, test, name string) bool {
 	test, _, _ = strings.Cut(test, "/")
 	declared := src.declared[pkg]
-	used := reachable([]string{test}, func(user string) []string { return slices.Collect(maps.Keys(declared[user])) })
+	used := gobuild.Reachable([]string{test}, func(user string) []string { return slices.Collect(maps.Keys(declared[user])) })
 	return slices.ContainsFunc(used, func(user string) bool { return declared[user][name] })
-}
-
-func reachable(start []string, edges func(node string) []string) []string {
-	seen := map[string]bool{}
-	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
-		if node := queue[0]; !seen[node] {
-			seen[node] = true
-			queue = append(queue, edges(node)...)
-		}
-	}
-	return slices.Collect(maps.Keys(seen))
 }
 
 // ClientsInSource returns the clients that the tests name and import, and their submodules, without building anything.
 // It returns nil if the source cannot be read.
-func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
+func (s *Suite) ClientsInSource(ctx context.Context) ([]string, gobuild.Parts) {
 	if s.builtin {
 		return library.Paths(), nil
 	}
@@ -299,9 +276,9 @@ func (s *Suite) ClientsInSource(ctx context.Context) ([]string, Parts) {
 	for _, path := range src.incidents {
 		switch p := src.imported[path]; {
 		case p.Module.Path == "" || pins.IsBrokerfault(p.Module.Path):
-		case p.isLocal(): // It may be the service's wrapper.
+		case p.IsLocal(): // It may be the service's wrapper.
 			ofIncidents = append(ofIncidents, src.builtOn(path)...)
-		case IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
+		case gobuild.IsBrokerClient(p.Module.Path) || slices.Contains(library.Paths(), p.Module.Path):
 			ofIncidents = append(append(ofIncidents, p.Module.Path), src.builtOn(p.Module.Path)...)
 		}
 	}
@@ -319,7 +296,7 @@ func (s *Suite) Inputs(ctx context.Context, cases results.Catalogue, files []str
 	}
 	built, tested, modules := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, p := range src.imported {
-		if !p.isLocal() {
+		if !p.IsLocal() {
 			continue
 		}
 		dir, errDir := filepath.EvalSymlinks(p.Dir)

@@ -1,5 +1,5 @@
-// Package suite runs the cases with go test. It selects client versions through a generated go.mod, so that the
-// checkout is not modified, and broker versions through the settings.
+// Package suite lists and runs the cases with go test. Package gobuild selects the client versions, and the settings select
+// the broker versions.
 package suite
 
 import (
@@ -9,17 +9,25 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Suite is a module with cases, and how its tests are run.
@@ -62,7 +70,7 @@ type Suite struct {
 	Grace time.Duration
 
 	// shipped has the service's dependency versions after [Suite.FollowService], and is otherwise nil.
-	shipped *shipped
+	shipped *gobuild.Shipped
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
 	// installed reports whether Dir is the checkout that the command was installed from, and not where it runs.
@@ -84,6 +92,9 @@ type Suite struct {
 	builds bool
 	sweep  Sweep
 }
+
+// Client is a version of a module.
+type Client = gobuild.Client
 
 // Broker is a version of a broker: "kafka", "3.9.2".
 type Broker struct{ Name, Version string }
@@ -113,7 +124,9 @@ func (s Set) where(keep func(Client) bool) Set {
 }
 
 // Modules returns the clients' module paths.
-func (s Set) Modules() []string { return seq.Map(s.Clients, func(c Client) string { return c.Module }) }
+func (s Set) Modules() []string { return gobuild.Paths(s.Clients) }
+
+func (s Set) modules() []Client { return gobuild.WithDependencies(s.Clients, s.Dependencies) }
 
 // maxNamedDependencies keeps the name of a set readable.
 const maxNamedDependencies = 2
@@ -126,10 +139,10 @@ func (s Set) String() string {
 		add("the code of", s.Code)
 	}
 	for _, c := range s.Clients {
-		add(c.Module, c.shown())
+		add(c.Module, c.Shown())
 	}
 	for _, d := range s.Dependencies[:min(len(s.Dependencies), maxNamedDependencies)] {
-		add(d.Module, d.shown())
+		add(d.Module, d.Shown())
 	}
 	if more := len(s.Dependencies) - maxNamedDependencies; more > 0 {
 		add("and", fmt.Sprint(more, " more of the imported modules"))
@@ -138,6 +151,27 @@ func (s Set) String() string {
 		add(b.Name, b.Version)
 	}
 	return cmp.Or(strings.Join(parts, ", "), "the versions of go.mod and the settings")
+}
+
+// Module returns the suite's module, to be built with other versions.
+func (s *Suite) Module() gobuild.Module {
+	in := gocmd.Runner{Dir: s.Dir, Stderr: s.Stderr}
+	return gobuild.Module{Runner: in, Packages: s.Packages, Tags: picked(s.Flags, "tags"), Untidy: s.Untidy, Shipped: s.shipped}
+}
+
+// Locate moves the suite to brokerfault's cases (see [repo.Locate]).
+func (s *Suite) Locate(ctx context.Context) error {
+	at, err := repo.Locate(ctx, s.Stderr)
+	s.Dir, s.builtin, s.installed = at.Dir, at.Dir != "", at.Installed
+	return err
+}
+
+// Pin adds clients to Pinned, replacing their other versions.
+func (s *Suite) Pin(clients []Client) { s.Pinned = gobuild.WithPinned(clients, s.Pinned) }
+
+// FollowService makes the suite build the clients' dependencies with the versions of a service.
+func (s *Suite) FollowService(versions gobuild.ServiceVersions) {
+	s.shipped = gobuild.NewShipped(versions, s.Packages, s.Stderr)
 }
 
 // Run runs the tests once. Errors that prevent them from running are in the report's Environment.
@@ -193,7 +227,7 @@ func (s *Suite) WithEnv(env ...string) *Suite {
 }
 
 func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
-	set.Clients = s.withPinned(set.Clients)
+	set.Clients = gobuild.WithPinned(set.Clients, s.Pinned)
 	if s.Begin != nil {
 		defer s.Begin((len(s.only) - s.skippedSurveys()) * s.Runs())()
 	}
@@ -262,15 +296,15 @@ func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
 		return nil, err
 	}
 	defer done()
-	temp, removeTemp, err := s.buildDir(ctx)
+	temp, removeTemp, err := s.Module().BuildDir(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer removeTemp()
-	env := slices.Concat(s.ownVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
+	env := slices.Concat(s.Module().OwnVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
 	env = append(env, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
 	env = append(env, s.compilerSettings(ctx)...)
-	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(goFlags(), s.budgets())...)
+	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(gocmd.Flags(), s.budgets())...)
 	args = append(args, s.binaryFlags(set.modules())...)
 	if s.Artifacts != "" {
 		dir, err := filepath.Abs(s.Artifacts)
@@ -324,7 +358,7 @@ func (s Set) namingBuiltOn(finished func(results.Progress)) func(results.Progres
 			var below []string
 			for _, c := range s.Clients {
 				if p.Cell.Broker == "" || evidence.SpeaksTo(c.Module, p.Cell.Broker) {
-					below = append(below, evidence.LibraryName(c.Module)+" "+c.shown())
+					below = append(below, evidence.LibraryName(c.Module)+" "+c.Shown())
 				}
 			}
 			p.BuiltOn = strings.Join(below, ", ")
@@ -367,4 +401,29 @@ func (s *Suite) Runs() int {
 		}
 	}
 	return n
+}
+
+// goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the
+// whole group. Failed tests are not an error, because the output reports them.
+func (s *Suite) goTest(ctx context.Context, args, env []string, stdout io.Writer) (failed bool, err error) {
+	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
+	cmd := tool.Go(ctx, s.Dir, env, args...)
+	cmd.Stdout, cmd.Stderr = stdout, s.Stderr
+	cmd.SysProcAttr = supervisor.ProcessGroup()
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
+	cmd.WaitDelay = cmp.Or(s.Grace, gocmd.InterruptGrace)
+	// The kernel kills the go command when the thread that started it exits. If this process is killed, go test and its
+	// test binaries therefore end too.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	err = cmd.Run()
+	if ctx.Err() != nil && cmd.Process != nil {
+		// The remaining processes ignored the interrupt.
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		return false, nil
+	}
+	if ended, is := errors.AsType[*exec.ExitError](err); err == nil || is && ended.ExitCode() == 1 {
+		return err != nil, nil
+	}
+	return true, fmt.Errorf("run go test: %w", err)
 }

@@ -15,7 +15,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -67,11 +69,11 @@ func (s *Suite) keep(report *results.Report, set Set, cache string) error {
 }
 
 func (s *Suite) cacheFile(set Set, cache string) (string, error) {
-	if set.Dir != "" || slices.ContainsFunc(s.withPinned(set.modules()), Client.isDirectory) {
+	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), Client.IsDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
-	revision := s.Revision()
-	if strings.HasSuffix(revision, uncommitted) || revision == "unknown" || revision == "(devel)" {
+	revision := repo.Revision(s.Dir)
+	if strings.HasSuffix(revision, repo.Uncommitted) || revision == "unknown" || revision == "(devel)" {
 		return "", errors.New("its source has changes that are not committed") // Nobody could say later whether it is the same.
 	}
 	var inForce []string

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -38,7 +38,7 @@ func main() {
 func run() error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	root, errRoot := new(suite.Suite).Checkout(ctx)
+	root, errRoot := repo.Writable(ctx, nil)
 	pattern, errPattern := regexp.Compile(*only)
 	if err := errors.Join(errRoot, errPattern); err != nil {
 		return err

@@ -1,10 +1,12 @@
-package suite
+package gobuild
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -15,11 +17,11 @@ import (
 // not use.
 type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
 
-// shipped builds the clients' dependencies in the versions that a service uses. The harness shares many of those
+// Shipped builds the clients' dependencies in the versions that a service uses. The harness shares many of those
 // modules, and would otherwise raise their versions.
-type shipped struct {
+type Shipped struct {
 	versions ServiceVersions
-	// packages are all of the suite's packages, so that a selection of cases does not change the versions.
+	// packages are all of the module's packages, so that a selection of cases does not change the versions.
 	packages []string
 	notes    io.Writer
 
@@ -28,28 +30,25 @@ type shipped struct {
 	noted   map[string]bool
 }
 
-// FollowService makes the suite build the clients' dependencies with the versions of a service, as far as the tests
-// compile with them. It reports the exceptions on Stderr.
-func (s *Suite) FollowService(versions ServiceVersions) {
-	s.shipped = &shipped{
-		versions: versions, packages: s.Packages, notes: s.Stderr,
-		byBuild: map[string][]Client{}, noted: map[string]bool{},
-	}
+// NewShipped returns what builds the packages with the versions of a service, as far as they compile with them. It writes the
+// exceptions to notes.
+func NewShipped(versions ServiceVersions, packages []string, notes io.Writer) *Shipped {
+	return &Shipped{versions: versions, packages: packages, notes: notes, byBuild: map[string][]Client{}, noted: map[string]bool{}}
 }
 
-// withShipped is like withClients, but also selects the service's versions of the clients' dependencies.
-func (s *Suite) withShipped(ctx context.Context, clients []Client) (env []string, done func(), err error) {
-	dependencies, err := s.ShippedDependencies(ctx, clients)
+// WithShipped is like WithClients, but also selects the service's versions of the clients' dependencies.
+func (m Module) WithShipped(ctx context.Context, clients []Client) (env []string, done func(), err error) {
+	dependencies, err := m.shippedDependencies(ctx, clients)
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.withClients(ctx, slices.Concat(clients, dependencies))
+	return m.WithClients(ctx, slices.Concat(clients, dependencies))
 }
 
-// ShippedDependencies returns the dependencies to replace so that the tests use the same versions as the service given
-// to [Suite.FollowService]. If there are any, it compiles the tests.
-func (s *Suite) ShippedDependencies(ctx context.Context, clients []Client) ([]Client, error) {
-	sh, key := s.shipped, s.buildKey(clients)
+// shippedDependencies returns the dependencies to replace so that the tests use the same versions as the service.
+// If there are any, it compiles the tests.
+func (m Module) shippedDependencies(ctx context.Context, clients []Client) ([]Client, error) {
+	sh, key := m.Shipped, m.Key(clients)
 	if sh == nil || len(clients) == 0 {
 		return nil, nil
 	}
@@ -58,7 +57,7 @@ func (s *Suite) ShippedDependencies(ctx context.Context, clients []Client) ([]Cl
 	if found, isKnown := sh.byBuild[key]; isKnown {
 		return found, nil
 	}
-	search := s.newDependencySearch(clients)
+	search := m.newDependencySearch(clients)
 	if err := search.run(ctx); err != nil {
 		return nil, err
 	}
@@ -67,16 +66,16 @@ func (s *Suite) ShippedDependencies(ctx context.Context, clients []Client) ([]Cl
 	return search.kept, nil
 }
 
-// DependenciesToPin is like [Suite.ShippedDependencies], but always compiles the tests. It returns an error if the
+// DependenciesToPin is like [Module.shippedDependencies], but always compiles the tests. It returns an error if the
 // requirements of the service and of brokerfault leave no versions with which they compile.
-func (s *Suite) DependenciesToPin(ctx context.Context, clients []Client) ([]Client, error) {
-	sh := s.shipped
+func (m Module) DependenciesToPin(ctx context.Context, clients []Client) ([]Client, error) {
+	sh := m.Shipped
 	if sh == nil {
 		return nil, nil
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	search := s.newDependencySearch(clients)
+	search := m.newDependencySearch(clients)
 	search.isForPins = true
 	if err := search.run(ctx); err != nil {
 		return nil, err
@@ -89,7 +88,7 @@ func (s *Suite) DependenciesToPin(ctx context.Context, clients []Client) ([]Clie
 }
 
 // noteExceptions names the modules that the clients run in another version than in the service. The caller holds mu.
-func (sh *shipped) noteExceptions(search *dependencySearch) {
+func (sh *Shipped) noteExceptions(search *dependencySearch) {
 	exceptions := seq.Filter(search.runByClients(), func(module string) bool { return search.rejected[module] != "" })
 	present := search.build.versions()
 	for _, module := range exceptions {
@@ -101,9 +100,16 @@ func (sh *shipped) noteExceptions(search *dependencySearch) {
 }
 
 // note prints a line once. The caller holds mu.
-func (sh *shipped) note(line string) {
+func (sh *Shipped) note(line string) {
 	if !sh.noted[line] {
 		sh.noted[line] = true
 		_, _ = fmt.Fprintln(sh.notes, line)
 	}
+}
+
+// Key returns a name for the build with these clients.
+func (m Module) Key(clients []Client) string {
+	names := append(seq.Map(clients, Client.Flag), m.Dir)
+	slices.Sort(names)
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
 }

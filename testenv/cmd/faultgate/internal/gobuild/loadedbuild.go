@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"context"
@@ -13,21 +13,22 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // loadedBuild has the packages of the tests and all that they import, including broken ones, by import path.
-type loadedBuild map[string]listedPackage
+type loadedBuild map[string]Package
 
-// listPackages returns the packages of the tests and all that they import, dependencies first. flags must include -json
+// ListPackages returns the packages of the tests and all that they import, dependencies first. flags must include -json
 // with the fields.
-func (s *Suite) listPackages(ctx context.Context, env []string, flags ...string) (all []listedPackage, err error) {
-	text, err := s.goCommandIn(ctx, env, slices.Concat([]string{"list"}, flags, picked(s.Flags, "tags"), s.Packages)...)
+func (m Module) ListPackages(ctx context.Context, env []string, flags ...string) (all []Package, err error) {
+	text, err := m.RunWith(ctx, env, slices.Concat([]string{"list"}, flags, m.Tags, m.Packages)...)
 	if err != nil {
 		return nil, err
 	}
 	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
-		var p listedPackage
+		var p Package
 		if err := d.Decode(&p); err != nil {
 			return nil, fmt.Errorf("read the output of go list: %w", err)
 		}
@@ -37,9 +38,9 @@ func (s *Suite) listPackages(ctx context.Context, env []string, flags ...string)
 }
 
 // loadBuild lists the packages. With the flag -export, it compiles them too.
-func (s *Suite) loadBuild(ctx context.Context, env []string, flags ...string) (loadedBuild, error) {
+func (m Module) loadBuild(ctx context.Context, env []string, flags ...string) (loadedBuild, error) {
 	flags = append([]string{"-e", "-deps", "-test", "-json=ImportPath,Name,Imports,Deps,Module,Error,Export"}, flags...)
-	packages, err := s.listPackages(ctx, env, flags...)
+	packages, err := m.ListPackages(ctx, env, flags...)
 	build := loadedBuild{}
 	for _, p := range packages {
 		build[p.ImportPath] = p
@@ -69,7 +70,7 @@ func (b loadedBuild) modulesRunBy(modules []string) []string {
 		return b[path].Module.Path != "" && !slices.Contains(toolingModules, b[path].Module.Path)
 	}
 	own := seq.Filter(slices.Collect(maps.Keys(b)), func(path string) bool { return slices.Contains(modules, b[path].Module.Path) })
-	return b.modulesOf(reachable(own, func(path string) []string { return seq.Filter(b[path].Imports, isRun) }))
+	return b.modulesOf(Reachable(own, func(path string) []string { return seq.Filter(b[path].Imports, isRun) }))
 }
 
 // modulesOf returns the modules of packages, sorted.
@@ -79,7 +80,7 @@ func (b loadedBuild) modulesOf(paths []string) []string {
 }
 
 func (b loadedBuild) requirementsOf(module string) map[string]string {
-	p := seq.Find(slices.Collect(maps.Values(b)), func(p listedPackage) bool { return p.Module.Path == module })
+	p := seq.Find(slices.Collect(maps.Values(b)), func(p Package) bool { return p.Module.Path == module })
 	text, _ := os.ReadFile(p.Module.GoMod) // A module without the file requires nothing.
 	required := map[string]string{}
 	if f, err := modfile.ParseLax(module, text, nil); err == nil {
@@ -90,7 +91,7 @@ func (b loadedBuild) requirementsOf(module string) map[string]string {
 	return required
 }
 
-func (b loadedBuild) failed() (all []listedPackage) {
+func (b loadedBuild) failed() (all []Package) {
 	for _, path := range slices.Sorted(maps.Keys(b)) {
 		if b[path].Error != nil {
 			all = append(all, b[path])
@@ -105,7 +106,7 @@ var qualifier = regexp.MustCompile(`(\w+)"?\.\p{Lu}`)
 // circles returns the modules that may make a package fail, in groups, the most likely first: its own module, and those
 // of the imports and of the indirect imports that the errors name. For a package that no module or more than one module
 // contains, it returns each path that its module may have.
-func (b loadedBuild) circles(p listedPackage) (circles [][]string) {
+func (b loadedBuild) circles(p Package) (circles [][]string) {
 	if p.Module.Path == "" {
 		for dir := p.ImportPath; dir != "." && dir != "/"; dir = path.Dir(dir) {
 			circles = append(circles, []string{dir})
@@ -123,7 +124,7 @@ func (b loadedBuild) circles(p listedPackage) (circles [][]string) {
 }
 
 // wideCircles adds the modules of all imports to [loadedBuild.circles].
-func (b loadedBuild) wideCircles(p listedPackage) [][]string {
+func (b loadedBuild) wideCircles(p Package) [][]string {
 	circles := append(b.circles(p), b.modulesOf(p.Imports))
 	if p.Module.Source().Dir == "" { // A release, unlike a working tree, has no typing errors.
 		circles = append(circles, b.modulesOf(p.Deps))
@@ -148,4 +149,30 @@ func namedIn(message string, modules []Client) []Client {
 		return modules
 	}
 	return named
+}
+
+// Package is a package as go list describes it.
+type Package struct {
+	ImportPath, ForTest, Name, Dir string
+	GoFiles, Imports, Deps         []string
+	Module                         pins.Listed
+	Error                          *struct{ Err string }
+}
+
+// IsLocal reports whether a package is built from a directory, not from the module cache.
+func (p Package) IsLocal() bool {
+	m := p.Module
+	return m.Main || m.Replace != nil && m.Replace.Version == ""
+}
+
+// Reachable returns the nodes of a graph that can be reached from start, including those.
+func Reachable(start []string, edges func(node string) []string) []string {
+	seen := map[string]bool{}
+	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
+		if node := queue[0]; !seen[node] {
+			seen[node] = true
+			queue = append(queue, edges(node)...)
+		}
+	}
+	return slices.Collect(maps.Keys(seen))
 }

@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"os/exec"

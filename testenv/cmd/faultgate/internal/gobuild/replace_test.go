@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"os"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 func TestOwnCheckoutStandsInOnlyForACloneThatIsMissing(t *testing.T) {
@@ -16,7 +18,7 @@ func TestOwnCheckoutStandsInOnlyForACloneThatIsMissing(t *testing.T) {
 	require.NoError(t, err)
 	for named, want := range map[string]string{"./clone": "./clone", "./missing": source, dir + "/missing": source} {
 		gomod := filepath.Join(t.TempDir(), "go.mod")
-		require.NoError(t, os.WriteFile(gomod, []byte("module tests\n\nreplace "+rootModule+" => "+strconv.Quote(named)+"\n"), 0o600))
+		require.NoError(t, os.WriteFile(gomod, []byte("module tests\n\nreplace "+pins.Harness+" => "+strconv.Quote(named)+"\n"), 0o600))
 		f, err := parse(gomod)
 		require.NoError(t, err)
 		provideHarness(f, dir)

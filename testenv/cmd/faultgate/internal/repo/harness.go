@@ -1,4 +1,4 @@
-package suite
+package repo
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"golang.org/x/mod/modfile"
 	gomodule "golang.org/x/mod/module"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
@@ -37,27 +38,26 @@ const fetchLimit = 3 * time.Minute
 // HarnessIn returns the revision of the brokerfault in dir, which is absolute. For a clone, it prefers a remote from which
 // the go command can download the clone's commit.
 func HarnessIn(ctx context.Context, dir string) (Harness, error) {
-	if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || modfile.ModulePath(text) != rootModule {
-		return Harness{}, fmt.Errorf("%s is not a clone of brokerfault: it has no go.mod of %s", dir, rootModule)
+	if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || modfile.ModulePath(text) != pins.Harness {
+		return Harness{}, fmt.Errorf("%s is not a clone of brokerfault: it has no go.mod of %s", dir, pins.Harness)
 	}
-	clone := &Suite{Dir: dir}
-	if version := clone.Release(); version != "" {
+	if version := Release(dir); version != "" {
 		module, err := cachedModule(ctx, dir)
-		return Harness{Source: pins.Release(rootModule, module, version)}, err
+		return Harness{Source: pins.Release(pins.Harness, module, version)}, err
 	}
-	h := Harness{Source: pins.Source{Dir: dir}, Commit: clone.pseudoVersion(ctx)}
+	h := Harness{Source: pins.Source{Dir: dir}, Commit: pseudoVersion(ctx, dir)}
 	if h.Commit == "" {
 		h.NotFetched = errors.New("the directory is not a git repository")
 		return h, nil
 	}
-	remotes := clone.remotesWithHead(ctx)
+	remotes := remotesWithHead(ctx, dir)
 	if len(remotes) == 0 {
 		h.NotFetched = errors.New("its commit is on none of its remotes")
 		return h, nil
 	}
 	h.Remote = withoutCredentials(remotes[0])
-	commit := clone.Revision()
-	if strings.HasSuffix(commit, uncommitted) {
+	commit := Revision(dir)
+	if strings.HasSuffix(commit, Uncommitted) {
 		h.NotFetched = errors.New("it has changes that are not committed")
 		return h, nil
 	}
@@ -83,12 +83,12 @@ func FetchHarness(ctx context.Context, module, revision string) (Harness, error)
 	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
 	defer cancel()
 	// Run outside the user's module, whose replace directives would apply.
-	outside, env := Suite{Dir: os.TempDir()}, []string{inWorkspace("")}
-	version, err := outside.goCommandIn(ctx, env, "list", "-m", "-f={{.Version}}", "--", module+"@"+revision)
+	outside, env := gocmd.Runner{Dir: os.TempDir()}, []string{gocmd.InWorkspace("")}
+	version, err := outside.RunWith(ctx, env, "list", "-m", "-f={{.Version}}", "--", module+"@"+revision)
 	if err == nil {
-		_, err = outside.goCommandIn(ctx, env, "mod", "download", "--", module+"@"+version)
+		_, err = outside.RunWith(ctx, env, "mod", "download", "--", module+"@"+version)
 	}
-	return Harness{Source: pins.Release(rootModule, module, version)}, err
+	return Harness{Source: pins.Release(pins.Harness, module, version)}, err
 }
 
 // cachedModule returns the path of the module whose directory in the module cache is dir.
@@ -99,19 +99,19 @@ func cachedModule(ctx context.Context, dir string) (string, error) {
 	}
 	below, isBelow := strings.CutPrefix(dir, cache+string(filepath.Separator))
 	if !isBelow { // The command was built with another module cache.
-		return rootModule, nil
+		return pins.Harness, nil
 	}
 	escaped, _, _ := strings.Cut(filepath.ToSlash(below), "@")
 	return gomodule.UnescapePath(escaped)
 }
 
-// pseudoVersion returns a version that names the current commit, or "" if the suite's directory is not the top of a
+// pseudoVersion returns a version that names the current commit, or "" if dir is not the top of a
 // repository.
-func (s *Suite) pseudoVersion(ctx context.Context) string {
-	if prefix, err := s.git(ctx, "rev-parse", "--show-prefix"); err != nil || prefix != "" {
+func pseudoVersion(ctx context.Context, dir string) string {
+	if prefix, err := git(ctx, dir, "rev-parse", "--show-prefix"); err != nil || prefix != "" {
 		return ""
 	}
-	line, _ := s.git(ctx, "log", "-1", "--no-show-signature", "--abbrev=12", "--format=%h %ct")
+	line, _ := git(ctx, dir, "log", "-1", "--no-show-signature", "--abbrev=12", "--format=%h %ct")
 	hash, date, _ := strings.Cut(line, " ")
 	seconds, err := strconv.ParseInt(date, 10, 64)
 	if err != nil {
@@ -122,19 +122,19 @@ func (s *Suite) pseudoVersion(ctx context.Context) string {
 
 // remotesWithHead returns the URLs of the remotes that had the current commit when they were last fetched, beginning with
 // origin. Tags do not belong to one remote, so a tagged commit may be on any.
-func (s *Suite) remotesWithHead(ctx context.Context) (urls []string) {
-	listed, _ := s.git(ctx, "remote")
+func remotesWithHead(ctx context.Context, dir string) (urls []string) {
+	listed, _ := git(ctx, dir, "remote")
 	names := strings.Fields(listed)
 	if i := slices.Index(names, "origin"); i > 0 {
 		names[0], names[i] = names[i], names[0]
 	}
 	for _, name := range names {
-		if refs, _ := s.git(ctx, "for-each-ref", "--count=1", "--contains=HEAD", "refs/remotes/"+name, "refs/tags"); refs == "" {
+		if refs, _ := git(ctx, dir, "for-each-ref", "--count=1", "--contains=HEAD", "refs/remotes/"+name, "refs/tags"); refs == "" {
 			continue
 		}
-		remote, _ := s.git(ctx, "config", "--get", "remote."+name+".url")
+		remote, _ := git(ctx, dir, "config", "--get", "remote."+name+".url")
 		if moduleAt(remote) == "" { // It may be an alias that insteadOf expands.
-			remote, _ = s.git(ctx, "ls-remote", "--get-url", "--", remote)
+			remote, _ = git(ctx, dir, "ls-remote", "--get-url", "--", remote)
 		}
 		if remote != "" {
 			urls = append(urls, remote)

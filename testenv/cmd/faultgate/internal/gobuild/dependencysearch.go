@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"context"
@@ -25,7 +25,7 @@ var oldestPins = map[string]string{
 // It tries the service's version of each module that the clients run. It tries that of another module only if the
 // service's code, or a package that it imports, fails with the version that brokerfault requires.
 type dependencySearch struct {
-	suite   Suite
+	module  Module
 	clients []Client
 	// isForPins means that the versions go into the tests module's go.mod. The search then compiles the tests even if no
 	// version differs, and rejects the versions below [oldestPins].
@@ -44,9 +44,9 @@ type dependencySearch struct {
 	endStep func()
 }
 
-func (s *Suite) newDependencySearch(clients []Client) *dependencySearch {
-	d := &dependencySearch{suite: *s, clients: clients, rejected: map[string]string{}, broken: map[string]bool{}}
-	d.suite.Packages, d.suite.Stderr = s.shipped.packages, io.Discard
+func (m Module) newDependencySearch(clients []Client) *dependencySearch {
+	d := &dependencySearch{module: m, clients: clients, rejected: map[string]string{}, broken: map[string]bool{}}
+	d.module.Packages, d.module.Stderr = m.Shipped.packages, io.Discard
 	return d
 }
 
@@ -76,13 +76,13 @@ func (d *dependencySearch) run(ctx context.Context) error {
 func (d *dependencySearch) announce() {
 	if d.endStep == nil {
 		const activity = "compiling the tests with the service's versions, which can take minutes the first time"
-		d.endStep = progress.Step(d.suite.shipped.notes, activity)
+		d.endStep = progress.Step(d.module.Shipped.notes, activity)
 	}
 }
 
 // try builds with the versions that are kept so far, and reports whether none had to be added or rejected.
 func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) {
-	env, done, err := d.suite.withClients(ctx, slices.Concat(d.clients, d.kept))
+	env, done, err := d.module.WithClients(ctx, slices.Concat(d.clients, d.kept))
 	if err != nil {
 		return false, err
 	}
@@ -101,10 +101,10 @@ func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) 
 	return err == nil && !hasChanged, err
 }
 
-// load lists the packages, as [Suite.loadBuild] does. It changes the versions that keep packages from loading or
+// load lists the packages, as [Module.loadBuild] does. It changes the versions that keep packages from loading or
 // compiling, and reports whether the next build differs.
 func (d *dependencySearch) load(ctx context.Context, env []string, flags ...string) (hasChanged bool, err error) {
-	if d.build, err = d.suite.loadBuild(ctx, env, flags...); err != nil {
+	if d.build, err = d.module.loadBuild(ctx, env, flags...); err != nil {
 		return false, err
 	}
 	if hasChanged, err := d.restoreNeeded(ctx); err != nil || hasChanged {
@@ -114,32 +114,32 @@ func (d *dependencySearch) load(ctx context.Context, env []string, flags ...stri
 }
 
 // libraries returns the clients whose dependencies follow the service.
-func (d *dependencySearch) libraries() Set {
-	return Set{Clients: d.clients}.where(func(c Client) bool {
+func (d *dependencySearch) libraries() []Client {
+	return seq.Filter(d.clients, func(c Client) bool {
 		_, isKnown := library.Of(c.Module)
-		return !c.isDependency && (isKnown || !c.isDirectory())
+		return !c.isDependency && (isKnown || !c.IsDirectory())
 	})
 }
 
 func (d *dependencySearch) runByClients() []string {
-	return d.build.modulesRunBy(d.libraries().Modules())
+	return d.build.modulesRunBy(Paths(d.libraries()))
 }
 
 // differing returns the service's version of each of the modules that is undecided, and has another one in the build.
 func (d *dependencySearch) differing(ctx context.Context, modules []string) (more []Client, err error) {
 	modules = seq.Filter(modules, func(module string) bool {
-		isDecided := oneOf(d.kept, module) || d.rejected[module] != ""
+		isDecided := OneOf(d.kept, module) || d.rejected[module] != ""
 		return !isDecided && !overrides(d.clients, module) && !pins.IsBrokerfault(module)
 	})
 	if len(modules) == 0 {
 		return nil, nil
 	}
 	libraries := d.libraries()
-	wanted, unknown, err := d.suite.shipped.versions(ctx, slices.Concat(modules, libraries.Modules()))
+	wanted, unknown, err := d.module.Shipped.versions(ctx, slices.Concat(modules, Paths(libraries)))
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range libraries.where(func(c Client) bool { return c.Version != wanted[c.Module] }).Clients {
+	for _, c := range seq.Filter(libraries, func(c Client) bool { return c.Version != wanted[c.Module] }) {
 		// An upgrade of the service to this version of the client would raise these too.
 		for module, least := range d.build.requirementsOf(c.Module) {
 			if semver.IsValid(wanted[module]) && semver.Compare(wanted[module], least) < 0 {
@@ -155,7 +155,7 @@ func (d *dependencySearch) differing(ctx context.Context, modules []string) (mor
 			d.rejected[module] = ": " + unknown[module].Error()
 		case d.isForPins && semver.IsValid(want.Version) && semver.Compare(want.Version, oldestPins[module]) < 0:
 			d.rejected[module] = " that plain go test runs, because go mod tidy fails with " + want.Version
-		case want.isDirectory() && Client{Version: present[module]}.isDirectory(): // Each revision has its copy of it.
+		case want.IsDirectory() && Client{Version: present[module]}.IsDirectory(): // Each revision has its copy of it.
 		case want.Version != "" && want.Version != present[module]:
 			more = append(more, want)
 		}
@@ -219,10 +219,10 @@ func (d *dependencySearch) reject(suspects []Client) {
 	for _, c := range suspects {
 		d.rejected[c.Module] = ", which do not build with " + c.Version
 	}
-	d.kept = slices.DeleteFunc(slices.Clone(d.kept), func(c Client) bool { return oneOf(suspects, c.Module) })
+	d.kept = slices.DeleteFunc(slices.Clone(d.kept), func(c Client) bool { return OneOf(suspects, c.Module) })
 }
 
 // abandoned returns the service's versions that were tried, and are not kept.
 func (d *dependencySearch) abandoned() []Client {
-	return seq.Filter(d.tried, func(c Client) bool { return !oneOf(d.kept, c.Module) })
+	return seq.Filter(d.tried, func(c Client) bool { return !OneOf(d.kept, c.Module) })
 }

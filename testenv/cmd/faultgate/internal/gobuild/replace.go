@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"context"
@@ -11,14 +11,15 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
 
 // overridesRequires reports whether a go.mod cannot select its clients with require directives, because it replaces them or
 // requires brokerfault, which raises their versions.
 func overridesRequires(f *modfile.File, clients []Client) bool {
-	replaced := func(r *modfile.Replace) bool { return oneOf(clients, r.Old.Path) }
-	ours := func(r *modfile.Require) bool { return r.Mod.Path == rootModule }
+	replaced := func(r *modfile.Replace) bool { return OneOf(clients, r.Old.Path) }
+	ours := func(r *modfile.Require) bool { return r.Mod.Path == pins.Harness }
 	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours)
 }
 
@@ -26,26 +27,26 @@ func overridesRequires(f *modfile.File, clients []Client) bool {
 // directive names a missing directory, as on a CI runner without the developer's clone. f is a copy of the go.mod in
 // dir.
 func provideHarness(f *modfile.File, dir string) {
-	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == rootModule && r.New.Version == "" })
+	i := slices.IndexFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == pins.Harness && r.New.Version == "" })
 	if i < 0 {
 		return
 	}
-	named, source := f.Replace[i].New.Path, checkout(rootModule)
+	named, source := f.Replace[i].New.Path, repo.Clone(pins.Harness)
 	if !filepath.IsAbs(named) {
 		named = filepath.Join(dir, named)
 	}
 	if _, err := os.Stat(named); errors.Is(err, fs.ErrNotExist) && source != "" {
-		_ = f.AddReplace(rootModule, "", source, "") // It never fails.
+		_ = f.AddReplace(pins.Harness, "", source, "") // It never fails.
 	}
 }
 
 // replace makes a go.mod replace each client with the requested version, regardless of the requirements.
-func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) error {
+func (m Module) replace(ctx context.Context, gomod string, clients []Client) error {
 	f, err := parse(gomod)
 	if err != nil {
 		return err
 	}
-	if s.shipped != nil {
+	if m.Shipped != nil {
 		pins.DropDependencies(f)
 	}
 	for _, r := range f.Replace {
@@ -58,7 +59,7 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 		return err
 	}
 	for _, c := range clients {
-		to, err := s.replacement(ctx, gomod, c)
+		to, err := m.replacement(ctx, gomod, c)
 		if err != nil {
 			return err
 		}
@@ -67,7 +68,8 @@ func (s *Suite) replace(ctx context.Context, gomod string, clients []Client) err
 	return write(gomod, f)
 }
 
-func oneOf(clients []Client, module string) bool {
+// OneOf reports whether a module is one of the clients.
+func OneOf(clients []Client, module string) bool {
 	return slices.ContainsFunc(clients, func(c Client) bool { return c.Module == module })
 }
 

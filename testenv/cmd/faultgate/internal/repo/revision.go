@@ -1,4 +1,4 @@
-package suite
+package repo
 
 import (
 	"context"
@@ -6,26 +6,27 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 const (
 	gitLimit = 10 * time.Second
-	// uncommitted ends the revision of a repository with changes.
-	uncommitted = "+changes"
+	// Uncommitted ends the revision of a repository with changes.
+	Uncommitted = "+changes"
 )
 
-// Revision returns the suite's release, or the commit of its repository, with "+changes" if Go files or module files differ
+// Revision returns the release in dir, or the commit of its repository, with "+changes" if Go files or module files differ
 // from it, or else this command's version. It takes no context, because an interrupted run needs its revision too.
-func (s *Suite) Revision() string {
-	if release := s.Release(); release != "" { // A repository around the module cache is not the suite's.
+func Revision(dir string) string {
+	if release := Release(dir); release != "" { // A repository around the module cache is not the suite's.
 		return release
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), gitLimit)
 	defer cancel()
-	if commit, err := s.git(ctx, "rev-parse", "--short=12", "HEAD"); err == nil {
-		if changes, err := s.git(ctx, "status", "--porcelain", "--", ":/*.go", ":/go.mod", ":/go.sum"); err != nil || changes != "" {
-			commit += uncommitted
+	if commit, err := git(ctx, dir, "rev-parse", "--short=12", "HEAD"); err == nil {
+		if changes, err := git(ctx, dir, "status", "--porcelain", "--", ":/*.go", ":/go.mod", ":/go.sum"); err != nil || changes != "" {
+			commit += Uncommitted
 		}
 		return commit
 	}
@@ -35,7 +36,7 @@ func (s *Suite) Revision() string {
 // Version returns the module version that this command was built from.
 func Version() string {
 	// A tests module's tool builds the command in the module cache, which leaves the version out of the build information.
-	if version := cachedVersion(builtFrom(rootModule)); version != "" {
+	if version := Release(builtFrom(pins.Harness)); version != "" {
 		return version
 	}
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
@@ -57,13 +58,13 @@ func Below() string {
 func InRepository(dir string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), gitLimit)
 	defer cancel()
-	prefix, err := (&Suite{Dir: dir}).git(ctx, "rev-parse", "--show-prefix")
+	prefix, err := git(ctx, dir, "rev-parse", "--show-prefix")
 	if err != nil {
 		return ""
 	}
 	return path.Clean(prefix)
 }
 
-func (s *Suite) git(ctx context.Context, args ...string) (string, error) {
-	return tool.Output(tool.Git(ctx, s.Dir, nil, args...))
+func git(ctx context.Context, dir string, args ...string) (string, error) {
+	return tool.Output(tool.Git(ctx, dir, nil, args...))
 }

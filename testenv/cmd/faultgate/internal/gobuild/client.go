@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -26,20 +27,23 @@ type Client struct {
 	// Label is shown in reports instead of a temporary directory. It defaults to Version.
 	Label string `json:",omitempty"`
 
-	// isDependency marks one of a set's Dependencies.
+	// isDependency marks a module that the clients import.
 	isDependency bool
 	// isResolved means that the go command reported Version, so it needs no lookup.
 	isResolved bool
 }
 
-func (c Client) isDirectory() bool { return filepath.IsAbs(c.Version) }
+// IsDirectory reports whether the code is in a directory.
+func (c Client) IsDirectory() bool { return filepath.IsAbs(c.Version) }
 
 // isUpstream reports whether the code is a version of the module itself.
-func (c Client) isUpstream() bool { return !c.isDirectory() && !strings.Contains(c.Version, "@") }
+func (c Client) isUpstream() bool { return !c.IsDirectory() && !strings.Contains(c.Version, "@") }
 
-func (c Client) flag() string { return c.Module + "=" + c.Version }
+// Flag returns the client as a value of --client.
+func (c Client) Flag() string { return c.Module + "=" + c.Version }
 
-func (c Client) shown() string { return cmp.Or(c.Label, c.Version) }
+// Shown returns the version for reports.
+func (c Client) Shown() string { return cmp.Or(c.Label, c.Version) }
 
 // query returns the argument with which the go command finds a release or a fork.
 func (c Client) query() string {
@@ -51,15 +55,15 @@ func (c Client) query() string {
 
 // Dependency converts the client to a [pins.Dependency], for pinning in the go.mod of the tests.
 func (c Client) Dependency() pins.Dependency {
-	if c.isDirectory() {
+	if c.IsDirectory() {
 		return pins.Dependency{Module: c.Module, Source: pins.Source{Dir: c.Version}}
 	}
 	from, version, _ := strings.Cut(c.query(), "@")
 	return pins.Dependency{Module: c.Module, Source: pins.Release(c.Module, from, version)}
 }
 
-// parseSource validates one version of --client, and makes a directory absolute.
-func parseSource(module, source string) (string, error) {
+// ParseSource validates one version of --client, and makes a directory absolute.
+func ParseSource(module, source string) (string, error) {
 	if fork, version, is := strings.Cut(source, "@"); is && !modfile.IsDirectoryPath(source) {
 		if gomodule.CheckPath(fork) != nil || version == "" {
 			return "", fmt.Errorf("invalid fork %q: want MODULE@VERSION", source)
@@ -88,15 +92,15 @@ func parseSource(module, source string) (string, error) {
 }
 
 // replacement returns the right-hand side of the replace directive for a client.
-func (s *Suite) replacement(ctx context.Context, gomod string, c Client) (gomodule.Version, error) {
-	if c.isDirectory() {
+func (m Module) replacement(ctx context.Context, gomod string, c Client) (gomodule.Version, error) {
+	if c.IsDirectory() {
 		return gomodule.Version{Path: c.Version}, nil
 	}
 	module, version, _ := strings.Cut(c.query(), "@")
 	if c.isResolved {
 		return gomodule.Version{Path: module, Version: version}, nil
 	}
-	version, err := s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.query())
+	version, err := m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.query())
 	if err != nil {
 		return gomodule.Version{}, fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
 	}
@@ -114,16 +118,25 @@ func carries(module string, clients []Client) bool {
 // overrides reports whether the clients cancel a module's pinned version: the module is one of them, or one of their
 // carriers. A carrier that was pinned for one version of a client may not compile with another.
 func overrides(clients []Client, module string) bool {
-	return oneOf(clients, module) || carries(module, clients)
+	return OneOf(clients, module) || carries(module, clients)
 }
 
-func (s *Suite) withPinned(clients []Client) []Client {
-	rest := slices.DeleteFunc(slices.Clone(s.Pinned), func(c Client) bool { return overrides(clients, c.Module) })
-	return slices.Concat(clients, rest)
+// WithPinned returns the clients, followed by the pinned versions that they do not override.
+func WithPinned(clients, pinned []Client) []Client {
+	return slices.Concat(clients, seq.Filter(pinned, func(c Client) bool { return !overrides(clients, c.Module) }))
 }
 
-// Pin adds clients to Pinned, replacing their other versions.
-func (s *Suite) Pin(clients []Client) { s.Pinned = s.withPinned(clients) }
+// WithDependencies returns the clients, followed by versions of other modules that they import.
+func WithDependencies(clients, dependencies []Client) []Client {
+	all := slices.Clone(clients)
+	for _, d := range dependencies {
+		if !OneOf(all, d.Module) {
+			d.isDependency = true
+			all = append(all, d)
+		}
+	}
+	return all
+}
 
 // Parts maps each client to the modules below its path that it imports, such as pkg/kmsg of franz-go. They are released
 // separately, and a service can upgrade them alone.
@@ -150,16 +163,17 @@ func (p Parts) WithCarriers() Parts {
 	return all
 }
 
-func (src *source) parts() Parts {
-	all := Parts{}
-	for _, p := range src.imported {
-		client := p.Module.Path
-		for _, path := range p.Imports {
-			m := src.imported[path].Module
-			if client != "" && m.Path != client && pins.Within(m.Path, client) {
-				all[client] = seq.Set(all[client], []string{m.Path})
-			}
-		}
-	}
-	return all
+// notClients are modules that have a broker in their path, but only manage clusters or start them for tests.
+const notClients = "github.com/aws/aws-sdk-go-v2,cloud.google.com,github.com/Azure/azure-sdk-for-go,github.com/alibabacloud-go," +
+	"github.com/tencentcloud/tencentcloud-sdk-go,github.com/confluentinc/ccloud-sdk-go-v2,github.com/pulumi,github.com/testcontainers"
+
+// IsBrokerClient reports whether a module's path suggests a broker client or a wrapper of one.
+func IsBrokerClient(module string) bool {
+	return !gomodule.MatchPrefixPatterns(notClients, module) &&
+		slices.ContainsFunc(library.All, func(l library.Library) bool { return evidence.SpeaksTo(module, l.Broker) })
+}
+
+// Paths returns the clients' module paths.
+func Paths(clients []Client) []string {
+	return seq.Map(clients, func(c Client) string { return c.Module })
 }

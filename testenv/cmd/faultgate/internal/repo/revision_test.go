@@ -1,4 +1,4 @@
-package suite
+package repo
 
 import (
 	"os"
@@ -22,19 +22,18 @@ func TestRevisionNamesTheCommitAndSaysWhetherItIsAllThereIs(t *testing.T) {
 	git("init", "-q")
 	git("add", "a.go")
 	git("commit", "-q", "-m", "a")
-	s := Suite{Dir: dir}
-	commit := s.Revision()
+	commit := Revision(dir)
 	require.Regexp(t, `^[0-9a-f]{12}$`, commit)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "record.json"), []byte("[]"), 0o600))
-	require.Equal(t, commit, s.Revision(), "a record is no source")
+	require.Equal(t, commit, Revision(dir), "a record is no source")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "b.go"), []byte("package a\n"), 0o600))
-	require.Equal(t, commit+"+changes", s.Revision())
+	require.Equal(t, commit+"+changes", Revision(dir))
 	git("config", "status.showUntrackedFiles", "no")
-	require.Equal(t, commit+"+changes", s.Revision())
+	require.Equal(t, commit+"+changes", Revision(dir))
 
-	cached := Suite{Dir: filepath.Join(dir, "go", "pkg", "mod", "brokerfault@v0.3.0")}
-	require.NoError(t, os.MkdirAll(cached.Dir, 0o755))
-	require.Equal(t, "v0.3.0", cached.Revision(), "the repository around a module cache is not brokerfault's")
+	cached := filepath.Join(dir, "go", "pkg", "mod", "brokerfault@v0.3.0")
+	require.NoError(t, os.MkdirAll(cached, 0o755))
+	require.Equal(t, "v0.3.0", Revision(cached), "the repository around a module cache is not brokerfault's")
 
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "tests"), 0o755))
 	t.Chdir(filepath.Join(dir, "tests"))

@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 )
 
 // afterSplit has a release of a module that no longer contains the packages that have moved into nested modules. It is
@@ -39,41 +41,41 @@ func (s moduleSplit) remedy() string {
 	return s.whole.Module + "@" + cmp.Or(afterSplit[s.whole.Module], "latest")
 }
 
-// Complete adds the requirements and checksums that the tests need to the go.mod and go.sum in the suite's directory.
+// Complete adds the requirements and checksums that the tests need to the go.mod and go.sum in the module's directory.
 // Packages that cannot be loaded are no error. It does nothing in a workspace, where requirements affect the service.
-func (s *Suite) Complete(ctx context.Context) error {
-	if work, err := s.workspace(); work != "" || err != nil {
+func (m Module) Complete(ctx context.Context) error {
+	if work, err := m.Workspace(); work != "" || err != nil {
 		return err
 	}
-	quiet := Suite{Dir: s.Dir}
+	quiet := gocmd.Runner{Dir: m.Dir}
 	// go mod tidy loads more packages than the tests import, so a known split is resolved even if the tests avoid it.
 	for module, least := range afterSplit {
-		selected, _ := quiet.goCommand(ctx, "list", "-mod=mod", "-m", "-f={{.Version}}", module) // It fails without a requirement.
+		selected, _ := quiet.Run(ctx, "list", "-mod=mod", "-m", "-f={{.Version}}", module) // It fails without a requirement.
 		if selected != "" && semver.Compare(selected, least) < 0 {
-			if _, err := s.goCommand(ctx, "get", module+"@"+least); err != nil {
+			if _, err := m.Run(ctx, "get", module+"@"+least); err != nil {
 				return err
 			}
 		}
 	}
-	return s.complete(ctx, filepath.Join(s.Dir, "go.mod"))
+	return m.complete(ctx, filepath.Join(m.Dir, "go.mod"))
 }
 
-// complete adds what the tests need to any go.mod of the suite's module. A service may require a module from before its
+// complete adds what the tests need to any go.mod of the module. A service may require a module from before its
 // split, and brokerfault the nested modules. complete then raises the former, unless the go.mod replaces it.
-func (s *Suite) complete(ctx context.Context, gomod string) error {
+func (m Module) complete(ctx context.Context, gomod string) error {
 	f, err := parse(gomod)
 	if err != nil {
 		return err
 	}
 	load := slices.Concat([]string{"list", "-mod=mod", "-modfile=" + gomod, "-e", "-deps", "-test", "-f={{with .Error}}{{.Err}}{{end}}"},
-		s.Packages)
+		m.Packages)
 	var tried []string
 	canRaise := func(one moduleSplit) bool {
 		isReplaced := slices.ContainsFunc(f.Replace, func(r *modfile.Replace) bool { return r.Old.Path == one.whole.Module })
 		return !isReplaced && !slices.Contains(tried, one.whole.Module)
 	}
 	for {
-		failures, err := s.goCommand(ctx, load...)
+		failures, err := m.Run(ctx, load...)
 		splits := splitsIn(failures)
 		i := slices.IndexFunc(splits, canRaise)
 		if err != nil || i < 0 {
@@ -81,7 +83,7 @@ func (s *Suite) complete(ctx context.Context, gomod string) error {
 		}
 		tried = append(tried, splits[i].whole.Module)
 		// The output would read as a change of the user's module. If this fails, the build reports the ambiguity.
-		quiet := Suite{Dir: s.Dir}
-		_, _ = quiet.goCommand(ctx, "get", "-modfile="+gomod, splits[i].remedy())
+		quiet := gocmd.Runner{Dir: m.Dir}
+		_, _ = quiet.Run(ctx, "get", "-modfile="+gomod, splits[i].remedy())
 	}
 }

@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"cmp"
@@ -12,13 +12,14 @@ import (
 	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
 // workfile copies a go.work and its go.work.sum into dir, adds replace directives for the clients, and returns the
 // environment that makes the go command use it. The go command does not accept -modfile in a workspace. flags is the
 // current GOFLAGS.
-func (s *Suite) workfile(ctx context.Context, dir, work, flags string, clients []Client) ([]string, error) {
+func (m Module) workfile(ctx context.Context, dir, work, flags string, clients []Client) ([]string, error) {
 	text, err := os.ReadFile(work)
 	if err != nil {
 		return nil, fmt.Errorf("read the workspace: %w", err)
@@ -33,7 +34,7 @@ func (s *Suite) workfile(ctx context.Context, dir, work, flags string, clients [
 			return "", fmt.Errorf("read a module of the workspace: %w", err)
 		}
 		module := modfile.ModulePath(gomod)
-		if oneOf(clients, module) {
+		if OneOf(clients, module) {
 			return "", nil // a release takes the place of the source
 		}
 		used[module] = true
@@ -46,7 +47,7 @@ func (s *Suite) workfile(ctx context.Context, dir, work, flags string, clients [
 	if err != nil {
 		return nil, fmt.Errorf("read the workspace: %w", err)
 	}
-	releases, err := s.releases(ctx, filepath.Join(dir, "alone"), used, clients)
+	releases, err := m.releases(ctx, filepath.Join(dir, "alone"), used, clients)
 	if err != nil {
 		return nil, err
 	}
@@ -67,13 +68,13 @@ func (s *Suite) workfile(ctx context.Context, dir, work, flags string, clients [
 		return nil, err
 	}
 	// Ignore any vendor directory, which has the workspace's original client.
-	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=readonly"), inWorkspace(copied)}, nil
+	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=readonly"), gocmd.InWorkspace(copied)}, nil
 }
 
 // releases resolves the clients' versions, and downgrades the modules that require a newer client. It uses a copy of
-// the suite's go.mod outside the workspace and without the workspace's modules, which may be unpublished.
-func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, clients []Client) (map[string]gomodule.Version, error) {
-	gomod, err := s.goCommand(ctx, "env", "GOMOD")
+// the module's go.mod outside the workspace and without the workspace's modules, which may be unpublished.
+func (m Module) releases(ctx context.Context, dir string, used map[string]bool, clients []Client) (map[string]gomodule.Version, error) {
+	gomod, err := m.Run(ctx, "env", "GOMOD")
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 	if err != nil {
 		return nil, err
 	}
-	alone := Suite{Dir: dir, Stderr: s.Stderr}
+	alone := Module{Runner: gocmd.Runner{Dir: dir, Stderr: m.Stderr}}
 	copied := filepath.Join(dir, "go.mod")
 	if err := cmp.Or(os.Mkdir(dir, 0o700), os.WriteFile(copied, text, 0o600)); err != nil {
 		return nil, fmt.Errorf("copy the suite's go.mod: %w", err)
@@ -95,11 +96,11 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 		return nil, err
 	}
 	for _, r := range f.Replace {
-		if used[r.Old.Path] || oneOf(clients, r.Old.Path) {
+		if used[r.Old.Path] || OneOf(clients, r.Old.Path) {
 			_ = f.DropReplace(r.Old.Path, r.Old.Version) // It never fails.
 		}
 	}
-	selected, err := s.selected(ctx, f, used)
+	selected, err := m.selected(ctx, f, used)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 		return nil, err
 	}
 	for _, r := range f.Require {
-		if was := selected[r.Mod.Path]; semver.Compare(r.Mod.Version, was) < 0 && !oneOf(clients, r.Mod.Path) {
+		if was := selected[r.Mod.Path]; semver.Compare(r.Mod.Version, was) < 0 && !OneOf(clients, r.Mod.Path) {
 			releases[r.Mod.Path] = r.Mod
 		}
 	}
@@ -138,7 +139,7 @@ func (s *Suite) releases(ctx context.Context, dir string, used map[string]bool, 
 }
 
 // selected returns the workspace's versions of a go.mod's requirements, excluding the workspace's own modules.
-func (s *Suite) selected(ctx context.Context, f *modfile.File, used map[string]bool) (map[string]string, error) {
+func (m Module) selected(ctx context.Context, f *modfile.File, used map[string]bool) (map[string]string, error) {
 	list := []string{"list", "-mod=readonly", "-m", "-f", "{{.Path}} {{.Version}}"}
 	asked := len(list)
 	for _, r := range f.Require {
@@ -150,7 +151,7 @@ func (s *Suite) selected(ctx context.Context, f *modfile.File, used map[string]b
 	if len(list) == asked {
 		return selected, nil
 	}
-	text, err := s.goCommand(ctx, list...)
+	text, err := m.Run(ctx, list...)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package suite
+package gobuild
 
 import (
 	"cmp"
@@ -47,7 +47,7 @@ func (b loadedBuild) conflictOver(c Client) error {
 }
 
 // isOfHarness reports whether a package belongs to brokerfault, or is imported by it.
-func (b loadedBuild) isOfHarness(p listedPackage) bool {
+func (b loadedBuild) isOfHarness(p Package) bool {
 	for _, importer := range b {
 		if importer.Module.Path == pins.Harness && (importer.ImportPath == p.ImportPath || slices.Contains(importer.Deps, p.ImportPath)) {
 			return true

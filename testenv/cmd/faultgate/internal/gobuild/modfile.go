@@ -1,4 +1,6 @@
-package suite
+// Package gobuild prepares a module to be built with given versions of its clients and of their dependencies. It selects them
+// in a copy of go.mod or go.work, so that the checkout is not modified.
+package gobuild
 
 import (
 	"bytes"
@@ -12,23 +14,35 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// withClients returns the environment in which the go command uses these client versions. done removes the temporary
+// Module is a Go module with tests.
+type Module struct {
+	gocmd.Runner
+	// Packages are the packages to test, and Tags the -tags flags to load them with.
+	Packages, Tags []string
+	// Untidy makes the go command work on a copy of go.mod, which it may update.
+	Untidy bool
+	// Shipped, if it is not nil, selects a service's versions of the clients' dependencies.
+	Shipped *Shipped
+}
+
+// WithClients returns the environment in which the go command uses these client versions. done removes the temporary
 // files.
-func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
-	work, err := s.workspace()
+func (m Module) WithClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
+	work, err := m.Workspace()
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(clients) == 0 && (!s.Untidy || work != "") {
-		return []string{inWorkspace(work)}, func() {}, nil
+	if len(clients) == 0 && (!m.Untidy || work != "") {
+		return []string{gocmd.InWorkspace(work)}, func() {}, nil
 	}
-	flags, err := s.goCommand(ctx, "env", "GOFLAGS")
+	flags, err := m.Run(ctx, "env", "GOFLAGS")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -37,9 +51,9 @@ func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string
 		return nil, nil, err
 	}
 	if work != "" {
-		env, err = s.workfile(ctx, dir, work, flags, clients)
+		env, err = m.workfile(ctx, dir, work, flags, clients)
 	} else {
-		env, err = s.modfile(ctx, dir, flags, clients)
+		env, err = m.modfile(ctx, dir, flags, clients)
 	}
 	if err != nil {
 		done()
@@ -50,8 +64,8 @@ func (s *Suite) withClients(ctx context.Context, clients []Client) (env []string
 
 // modfile copies go.mod and go.sum into dir, selects the clients there, and returns the environment that makes the go
 // command use the copy, even if a test runs it. flags is the current GOFLAGS. The checkout is not modified.
-func (s *Suite) modfile(ctx context.Context, dir, flags string, clients []Client) ([]string, error) {
-	gomod, err := s.Module(ctx, "another client version needs a go.mod here or above")
+func (m Module) modfile(ctx context.Context, dir, flags string, clients []Client) ([]string, error) {
+	gomod, err := m.GoMod(ctx, "another client version needs a go.mod here or above")
 	if err != nil {
 		return nil, err
 	}
@@ -65,26 +79,26 @@ func (s *Suite) modfile(ctx context.Context, dir, flags string, clients []Client
 		return nil, err
 	}
 	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
-	outvoted = outvoted || s.Untidy // The service of a tests module requires its own versions.
+	outvoted = outvoted || m.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {
-		if err := s.require(ctx, copied, slices.Concat(required, s.partsOfForks(ctx, copied, clients))); err != nil {
+		if err := m.require(ctx, copied, slices.Concat(required, m.partsOfForks(ctx, copied, clients))); err != nil {
 			return nil, err
 		}
 	}
-	if err := s.replace(ctx, copied, replaced); err != nil {
+	if err := m.replace(ctx, copied, replaced); err != nil {
 		return nil, err
 	}
 	// Use -mod=mod, because another client version may need new checksums. The go command may then also select a newer
 	// release if this one lacks a package, and prints a message. The build reports packages that cannot be loaded.
-	if err := s.complete(ctx, copied); err != nil {
+	if err := m.complete(ctx, copied); err != nil {
 		return nil, err
 	}
 	const tooOld = "because the requested release lacks a package that the tests import, and so is too old for the cases"
-	if err := s.hasVersions(ctx, copied, required, tooOld); err != nil {
+	if err := m.hasVersions(ctx, copied, required, tooOld); err != nil {
 		return nil, err
 	}
-	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), inWorkspace("")}, nil
+	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), gocmd.InWorkspace("")}, nil
 }
 
 // splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if outvoted is
@@ -105,22 +119,22 @@ func splitByDirective(clients []Client, outvoted bool) (required, replaced []Cli
 // partsOfForks returns the versions of submodules, such as kmsg, that the go.mod of a client's fork or directory
 // requires, unless they are among the clients. Requiring them downgrades add-ons such as kadm to releases that compile
 // with an old fork. A go.mod that cannot be read is left to the build.
-func (s *Suite) partsOfForks(ctx context.Context, gomod string, clients []Client) []Client {
+func (m Module) partsOfForks(ctx context.Context, gomod string, clients []Client) []Client {
 	var parts []Client
 	for _, c := range clients {
 		if c.isUpstream() {
 			continue
 		}
 		file := filepath.Join(c.Version, "go.mod")
-		if !c.isDirectory() {
-			file, _ = s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.GoMod}}", c.query())
+		if !c.IsDirectory() {
+			file, _ = m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.GoMod}}", c.query())
 		}
 		f, err := parse(file)
 		if err != nil {
 			continue
 		}
 		for _, r := range f.Require {
-			if pins.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !oneOf(clients, r.Mod.Path) {
+			if pins.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !OneOf(clients, r.Mod.Path) {
 				parts = append(parts, Client{Module: r.Mod.Path, Version: r.Mod.Version})
 			}
 		}
@@ -141,7 +155,7 @@ func quoted(flag string) string {
 
 // require makes a go.mod require the clients. It also downgrades modules that need newer versions, such as a client's
 // add-ons.
-func (s *Suite) require(ctx context.Context, gomod string, clients []Client) error {
+func (m Module) require(ctx context.Context, gomod string, clients []Client) error {
 	if len(clients) == 0 {
 		return nil
 	}
@@ -149,21 +163,20 @@ func (s *Suite) require(ctx context.Context, gomod string, clients []Client) err
 	// The go command reports its edits of the copy, such as "go: downgraded" for the base of an upgrade. They would
 	// read as changes of the user's module, so its output is shown only if it fails.
 	var output bytes.Buffer
-	quiet := *s
-	quiet.Stderr = &output
-	if _, err := quiet.goCommand(ctx, get...); err != nil {
-		if s.Stderr != nil {
-			_, _ = output.WriteTo(s.Stderr)
+	quiet := gocmd.Runner{Dir: m.Dir, Stderr: &output}
+	if _, err := quiet.Run(ctx, get...); err != nil {
+		if m.Stderr != nil {
+			_, _ = output.WriteTo(m.Stderr)
 		}
 		return err
 	}
-	return s.hasVersions(ctx, gomod, clients, "because of the requirements of other modules")
+	return m.hasVersions(ctx, gomod, clients, "because of the requirements of other modules")
 }
 
 // hasVersions returns an error unless a go.mod selects the requested versions.
-func (s *Suite) hasVersions(ctx context.Context, gomod string, clients []Client, reason string) error {
+func (m Module) hasVersions(ctx context.Context, gomod string, clients []Client, reason string) error {
 	for _, c := range clients {
-		got, err := s.goCommand(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.Module)
+		got, err := m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.Module)
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,135 @@
+package gobuild
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/mod/semver"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+)
+
+// Releases returns a module's releases between the ends, inclusive, oldest first. The candidates are given, or the go
+// command's list if given is empty. The arguments must have passed [CheckReleases].
+func (m Module) Releases(ctx context.Context, module string, given []string, ends ...string) ([]string, error) {
+	all := slices.Clone(given)
+	if len(all) == 0 {
+		text, err := m.Run(ctx, "list", "-mod=readonly", "-m", "-versions", "-f", `{{join .Versions " "}}`, module)
+		if err != nil {
+			return nil, fmt.Errorf("list the releases of %s (or name them with --versions): %w", module, err)
+		}
+		all = strings.Fields(text)
+	}
+	all = append(all, ends...)
+	semver.Sort(all)
+	all = slices.Compact(all)
+	slices.SortFunc(ends, semver.Compare)
+	low, high := ends[0], ends[len(ends)-1]
+	return slices.DeleteFunc(all, func(v string) bool {
+		between := semver.Compare(v, low) >= 0 && semver.Compare(v, high) <= 0
+		return !between || semver.Prerelease(v) != "" && !slices.Contains(ends, v) && !slices.Contains(given, v)
+	}), nil
+}
+
+// Latest returns a module's latest release.
+func (m Module) Latest(ctx context.Context, module string) (string, error) {
+	text, err := m.Run(ctx, "list", "-mod=readonly", "-m", "-f", "{{.Version}}", module+"@latest")
+	if err != nil {
+		return "", fmt.Errorf("find the latest release of %s: %w", module, err)
+	}
+	return strings.TrimSpace(text), nil
+}
+
+// Download gets the modules that the tests need with these clients, and builds the tests.
+func (m Module) Download(ctx context.Context, clients []Client) error {
+	env, done, err := m.WithShipped(ctx, clients)
+	if err != nil {
+		return err
+	}
+	defer done()
+	temp, removeTemp, err := m.BuildDir(ctx)
+	if err != nil {
+		return err
+	}
+	defer removeTemp()
+	env = append(env, temp...)
+	if _, err := m.RunWith(ctx, env, "mod", "download"); err != nil {
+		return err
+	}
+	// Running none of the tests lets the go command keep the build and not link it again each time.
+	build := append([]string{"test", "-vet=off", "-run=^$"}, m.Packages...)
+	_, err = m.RunWith(ctx, env, build...)
+	return err
+}
+
+// Retraction returns why a client's author has retracted its version, or "". A directory is never retracted.
+func Retraction(ctx context.Context, c Client) (string, error) {
+	if _, version, _ := strings.Cut(c.query(), "@"); c.IsDirectory() || !semver.IsValid(version) {
+		return "", nil
+	}
+	scratch, remove, err := supervisor.TempDir("", "faultgate-")
+	if err != nil {
+		return "", err
+	}
+	defer remove()
+	outside, env := gocmd.Runner{Dir: scratch}, gocmd.WithoutVendor()
+	reason, err := retraction(ctx, outside, env, c)
+	if err == nil {
+		return reason, nil
+	}
+	// The module cache can stand in for the proxy. It may lack the latest release, so only a retraction counts.
+	if cache, errCache := outside.RunWith(ctx, env, "env", "GOMODCACHE"); errCache == nil {
+		proxy := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(cache, "cache", "download"))}
+		if reason, errCache = retraction(ctx, outside, append(env, "GOPROXY="+proxy.String()), c); errCache == nil && reason != "" {
+			return reason, nil
+		}
+	}
+	return "", err
+}
+
+func retraction(ctx context.Context, outside gocmd.Runner, env []string, c Client) (string, error) {
+	reason, err := outside.RunWith(ctx, env, "list", "-m", "-retracted", `-f={{join .Retracted "; "}}`, c.query())
+	if reason != "" || err != nil {
+		return reason, err
+	}
+	// The go command also prints nothing if it cannot find the latest release, which has the retractions.
+	module, _, _ := strings.Cut(c.query(), "@")
+	_, err = outside.RunWith(ctx, env, "list", "-m", "-retracted", module+"@latest")
+	return "", err
+}
+
+// SourceOf returns the directory of a client's code, downloading it if necessary. scratch is an empty directory outside
+// any module.
+func SourceOf(ctx context.Context, c Client, scratch string) (string, error) {
+	if c.IsDirectory() {
+		return c.Version, nil
+	}
+	outside, env := gocmd.Runner{Dir: scratch}, gocmd.WithoutVendor()
+	if _, err := outside.RunWith(ctx, env, "mod", "download", c.query()); err != nil {
+		return "", fmt.Errorf("download %s: %w", c.query(), err)
+	}
+	return outside.RunWith(ctx, env, "list", "-m", "-f={{.Dir}}", c.query())
+}
+
+// CheckReleases rejects invalid module versions, equal good and bad versions, and versions outside that range.
+func CheckReleases(good, bad string, among []string) error {
+	for _, v := range append([]string{good, bad}, among...) {
+		if !semver.IsValid(v) {
+			return fmt.Errorf("%q is not a version of a module, such as v1.2.3", v)
+		}
+	}
+	if semver.Compare(good, bad) == 0 {
+		return fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
+	}
+	for _, v := range among {
+		if semver.Compare(v, good)*semver.Compare(v, bad) > 0 {
+			return fmt.Errorf("--versions %s is not between --good %s and --bad %s", v, good, bad)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,152 @@
+// Package gocmd runs the go command in a directory, with the workspace and the vendoring that suit its module.
+package gocmd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
+)
+
+// Runner runs the go command.
+type Runner struct {
+	// Dir is where it runs; empty is the current directory.
+	Dir string
+	// Stderr, if it is not nil, receives its messages.
+	Stderr io.Writer
+}
+
+// Workspace returns the go.work that the directory's module is built in, or "". All go commands use this value, because
+// they would not find the module's packages in a workspace that omits it.
+func (r Runner) Workspace() (string, error) {
+	root, err := workspace.Root(r.Dir)
+	if root == "" || err != nil {
+		return "", err
+	}
+	return workspace.Of(root, os.ReadFile)
+}
+
+// OwnVendor returns the environment that disables vendoring if the module has no vendor directory. GOFLAGS may enable it
+// for the service.
+func (r Runner) OwnVendor() []string {
+	root, err := workspace.Root(r.Dir)
+	if err != nil || !strings.Contains(Flags(), vendorFlag) {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(root, "vendor", "modules.txt")); err == nil {
+		return nil
+	}
+	return WithoutVendor()
+}
+
+const vendorFlag = "-mod=vendor"
+
+// WithoutVendor returns GOFLAGS without -mod=vendor. The flag is replaced, because an empty variable would select the
+// flags stored by go env -w.
+func WithoutVendor() []string {
+	return []string{"GOFLAGS=" + strings.ReplaceAll(Flags(), vendorFlag, "-mod=readonly")}
+}
+
+// Flags returns GOFLAGS as the go command finds it: in the environment, or else where go env -w has stored it.
+func Flags() string {
+	flags, file := os.Getenv("GOFLAGS"), os.Getenv("GOENV")
+	if flags != "" || file == "off" {
+		return flags
+	}
+	if dir, err := os.UserConfigDir(); file == "" && err == nil {
+		file = filepath.Join(dir, "go", "env")
+	}
+	stored, _ := os.ReadFile(file) // Most users have none.
+	for line := range strings.Lines(string(stored)) {
+		if value, is := strings.CutPrefix(line, "GOFLAGS="); is {
+			flags = strings.TrimSpace(value)
+		}
+	}
+	return flags
+}
+
+// InWorkspace returns the variable that selects a go.work, or none if work is empty.
+func InWorkspace(work string) string { return "GOWORK=" + cmp.Or(work, "off") }
+
+// Run returns the trimmed output of a go command.
+func (r Runner) Run(ctx context.Context, args ...string) (string, error) {
+	return r.RunWith(ctx, nil, args...)
+}
+
+// RunWith is like Run, with more environment variables.
+func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (string, error) {
+	work, err := r.Workspace()
+	if err != nil {
+		return "", err
+	}
+	var out bytes.Buffer
+	cmd := tool.Go(ctx, r.Dir, slices.Concat(r.OwnVendor(), []string{InWorkspace(work)}, env), args...)
+	// A go command that is killed leaves its compilers and its temporary directory behind.
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
+	cmd.WaitDelay = InterruptGrace
+	var said bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &said
+	if r.Stderr != nil {
+		cmd.Stderr = io.MultiWriter(r.Stderr, &said)
+	}
+	if err := cmd.Run(); err != nil {
+		return "", fmt.Errorf("go %s: %w%s", strings.Join(args, " "), err, reasonIn(said.String()))
+	}
+	return strings.TrimSpace(out.String()), nil
+}
+
+func reasonIn(said string) string {
+	lines := strings.Split(strings.TrimSpace(said), "\n")
+	last := strings.TrimSpace(lines[len(lines)-1])
+	if last == "" {
+		return ""
+	}
+	return ": " + last
+}
+
+// InterruptGrace is how long the go command may take to exit after an interrupt.
+const InterruptGrace = 20 * time.Second
+
+// GoMod returns the go.mod of the directory. If there is none, missing is the text of the error.
+func (r Runner) GoMod(ctx context.Context, missing string) (string, error) {
+	at, err := r.Run(ctx, "env", "GOMOD")
+	if err == nil && (at == "" || at == os.DevNull) {
+		err = errors.New(missing)
+	}
+	return at, err
+}
+
+// Provides reports whether the module's requirements cover all imports of the tests in the directory.
+func (r Runner) Provides(ctx context.Context) bool {
+	_, err := r.Run(ctx, "list", "-deps", "-test", ".")
+	return err == nil
+}
+
+// BuildDir returns the environment that gives go test and its tests a dedicated temporary directory, because they leave
+// their files behind if they are killed. The name is short because tests may create sockets there, whose path length is
+// limited.
+func (r Runner) BuildDir(ctx context.Context) (env []string, remove func(), err error) {
+	dir, remove, err := supervisor.TempDir(directory.Build(r.TmpDir(ctx)).Path, "fg")
+	if err != nil {
+		return nil, nil, err
+	}
+	return []string{"GOTMPDIR=" + dir}, remove, nil
+}
+
+// TmpDir returns GOTMPDIR.
+func (r Runner) TmpDir(ctx context.Context) string {
+	dir, _ := Runner{Dir: r.Dir}.Run(ctx, "env", "GOTMPDIR") // The listing or the build reports any error.
+	return dir
+}
