@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -241,23 +242,23 @@ func (f search) at(version string) suite.Set {
 // selectCase returns the one case that --case names. A search of broker releases that runs in a service's module uses
 // that service's client version.
 func (b *bisect) selectCase(c *cobra.Command, s *suite.Suite, f *search) (results.Catalogue, error) {
-	r := run{options: b.options}
+	query := b.query(c, s)
 	var deployed changes.Deployed
 	if f.broker != "" {
 		var err error
-		if deployed, err = r.deployed(c, s, f.fixed); err != nil {
-			return nil, err
+		if deployed, err = query.Deployed(c.Context(), f.fixed); err != nil {
+			return nil, exitFor(c, err)
 		}
 	}
-	cases, err := r.selected(c, s, f.at(b.good), deployed)
+	cases, err := query.Select(c.Context(), f.at(b.good), deployed)
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, exitFor(c, err)
 	case len(cases) > 1:
 		return nil, fmt.Errorf("--case %q matches %d cases; bisect needs exactly one, such as ^%s$", b.pattern, len(cases), cases[0].Case)
 	case f.broker != "" && !cases[0].About.Broker():
 		return nil, fmt.Errorf("%s always starts the same release of its broker", cases[0].Case)
 	}
-	f.fixed = withService(f.fixed, deployed, cases)
+	f.fixed = selection.WithService(f.fixed, deployed, cases)
 	return cases, nil
 }

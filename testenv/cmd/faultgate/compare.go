@@ -110,20 +110,20 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.base == "" && len(upgrades) == 0 {
 		return errors.New("--base-broker and --broker name the same versions, and there is no --base: nothing changes")
 	}
+	p.mode = suite.Mode{Episodes: &p.episodes, SkipsUncompiled: true}
+	if p.within > 0 {
+		p.mode.Grace = limitGrace
+	}
 	s, err := p.suite(c, goTestFlags)
 	if err != nil {
 		return err
 	}
-	s.Env = append(s.Env, suite.Set{Brokers: shared}.Settings()...)
-	s.Env = append(s.Env, evidence.KeepGoing+"=1")
-	s.Episodes, s.SkipsUncompiled = &p.episodes, true
-	if s.Builds, err = suite.NewBuilds(); err != nil {
+	s.AddEnv(append(suite.Set{Brokers: shared}.Settings(), evidence.KeepGoing+"=1")...)
+	remove, err := s.KeepBuilds(p.within > 0)
+	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	defer s.Builds.Close()
-	if p.within > 0 {
-		s.Builds.Binaries, s.Grace = true, limitGrace
-	}
+	defer remove()
 	var at about
 	sc := &changes.Scope{Options: changes.Options{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,

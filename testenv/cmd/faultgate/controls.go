@@ -121,19 +121,16 @@ func (g *group) run(ctx context.Context, s *suite.Suite) *results.Report {
 	}
 	// A slow claim that lists versions has to run with them too.
 	names := seq.Map(g.cases, func(e results.Entry) string { return e.ClaimID })
-	s = s.Only(g.cases)
-	s.Env = append(slices.Clone(s.Env), evidence.Selection+"="+strings.Join(seq.Set(names), " "))
+	s = s.Only(g.cases).WithEnv(evidence.Selection + "=" + strings.Join(seq.Set(names), " "))
 	return expectingFailures(s, mustFail).Run(ctx, g.set)
 }
 
 // expectingFailures returns a suite whose progress does not show it as a failure if one of some cases fails.
 func expectingFailures(s *suite.Suite, mustFail func(caseName string) bool) *suite.Suite {
-	expecting := *s
-	expecting.Finished = func(p results.Progress) {
+	return s.WithFinished(func(p results.Progress) {
 		p.MustFail = p.Cell != nil && mustFail(p.Cell.Case)
 		s.Finished(p)
-	}
-	return &expecting
+	})
 }
 
 // concurrentGroups is how many groups run at a time. A known-bad case mostly waits for its time limit.
@@ -301,8 +298,7 @@ func runWithoutBroker(
 	lockOuts, stalled := results.LockOutsAfter(usual), results.NewReport()
 	if len(lockOuts) > 0 && ctx.Err() == nil {
 		_, _ = fmt.Fprintln(s.Stderr, "running the cases again with the broker unreachable after the last fault, which they have to detect")
-		again := s.Only(seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil }))
-		again.Env = append(slices.Clone(s.Env), lockOuts.Variable())
+		again := s.Only(seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil })).WithEnv(lockOuts.Variable())
 		stalled = expectingFailures(again, func(string) bool { return true }).Run(ctx, set)
 	}
 	controls := seq.Map(cases, func(e results.Entry) results.Control { return results.StallControl(e.Case, usual, stalled) })

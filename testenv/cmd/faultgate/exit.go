@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/doctor"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 )
 
@@ -65,23 +65,15 @@ func endAtSignal(c *cobra.Command) (done func() bool) {
 	})
 }
 
-// unresolved turns an interrupt or a [buildlist.Unresolved] error into exit code 3, so that the change is not allowed.
-// It returns other errors unchanged.
-func unresolved(c *cobra.Command, err error) error {
-	if c.Context().Err() != nil {
-		return exitEnvironment(c, errors.New("interrupted, so nothing was run"))
+// exitFor prints an error that has an exit code of its own, and returns that code. It returns other errors unchanged.
+func exitFor(c *cobra.Command, err error) error {
+	if e, is := errors.AsType[results.NothingError](err); is {
+		return exitNothing(c, e.Err)
 	}
-	if errors.As(err, new(*buildlist.Unresolved)) {
-		return exitEnvironment(c, err)
+	if e, is := errors.AsType[results.EnvironmentError](err); is {
+		return exitEnvironment(c, e.Err)
 	}
 	return err
-}
-
-func exitUnlisted(c *cobra.Command, err error) error {
-	if isNothing(err) {
-		return exitNothing(c, err)
-	}
-	return exitEnvironment(c, err)
 }
 
 // orUnlisted returns err if all test packages compiled, or if err is an environment failure that was already printed.
@@ -92,4 +84,8 @@ func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
 		return err
 	}
 	return exitEnvironment(c, s.UnlistedError())
+}
+
+func unresolved(c *cobra.Command, err error) error {
+	return exitFor(c, selection.Unresolved(c.Context(), err))
 }

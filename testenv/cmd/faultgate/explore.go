@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -24,7 +25,8 @@ const exploreExamples = `  faultgate explore --client github.com/IBM/sarama=v1.6
   faultgate explore --own --trial producer_start.warm-up_1ms.send.a.x3_1ms.close`
 
 func newExplore() *cobra.Command {
-	r := run{sweep: &suite.Sweep{}, episodes: &suite.Episodes{}}
+	episodes := &suite.Episodes{}
+	r := run{options: options{kind: selection.Explorations, mode: suite.Mode{Episodes: episodes}}}
 	var race bool
 	c := &cobra.Command{
 		Use:     "explore [flags] [-- go test flags]",
@@ -34,14 +36,14 @@ func newExplore() *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			if err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"), checkSchedules(c, r.sweep.Trials),
-				completeEpisodes(c, r.episodes)); err != nil {
+				completeEpisodes(c, episodes)); err != nil {
 				return err
 			}
 			if len(r.sweep.Trials) == 0 {
-				if r.episodes.Budget == 0 {
+				if episodes.Budget == 0 {
 					return errors.New("--budget 0s: no episode would run")
 				}
-				c.PrintErrf("episodes use --seed %d\n", r.episodes.Seed)
+				c.PrintErrf("episodes use --seed %d\n", episodes.Seed)
 			}
 			if race {
 				goTestFlags = append([]string{"-race"}, goTestFlags...)
@@ -50,7 +52,7 @@ func newExplore() *cobra.Command {
 		},
 	}
 	r.addFlags(c)
-	addEpisodeFlags(c, r.episodes, "how long each client keeps starting episodes")
+	addEpisodeFlags(c, episodes, "how long each client keeps starting episodes")
 	c.Flags().StringSliceVar(&r.sweep.Trials, "trial", nil, "replay these schedules, and run no random episodes")
 	c.Flags().BoolVar(&race, "race", false, "build with the race detector, so that a data race fails the case")
 	return c

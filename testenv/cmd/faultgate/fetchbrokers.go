@@ -72,7 +72,7 @@ func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error
 			return err
 		}
 	}
-	s.Env = append(s.Env, all.Settings()...)
+	s.AddEnv(all.Settings()...)
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -28,6 +28,9 @@ type options struct {
 	profile   string
 	artifacts string
 
+	// mode and kind are set by the command.
+	mode  suite.Mode
+	kind  selection.Kind
 	named *regexp.Regexp // pattern, once suite has read it
 }
 
@@ -78,7 +81,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	stderr := o.newDisplay(c)
 	s := &suite.Suite{
 		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
-		Finished: stderr.Report, Begin: stderr.Begin,
+		Finished: stderr.Report, Begin: stderr.Begin, Mode: o.mode,
 	}
 	_, _ = fmt.Fprintln(stderr, "finding the cases and reading the module versions")
 	if o.own {
@@ -92,7 +95,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	if err := s.CheckPackages(); err != nil {
 		return nil, fmt.Errorf("--packages %w", err)
 	}
-	if err := s.CheckDirectories(c.Context(), in); err != nil {
+	if err := suite.CheckDirectories(c.Context(), s.Module(), in); err != nil {
 		if c.Context().Err() != nil {
 			err = errors.New("interrupted, so nothing was run")
 		}
@@ -104,7 +107,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	if o.own {
 		// Without the service's versions, the tests check their versions themselves, and report what to do.
 		if deployed, err := changes.ServiceHere(c.Context(), s, true); err == nil {
-			s.Pinned = slices.Concat(deployed...)
+			s.Pin(slices.Concat(deployed...))
 		}
 	}
 	return s, nil
@@ -163,79 +166,12 @@ func (o *options) settingsWith(flag, broker string) (env []string, in settings.S
 	return env, in, errors.Join(err, sweep.CheckSettings(in))
 }
 
-// catalogue lists the cases that --case selects for the given clients. If there are none, it lists the selected cases
-// of all clients.
+func (o *options) query(c *cobra.Command, s *suite.Suite) selection.Query {
+	return selection.Query{Suite: s, Pattern: o.named, Own: o.own, Kind: o.kind, Stderr: c.ErrOrStderr()}
+}
+
+// catalogue lists the cases that --case selects (see [selection.Query.Matching]).
 func (o *options) catalogue(c *cobra.Command, s *suite.Suite, clients ...string) (results.Catalogue, error) {
-	if s.Builtin() && len(clients) > 0 {
-		named := s.Named
-		s.Libraries = clients
-		cases, err := o.matching(c.Context(), s)
-		if err == nil {
-			return cases, nil
-		}
-		if !isNothing(err) {
-			return nil, exitEnvironment(c, err)
-		}
-		s.Libraries, s.Named = nil, named
-	}
-	cases, err := o.matching(c.Context(), s)
-	if err != nil {
-		return nil, exitUnlisted(c, err)
-	}
-	return cases, nil
-}
-
-// noMatch is the error for a --case that selects nothing.
-type noMatch struct{ error }
-
-func isNothing(err error) bool {
-	return errors.Is(err, suite.ErrNoCase) || errors.As(err, new(noMatch))
-}
-
-func (o *options) matching(ctx context.Context, s *suite.Suite) (results.Catalogue, error) {
-	of := ""
-	if s.Builtin() && len(s.Libraries) > 0 {
-		of = " of " + strings.Join(s.Libraries, ", ")
-	}
-	all, err := s.List(ctx)
-	switch none := errors.Is(err, suite.ErrNoCase); {
-	case none && o.own:
-		return nil, fmt.Errorf("%w; if the tests are in a separate module, run the command in its directory", err)
-	case none && of != "":
-		return nil, noMatch{fmt.Errorf("--case and --packages select no case%s; %s names the cases", of, o.listing())}
-	case err != nil:
-		return nil, err
-	}
-	if some := all.Matching(o.named); len(some) > 0 {
-		return some, nil
-	}
-	if err := s.UnlistedError(); err != nil { // The case may be in such a package.
-		return nil, err
-	}
-	if s.Named == "" {
-		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", o.pattern, len(all), of, o.listing())}
-	}
-	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(o.named) {
-		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", o.pattern, n, of,
-			s.Named, o.listing())}
-	}
-	s.Named = "" // A test may compose the name from parts.
-	return o.matching(ctx, s)
-}
-
-func (o *options) listing() string {
-	if o.own {
-		return "faultgate list --own"
-	}
-	return "faultgate list"
-}
-
-// covered returns an error if no case tests one of the client modules.
-func covered(c results.Catalogue, modules []string) error {
-	for _, m := range modules {
-		if len(c.Of(m)) == 0 {
-			return fmt.Errorf("no case here is about %s; they are about %v", m, c.Clients())
-		}
-	}
-	return nil
+	cases, err := o.query(c, s).Matching(c.Context(), clients...)
+	return cases, exitFor(c, err)
 }

@@ -111,8 +111,11 @@ const downloading = "downloading the modules that the tests need"
 
 // followServices pins the tests module to the services' versions.
 func followServices(c *cobra.Command, tests *pins.Module, services []*pins.Module) error {
-	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: io.Discard}
-	if err := pinClients(c, s, tests, services); err != nil {
+	suiteWith := func(stderr io.Writer) *suite.Suite {
+		return &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: stderr}
+	}
+	s := suiteWith(c.ErrOrStderr())
+	if err := pinClients(c, suiteWith(io.Discard), tests, services); err != nil {
 		return err
 	}
 	tests, err := pins.Load(tests.Dir) // The go command has edited go.mod.
@@ -196,7 +199,6 @@ func runInModule(c *cobra.Command, tests *pins.Module, commands ...string) error
 
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
 func pinDependencies(c *cobra.Command, s *suite.Suite, tests *pins.Module) error {
-	s.Stderr = c.ErrOrStderr()
 	deployed, err := changes.ServiceOf(c.Context(), s, true, tests.Dir)
 	if err != nil {
 		return err

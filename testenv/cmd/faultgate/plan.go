@@ -77,13 +77,13 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	deployed, err := p.deployed(c, s, sets[0])
+	deployed, err := p.query(c, s).Deployed(c.Context(), sets[0])
 	if err != nil {
-		return err
+		return exitFor(c, err)
 	}
-	cases, err := p.selected(c, s, sets[0], deployed)
+	cases, err := p.query(c, s).Select(c.Context(), sets[0], deployed)
 	if err != nil {
-		return err
+		return exitFor(c, err)
 	}
 	grid := shard.Grid{Cases: seq.Map(cases, func(e results.Entry) string { return e.Case }), Axes: axes(sets)}
 	clients := len(sets[0].Clients)

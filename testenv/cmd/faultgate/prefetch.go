@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/prefetch"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
@@ -113,7 +114,7 @@ func (p *fetch) addListed(c *cobra.Command, s *suite.Suite, in settings.Settings
 	}
 	cases, err := s.List(c.Context())
 	if err != nil {
-		return exitUnlisted(c, err)
+		return exitFor(c, selection.Classify(err))
 	}
 	want.AddListed(cases, len(p.brokers) == 0, p.all)
 	return nil

@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"runtime"
 	"slices"
@@ -17,9 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
@@ -33,10 +32,8 @@ type run struct {
 	tryUpgrades      bool
 	// at is the git revision of the service's code, or empty for the working tree.
 	at string
-	// sweep restricts the run to sweeps. It is nil for the command run.
-	sweep *suite.Sweep
-	// episodes restricts it to explorations instead. It is nil except for the command explore.
-	episodes *suite.Episodes
+	// sweep selects the trials of sweep, or the schedules of explore.
+	sweep suite.Sweep
 }
 
 func newRun() *cobra.Command {
@@ -99,7 +96,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 			return err
 		}
 	}
-	picks := r.tryUpgrades || r.sweep != nil || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
+	picks := r.tryUpgrades || r.kind != selection.Cases || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
 	if picks {
 		if err := rejectRunFlag(goTestFlags, "--case, --client or --broker, which select the tests themselves"); err != nil {
 			return err
@@ -108,11 +105,11 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if r.at != "" && !r.own {
 		return errors.New("--at needs --own: brokerfault's cases do not run your code")
 	}
+	r.mode.SkipsUncompiled, r.mode.SuitesOnly = true, r.kind != selection.Cases
 	s, err := r.suite(c, goTestFlags)
 	if err != nil {
 		return err
 	}
-	s.SkipsUncompiled = true
 	if r.at != "" {
 		remove, err := changes.MoveToRevision(c.Context(), s, sets, r.at)
 		if err != nil {
@@ -120,19 +117,17 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		}
 		defer remove()
 	}
-	if r.sweep != nil {
-		s = s.Sweeping(*r.sweep)
-		s.SuitesOnly, s.Episodes = true, r.episodes
-	}
-	deployed, err := r.deployed(c, s, sets[0])
+	s = s.Sweeping(r.sweep)
+	query := r.query(c, s)
+	deployed, err := query.Deployed(c.Context(), sets[0])
 	if err != nil {
-		return err
+		return exitFor(c, err)
 	}
 	if s.Builtin() {
 		defer fetchMeanwhile(c.Context(), s, sets[0])()
 	}
 	if s.Builtin() || r.tryUpgrades {
-		remove, err := s.KeepBuilds(sets)
+		remove, err := s.KeepBuildsOf(sets)
 		if err != nil {
 			return exitEnvironment(c, err)
 		}
@@ -140,14 +135,14 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	var cases results.Catalogue
 	if picks || len(deployed) > 0 || s.NeedsListing() {
-		if cases, err = r.selected(c, s, sets[0], deployed); err != nil {
-			return orUnlisted(c, s, err)
+		if cases, err = query.Select(c.Context(), sets[0], deployed); err != nil {
+			return orUnlisted(c, s, exitFor(c, err))
 		}
 		for i := range sets {
-			sets[i] = withService(sets[i], deployed, cases)
+			sets[i] = selection.WithService(sets[i], deployed, cases)
 		}
 		if len(deployed) > 0 {
-			noteOtherVersions(s.Stderr, sets[0], deployed, cases)
+			selection.NoteOtherVersions(s.Stderr, sets[0], deployed, cases)
 		}
 		if slices.ContainsFunc(goTestFlags, isRunFlag) {
 			s = s.Among(cases)
@@ -167,13 +162,14 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if err := report.Refused(); err != nil {
 		return err
 	}
-	if r.sweep != nil && len(r.sweep.Trials) > 0 && report.Rejection() != "" {
+	if len(r.sweep.Trials) > 0 && report.Rejection() != "" {
 		return fmt.Errorf("--trial: %s", report.Rejection())
 	}
 	report.Shard = r.shard
 	report.Origins = []results.Origin{originOf(c, goTestFlags, began, repo.Revision(s.Dir))}
 	all := ofReport(report)
-	if r.sweep != nil && (r.episodes == nil || len(r.sweep.Trials) > 0) && report.ExitCode() == results.ExitOK && !report.TrialsRan() {
+	runsTrials := r.kind == selection.Sweeps || len(r.sweep.Trials) > 0
+	if runsTrials && report.ExitCode() == results.ExitOK && !report.TrialsRan() {
 		complain(c.ErrOrStderr(), errors.New("no selected trial reached its fault, so nothing was tested"))
 		return r.print(c, all, results.ExitNothingRan)
 	}
@@ -192,89 +188,6 @@ func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases
 		return nil, err
 	}
 	return r.runExperiment(c, s, sets[0], cases[0])
-}
-
-// deployed returns the client versions of the user's service. brokerfault's cases run with these unless --client names
-// others.
-func (r *run) deployed(c *cobra.Command, s *suite.Suite, set suite.Set) (changes.Deployed, error) {
-	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
-	if r.own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
-		return nil, nil
-	}
-	builds, err := changes.ServiceHere(c.Context(), s, r.own)
-	if err != nil {
-		return nil, unresolved(c, err)
-	}
-	return builds, nil
-}
-
-// withService adds to a set the service's versions of the clients that the cases test.
-func withService(set suite.Set, deployed changes.Deployed, cases results.Catalogue) suite.Set {
-	given := set.Modules()
-	for _, b := range deployed {
-		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
-			set.Clients = append(set.Clients, slices.DeleteFunc(slices.Clone(b), func(c suite.Client) bool { return slices.Contains(given, c.Module) })...)
-		}
-	}
-	return set
-}
-
-// noteOtherVersions prints the tested clients that the service does not use, and the service's clients that are not
-// tested.
-func noteOtherVersions(w io.Writer, set suite.Set, deployed changes.Deployed, cases results.Catalogue) {
-	for _, client := range cases.Clients() {
-		if !slices.Contains(set.Modules(), client) {
-			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
-		}
-	}
-	for _, b := range deployed {
-		if c := b[0]; !slices.Contains(set.Modules(), c.Module) {
-			_, _ = fmt.Fprintf(w, "faultgate: this run does not test %[1]s; --client %[1]s=%[2]s does\n", c.Module, c.Version)
-		}
-	}
-}
-
-// selected returns the cases that match the pattern and test these clients and brokers.
-func (r *run) selected(c *cobra.Command, s *suite.Suite, set suite.Set, deployed changes.Deployed) (results.Catalogue, error) {
-	modules := set.Modules()
-	if err := s.Requires(c.Context(), modules...); err != nil {
-		return nil, err
-	}
-	var preferred []string
-	s.Libraries = modules
-	if len(modules) == 0 {
-		preferred = suite.Set{Clients: slices.Concat(deployed...)}.Modules()
-	}
-	cases, err := r.catalogue(c, s, preferred...)
-	if err != nil {
-		return nil, err
-	}
-	if r.episodes != nil {
-		cases = cases.Explorations()
-		if len(cases) == 0 {
-			return nil, exitNothing(c, errors.New("no selected test runs episodes: add one that calls Explore of kafkatest, pulsartest or rocketmqtest"))
-		}
-	} else if r.sweep != nil {
-		cases = slices.DeleteFunc(cases.Sweeps(), results.Entry.IsExploration)
-		if len(cases) == 0 {
-			return nil, exitNothing(c, errors.New("no selected test is a sweep: add one that calls Sweep of kafkatest, pulsartest or rocketmqtest"))
-		}
-	}
-	if err := covered(cases, modules); err != nil {
-		return nil, err
-	}
-	if len(modules) > 0 {
-		cases = cases.Of(modules...)
-	}
-	cases, unknown := suite.About(cases, set.Brokers)
-	if len(unknown) > 0 {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: skipped because their broker is unknown: %s; each runs with --broker once you %s\n",
-			strings.Join(unknown, ", "), suite.NameBroker)
-	}
-	if len(cases) == 0 {
-		return nil, exitNothing(c, errors.New("no selected case tests a broker that --broker names"))
-	}
-	return cases, nil
 }
 
 // onlyOutput lists the flags that do not affect which tests run.

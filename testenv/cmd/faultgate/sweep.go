@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -23,7 +24,7 @@ const sweepExamples = `  faultgate sweep --client github.com/segmentio/kafka-go=
   faultgate sweep --own --trial '*.produce.*' --budget 10m`
 
 func newSweep() *cobra.Command {
-	r := run{sweep: &suite.Sweep{}}
+	r := run{options: options{kind: selection.Sweeps}}
 	c := &cobra.Command{
 		Use:     "sweep [flags] [-- go test flags]",
 		Short:   "fail every request of a client in every way that a broker can",
@@ -32,7 +33,7 @@ func newSweep() *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			if err := errors.Join(rejectRunFlag(goTestFlags, "sweep, which selects the tests itself"),
-				completeSweep(c, r.sweep)); err != nil {
+				completeSweep(c, &r.sweep)); err != nil {
 				return err
 			}
 			return r.run(c, goTestFlags)

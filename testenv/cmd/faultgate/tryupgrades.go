@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/experiment"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -24,9 +25,9 @@ func (r *run) checkExperiment(sets []suite.Set, goTestFlags []string) error {
 	switch {
 	case len(sets) > 1:
 		return errors.New("--try-upgrades starts from one version of each client and broker")
-	case r.sweep != nil && (len(r.sweep.Trials) != 1 || strings.Contains(r.sweep.Trials[0], "*")):
+	case r.kind != selection.Cases && (len(r.sweep.Trials) != 1 || strings.Contains(r.sweep.Trials[0], "*")):
 		return errors.New("--try-upgrades needs the name of exactly one --trial")
-	case (&suite.Suite{Flags: goTestFlags}).Runs() != 1:
+	case suite.Runs(goTestFlags) != 1:
 		return errors.New("--try-upgrades decides how often the case runs, so it takes no -count")
 	}
 	return nil
@@ -36,7 +37,7 @@ func (r *run) checkCaseOfExperiment(cases results.Catalogue) error {
 	switch {
 	case len(cases) > 1:
 		return fmt.Errorf("%d cases are selected; --try-upgrades needs exactly one, such as --case %s", len(cases), exactly(cases[0]))
-	case r.sweep == nil && cases[0].IsSweep():
+	case r.kind == selection.Cases && cases[0].IsSweep():
 		return fmt.Errorf("%s has many trials; use --try-upgrades with faultgate sweep or explore, and one --trial", cases[0].Case)
 	}
 	return nil
@@ -57,7 +58,7 @@ func (r *run) runExperiment(c *cobra.Command, s *suite.Suite, today suite.Set, e
 		}
 		return s.Times(n).Run(c.Context(), set)
 	})
-	canBisect := r.sweep == nil && r.at == "" && len(r.dependencies) == 0 && len(r.clients) <= 1 && len(r.brokers) <= 1
+	canBisect := r.kind == selection.Cases && r.at == "" && len(r.dependencies) == 0 && len(r.clients) <= 1 && len(r.brokers) <= 1
 	for _, u := range ending {
 		if canBisect && u.IsOfReleases() && (u.Side != experiment.Broker || e.About.Broker()) {
 			report.Experiment.Bisect = append(report.Experiment.Bisect, r.bisectCommand(c, e, u, s.Flags, report.Experiment.Today))

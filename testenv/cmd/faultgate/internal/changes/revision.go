@@ -9,7 +9,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
@@ -58,7 +57,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
-	s.Pinned, s.Env = slices.Concat(deployed...), append(s.Env, evidence.RevisionSetting+"="+former.Commit[:12])
+	s.PinRevision(former.Commit[:12], slices.Concat(deployed...))
 	for i := range sets {
 		sets[i].Dir, sets[i].Code = filepath.Join(copied, below), former.Label()
 	}

@@ -81,9 +81,11 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		if s.Dir, err = sc.Head.Export(ctx, here); err != nil {
+		dir, err := sc.Head.Export(ctx, here)
+		if err != nil {
 			return err
 		}
+		s.MoveTo(dir)
 		if err := sc.followHead(); err != nil {
 			return err
 		}
@@ -115,11 +117,12 @@ func (sc *Scope) listCases(context.Context) (err error) {
 	switch s := sc.Suite; {
 	case sc.cases != nil, sc.IsBlocked():
 	case len(sc.changed)+len(sc.imports)+len(sc.Brokers) > 0:
-		s.Libraries = pathsOf(slices.Concat(sc.changed, sc.importers()))
+		libraries := pathsOf(slices.Concat(sc.changed, sc.importers()))
 		if s.Builtin() {
-			s.Libraries = seq.Set(s.Libraries, sc.findBrokerClients())
+			libraries = seq.Set(libraries, sc.findBrokerClients())
 		}
-		s.ListWith = sc.builtAnyway()
+		s.Want(s.Named, libraries)
+		s.ListWith(sc.builtAnyway())
 		sc.cases, err = sc.List(nil)
 	case sc.SelectsCases && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
 		_, err = sc.List(pathsOf(sc.same))

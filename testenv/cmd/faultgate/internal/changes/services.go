@@ -187,7 +187,7 @@ func (sc *Scope) followHead() error {
 func deployedIn(ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module) (Deployed, error) {
 	tested := library.Paths()
 	if own {
-		s.Untidy = true
+		s.AllowUntidy()
 		inSource, _ := s.ClientsInSource(ctx)
 		tested = append(inSource, slices.DeleteFunc(here.Requires(), func(m string) bool {
 			return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""

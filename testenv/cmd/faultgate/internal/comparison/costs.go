@@ -73,8 +73,7 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		_, _ = fmt.Fprintln(all.Stderr, "comparing the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its results are not judged.
 		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
-		s.Finished = nil
-		report := s.Run(ctx, side.Set)
+		report := s.WithFinished(nil).Run(ctx, side.Set)
 		for _, e := range cases {
 			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Held }) {
 				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)

@@ -100,7 +100,7 @@ func (r *runner) start(ctx context.Context, j *job) {
 	r.started, r.running = append(r.started, j), append(r.running, j)
 	r.cpus.reset()
 	show := r.Suite.Finished
-	s.Finished = func(p results.Progress) {
+	s = s.WithFinished(func(p results.Progress) {
 		if outOfTime(ctx) {
 			return // The tests are being interrupted.
 		}
@@ -111,7 +111,7 @@ func (r *runner) start(ctx context.Context, j *job) {
 			cell := *p.Cell
 			r.events <- func() { j.ended = append(j.ended, cell) }
 		}
-	}
+	})
 	go func() {
 		defer stopWindow()
 		defer j.cancel(nil)

@@ -99,7 +99,7 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 }
 
 func (r *runner) useScratch(ctx context.Context, dir string) {
-	if r.Covers && !r.Suite.MeasuresCoverage() {
+	if r.Covers && !suite.MeasuresCoverage(r.Suite.Flags) {
 		r.changed = r.coverChanges(ctx, dir)
 	}
 	if r.comparesCosts() {

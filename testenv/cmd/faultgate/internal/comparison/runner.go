@@ -54,11 +54,11 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	p.Parallel, p.Quick = min(p.Parallel, 2), p.Quick || p.Within > 0
 	isChosen := p.Parallel > 0
 	if !isChosen {
-		p.Parallel = p.Suite.MaxSides(ctx)
+		p.Parallel = suite.MaxSides(ctx, p.Suite.Env)
 	}
 	r.width = p.Parallel
 	if !isChosen && p.Within > 0 {
-		r.width = min(p.Parallel, p.Suite.MaxRuns(ctx))
+		r.width = min(p.Parallel, suite.MaxRuns(ctx, p.Suite.Env))
 	}
 	policy := &p.Policy
 	policy.Base, policy.Head, policy.Quick = p.Base.Name, p.Head.Name, p.Quick

@@ -9,11 +9,16 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
@@ -95,7 +100,7 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 	cmd := tool.Go(ctx, r.Dir, slices.Concat(r.OwnVendor(), []string{InWorkspace(work)}, env), args...)
 	// A go command that is killed leaves its compilers and its temporary directory behind.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = InterruptGrace
+	cmd.WaitDelay = interruptGrace
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said
 	if r.Stderr != nil {
@@ -116,8 +121,8 @@ func reasonIn(said string) string {
 	return ": " + last
 }
 
-// InterruptGrace is how long the go command may take to exit after an interrupt.
-const InterruptGrace = 20 * time.Second
+// interruptGrace is how long the go command may take to exit after an interrupt.
+const interruptGrace = 20 * time.Second
 
 // GoMod returns the go.mod of the directory. If there is none, missing is the text of the error.
 func (r Runner) GoMod(ctx context.Context, missing string) (string, error) {
@@ -149,4 +154,29 @@ func (r Runner) BuildDir(ctx context.Context) (env []string, remove func(), err 
 func (r Runner) TmpDir(ctx context.Context) string {
 	dir, _ := Runner{Dir: r.Dir}.Run(ctx, "env", "GOTMPDIR") // The listing or the build reports any error.
 	return dir
+}
+
+// Test runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the
+// whole group, which then has grace to end, or 20 s for zero. Failed tests are not an error, because the output reports them.
+func (r Runner) Test(ctx context.Context, args, env []string, stdout io.Writer, grace time.Duration) (failed bool, err error) {
+	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
+	cmd := tool.Go(ctx, r.Dir, env, args...)
+	cmd.Stdout, cmd.Stderr = stdout, r.Stderr
+	cmd.SysProcAttr = supervisor.ProcessGroup()
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
+	cmd.WaitDelay = cmp.Or(grace, interruptGrace)
+	// The kernel kills the go command when the thread that started it exits. If this process is killed, go test and its
+	// test binaries therefore end too.
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	err = cmd.Run()
+	if ctx.Err() != nil && cmd.Process != nil {
+		// The remaining processes ignored the interrupt.
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
+		return false, nil
+	}
+	if ended, is := errors.AsType[*exec.ExitError](err); err == nil || is && ended.ExitCode() == 1 {
+		return err != nil, nil
+	}
+	return true, fmt.Errorf("run go test: %w", err)
 }

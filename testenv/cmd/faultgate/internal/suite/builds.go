@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
@@ -10,17 +9,18 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Builds caches what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
-// and test binaries of each [Set] that [Suite.Build] has built. A nil Builds caches nothing.
-type Builds struct {
-	// Binaries makes all runs keep their test binaries. Runs of the same [Set] may then be concurrent only after Build.
-	Binaries bool
+// keptBuilds caches what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
+// and test binaries of each [Set] that [Suite.Build] has built. A nil value caches nothing.
+type keptBuilds struct {
+	// binaries makes all runs keep their test binaries. Runs of the same [Set] may then be concurrent only after Build.
+	binaries bool
 
 	dir     string
 	mu      sync.Mutex
@@ -29,41 +29,33 @@ type Builds struct {
 	removes []func()
 }
 
-// NewBuilds returns builds in a temporary directory, which Close removes.
-func NewBuilds() (*Builds, error) {
-	dir, remove, err := supervisor.TempDir("", "faultgate-")
+// KeepBuilds makes the suite keep builds between runs, until remove is called. With binaries, it keeps the test binaries too.
+func (s *Suite) KeepBuilds(binaries bool) (remove func(), err error) {
+	dir, removeDir, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
 		return nil, err
 	}
-	return &Builds{dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){remove}}, nil
+	b := &keptBuilds{binaries: binaries, dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){removeDir}}
+	s.kept = b
+	return func() {
+		for _, remove := range b.removes {
+			remove()
+		}
+	}, nil
 }
 
-// KeepBuilds caches builds, and makes List build with the clients of the first set, so that nothing is compiled or
-// linked twice.
-func (s *Suite) KeepBuilds(sets []Set) (remove func(), err error) {
-	if s.Builds, err = NewBuilds(); err != nil {
-		return nil, err
-	}
-	distinct := map[string]bool{}
-	for _, set := range sets {
-		distinct[s.Module().Key(set.Clients)] = true
-	}
+// KeepBuildsOf keeps the builds of a grid, and makes List build with the clients of the first set, so that nothing is
+// compiled or linked twice.
+func (s *Suite) KeepBuildsOf(sets []Set) (remove func(), err error) {
+	s.listWith = sets[0].Clients
+	distinct := seq.Set(seq.Map(sets, func(set Set) string { return s.Module().Key(set.Clients) }))
 	// Concurrent runs must not write the same binary, as they would if they differ only in another module's client or in the broker.
-	s.Builds.Binaries = len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0
-	s.ListWith = sets[0].Clients
-	return s.Builds.Close, nil
-}
-
-// Close removes the cached files.
-func (b *Builds) Close() {
-	for _, remove := range b.removes {
-		remove()
-	}
+	return s.KeepBuilds(len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0)
 }
 
 // module returns the directory that write creates for a library. It is cached because the go command recompiles in each
 // new directory.
-func (b *Builds) module(library string, write func() (string, func(), error)) (dir string, done func(), err error) {
+func (b *keptBuilds) module(library string, write func() (string, func(), error)) (dir string, done func(), err error) {
 	if b == nil {
 		return write()
 	}
@@ -78,11 +70,11 @@ func (b *Builds) module(library string, write func() (string, func(), error)) (d
 	return b.modules[library], func() {}, nil
 }
 
-// withKeptClients is like WithShipped, but reuses the environment that Build created for the same set.
-func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
-	b, key := s.Builds, s.Module().Key(clients)
+// environment is like [gobuild.Module.WithShipped], but reuses what an earlier call with keep created for the same clients.
+func (b *keptBuilds) environment(ctx context.Context, m gobuild.Module, clients []Client, keep bool) (env []string, done func(), err error) {
+	key := m.Key(clients)
 	if b == nil {
-		return s.Module().WithShipped(ctx, clients)
+		return m.WithShipped(ctx, clients)
 	}
 	b.mu.Lock()
 	env = b.envs[key]
@@ -90,7 +82,7 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 	if env != nil {
 		return env, func() {}, nil
 	}
-	if env, done, err = s.Module().WithShipped(ctx, clients); err != nil || !s.builds {
+	if env, done, err = m.WithShipped(ctx, clients); err != nil || !keep {
 		return env, done, err
 	}
 	b.mu.Lock()
@@ -100,10 +92,11 @@ func (s *Suite) withKeptClients(ctx context.Context, clients []Client) (env []st
 }
 
 // binaryFlags returns the flags that make go test keep its binaries, so that each is linked only once. It returns nil
-// unless s.Builds asks for binaries. It also returns nil if two package paths end in the same element, because go test
+// unless binaries are kept. It also returns nil if two package paths end in the same element, because go test
 // names a binary after that element.
-func (s *Suite) binaryFlags(clients []Client) []string {
-	if s.Builds == nil || !s.Builds.Binaries {
+func (r moduleRun) binaryFlags() []string {
+	s := r.suite
+	if s.kept == nil || !s.kept.binaries {
 		return nil
 	}
 	packages, named := slices.Clone(s.Packages), map[string]string{}
@@ -120,11 +113,11 @@ func (s *Suite) binaryFlags(clients []Client) []string {
 		}
 		named[name] = p
 	}
-	dir := s.Module().Key(clients)
+	dir := s.Module().Key(r.set.modules())
 	if slices.Contains(s.Flags, raceFlag) {
 		dir += raceFlag
 	}
-	flags := []string{"-o=" + filepath.Join(s.Builds.dir, dir) + string(filepath.Separator)}
+	flags := []string{"-o=" + filepath.Join(s.kept.dir, dir) + string(filepath.Separator)}
 	if !strings.Contains(gocmd.Flags(), "ldflags") {
 		flags = append(flags, "-ldflags=-s -w") // With -o, go test would link debug information too, which takes longer.
 	}
@@ -159,19 +152,4 @@ func (s *Suite) CanRace(ctx context.Context) bool {
 	}
 	_, err = exec.LookPath(words[1])
 	return err == nil
-}
-
-// perCompiler is the memory that a compiler may take if it rarely collects garbage, in bytes.
-const perCompiler = 2 << 30
-
-// compilerSettings returns the variables that make the compilers faster at the cost of memory. Test binaries inherit
-// them, so only runs that list or build the cases get them.
-func (s *Suite) compilerSettings(ctx context.Context) []string {
-	if !s.lists || os.Getenv("GOGC") != "" {
-		return nil
-	}
-	if cpus, memory := auto.Capacity(ctx, auto.Process); memory < uint64(cpus)*perCompiler {
-		return nil
-	}
-	return []string{"GOGC=400"}
 }

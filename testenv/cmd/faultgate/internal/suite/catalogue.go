@@ -25,8 +25,8 @@ var ErrNoCase = errors.New("there is no case")
 func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	var all results.Catalogue
 	s.unlisted = nil
-	if err := s.eachModule(ctx, s.ListWith, func(one *Suite, embedded string, own []Client) error {
-		one.ListWith = own
+	if err := s.eachModule(ctx, s.listWith, func(one *Suite, embedded string, own []Client) error {
+		one.listWith = own
 		some, uncompiled, err := one.listModule(ctx, embedded)
 		all, s.unlisted = append(all, some...), append(s.unlisted, uncompiled...)
 		return err
@@ -43,6 +43,12 @@ func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	}
 	return all, nil
 }
+
+// Want sets Named and Libraries for the listings that follow.
+func (s *Suite) Want(named string, libraries []string) { s.Named, s.Libraries = named, libraries }
+
+// ListWith makes List use these client versions instead of those of go.mod, because they will be built anyway.
+func (s *Suite) ListWith(clients []Client) { s.listWith = clients }
 
 // Unlisted returns the packages that List could not compile, with the compiler's errors. Their cases are unknown.
 func (s *Suite) Unlisted() []results.Failure { return s.unlisted }
@@ -61,9 +67,7 @@ func (s *Suite) UnlistedError() error {
 func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, []results.Failure, error) {
 	other := s.in(set)
 	other.Pin(set.Clients)
-	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
-		return (&Suite{Dir: set.Dir, Packages: []string{p}}).CheckPackages() != nil
-	})
+	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return checkPackages(set.Dir, p) != nil })
 	if len(other.Packages) == 0 {
 		return nil, nil, nil
 	}
@@ -136,10 +140,10 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 			progress.Detail(s.Stderr, "list %6.1fs %s", time.Since(began).Seconds(), p.Package)
 		}
 	}
-	r, err := one.run(ctx, Set{Clients: gobuild.WithPinned(s.ListWith, s.Pinned)})
+	r, err := moduleRun{&one, Set{Clients: gobuild.WithPinned(s.listWith, s.Pinned)}}.test(ctx)
 	// Retry without those versions. The runs that use them report the error.
-	if (err != nil || len(r.Uncompiled()) > 0) && len(s.ListWith) > 0 && ctx.Err() == nil {
-		r, err = one.run(ctx, Set{Clients: s.Pinned})
+	if (err != nil || len(r.Uncompiled()) > 0) && len(s.listWith) > 0 && ctx.Err() == nil {
+		r, err = moduleRun{&one, Set{Clients: s.Pinned}}.test(ctx)
 	}
 	if ctx.Err() != nil {
 		err = errors.New("interrupted, so nothing was run")
@@ -197,7 +201,7 @@ func (s *Suite) Only(c results.Catalogue) *Suite {
 	for _, e := range c {
 		cases[e.Package]++
 		for _, t := range e.Tests {
-			tests = append(tests, s.pattern(e, t))
+			tests = append(tests, s.sweep.pattern(s.listed, e, t))
 		}
 	}
 	// go test starts packages in order. Those with the most cases take longest, so they go first and do not run alone
@@ -219,16 +223,16 @@ func (s *Suite) Among(c results.Catalogue) *Suite {
 
 // pattern returns the -run pattern for a test of a case. It selects the outermost test or subtest that contains no
 // other case. Deeper subtests may be named after a version, so their names can change between runs.
-func (s *Suite) pattern(e results.Entry, test string) string {
+func (w Sweep) pattern(listed results.Catalogue, e results.Entry, test string) string {
 	names := strings.Split(test, "/")
-	faultFree := e.IsSweep() && s.sweep.FaultFree
+	faultFree := e.IsSweep() && w.FaultFree
 	if e.IsSweep() && !faultFree {
 		names = names[:max(1, len(names)-1)] // The trials are siblings of the listed test.
 	}
 	var pattern []string
 	for i, name := range names {
 		pattern = append(pattern, "^"+regexp.QuoteMeta(name)+"$")
-		if !faultFree && !s.hasOthers(e, strings.Join(names[:i+1], "/")) {
+		if !faultFree && !hasOthers(listed, e, strings.Join(names[:i+1], "/")) {
 			break
 		}
 	}
@@ -236,8 +240,8 @@ func (s *Suite) pattern(e results.Entry, test string) string {
 }
 
 // hasOthers reports whether the named test in e's package has a subtest that belongs to a case other than e.
-func (s *Suite) hasOthers(e results.Entry, test string) bool {
-	return slices.ContainsFunc(s.listed, func(other results.Entry) bool {
+func hasOthers(listed results.Catalogue, e results.Entry, test string) bool {
+	return slices.ContainsFunc(listed, func(other results.Entry) bool {
 		return other.Case != e.Case && other.Package == e.Package && slices.ContainsFunc(other.Tests, func(t string) bool {
 			return strings.HasPrefix(t, test+"/")
 		})

@@ -14,9 +14,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // Requires returns an error for modules that are not in the build list of the cases' module, because no case can test
@@ -43,10 +47,12 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 
 // CheckPackages rejects directories that are missing or have no Go files. The go command checks other package names
 // during the run.
-func (s *Suite) CheckPackages() error {
-	for _, p := range s.rootPackages() {
+func (s *Suite) CheckPackages() error { return checkPackages(s.Dir, s.rootPackages()...) }
+
+func checkPackages(root string, packages ...string) error {
+	for _, p := range packages {
 		if !strings.HasPrefix(p, "./") && !strings.HasPrefix(p, "../") {
-			if at, err := os.Stat(filepath.Join(s.Dir, p)); err == nil && at.IsDir() && !filepath.IsAbs(p) && p != "." && p != ".." {
+			if at, err := os.Stat(filepath.Join(root, p)); err == nil && at.IsDir() && !filepath.IsAbs(p) && p != "." && p != ".." {
 				return fmt.Errorf("%q: the name of a directory begins with ./, as ./%s", p, filepath.ToSlash(p))
 			}
 			continue
@@ -55,9 +61,9 @@ func (s *Suite) CheckPackages() error {
 		if below {
 			dir, _ = path.Split(dir) // A pattern such as ./kafka... may end within a name.
 		}
-		files, err := os.ReadDir(filepath.Join(s.Dir, dir))
+		files, err := os.ReadDir(filepath.Join(root, dir))
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%q: there is no such directory in %s; faultgate list names the packages that have cases", p, s.Dir)
+			return fmt.Errorf("%q: there is no such directory in %s; faultgate list names the packages that have cases", p, root)
 		}
 		isGo := func(file fs.DirEntry) bool { return strings.HasSuffix(file.Name(), ".go") }
 		if err == nil && !below && !slices.ContainsFunc(files, isGo) {
@@ -81,13 +87,13 @@ func checkPattern(flags []string) error {
 // CheckFlags has the go command validate the go test flags. Unknown flags are left to the tests. It rejects an argument
 // that is neither a flag nor a flag's value, which would name a package or end the flags.
 func (s *Suite) CheckFlags(ctx context.Context) error {
-	if reason := s.refused(ctx, s.Flags...); reason != "" {
+	if reason := refused(ctx, s.Dir, s.Flags...); reason != "" {
 		return results.FlagsRefused(reason)
 	}
 	for i, arg := range s.Flags {
 		isFlag := strings.HasPrefix(arg, "-")
 		ends := arg == "--" || arg == "-args" || arg == "--args"
-		if isFlag && !ends || s.refused(ctx, append(slices.Clone(s.Flags[:i+1]), invalidFlag)...) != "" || ctx.Err() != nil {
+		if isFlag && !ends || refused(ctx, s.Dir, append(slices.Clone(s.Flags[:i+1]), invalidFlag)...) != "" || ctx.Err() != nil {
 			continue
 		}
 		if ends {
@@ -103,14 +109,14 @@ func (s *Suite) CheckFlags(ctx context.Context) error {
 const invalidFlag = "-count=none"
 
 // refused returns the go command's error message for invalid go test flags, or "". It uses no real package or module.
-func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {
+func refused(ctx context.Context, dir string, flags ...string) (reason string) {
 	if len(flags) == 0 {
 		return ""
 	}
 	var words bytes.Buffer
 	// The first flag ends the list of packages.
 	args := append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)
-	cmd := tool.Go(ctx, s.Dir, []string{"GO111MODULE=off", gocmd.InWorkspace("")}, args...)
+	cmd := tool.Go(ctx, dir, []string{"GO111MODULE=off", gocmd.InWorkspace("")}, args...)
 	cmd.Stderr = &words
 	if ended, is := errors.AsType[*exec.ExitError](cmd.Run()); !is || ended.ExitCode() != 2 {
 		return "" // the run reports other errors
@@ -120,4 +126,23 @@ func (s *Suite) refused(ctx context.Context, flags ...string) (reason string) {
 		return "" // it was asked for its usage
 	}
 	return reason[strings.LastIndex(reason, "\n")+1:]
+}
+
+// CheckDirectories checks that the tests can write to their working directories and run programs from them. It runs
+// before the build, because no case can report the problem if go test cannot run its binaries.
+func CheckDirectories(ctx context.Context, module gobuild.Module, in settings.Settings) error {
+	temp, build := directory.Temp(), directory.Build(module.TmpDir(ctx))
+	for _, check := range []func() error{
+		temp.CheckName, temp.CheckWrite, build.CheckWrite,
+		func() error { return build.CheckExecute(ctx) },
+	} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	// A test reports it if there is no runtime.
+	if chosen, _ := auto.Resolve(ctx, in.Runtime); chosen == auto.Container {
+		return nil
+	}
+	return directory.CheckProcesses(ctx, in.Cache)
 }

@@ -34,8 +34,8 @@ func (c *Coverage) Profiles() (all []string) {
 func (c *Coverage) profile(run int64) string { return filepath.Join(c.Dir, strconv.FormatInt(run, 10)) }
 
 // MeasuresCoverage reports whether the user's flags of go test ask for coverage.
-func (s *Suite) MeasuresCoverage() bool {
-	return slices.ContainsFunc(slices.Concat(strings.Fields(gocmd.Flags()), s.Flags), func(flag string) bool {
+func MeasuresCoverage(flags []string) bool {
+	return slices.ContainsFunc(slices.Concat(strings.Fields(gocmd.Flags()), flags), func(flag string) bool {
 		return strings.HasPrefix(flag, "-cover") || strings.HasPrefix(flag, "--cover")
 	})
 }

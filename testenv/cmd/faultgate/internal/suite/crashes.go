@@ -30,7 +30,7 @@ func labeledTracebacks() string {
 
 // rerunCrashed runs the tests that a crash left without a result. If the crash does not name its test, as on the
 // goroutine of a timer, each rerun withholds half of the suspects.
-func (s *Suite) rerunCrashed(ctx context.Context, out *results.Collector, test func(pkg, skip string) error) error {
+func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, test func(pkg, skip string) error) error {
 	for _, pkg := range slices.Sorted(maps.Keys(out.Crashed())) {
 		var withheld []string
 		for n := 0; ctx.Err() == nil; n++ {
@@ -41,7 +41,7 @@ func (s *Suite) rerunCrashed(ctx context.Context, out *results.Collector, test f
 			if n == maxReruns {
 				return fmt.Errorf("the tests of %s still crash after %d restarts, so the rest did not run", pkg, n)
 			}
-			done := out.Rewind(pkg, withheld, s.Runs())
+			done := out.Rewind(pkg, withheld, r.suite.Runs())
 			switch len(suspects) {
 			case 0:
 				withheld = withheld[(len(withheld)+1)/2:]
@@ -50,8 +50,8 @@ func (s *Suite) rerunCrashed(ctx context.Context, out *results.Collector, test f
 			default:
 				withheld = append(withheld, suspects[len(suspects)/2:]...)
 			}
-			_, _ = fmt.Fprintf(s.Stderr, "running the remaining tests of %s after a crash\n", pkg)
-			if err := test(pkg, s.skipping(slices.Concat(done, withheld))); err != nil {
+			_, _ = fmt.Fprintf(r.suite.Stderr, "running the remaining tests of %s after a crash\n", pkg)
+			if err := test(pkg, r.skipping(slices.Concat(done, withheld))); err != nil {
 				return err
 			}
 		}
@@ -60,7 +60,7 @@ func (s *Suite) rerunCrashed(ctx context.Context, out *results.Collector, test f
 }
 
 // skipping returns a value of -skip for these tests and those that the user skips.
-func (s *Suite) skipping(tests []string) string {
+func (r moduleRun) skipping(tests []string) string {
 	siblings := map[string][]string{}
 	for _, test := range tests {
 		parent, name := path.Split(regexp.QuoteMeta(test))
@@ -71,7 +71,7 @@ func (s *Suite) skipping(tests []string) string {
 	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
-	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), s.selects, s.Flags), "skip"); len(flags) > 0 {
+	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), r.suite.selects, r.suite.Flags), "skip"); len(flags) > 0 {
 		if _, own, _ := strings.Cut(flags[len(flags)-1], "="); own != "" {
 			patterns = append(patterns, own)
 		}
@@ -80,18 +80,19 @@ func (s *Suite) skipping(tests []string) string {
 }
 
 // keepCrash sets the replay command of a crashed case, and saves its log and stack.
-func (s *Suite) keepCrash(cell *results.Cell, set Set) error {
+func (r moduleRun) keepCrash(cell *results.Cell) error {
+	s, set := r.suite, r.set
 	given := slices.DeleteFunc(slices.Clone(s.Env), func(variable string) bool {
 		return strings.HasPrefix(variable, costs.In+"=") || strings.HasPrefix(variable, costs.Out+"=")
 	})
-	r := evidence.Replay{
+	replay := evidence.Replay{
 		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
 		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, Client.Flag),
 	}
 	for _, flag := range picked(s.Flags, "tags") {
-		_, r.Tags, _ = strings.Cut(flag, "=")
+		_, replay.Tags, _ = strings.Cut(flag, "=")
 	}
-	cell.Replay = cmp.Or(cell.Replay, r.String())
+	cell.Replay = cmp.Or(cell.Replay, replay.String())
 	if s.Artifacts == "" {
 		return nil
 	}

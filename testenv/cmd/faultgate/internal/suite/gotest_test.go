@@ -2,7 +2,6 @@ package suite
 
 import (
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -38,7 +38,7 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	var out results.Collector
 	// TestB begins right after; whether it has recorded its case is not known.
 	out.Finished = func(results.Progress) { cancel() }
-	_, err := (&Suite{Dir: dir, Stderr: io.Discard}).goTest(ctx, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out)
+	_, err := gocmd.Runner{Dir: dir}.Test(ctx, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out, 0)
 	require.NoError(t, err)
 	r := out.Report(true)
 	require.NotEmpty(t, r.Cells)

@@ -20,21 +20,21 @@ import (
 // perRun is the memory that one run's brokers, tests and compilers may take, in bytes.
 const perRun = 4 << 30
 
-func (s *Suite) capacity(ctx context.Context) (cpus int, memory uint64) {
-	in, _ := settings.Parse(append(os.Environ(), s.Env...)) // The command has validated them.
+func capacity(ctx context.Context, env []string) (cpus int, memory uint64) {
+	in, _ := settings.Parse(append(os.Environ(), env...)) // The command has validated them.
 	return auto.Capacity(ctx, in.Runtime)
 }
 
-// MaxRuns returns how many runs of a grid can run concurrently. Each keeps two CPUs busy.
-func (s *Suite) MaxRuns(ctx context.Context) int {
-	cpus, memory := s.capacity(ctx)
+// MaxRuns returns how many runs of a grid can run concurrently with the settings in env. Each keeps two CPUs busy.
+func MaxRuns(ctx context.Context, env []string) int {
+	cpus, memory := capacity(ctx, env)
 	return max(1, min(cpus/2, int(memory/perRun)))
 }
 
 // MaxSides returns 2 if the base and the head of a comparison can run concurrently, and otherwise 1. Cases mostly wait,
 // so two CPUs are enough for both.
-func (s *Suite) MaxSides(ctx context.Context) int {
-	if cpus, memory := s.capacity(ctx); cpus < 2 || memory < 2*perRun {
+func MaxSides(ctx context.Context, env []string) int {
+	if cpus, memory := capacity(ctx, env); cpus < 2 || memory < 2*perRun {
 		return 1
 	}
 	return 2
@@ -64,10 +64,10 @@ func (s *Suite) withDefault(flag string, value int) *Suite {
 // limit of zero is derived from the machine's capacity. No run starts after an interrupt.
 func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
 	if limit == 0 && len(sets) > 1 {
-		limit = s.MaxRuns(ctx)
+		limit = MaxRuns(ctx, s.Env)
 		// Brokerfault's cases mostly wait, unlike its sweeps and episodes.
 		if limit == 1 && s.builtin && !s.SuitesOnly {
-			if limit = s.MaxSides(ctx); limit > 1 {
+			if limit = MaxSides(ctx, s.Env); limit > 1 {
 				s = s.BesideAnother()
 			}
 		}

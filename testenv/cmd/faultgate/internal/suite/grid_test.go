@@ -31,9 +31,9 @@ func TestRunsOfAGridNeverShareABinary(t *testing.T) {
 		sets, err := Sets(tt.clients, tt.brokers)
 		require.NoError(t, err)
 		s := &Suite{Packages: []string{"./orders"}}
-		remove, err := s.KeepBuilds(sets)
+		remove, err := s.KeepBuildsOf(sets)
 		require.NoError(t, err)
 		t.Cleanup(remove)
-		require.Equal(t, tt.isKept, len(s.binaryFlags(sets[0].Clients)) > 0, name)
+		require.Equal(t, tt.isKept, len(moduleRun{s, sets[0]}.binaryFlags()) > 0, name)
 	}
 }

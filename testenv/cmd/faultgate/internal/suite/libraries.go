@@ -63,7 +63,7 @@ func (s *Suite) selection() (root bool, embedded []string) {
 		return err == nil && slices.ContainsFunc(Brokers, func(broker string) bool { return strings.HasPrefix(named, broker) })
 	})
 	inClients := named != "" && slices.ContainsFunc(library.All, func(l library.Library) bool { return l.Package == named })
-	for _, module := range s.wanted() {
+	for _, module := range wanted(s.Libraries) {
 		lib, _ := library.Of(module)
 		matches := func(pattern string) bool {
 			prefix, _, wildcard := strings.Cut(importPattern(pattern), "...")
@@ -80,14 +80,13 @@ func (s *Suite) selection() (root bool, embedded []string) {
 	return root, embedded
 }
 
-// wanted returns one module path for each library that Libraries names, directly or by one of its Carriers. An empty
-// Libraries selects all.
-func (s *Suite) wanted() []string {
+// wanted returns one module path for each library that is named, directly or by one of its Carriers. No name selects all.
+func wanted(libraries []string) []string {
 	var modules []string
 	for _, lib := range library.All {
-		named := func(module string) bool { return slices.Contains(s.Libraries, module) }
+		named := func(module string) bool { return slices.Contains(libraries, module) }
 		switch {
-		case len(s.Libraries) == 0, named(lib.Module), slices.ContainsFunc(lib.Carriers, named):
+		case len(libraries) == 0, named(lib.Module), slices.ContainsFunc(lib.Carriers, named):
 			modules = append(modules, lib.Module)
 		case named(lib.Former):
 			modules = append(modules, lib.Former)
@@ -102,7 +101,7 @@ func (s *Suite) mayHaveWanted(pkg string) bool {
 	if s.builtin && s.SuitesOnly && !isConformanceSuite(pkg) {
 		return false
 	}
-	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(s.wanted(), func(module string) bool {
+	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(wanted(s.Libraries), func(module string) bool {
 		lib, _ := library.Of(module)
 		return lib.Package == "" && strings.HasPrefix(path.Base(pkg), lib.Broker)
 	})
@@ -118,7 +117,7 @@ func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) 
 			return fmt.Errorf("build %s: %w", module, errNeedsCgo)
 		}
 	}
-	dir, done, err := s.Builds.module(module, func() (string, func(), error) { return s.writeEmbedded(module) })
+	dir, done, err := s.kept.module(module, func() (string, func(), error) { return writeEmbedded(s.Dir, module) })
 	if err != nil {
 		return err
 	}
@@ -128,12 +127,13 @@ func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) 
 	return use(&one)
 }
 
-func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err error) {
-	files, err := adapters.Files(module, os.DirFS(s.Dir))
+func writeEmbedded(root, module string) (dir string, remove func(), err error) {
+	files, err := adapters.Files(module, os.DirFS(root))
 	if err != nil {
 		return "", nil, err
 	}
-	if files["go.mod"], err = workspace.Relocate("go.mod", files["go.mod"], func(workspace.Directory) (string, error) { return s.Dir, nil }); err != nil {
+	toRoot := func(workspace.Directory) (string, error) { return root, nil }
+	if files["go.mod"], err = workspace.Relocate("go.mod", files["go.mod"], toRoot); err != nil {
 		return "", nil, fmt.Errorf("edit the embedded go.mod: %w", err)
 	}
 	if dir, remove, err = supervisor.TempDir("", "faultgate-"); err != nil {
@@ -151,11 +151,11 @@ func (s *Suite) writeEmbedded(module string) (dir string, remove func(), err err
 
 func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 	if !s.builtin || s.only == nil {
-		return s.runModule(ctx, set)
+		return moduleRun{s, set}.report(ctx)
 	}
 	all := results.NewReport()
 	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e results.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
-		all.Add(s.Only(inRoot).runModule(ctx, set.where(func(c Client) bool { return !s.embeds(c.Module) })))
+		all.Add(moduleRun{s.Only(inRoot), set.where(func(c Client) bool { return !s.embeds(c.Module) })}.report(ctx))
 	}
 	for _, module := range s.only.Clients() {
 		if !s.embeds(module) {
@@ -167,7 +167,7 @@ func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 			module = own.Clients[0].Module // The set may have the library's other path.
 		}
 		if err := s.Only(cases).inEmbedded(ctx, module, func(one *Suite) error {
-			all.Add(one.runModule(ctx, own))
+			all.Add(moduleRun{one, own}.report(ctx))
 			return nil
 		}); err != nil {
 			all.Environment = append(all.Environment, results.Failure{Output: err.Error()})

@@ -5,32 +5,21 @@ package suite
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
-// Suite is a module with cases, and how its tests are run.
+// Suite is a module with cases, and how its tests are run. Once it is created, only its methods change its fields.
 type Suite struct {
 	// Dir is the module's directory; empty is the current one.
 	Dir string
@@ -58,17 +47,11 @@ type Suite struct {
 	Finished func(results.Progress)
 	// Begin, if it is not nil, is called before each run with its number of cases, or 0 if that is unknown.
 	Begin func(cases int) (end func())
-	// SuitesOnly limits List, among brokerfault's packages, to the conformance suites.
-	SuitesOnly bool
-	// ListWith are client versions for List to use instead of those of go.mod, because they will be built anyway.
-	ListWith []Client
-	// SkipsUncompiled lets List leave out the packages that do not compile. The caller reports [Suite.Unlisted].
-	SkipsUncompiled bool
-	// Builds, if it is not nil, keeps builds between runs.
-	Builds *Builds
-	// Grace is how long tests have to end after an interrupt. Zero means 20 s.
-	Grace time.Duration
+	Mode
 
+	// listWith is set by [Suite.ListWith], and kept by [Suite.KeepBuilds].
+	listWith []Client
+	kept     *keptBuilds
 	// shipped has the service's dependency versions after [Suite.FollowService], and is otherwise nil.
 	shipped *gobuild.Shipped
 	// builtin reports whether Dir has brokerfault's root module.
@@ -77,8 +60,6 @@ type Suite struct {
 	installed bool
 	// selects holds the go test flags that select the cases of the field only.
 	selects []string
-	// Episodes configures explorations. If it is nil, the settings apply.
-	Episodes *Episodes
 
 	listed   results.Catalogue
 	unlisted []results.Failure
@@ -91,6 +72,18 @@ type Suite struct {
 	// builds reports whether Build started the run.
 	builds bool
 	sweep  Sweep
+}
+
+// Mode holds the choices in which the commands differ.
+type Mode struct {
+	// SuitesOnly limits List, among brokerfault's packages, to the conformance suites.
+	SuitesOnly bool
+	// SkipsUncompiled lets List leave out the packages that do not compile. The caller reports [Suite.Unlisted].
+	SkipsUncompiled bool
+	// Episodes configures explorations. If it is nil, the settings apply.
+	Episodes *Episodes
+	// Grace is how long tests have to end after an interrupt. Zero means 20 s.
+	Grace time.Duration
 }
 
 // Client is a version of a module.
@@ -166,6 +159,21 @@ func (s *Suite) Locate(ctx context.Context) error {
 	return err
 }
 
+// MoveTo moves the suite to another copy of its source.
+func (s *Suite) MoveTo(dir string) { s.Dir = dir }
+
+// AllowUntidy sets Untidy.
+func (s *Suite) AllowUntidy() { s.Untidy = true }
+
+// AddEnv adds environment variables to the suite.
+func (s *Suite) AddEnv(env ...string) { s.Env = append(s.Env, env...) }
+
+// PinRevision replaces Pinned with the clients of a service's commit, and names that commit to the tests.
+func (s *Suite) PinRevision(commit string, clients []Client) {
+	s.Pinned = clients
+	s.AddEnv(evidence.RevisionSetting + "=" + commit)
+}
+
 // Pin adds clients to Pinned, replacing their other versions.
 func (s *Suite) Pin(clients []Client) { s.Pinned = gobuild.WithPinned(clients, s.Pinned) }
 
@@ -219,169 +227,19 @@ func (s *Suite) withFlags(more ...string) *Suite {
 	return &one
 }
 
+// WithFinished returns the suite with another function for the tests that end.
+func (s *Suite) WithFinished(finished func(results.Progress)) *Suite {
+	one := *s
+	one.Finished = finished
+	return &one
+}
+
 // WithEnv returns the suite with more environment variables.
 func (s *Suite) WithEnv(env ...string) *Suite {
 	one := *s
 	one.Env = slices.Concat(s.Env, env)
 	return &one
 }
-
-func (s *Suite) runModule(ctx context.Context, set Set) *results.Report {
-	set.Clients = gobuild.WithPinned(set.Clients, s.Pinned)
-	if s.Begin != nil {
-		defer s.Begin((len(s.only) - s.skippedSurveys()) * s.Runs())()
-	}
-	s.announce(set)
-	report, err := s.run(ctx, set)
-	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
-		report.AddMissingTrials(s.only, s.sweep.Trials)
-		report.AddMissingTests(s.only, s.Runs(), len(set.Brokers) > 0)
-		report.RequireListed(s.listed)
-	}
-	if report == nil {
-		report = results.NewReport()
-		report.Interrupted = ctx.Err() != nil
-	}
-	for i, f := range report.Environment {
-		if report.IsUncompiled(f) {
-			report.Environment[i] = NotTested(f, set)
-		}
-	}
-	if err != nil {
-		report.Environment = append(report.Environment, results.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
-	}
-	if s.only != nil {
-		report.Keep(s.only)
-	}
-	for i := range report.Cells {
-		set.name(&report.Cells[i])
-		set.verify(&report.Cells[i])
-		if report.Cells[i].Crashed() {
-			if err := s.keepCrash(&report.Cells[i], set); err != nil {
-				report.Environment = append(report.Environment, results.Failure{Output: err.Error()})
-			}
-		}
-	}
-	return report
-}
-
-// NotTested rewords the failure of a package that does not compile, to name the versions in set.
-func NotTested(f results.Failure, set Set) results.Failure {
-	f.Output = fmt.Sprintf("not tested: the package does not compile with %s\n%s", set, f.Output)
-	return f
-}
-
-func (s *Suite) announce(set Set) {
-	what := "all tests"
-	if s.only != nil {
-		what = fmt.Sprintf("%d cases", len(s.only))
-		if len(s.only) == 1 {
-			what = s.only[0].Case
-		}
-	}
-	action := "building and running"
-	if s.builds {
-		action = "building"
-	}
-	if slices.Contains(s.Flags, raceFlag) {
-		what += " and the race detector"
-	}
-	progress.Phase(s.Stderr, "%s the tests with %s", action, set)
-	progress.Detail(s.Stderr, "%s %s with %s", action, what, set)
-}
-
-func (s *Suite) run(ctx context.Context, set Set) (*results.Report, error) {
-	clients, done, err := s.withKeptClients(ctx, set.modules())
-	if err != nil {
-		return nil, err
-	}
-	defer done()
-	temp, removeTemp, err := s.Module().BuildDir(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer removeTemp()
-	env := slices.Concat(s.Module().OwnVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings(), []string{labeledTracebacks(), raceOptions})
-	env = append(env, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
-	env = append(env, s.compilerSettings(ctx)...)
-	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(gocmd.Flags(), s.budgets())...)
-	args = append(args, s.binaryFlags(set.modules())...)
-	if s.Artifacts != "" {
-		dir, err := filepath.Abs(s.Artifacts)
-		if err != nil {
-			return nil, fmt.Errorf("find the directory of the artifacts: %w", err)
-		}
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return nil, fmt.Errorf("make the directory of the artifacts: %w", err)
-		}
-		args = append(args, "-artifacts", "-outputdir", dir)
-	}
-	out := results.Collector{Finished: set.namingBuiltOn(s.Finished)}
-	if slices.Contains(s.Flags, "-v") {
-		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
-	}
-	tester := *s
-	if set.Coverage != nil {
-		tester.Stderr = withoutUnlinked{s.Stderr}
-	}
-	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return tester.goTest(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
-			slices.Concat(env, s.sweepSettings(spent), s.episodeSettings(spent, crashed)), &out)
-	}
-	began := time.Now()
-	out.Begin()
-	failed, err := test(s.Packages, s.Flags, 0)
-	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
-		err = s.rerunCrashed(ctx, &out, func(pkg, skip string) error {
-			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), time.Since(began)-out.BuildTime(), out.CrashedSchedules(pkg)...)
-			return err
-		})
-	}
-	if err == nil && failed && out.Silent() {
-		err = errors.New("go test failed before it tested any package; its error is above")
-	}
-	return out.Report(ctx.Err() != nil), err
-}
-
-// namingBuiltOn returns finished with Progress.BuiltOn filled in for wrappers. A wrapper can have the same version on
-// both sides of a comparison; the versions of the clients below it then tell the sides apart.
-func (s Set) namingBuiltOn(finished func(results.Progress)) func(results.Progress) {
-	if finished == nil {
-		return nil
-	}
-	return func(p results.Progress) {
-		if p.Cell != nil {
-			s.name(p.Cell)
-			s.verify(p.Cell)
-		}
-		if p.Cell != nil && !slices.Contains(s.Modules(), p.Cell.Client) {
-			var below []string
-			for _, c := range s.Clients {
-				if p.Cell.Broker == "" || evidence.SpeaksTo(c.Module, p.Cell.Broker) {
-					below = append(below, evidence.LibraryName(c.Module)+" "+c.Shown())
-				}
-			}
-			p.BuiltOn = strings.Join(below, ", ")
-		}
-		if p.Cell != nil && s.Code != "" {
-			p.BuiltOn = strings.TrimPrefix(p.BuiltOn+", "+s.Code, ", ")
-		}
-		finished(p)
-	}
-}
-
-// packageLimit returns the -timeout flag. The default of ten minutes is too short for a conformance suite. A user's
-// -timeout argument comes later and overrides it. One in GOFLAGS would not, so no flag is returned then.
-func packageLimit(goflags string, extra time.Duration) []string {
-	if strings.Contains(goflags, "-timeout") {
-		return nil
-	}
-	return []string{"-timeout=" + (time.Hour + extra).String()}
-}
-
-// verbose adds the flags that make test binaries mark their events for test2json. With a plain -v, an event is lost
-// after output without a trailing newline.
-func verbose(flags []string) []string { return withFlags(flags, "-json", "-v=test2json") }
 
 // withFlags adds flags of go test that override the given ones.
 func withFlags(flags []string, more ...string) []string {
@@ -393,37 +251,15 @@ func withFlags(flags []string, more ...string) []string {
 }
 
 // Runs returns how often go test runs each test.
-func (s *Suite) Runs() int {
+func (s *Suite) Runs() int { return Runs(s.Flags) }
+
+// Runs returns how often go test runs each test with these flags.
+func Runs(flags []string) int {
 	n := 1
-	for _, f := range picked(s.Flags, "count") {
+	for _, f := range picked(flags, "count") {
 		if count, err := strconv.Atoi(f[strings.LastIndex(f, "=")+1:]); err == nil {
 			n = count
 		}
 	}
 	return n
-}
-
-// goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the
-// whole group. Failed tests are not an error, because the output reports them.
-func (s *Suite) goTest(ctx context.Context, args, env []string, stdout io.Writer) (failed bool, err error) {
-	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
-	cmd := tool.Go(ctx, s.Dir, env, args...)
-	cmd.Stdout, cmd.Stderr = stdout, s.Stderr
-	cmd.SysProcAttr = supervisor.ProcessGroup()
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
-	cmd.WaitDelay = cmp.Or(s.Grace, gocmd.InterruptGrace)
-	// The kernel kills the go command when the thread that started it exits. If this process is killed, go test and its
-	// test binaries therefore end too.
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	err = cmd.Run()
-	if ctx.Err() != nil && cmd.Process != nil {
-		// The remaining processes ignored the interrupt.
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-		return false, nil
-	}
-	if ended, is := errors.AsType[*exec.ExitError](err); err == nil || is && ended.ExitCode() == 1 {
-		return err != nil, nil
-	}
-	return true, fmt.Errorf("run go test: %w", err)
 }

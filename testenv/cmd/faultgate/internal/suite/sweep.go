@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -31,26 +32,26 @@ func (s *Suite) Sweeping(w Sweep) *Suite {
 	return &one
 }
 
-// sweepSettings returns the environment variables for sweeps, with spent subtracted from the budget. It returns none
+// settings returns the environment variables for sweeps, with spent subtracted from the budget. It returns none
 // without a sweep, because versions of testenv that have no sweep reject them.
-func (s *Suite) sweepSettings(spent time.Duration) []string {
-	if len(s.only.Sweeps()) == 0 {
+func (w Sweep) settings(cases results.Catalogue, spent time.Duration) []string {
+	if len(cases.Sweeps()) == 0 {
 		return nil
 	}
 	const trials = "BROKERFAULT_TRIALS"
-	all := []string{trials + "=" + cmp.Or(strings.Join(s.sweep.Trials, ","), os.Getenv(trials), "*")}
-	if s.sweep.Budget > 0 || s.sweep.FaultFree || len(s.sweep.Trials) > 0 {
-		all = append(all, fmt.Sprint("BROKERFAULT_SWEEP_BUDGET=", max(0, s.sweep.Budget-spent)), fmt.Sprint("BROKERFAULT_SWEEP_SEED=", s.sweep.Seed))
+	all := []string{trials + "=" + cmp.Or(strings.Join(w.Trials, ","), os.Getenv(trials), "*")}
+	if w.Budget > 0 || w.FaultFree || len(w.Trials) > 0 {
+		all = append(all, fmt.Sprint("BROKERFAULT_SWEEP_BUDGET=", max(0, w.Budget-spent)), fmt.Sprint("BROKERFAULT_SWEEP_SEED=", w.Seed))
 	}
 	return all
 }
 
 // skippedSurveys returns how many fault-free runs are skipped because all trials are selected by name.
-func (s *Suite) skippedSurveys() int {
-	if len(s.sweep.Trials) == 0 || slices.ContainsFunc(s.sweep.Trials, sweep.IsPattern) {
+func (w Sweep) skippedSurveys(cases results.Catalogue) int {
+	if len(w.Trials) == 0 || slices.ContainsFunc(w.Trials, sweep.IsPattern) {
 		return 0
 	}
-	return len(s.only.Sweeps())
+	return len(cases.Sweeps())
 }
 
 // Episodes says what the explorations among a suite's cases run.
@@ -74,7 +75,8 @@ const minResumedBudget = 5 * time.Second
 
 // episodeSettings returns the environment variables for explorations, with spent subtracted from the budget. It returns
 // none without an exploration, because versions of testenv that have no episodes reject them.
-func (s *Suite) episodeSettings(spent time.Duration, crashed []string) []string {
+func (r moduleRun) episodeSettings(spent time.Duration, crashed []string) []string {
+	s := r.suite
 	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
 		return nil
 	}
@@ -88,7 +90,8 @@ func (s *Suite) episodeSettings(spent time.Duration, crashed []string) []string 
 }
 
 // budgets returns the time that the random sequences and episodes of a run may take.
-func (s *Suite) budgets() time.Duration {
+func (r moduleRun) budgets() time.Duration {
+	s := r.suite
 	total := s.sweep.Budget * time.Duration(len(s.only))
 	if s.Episodes != nil {
 		total += costs.Budgets * s.Episodes.Budget * time.Duration(len(s.only.Explorations()))

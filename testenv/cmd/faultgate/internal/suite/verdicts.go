@@ -27,7 +27,8 @@ import (
 // suite's commit, flags and settings.
 func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.Report {
 	var report *results.Report
-	path, err := s.cacheFile(set, cache)
+	entry := cacheEntry{s, set, cache}
+	path, err := entry.file()
 	if info, errStat := os.Stat(path); err == nil && errStat == nil {
 		if report, err = results.Read(path); err == nil {
 			at := info.ModTime().Format(time.DateTime)
@@ -38,7 +39,7 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 		err = cmp.Or(err, errStat)
 	}
 	if report = s.Run(ctx, set); err == nil {
-		err = s.keep(report, set, cache)
+		err = entry.keep(report)
 	}
 	if err != nil {
 		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
@@ -46,15 +47,22 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 	return report
 }
 
+// cacheEntry is the place of a run's report in the directory dir.
+type cacheEntry struct {
+	suite *Suite
+	set   Set
+	dir   string
+}
+
 // keep stores a report for later runs, unless a case has no verdict in it.
-func (s *Suite) keep(report *results.Report, set Set, cache string) error {
+func (e cacheEntry) keep(report *results.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Untold }) {
 		return nil
 	}
-	path, err := s.cacheFile(set, cache)
+	path, err := e.file()
 	if err != nil {
 		return err
 	}
@@ -62,13 +70,14 @@ func (s *Suite) keep(report *results.Report, set Set, cache string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
+	if err := os.MkdirAll(e.dir, 0o755); err != nil {
 		return err
 	}
 	return outfile.Write(path, text)
 }
 
-func (s *Suite) cacheFile(set Set, cache string) (string, error) {
+func (e cacheEntry) file() (string, error) {
+	s, set := e.suite, e.set
 	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), Client.IsDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
@@ -97,5 +106,5 @@ func (s *Suite) cacheFile(set Set, cache string) (string, error) {
 		"revision": revision, "set": set, "pinned": s.Pinned, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
 		"machine": runtime.GOOS + "/" + runtime.GOARCH, "go": runtime.Version(),
 	})
-	return filepath.Join(cache, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
+	return filepath.Join(e.dir, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
 }

@@ -92,7 +92,7 @@ func (b *binaries) list(ctx context.Context, lister string) (results.Catalogue, 
 	if len(changed) == 0 {
 		return sorted(all)
 	}
-	s.Packages = changed
+	s = &suite.Suite{Dir: s.Dir, Packages: changed, Stderr: s.Stderr}
 	listed, err := s.List(ctx)
 	if err != nil && !errors.Is(err, suite.ErrNoCase) {
 		return nil, err

@@ -1,0 +1,203 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+// moduleRun is one run of the tests of one module, including the restarts after crashes.
+type moduleRun struct {
+	suite *Suite
+	set   Set
+}
+
+// report runs the tests, and reports the cases without a result too.
+func (r moduleRun) report(ctx context.Context) *results.Report {
+	r.set.Clients = gobuild.WithPinned(r.set.Clients, r.suite.Pinned)
+	s, set := r.suite, r.set
+	if s.Begin != nil {
+		defer s.Begin((len(s.only) - s.sweep.skippedSurveys(s.only)) * s.Runs())()
+	}
+	r.announce()
+	report, err := r.test(ctx)
+	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
+		report.AddMissingTrials(s.only, s.sweep.Trials)
+		report.AddMissingTests(s.only, s.Runs(), len(set.Brokers) > 0)
+		report.RequireListed(s.listed)
+	}
+	if report == nil {
+		report = results.NewReport()
+		report.Interrupted = ctx.Err() != nil
+	}
+	for i, f := range report.Environment {
+		if report.IsUncompiled(f) {
+			report.Environment[i] = NotTested(f, set)
+		}
+	}
+	if err != nil {
+		report.Environment = append(report.Environment, results.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
+	}
+	if s.only != nil {
+		report.Keep(s.only)
+	}
+	for i := range report.Cells {
+		set.name(&report.Cells[i])
+		set.verify(&report.Cells[i])
+		if report.Cells[i].Crashed() {
+			if err := r.keepCrash(&report.Cells[i]); err != nil {
+				report.Environment = append(report.Environment, results.Failure{Output: err.Error()})
+			}
+		}
+	}
+	return report
+}
+
+// NotTested rewords the failure of a package that does not compile, to name the versions in set.
+func NotTested(f results.Failure, set Set) results.Failure {
+	f.Output = fmt.Sprintf("not tested: the package does not compile with %s\n%s", set, f.Output)
+	return f
+}
+
+func (r moduleRun) announce() {
+	s, set := r.suite, r.set
+	what := "all tests"
+	if s.only != nil {
+		what = fmt.Sprintf("%d cases", len(s.only))
+		if len(s.only) == 1 {
+			what = s.only[0].Case
+		}
+	}
+	action := "building and running"
+	if s.builds {
+		action = "building"
+	}
+	if slices.Contains(s.Flags, raceFlag) {
+		what += " and the race detector"
+	}
+	progress.Phase(s.Stderr, "%s the tests with %s", action, set)
+	progress.Detail(s.Stderr, "%s %s with %s", action, what, set)
+}
+
+func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
+	s, set, module := r.suite, r.set, r.suite.Module()
+	clients, done, err := s.kept.environment(ctx, module, set.modules(), s.builds)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	temp, removeTemp, err := module.BuildDir(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer removeTemp()
+	env := slices.Concat(module.OwnVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings())
+	env = append(env, labeledTracebacks(), raceOptions, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
+	env = append(env, r.compilerSettings(ctx)...)
+	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(gocmd.Flags(), r.budgets())...)
+	args = append(args, r.binaryFlags()...)
+	if s.Artifacts != "" {
+		dir, err := filepath.Abs(s.Artifacts)
+		if err != nil {
+			return nil, fmt.Errorf("find the directory of the artifacts: %w", err)
+		}
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return nil, fmt.Errorf("make the directory of the artifacts: %w", err)
+		}
+		args = append(args, "-artifacts", "-outputdir", dir)
+	}
+	out := results.Collector{Finished: set.namingBuiltOn(s.Finished)}
+	if slices.Contains(s.Flags, "-v") {
+		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
+	}
+	if set.Coverage != nil {
+		module.Stderr = withoutUnlinked{s.Stderr}
+	}
+	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
+		return module.Test(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
+			slices.Concat(env, s.sweep.settings(s.only, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
+	}
+	began := time.Now()
+	out.Begin()
+	failed, err := test(s.Packages, s.Flags, 0)
+	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
+		err = r.rerunCrashed(ctx, &out, func(pkg, skip string) error {
+			spent := time.Since(began) - out.BuildTime()
+			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), spent, out.CrashedSchedules(pkg)...)
+			return err
+		})
+	}
+	if err == nil && failed && out.Silent() {
+		err = errors.New("go test failed before it tested any package; its error is above")
+	}
+	return out.Report(ctx.Err() != nil), err
+}
+
+// namingBuiltOn returns finished with Progress.BuiltOn filled in for wrappers. A wrapper can have the same version on
+// both sides of a comparison; the versions of the clients below it then tell the sides apart.
+func (s Set) namingBuiltOn(finished func(results.Progress)) func(results.Progress) {
+	if finished == nil {
+		return nil
+	}
+	return func(p results.Progress) {
+		if p.Cell != nil {
+			s.name(p.Cell)
+			s.verify(p.Cell)
+		}
+		if p.Cell != nil && !slices.Contains(s.Modules(), p.Cell.Client) {
+			var below []string
+			for _, c := range s.Clients {
+				if p.Cell.Broker == "" || evidence.SpeaksTo(c.Module, p.Cell.Broker) {
+					below = append(below, evidence.LibraryName(c.Module)+" "+c.Shown())
+				}
+			}
+			p.BuiltOn = strings.Join(below, ", ")
+		}
+		if p.Cell != nil && s.Code != "" {
+			p.BuiltOn = strings.TrimPrefix(p.BuiltOn+", "+s.Code, ", ")
+		}
+		finished(p)
+	}
+}
+
+// packageLimit returns the -timeout flag. The default of ten minutes is too short for a conformance suite. A user's
+// -timeout argument comes later and overrides it. One in GOFLAGS would not, so no flag is returned then.
+func packageLimit(goflags string, extra time.Duration) []string {
+	if strings.Contains(goflags, "-timeout") {
+		return nil
+	}
+	return []string{"-timeout=" + (time.Hour + extra).String()}
+}
+
+// verbose adds the flags that make test binaries mark their events for test2json. With a plain -v, an event is lost
+// after output without a trailing newline.
+func verbose(flags []string) []string { return withFlags(flags, "-json", "-v=test2json") }
+
+// perCompiler is the memory that a compiler may take if it rarely collects garbage, in bytes.
+const perCompiler = 2 << 30
+
+// compilerSettings returns the variables that make the compilers faster at the cost of memory. Test binaries inherit
+// them, so only runs that list or build the cases get them.
+func (r moduleRun) compilerSettings(ctx context.Context) []string {
+	if !r.suite.lists || os.Getenv("GOGC") != "" {
+		return nil
+	}
+	if cpus, memory := auto.Capacity(ctx, auto.Process); memory < uint64(cpus)*perCompiler {
+		return nil
+	}
+	return []string{"GOGC=400"}
+}
