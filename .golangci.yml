@@ -79,6 +79,12 @@ linters:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/kafka$, desc: &ground the brokers lie above this layer}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/pulsar$, desc: *ground}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/rocketmq$, desc: *ground}
+        command:
+          files:
+            - "**/testenv/cmd/faultgate/internal/**"
+            - "!**/testenv/cmd/faultgate/internal/dev/**"
+          deny:
+            - {pkg: github.com/spf13/cobra, desc: flags belong to package main; take a context and writers}
         settings:
           files:
             - "**/testenv/internal/settings/**"

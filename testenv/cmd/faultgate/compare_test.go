@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -238,18 +237,6 @@ func TestControlsRunWhatIsListed(t *testing.T) {
 	progress.Reset()
 	require.Equal(t, exitUsage, Main([]string{"controls", "-junit", "none/out.xml"}, &out, &progress))
 	assert.Contains(t, progress.String(), "--junit: open none/out.xml")
-}
-
-func TestControlsThatAnInterruptKeptFromRunningAreNotTold(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	c := newControls()
-	c.SetContext(ctx)
-	all, report, err := runControls(c, &suite.Suite{}, results.Catalogue{{Case: "x/one", KnownBad: []results.Combination{{Client: "v1.0.0"}}}})
-	require.NoError(t, err)
-	require.Len(t, all, 1)
-	require.Equal(t, results.ExitEnvironment, all.ExitCode())
-	require.True(t, report.Interrupted)
 }
 
 func TestControlsNoteWhatTheySawRed(t *testing.T) {

@@ -85,7 +85,8 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	_, _ = fmt.Fprintln(stderr, "finding the cases and reading the module versions")
 	if o.own {
-		_, err = s.Module().GoMod(c.Context(), "there is no go.mod here or above: --own runs the cases of the module in the current directory")
+		const missing = "there is no go.mod here or above: --own runs the cases of the module in the current directory"
+		_, err = s.Module().GoMod(c.Context(), missing)
 	} else {
 		err = s.Locate(c.Context())
 	}

@@ -23,13 +23,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
+// versionFlags holds --client and --broker.
+type versionFlags struct{ clients, brokers []string }
+
 type run struct {
 	options
-	clients, brokers []string
-	dependencies     []string
-	parallel         int
-	shard            string
-	tryUpgrades      bool
+	versionFlags
+	dependencies []string
+	parallel     int
+	shard        string
+	tryUpgrades  bool
 	// at is the git revision of the service's code, or empty for the working tree.
 	at string
 	// sweep selects the trials of sweep, or the schedules of explore.
@@ -64,11 +67,11 @@ func (r *run) addFlags(c *cobra.Command) {
 		"find out whether the recommended version of the client or of the broker ends the failure of one case")
 }
 
-func (r *run) addVersions(c *cobra.Command) {
+func (v *versionFlags) addVersions(c *cobra.Command) {
 	f := c.Flags()
-	f.StringArrayVar(&r.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; "+
+	f.StringArrayVar(&v.clients, "client", nil, "run with this client: MODULE=VERSION[,VERSION...], once for each module; "+
 		"a version may also be a commit, FORK@VERSION or ./DIRECTORY")
-	f.StringArrayVar(&r.brokers, "broker", nil,
+	f.StringArrayVar(&v.brokers, "broker", nil,
 		"run on this broker: pulsar, kafka or rocketmq=VERSION[,VERSION...]; a version may also be an image")
 }
 

@@ -31,7 +31,8 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 		return nil
 	}
 	quiet := gocmd.Runner{Dir: s.Dir} // the listing repeats any error
-	text, err := quiet.Run(ctx, append([]string{"list", "-mod=readonly", "-m", "-e", "-f", "{{.Path}}\t{{with .Error}}{{.Err}}{{end}}"}, modules...)...)
+	list := []string{"list", "-mod=readonly", "-m", "-e", "-f", "{{.Path}}\t{{with .Error}}{{.Err}}{{end}}"}
+	text, err := quiet.Run(ctx, append(list, modules...)...)
 	if err != nil {
 		return nil
 	}

@@ -95,7 +95,7 @@ func (r moduleRun) announce() {
 
 func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 	s, set, module := r.suite, r.set, r.suite.Module()
-	clients, done, err := s.kept.environment(ctx, module, set.modules(), s.builds)
+	clients, done, err := s.kept.env(ctx, module, set.modules(), s.builds)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,8 @@
-package main
+package testsmodule
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"path"
@@ -9,7 +10,6 @@ import (
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
-	"github.com/spf13/cobra"
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
@@ -21,41 +21,41 @@ import (
 const findingHarness = "finding the revision of brokerfault"
 
 // ownHarness returns the revision of brokerfault that this command was built from.
-func ownHarness(c *cobra.Command) (repo.Harness, error) {
-	at, err := repo.Locate(c.Context(), nil)
+func (e Editor) ownHarness(ctx context.Context) (repo.Harness, error) {
+	at, err := repo.Locate(ctx, nil)
 	if err != nil {
 		return repo.Harness{}, err
 	}
 	if at.Dir == "" {
 		return repo.Harness{}, errors.New("this command does not know its source")
 	}
-	defer progress.Step(c.ErrOrStderr(), findingHarness)()
-	return repo.HarnessIn(c.Context(), at.Dir)
+	defer progress.Step(e.Stderr, findingHarness)()
+	return repo.HarnessIn(ctx, at.Dir)
 }
 
 // namedHarness returns the revision of brokerfault that pin's flag names for a tests module.
-func namedHarness(c *cobra.Command, tests *pins.Module, name string) (repo.Harness, error) {
-	defer progress.Step(c.ErrOrStderr(), findingHarness)()
+func (e Editor) namedHarness(ctx context.Context, tests *pins.Module, name string) (repo.Harness, error) {
+	defer progress.Step(e.Stderr, findingHarness)()
 	if modfile.IsDirectoryPath(name) {
 		dir, err := filepath.Abs(name)
 		if err != nil {
 			return repo.Harness{}, err
 		}
-		return repo.HarnessIn(c.Context(), dir)
+		return repo.HarnessIn(ctx, dir)
 	}
 	if module, revision, hasModule := strings.Cut(name, "@"); hasModule {
-		return repo.FetchHarness(c.Context(), module, revision)
+		return repo.FetchHarness(ctx, module, revision)
 	}
 	current := tests.Source(pins.Harness)
 	if current.Dir != "" {
 		return repo.Harness{}, fmt.Errorf("the module takes brokerfault from %s: check out %q there, and name that directory, "+
 			"or name MODULE@REVISION", current.Dir, name)
 	}
-	return repo.FetchHarness(c.Context(), cmp.Or(current.Fork, pins.Harness), name)
+	return repo.FetchHarness(ctx, cmp.Or(current.Fork, pins.Harness), name)
 }
 
 // printCIStep prints what a colleague or a CI job runs in a fresh checkout, for a tests module that requires h.
-func printCIStep(c *cobra.Command, tests *pins.Module, h repo.Harness) error {
+func (e Editor) printCIStep(tests *pins.Module, h repo.Harness) error {
 	dir := cmp.Or(repo.InRepository(tests.Dir), filepath.Base(tests.Dir))
 	goCommand := "go -C " + shellescape.Quote(dir)
 	if !tests.InWorkspace() {
@@ -72,7 +72,7 @@ func printCIStep(c *cobra.Command, tests *pins.Module, h repo.Harness) error {
 	}
 	steps = append(steps, goCommand+" tool faultgate run -own")
 	text := about + "In CI, run this in the top directory of your repository:\n\n  " + strings.Join(steps, "\n  ") + "\n"
-	_, err := fmt.Fprintln(c.OutOrStdout(), escape.Terminal(text))
+	_, err := fmt.Fprintln(e.Stdout, escape.Terminal(text))
 	return err
 }
 
