@@ -98,7 +98,8 @@ func serviceChanges(
 			case all[i].head == nil, !all[i].differs():
 				all[i] = ch
 			case !ch.head.same(all[i].head):
-				return nil, fmt.Errorf("the services have different versions of %s in %s: name one with run --client, or with compare --head and its go.mod", ch.module(), strings.Join(dirs, " and "))
+				return nil, fmt.Errorf("the services have different versions of %s in %s: "+
+					"name one with run --client, or with compare --head and its go.mod", ch.module(), strings.Join(dirs, " and "))
 			}
 		}
 	}
@@ -184,7 +185,9 @@ func (sc *Scope) followHead() error {
 }
 
 // deployedIn returns the clients of the services in dirs on one side. here is the module that the command runs in.
-func deployedIn(ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module) (Deployed, error) {
+func deployedIn(
+	ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module,
+) (Deployed, error) {
 	tested := library.Paths()
 	if own {
 		s.AllowUntidy()

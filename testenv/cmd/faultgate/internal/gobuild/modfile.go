@@ -106,7 +106,8 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Client
 // module that uses it.
 func splitByDirective(clients []Client, outvoted bool) (required, replaced []Client) {
 	for _, c := range clients {
-		transport := !IsBrokerClient(c.Module) && slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
+		transport := !IsBrokerClient(c.Module) &&
+			slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
 		if outvoted || transport || c.isDependency || !c.isUpstream() {
 			replaced = append(replaced, c)
 		} else {
