@@ -145,7 +145,7 @@ func (e *Env) endIf(reason error) {
 // endUnproven ends the test because nothing can be proven. The verdict is environment, unless a check has failed.
 func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
 	e.t.Helper()
-	e.endIf(evidence.Unproven(kind, format, args...))
+	e.endIf(evidence.Environmentf(kind, format, args...))
 }
 
 // Context returns a context that is canceled when the test ends, when a broker exits unexpectedly, or shortly before go

@@ -74,7 +74,7 @@ func (h *holder) endIf(reason error) {
 
 func (h *holder) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
 	h.Helper()
-	h.end(evidence.Unproven(kind, format, args...))
+	h.end(evidence.Environmentf(kind, format, args...))
 }
 
 // observe records the client settings that requests reveal, unless the test writes those requests itself.

@@ -55,7 +55,7 @@ func (f Fault) checkFor(c *subject.Case) error {
 	default:
 		return nil
 	}
-	return evidence.Unproven(evidence.BadScenario, "inject %q: %s", f.Name, why)
+	return evidence.Environmentf(evidence.BadScenario, "inject %q: %s", f.Name, why)
 }
 
 // prepareForFault finishes the checks of the earlier faults, or observes the clients before the first one.

@@ -54,7 +54,7 @@ func (h *holder) StartKafka(spec KafkaSpec) (*Kafka, error) {
 	k.control.Protocol = k.control.Security.Protocol(spec.Config)
 	p, err := k.plan(spec)
 	if err != nil {
-		return nil, evidence.Unproven(evidence.NotStarted, "start kafka: %v", err)
+		return nil, evidence.Environmentf(evidence.NotStarted, "start kafka: %v", err)
 	}
 	if err := h.leases.Start(h.scheduler, p); err != nil {
 		return nil, err

@@ -44,7 +44,7 @@ func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
 	p := newPulsar(h)
 	plan, err := p.plan(spec)
 	if err != nil {
-		return nil, evidence.Unproven(evidence.NotStarted, "start pulsar: %v", err)
+		return nil, evidence.Environmentf(evidence.NotStarted, "start pulsar: %v", err)
 	}
 	p.version = spec.Version
 	if spec.Proxy {

@@ -54,16 +54,16 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 			e.Recovers("it works", time.Minute, call)
 		}},
 		"only Close": {func(e *Env, _ Probe) { e.Within("it closes", time.Minute, isReady) }, lifecycle.Warns, lifecycle.Passes},
-		"no traffic": {func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }, lifecycle.Unproven, lifecycle.Warns},
+		"no traffic": {func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }, lifecycle.Environment, lifecycle.Warns},
 		"the traffic of a witness": {func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
 			e.judge.Ask(&judge.Witness{Probe: call})
-		}, lifecycle.Unproven, lifecycle.Warns},
+		}, lifecycle.Environment, lifecycle.Warns},
 		"traffic only after the next fault": {func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
 			e.Inject(firstBroker(e).Cut()).Heal()
 			e.Recovers("it works", time.Minute, call)
-		}, lifecycle.Unproven, lifecycle.Passes},
+		}, lifecycle.Environment, lifecycle.Passes},
 	} {
 		for strict, want := range map[bool]lifecycle.Consequence{true: tt.strict, false: tt.other} {
 			t.Run(name, func(t *testing.T) {
@@ -72,8 +72,8 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 					cut.Heal()
 					tt.end(e, call)
 				})
-				assert.Equal(t, want == lifecycle.Unproven, d.Failed(), d.text())
-				assert.Equal(t, want == lifecycle.Unproven, d.attrs["reason_kind"] == string(evidence.RecoveryNotSeen), d.text())
+				assert.Equal(t, want == lifecycle.Environment, d.Failed(), d.text())
+				assert.Equal(t, want == lifecycle.Environment, d.attrs["reason_kind"] == string(evidence.RecoveryNotSeen), d.text())
 				assert.Equal(t, want == lifecycle.Warns, strings.Contains(d.attrs["warnings"], evidence.RecoverySeenCheck), d.text())
 			})
 		}

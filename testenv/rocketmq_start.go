@@ -47,7 +47,7 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 	}
 	p, err := r.plan(spec)
 	if err != nil {
-		return nil, evidence.Unproven(evidence.NotStarted, "start rocketmq: %v", err)
+		return nil, evidence.Environmentf(evidence.NotStarted, "start rocketmq: %v", err)
 	}
 	if err := h.leases.Start(h.scheduler, p); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (s *RocketMQSpec) pick(h *holder) error {
 		return nil
 	}
 	if s.BrokerVersion != "" {
-		return evidence.Unproven(evidence.BadScenario,
+		return evidence.Environmentf(evidence.BadScenario,
 			"start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
 			s.BrokerVersion, image)
 	}

@@ -139,9 +139,9 @@ func (e *Env) beginWait(claim string, budget time.Duration, probe Probe) {
 func checkWait(claim string, budget time.Duration, probe Probe) error {
 	switch {
 	case probe == nil:
-		return evidence.Unproven(evidence.BadScenario, "%s: the probe is nil: give the wait a function", claim)
+		return evidence.Environmentf(evidence.BadScenario, "%s: the probe is nil: give the wait a function", claim)
 	case budget < 0:
-		return evidence.Unproven(evidence.BadScenario, "%s: negative timeout %v", claim, budget)
+		return evidence.Environmentf(evidence.BadScenario, "%s: negative timeout %v", claim, budget)
 	}
 	return nil
 }

@@ -321,7 +321,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
 	latest := t.reread(topic)
 	gone := slices.DeleteFunc(slices.Clone(unhandled), func(m check.Violation) bool { return latest.Copies(m.ID) > 0 })
-	err := t.explainRemoved(latest, len(unhandled), gone, fmt.Errorf("after %v, %w", limit, check.Listing(c.Finding, unhandled)))
+	err := t.explainRemoved(latest, len(unhandled), gone, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, unhandled)))
 	if owed := t.stillOwed(latest, unhandled); len(owed) > 0 {
 		c, err = t.explainUnhandled(c, check.Result{Violations: slices.Concat(gone, owed)}, err)
 		defer t.takeWitness()()
@@ -374,7 +374,7 @@ func (t *Topic) noteFault() {
 	owners := hooks.Of(t.env)
 	if history.Query(t.history, hasDeliveries) {
 		if t.countMembers(t.env.Context()); !t.backend.hidesDelivered() {
-			owners.Judge.ClaimGroup(t.Group)
+			owners.Judge.SkipGroup(t.Group)
 		}
 	}
 	if t.appended && !owners.Faults.AnyActive() {

@@ -252,7 +252,7 @@ func (t *Topic) judgeDuplicates(topic *check.Topic) {
 	t.env.RecordCount("handled again", countStored(topic, func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
 	if !t.spec.Repeats && t.judgePosition(topic) && t.spec.ExactlyOnce {
 		once := check.ConsumerNoReplay.Saying("no message is handled twice")
-		once.Finding = "handled twice"
+		once.Heading = "handled twice"
 		if err := t.awaitRedeliveries(func() bool { return len(topic.Evaluate(once).Violations) > 0 }); err != nil {
 			once = once.At(check.Advisory).Saying("the case outlasts the redeliveries that are due")
 			once.Symptom = evidence.Violation
@@ -380,7 +380,7 @@ func (t *Topic) skipChecksOfPosition(why string, skipsReplays bool) {
 func (t *Topic) judgeRewind(topic *check.Topic) bool {
 	t.report.T.Helper()
 	c := check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again")
-	c.Finding = "handled again"
+	c.Heading = "handled again"
 	result := topic.Evaluate(c)
 	err := t.report.Describe(result)
 	isViolation := func(p check.Placed) bool {

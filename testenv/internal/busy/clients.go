@@ -48,8 +48,8 @@ type Client struct {
 	precedesMessages bool
 	// mayConsume says that the proxies saw the test's first consumer while the client started.
 	mayConsume bool
-	// claim describes the traffic that must confirm the client's recovery.
-	claim lifecycle.Claim
+	// reported describes the traffic that must confirm the client's recovery.
+	reported lifecycle.ReportedRecovery
 	// recoveredFrom is the latest fault after which it has worked, or nil.
 	recoveredFrom *lifecycle.Injection
 	retire        func(ctx context.Context)
@@ -59,7 +59,7 @@ type Client struct {
 // Add registers a client, which [Client.Starts] opens later.
 func (s *Set) Add(open Open) *Client {
 	c := &Client{set: s, opened: time.Now(), precedesMessages: s.published() == 0, retire: func(context.Context) {}}
-	c.claim.Busy = true
+	c.reported.Busy = true
 	c.start = s.starter(open, &c.Calls, &c.retire)
 	c.SetWitness("a fresh client works steadily", open)
 	s.clients = append(s.clients, c)
@@ -157,7 +157,7 @@ func (s *Set) AddTo(r *lifecycle.Reading) {
 // of such a client.
 func (s *Set) FindProducers() {
 	for _, c := range s.clients {
-		c.claim.Unlinked = s.leases.Meter().Traffic().Exchanged.Before(c.opened)
+		c.reported.Unlinked = s.leases.Meter().Traffic().Exchanged.Before(c.opened)
 	}
 	if len(s.clients) == 0 || s.published() == 0 {
 		return
@@ -167,17 +167,17 @@ func (s *Set) FindProducers() {
 		if !s.messagesCease() {
 			// Some producer has a long queue. Assume that it is the last client opened before the first message.
 			hasRival := slices.ContainsFunc(s.clients[n+1:], func(later *Client) bool { return later.precedesMessages })
-			c.claim.Publishes = c.precedesMessages && !hasRival
+			c.reported.Publishes = c.precedesMessages && !hasRival
 			continue
 		}
 		c.SetPaused(false)
-		c.claim.Publishes = s.seesMessage(SteadyFor)
+		c.reported.Publishes = s.seesMessage(SteadyFor)
 		c.SetPaused(true)
 	}
 	resume()
 	s.scope.Pause(lingerFor) // The fault has to hit clients at work.
 	for _, c := range s.clients {
-		if len(s.clients) > 1 && !c.claim.Publishes { // A consumer may have had nothing to receive meanwhile.
+		if len(s.clients) > 1 && !c.reported.Publishes { // A consumer may have had nothing to receive meanwhile.
 			c.forgetTroubles()
 		}
 	}
@@ -186,22 +186,22 @@ func (s *Set) FindProducers() {
 // Confirm waits until traffic confirms the recovery that the calls have reported, and otherwise sets r.Missing. A
 // producer gets at least minLimit to send a message while the other clients pause.
 func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Injection, deadline time.Time, minLimit time.Duration) {
-	c.recoveredFrom, c.claim.Publishes = from, c.publishes()
-	claim := c.claim
-	claim.Consumes = c.hasToPoll(j, deadline)
-	j.Confirm(r, deadline, claim)
+	c.recoveredFrom, c.reported.Publishes = from, c.publishes()
+	reported := c.reported
+	reported.Consumes = c.hasToPoll(j, deadline)
+	j.Confirm(r, deadline, reported)
 	// A closed asynchronous client looks stalled, so a client that the case may have closed needs only one message.
-	hasRival := slices.ContainsFunc(c.others(), func(other *Client) bool { return other.claim.Publishes })
+	hasRival := slices.ContainsFunc(c.others(), func(other *Client) bool { return other.reported.Publishes })
 	mayBeClosed := r.Budget == 0 && (c.latestError() != nil || !hasRival)
 	// The first messages may have been retries, or those of another client.
-	if r.Missing == nil && c.claim.Publishes && !mayBeClosed && !c.publishesAlone(max(time.Until(deadline), minLimit)) {
+	if r.Missing == nil && c.reported.Publishes && !mayBeClosed && !c.publishesAlone(max(time.Until(deadline), minLimit)) {
 		r.Missing = lifecycle.ErrNoMessage
 	}
 }
 
 // publishes reports whether the client's calls send messages that the proxies can see.
 func (c *Client) publishes() bool {
-	return c.claim.Publishes && !c.set.leases.Tally().Read().Unreadable
+	return c.reported.Publishes && !c.set.leases.Tally().Read().Unreadable
 }
 
 // Stall returns an error if an unconfirmed recovery means that the client has stalled, or nil if the case may be the
@@ -211,7 +211,7 @@ func (c *Client) Stall(r *judge.Recovery) error {
 	case r.Missing == nil:
 	case hanging != nil: // Its buffer has filled up, or its backlog is used up.
 		return fmt.Errorf("%w; %w", hanging, r.Missing)
-	case (c.claim.Publishes || errors.Is(r.Missing, lifecycle.ErrNoPoll)) && r.Budget > 0:
+	case (c.reported.Publishes || errors.Is(r.Missing, lifecycle.ErrNoPoll)) && r.Budget > 0:
 		return fmt.Errorf("its calls succeed, but %w", r.Missing)
 	}
 	return nil
@@ -224,7 +224,7 @@ func (c *Client) HasRecoveredFrom(fault *lifecycle.Injection) bool { return c.re
 // deferred call may have closed the client, and a consumer may have nothing left to receive.
 func (c *Client) WorkedAfter(t time.Time) poll.Probe {
 	return func(ctx context.Context) error {
-		mayBeDone := c.Fails(ctx) == nil || (!c.claim.Publishes && c.Hanging() != nil)
+		mayBeDone := c.Fails(ctx) == nil || (!c.reported.Publishes && c.Hanging() != nil)
 		if mayBeDone && c.SucceededAfter(t) {
 			return nil
 		}

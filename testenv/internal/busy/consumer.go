@@ -24,13 +24,13 @@ func (c *Client) NoteConsumer() { c.mayConsume = c.set.hasConsumer() }
 func (s *Set) FindConsumer() {
 	for _, c := range s.clients {
 		began := time.Now()
-		c.claim.Consumes = c.mayConsume && !c.claim.Publishes && s.sees(SteadyFor, func() bool { return s.hasPolledAfter(began) })
+		c.reported.Consumes = c.mayConsume && !c.reported.Publishes && s.sees(SteadyFor, func() bool { return s.hasPolledAfter(began) })
 	}
 }
 
 // consumes reports whether the client asks for messages in a way that the proxies can see.
 func (c *Client) consumes() bool {
-	return c.claim.Consumes && !c.set.leases.Tally().Read().Unreadable
+	return c.reported.Consumes && !c.set.leases.Tally().Read().Unreadable
 }
 
 // hasToPoll reports whether the client has to ask for messages by the deadline. A consumer need not while it works off

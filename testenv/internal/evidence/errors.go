@@ -50,23 +50,23 @@ type HintedError struct {
 func (e *HintedError) Error() string { return e.Err.Error() }
 func (e *HintedError) Unwrap() error { return e.Err }
 
-// UnprovenError is a reason why a test can prove nothing about client or broker.
-type UnprovenError struct {
+// EnvironmentError is a reason why a test can prove nothing about client or broker.
+type EnvironmentError struct {
 	Kind   ReasonKind
 	Reason string
 	causes []error
 }
 
-// Unproven returns an [UnprovenError]. It wraps each argument that is an error.
-func Unproven(kind ReasonKind, format string, args ...any) error {
-	u := &UnprovenError{Kind: kind, Reason: fmt.Sprintf(format, args...)}
+// Environmentf returns an [EnvironmentError]. It wraps each argument that is an error.
+func Environmentf(kind ReasonKind, format string, args ...any) error {
+	e := &EnvironmentError{Kind: kind, Reason: fmt.Sprintf(format, args...)}
 	for _, a := range args {
 		if err, is := a.(error); is {
-			u.causes = append(u.causes, err)
+			e.causes = append(e.causes, err)
 		}
 	}
-	return u
+	return e
 }
 
-func (u *UnprovenError) Error() string   { return u.Reason }
-func (u *UnprovenError) Unwrap() []error { return u.causes }
+func (e *EnvironmentError) Error() string   { return e.Reason }
+func (e *EnvironmentError) Unwrap() []error { return e.causes }

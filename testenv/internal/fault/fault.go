@@ -53,14 +53,14 @@ type Target interface {
 	Scaled(d time.Duration) time.Duration
 }
 
-// Finding is the error of a [Steps.Proof] that has run and has not seen the fault. It says what the proof saw. A
+// ProofError is the error of a [Steps.Proof] that has run and has not seen the fault. It says what the proof saw. A
 // connection error that it wraps is part of that observation, and does not mean that the probe could not run.
-type Finding struct{ error }
+type ProofError struct{ error }
 
-func (f Finding) Unwrap() error { return f.error }
+func (f ProofError) Unwrap() error { return f.error }
 
-// Found returns a [Finding].
-func Found(format string, args ...any) error { return Finding{fmt.Errorf(format, args...)} }
+// Found returns a [ProofError].
+func Found(format string, args ...any) error { return ProofError{fmt.Errorf(format, args...)} }
 
 // EffectIf returns the text of an effect if it has happened, and "" otherwise.
 func EffectIf(happened bool, text string) string {

@@ -18,7 +18,7 @@ import (
 )
 
 // blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
-func (j *Judge) blame(f failure, obstacle string) (found verdict.Finding, reason string, end error) {
+func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, reason string, end error) {
 	j.t.Helper()
 	claim, err := f.Claim, f.err
 	reason = fmt.Sprintf("%s: %v", claim, err)
@@ -47,11 +47,11 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Finding, reason
 		}
 	}
 	if kind := j.Interrupted(nil); kind != "" && q.Witness.Outcome != verdict.NotAsked {
-		return found, "", evidence.Unproven(kind, "%s: %v", claim, context.Cause(j.scope.Context()))
+		return found, "", evidence.Environmentf(kind, "%s: %v", claim, context.Cause(j.scope.Context()))
 	}
 	found = verdict.Blame(q)
 	if found.AtFault != evidence.Broker && evidence.IsOfHarness(err) {
-		return found, "", evidence.Unproven(evidence.HarnessFailed, "%s: %v%s", claim, err, harnessAdvice(err))
+		return found, "", evidence.Environmentf(evidence.HarnessFailed, "%s: %v%s", claim, err, harnessAdvice(err))
 	}
 	reason += found.Suffix
 	for name, n := range j.record.Counters() {
@@ -71,8 +71,8 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.Testimony {
 	}
 	if w.repeats(f, j.c.OfSuite, before, j.leases.Tally().Read()) {
 		ofCase, ofWitness := j.leases.Tally().Log.Consumers(began)
-		if len(j.requests.claimedGroups) > 0 {
-			ofCase.Groups = slices.Compact(slices.Sorted(slices.Values(j.requests.claimedGroups)))
+		if len(j.requests.skippedGroups) > 0 {
+			ofCase.Groups = slices.Compact(slices.Sorted(slices.Values(j.requests.skippedGroups)))
 		}
 		if !j.c.OfSuite && !usesSameGroup(ofCase, ofWitness, f.component == "consumer") {
 			said.Outcome, said.Claim = verdict.SucceededElsewhere, said.Claim+" (the links have not seen it use the case's group)"

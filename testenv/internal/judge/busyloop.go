@@ -34,7 +34,7 @@ type busyLoops struct {
 // ForbidBusyLoops makes a busy loop a failure, also in a call that the case makes itself.
 func (j *Judge) ForbidBusyLoops() (end error) {
 	if !j.hasClientCode() {
-		return evidence.Unproven(evidence.BadScenario, "ForbidBusyLoops needs a Case.Client that is a Go library or a wrapper")
+		return evidence.Environmentf(evidence.BadScenario, "ForbidBusyLoops needs a Case.Client that is a Go library or a wrapper")
 	}
 	j.loops.areForbidden = true
 	return nil

@@ -35,7 +35,7 @@ func (j *Judge) End(why error) (message string, fails bool) {
 		// The proof of a further fault often needs a client that works.
 		injecting := j.faults.IsInjecting() && j.Interrupted(nil) == ""
 		if failureDecides := j.Continues() && (injecting || j.Outcome().Fails); !failureDecides {
-			j.recordEnding(verdict.Unproven(kind, reason))
+			j.recordEnding(verdict.Environment(kind, reason))
 			j.failures.stopped = true
 			j.record.Timeline().Add("verdict", "environment: %s", reason)
 			j.preserve()
@@ -81,7 +81,7 @@ func (j *Judge) unproven(claim string, err error) (end error) {
 	default:
 		kind, suffix = evidence.BeforeFault, tooEarly
 	}
-	return evidence.Unproven(kind, "%s: %v%s", claim, err, suffix)
+	return evidence.Environmentf(kind, "%s: %v%s", claim, err, suffix)
 }
 
 // ToDo is the error of a probe that is still to be written, which is nobody's fault.
@@ -111,19 +111,19 @@ func (j *Judge) FaultFailed(step, fault string, err error) (end error) {
 	if errors.As(err, new(*scope.OutOfTime)) {
 		kind = evidence.OutOfTime
 	}
-	return evidence.Unproven(kind, "%s %q: %v", step, fault, err)
+	return evidence.Environmentf(kind, "%s %q: %v", step, fault, err)
 }
 
 // NotProven returns the reason to end a test whose fault was not seen to take effect.
 func (j *Judge) NotProven(fault string, err error) (end error) {
 	if kind := j.Interrupted(err); kind != "" {
-		return evidence.Unproven(kind, "the fault %q: %v", fault, err)
+		return evidence.Environmentf(kind, "the fault %q: %v", fault, err)
 	}
 	if proofCouldNotRun(err) {
-		return evidence.Unproven(evidence.ProofFailed,
+		return evidence.Environmentf(evidence.ProofFailed,
 			"the proof (Bites) of the fault %q returned an error of its own, so whether the fault took effect is unknown: %v", fault, err)
 	}
-	return evidence.Unproven(evidence.FaultFailed, "the fault %q did not take effect, so it proves nothing: %v", fault, err)
+	return evidence.Environmentf(evidence.FaultFailed, "the fault %q did not take effect, so it proves nothing: %v", fault, err)
 }
 
 // proofCouldNotRun reports whether the probe that verifies a fault hung, had no connection, or was rejected by the
@@ -132,7 +132,7 @@ func proofCouldNotRun(err error) bool {
 	if errors.Is(err, poll.ErrHung) || errors.Is(err, poll.ErrGoexit) || poll.IsPanic(err) {
 		return true
 	}
-	if errors.As(err, new(fault.Finding)) {
+	if errors.As(err, new(fault.ProofError)) {
 		return false
 	}
 	wasRejected := errors.As(err, new(*pulsar.AdminError)) || errors.As(err, new(*rocketmq.Rejection)) || errors.As(err, new(*kerr.Error))

@@ -86,7 +86,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 		return end
 	}
 	continues := true
-	var blamed verdict.Finding
+	var blamed verdict.Attribution
 	var reason string
 	for _, f := range found {
 		if f.Follows != "" {
@@ -154,7 +154,7 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 	look := sync.OnceValue(func() sight { return j.look(c, err) })
 	for _, s := range symptomsOf(err, behind) {
 		if !slices.Contains(evidence.Symptoms, s) {
-			return nil, evidence.Unproven(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
+			return nil, evidence.Environmentf(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
 		}
 		f := failure{component: c.component(), err: err}
 		f.Check, f.Symptom, f.Follows = c.idFor(claim), s, j.cause(c, s, err)
@@ -215,7 +215,7 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 	}
 	j.faults.NoteWait()
 	j.record.PreserveGoroutines()
-	blamed := verdict.Finding{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
+	blamed := verdict.Attribution{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
 	if j.witness == nil || !j.witness.Closing {
 		if blamed, _, end = j.blame(found[0], ""); end != nil {
 			return false, end

@@ -61,9 +61,9 @@ func (j *Judge) judgeMeetings() {
 	}
 	for _, i := range j.faults.Unmet() {
 		switch m := i.Meeting(); lifecycle.ConsequenceOf(j.faults.Strict, m.Visible) {
-		case lifecycle.Unproven:
+		case lifecycle.Environment:
 			reason := fmt.Sprintf("the client did not meet the fault %q, so the case proves nothing: %s; %s", i.Name, noEffect, m.Advice)
-			j.recordEnding(verdict.Unproven(evidence.FaultNotMet, reason))
+			j.recordEnding(verdict.Environment(evidence.FaultNotMet, reason))
 		case lifecycle.Warns:
 			j.warnOfUnmetFault(i)
 		}

@@ -50,7 +50,7 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 		if j.faults.AwaitsHealing() {
 			why = "no fault was healed"
 		}
-		return nil, evidence.Unproven(evidence.BadScenario, "%s: %s, so there is nothing to recover from", claim, why)
+		return nil, evidence.Environmentf(evidence.BadScenario, "%s: %s, so there is nothing to recover from", claim, why)
 	}
 	budget = j.budget(c, claim, budget)
 	if j.Continues() {
@@ -59,7 +59,7 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 	}
 	left := budget - time.Since(clock.Start)
 	if left <= 0 {
-		return nil, evidence.Unproven(evidence.BadScenario,
+		return nil, evidence.Environmentf(evidence.BadScenario,
 			"%s: the budget of %v had expired before the wait began: wait sooner after the %s, or raise the budget",
 			claim, budget, clock.Event)
 	}
@@ -82,10 +82,10 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 		}
 		return nil, j.Fail(c, claim, budget, err)
 	case clock.Hidden > budget:
-		return nil, evidence.Unproven(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s",
+		return nil, evidence.Environmentf(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s",
 			claim, clock.Hidden.Round(time.Millisecond), ThenAdvice)
 	case j.isBypassed():
-		return nil, evidence.Unproven(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
+		return nil, evidence.Environmentf(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
 			"give the client under test Addresses, not AdminAddresses", claim)
 	}
 	j.faults.NoteWait()
@@ -98,7 +98,7 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 
 // confirmation returns a function that fails until the traffic confirms a recovery from the latest fault. Any goroutine
 // may call it.
-func (j *Judge) confirmation(c lifecycle.Claim) func() error {
+func (j *Judge) confirmation(c lifecycle.ReportedRecovery) func() error {
 	i := j.faults.Recovering()
 	if i == nil || i.Read == nil {
 		return func() error { return nil }
@@ -116,7 +116,7 @@ func (j *Judge) confirmation(c lifecycle.Claim) func() error {
 
 // Confirm checks a recovery that a probe has reported: it waits until the links see the client work with the broker
 // again, or until the deadline. The recovery time includes this wait.
-func (j *Judge) Confirm(r *Recovery, deadline time.Time, c lifecycle.Claim) {
+func (j *Judge) Confirm(r *Recovery, deadline time.Time, c lifecycle.ReportedRecovery) {
 	j.watch(r, deadline, j.confirmation(c))
 }
 
@@ -133,7 +133,7 @@ func (j *Judge) watch(r *Recovery, deadline time.Time, confirm func() error) {
 // first that makes the client send something.
 func (j *Judge) ClaimRecovery(r *Recovery) {
 	j.t.Helper()
-	confirm := j.confirmation(lifecycle.Claim{})
+	confirm := j.confirmation(lifecycle.ReportedRecovery{})
 	if !j.faults.Strict || j.IsCutOff() || confirm() == nil {
 		j.reportRecovery(r)
 		return
@@ -170,13 +170,13 @@ func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
 		return nil
 	}
 	if kind := j.Interrupted(nil); kind != "" {
-		return evidence.Unproven(kind, "%s: %v", r.Claim, context.Cause(j.scope.Context()))
+		return evidence.Environmentf(kind, "%s: %v", r.Claim, context.Cause(j.scope.Context()))
 	}
 	if j.Continues() {
 		return nil // The failure explains the silence.
 	}
 	j.judgeMeetings() // A client that has not even met the fault needs other advice.
-	return evidence.Unproven(evidence.RecoveryNotSeen, "%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
+	return evidence.Environmentf(evidence.RecoveryNotSeen, "%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
 		r.Claim, r.Missing, awaitResponse+advice)
 }
 
@@ -238,7 +238,7 @@ func (j *Judge) warnOfSilence() {
 	if !j.IsPassing() || neverOver || lifecycle.ConsequenceOf(j.faults.Strict, claimed) == lifecycle.Passes {
 		return
 	}
-	missing := j.confirmation(lifecycle.Claim{})()
+	missing := j.confirmation(lifecycle.ReportedRecovery{})()
 	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
 	if missing == nil && claimed {
 		missing, hint = j.unseenRecovery(), "check the messages with a numbered topic"

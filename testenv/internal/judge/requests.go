@@ -28,15 +28,15 @@ const (
 )
 
 type requests struct {
-	// claimedGroups are the consumer groups whose commits a workload checks instead of the judge.
-	claimedGroups []string
+	// skippedGroups are the consumer groups whose commits a workload checks instead of the judge.
+	skippedGroups []string
 	// probeNeedsBroker says that a fault has made the probe of a recovery fail or wait.
 	probeNeedsBroker bool
 }
 
-// ClaimGroup tells the judge that the caller checks a group's commits, so the judge does not.
-func (j *Judge) ClaimGroup(name string) {
-	j.requests.claimedGroups = append(j.requests.claimedGroups, name)
+// SkipGroup tells the judge that the caller checks a group's commits, so the judge does not.
+func (j *Judge) SkipGroup(name string) {
+	j.requests.skippedGroups = append(j.requests.skippedGroups, name)
 }
 
 // Budget returns the longest time that the case has given its client to recover, or a default.
@@ -70,7 +70,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 		return nil
 	case j.leases.Tally().Read().Unreadable:
 		j.NotChecked(evidence.RequestsCheck, "the links cannot read every connection, as with a client certificate")
-		if len(j.requests.claimedGroups) == 0 {
+		if len(j.requests.skippedGroups) == 0 {
 			j.NotChecked(commits.ID, "the links cannot read every connection, so only a numbered topic shows the commits")
 		}
 		return nil
@@ -192,7 +192,7 @@ func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
 	for _, s := range j.leases.Tally().Streams() {
 		d := commits.Debt{Of: fmt.Sprintf("group %q", s.Group), Rhythm: commits.RhythmOf(s, r.Began, faults), First: began}
 		isPaid := s.Acknowledged.Latest().At.After(since) && s.Acknowledged.Count() > s.Delivered.Until(since).Count()
-		if isPaid || d.Rhythm.Commits == 0 || slices.Contains(j.requests.claimedGroups, s.Group) {
+		if isPaid || d.Rhythm.Commits == 0 || slices.Contains(j.requests.skippedGroups, s.Group) {
 			continue
 		}
 		delivered, polled := r.Delivered, r.Of(tally.Receive).Asked

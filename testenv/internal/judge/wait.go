@@ -57,7 +57,7 @@ var checkID = regexp.MustCompile(`^[a-z0-9-]+(/[a-z0-9-]+)?$`)
 func (c Check) Validate() error {
 	for _, name := range append([]string{c.ID}, c.Needs...) {
 		if !checkID.MatchString(name) {
-			return evidence.Unproven(evidence.BadScenario,
+			return evidence.Environmentf(evidence.BadScenario,
 				"invalid check ID %q: use lower-case letters, digits and dashes, as in \"consumer/resumes\"", name)
 		}
 	}
@@ -257,7 +257,7 @@ func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
 	}
 	limit, err := time.ParseDuration(setting)
 	if err != nil || limit <= 0 {
-		return evidence.Unproven(evidence.BadSettings, "invalid %s=%q: want a positive duration such as 2m", evidence.Overtime, setting)
+		return evidence.Environmentf(evidence.BadSettings, "invalid %s=%q: want a positive duration such as 2m", evidence.Overtime, setting)
 	}
 	if errors.Is(f.err, poll.ErrHung) {
 		return nil // The probe is still running, and need not be safe for concurrent use.

@@ -21,7 +21,7 @@ func (s *Set) CheckAttached(name string, spec attached.Spec) (attached.Spec, err
 	s.Attr("runtime", attached.Version)
 	spec, err := spec.Checked(name)
 	if err != nil {
-		return spec, evidence.Unproven(evidence.BadScenario, "attach to %s: %v", name, err)
+		return spec, evidence.Environmentf(evidence.BadScenario, "attach to %s: %v", name, err)
 	}
 	return spec, nil
 }
@@ -41,7 +41,7 @@ func (s *Set) Attach(spec attached.Spec, protocol attached.Protocol, p Plan) err
 		Report: func(format string, args ...any) { s.Say("broker", format, args...) },
 	})
 	if err != nil {
-		return evidence.Unproven(evidence.NotStarted, "attach to %s: %v", p.Name, err)
+		return evidence.Environmentf(evidence.NotStarted, "attach to %s: %v", p.Name, err)
 	}
 	p.Version, p.Ready = attached.Version, c.Ready
 	p.Handshakes = map[string]Handshake{protocol.Port: protocol.Handshake}
@@ -93,7 +93,7 @@ func (s *Selection) CheckOwn(method string) error {
 	if !s.IsAttached() {
 		return nil
 	}
-	return evidence.Unproven(evidence.BadScenario,
+	return evidence.Environmentf(evidence.BadScenario,
 		"%s needs a broker that the harness has started: %s is attached, so its settings, data and topology are left alone",
 		method, s.name)
 }
@@ -104,7 +104,7 @@ func (s *Selection) CheckControl(method string, stops bool) error {
 		return nil
 	}
 	if err := s.attached.CheckControl(s.set.ctx(), s.Present().nodeNames(), stops, s.Scaled(ReadyLimit)); err != nil {
-		return evidence.Unproven(evidence.BadScenario, "%s: %v", method, err)
+		return evidence.Environmentf(evidence.BadScenario, "%s: %v", method, err)
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func (s *Set) Diagnose(err error) (kind evidence.ReasonKind, reason string) {
 	if full := s.FullDisk(); full != nil {
 		return evidence.DiskFull, fmt.Sprintf("%v; %v", full, err)
 	}
-	if u, is := errors.AsType[*evidence.UnprovenError](err); is {
+	if u, is := errors.AsType[*evidence.EnvironmentError](err); is {
 		return u.Kind, err.Error()
 	}
 	return evidence.BadScenario, err.Error()

@@ -30,6 +30,6 @@ func TestOnlyARefusalProvesThatABrokerIsGone(t *testing.T) {
 }
 
 func TestAnotherSymptomIsAFindingOfTheProof(t *testing.T) {
-	require.ErrorAs(t, wasRefused("kafka", context.DeadlineExceeded), new(fault.Finding))
-	require.ErrorAs(t, wasUnanswered("kafka", refusals[0]), new(fault.Finding))
+	require.ErrorAs(t, wasRefused("kafka", context.DeadlineExceeded), new(fault.ProofError))
+	require.ErrorAs(t, wasUnanswered("kafka", refusals[0]), new(fault.ProofError))
 }

@@ -42,7 +42,7 @@ func (s *Selection) Part(nodes ...string) (*Selection, error) {
 	some := s.part(nodes)
 	if len(some.nodes) < len(nodes) {
 		all := strings.Join(s.current().nodeNames(), ", ")
-		return nil, evidence.Unproven(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, all)
+		return nil, evidence.Environmentf(evidence.BadScenario, "there is no %s: the nodes are %s", some.name, all)
 	}
 	return some, nil
 }

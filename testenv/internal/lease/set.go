@@ -3,7 +3,7 @@
 // The test or command is called the holder. A [Set] contains one holder's clusters, a [Lease] is its use of one
 // cluster, and a [Selection] is all or some nodes of a lease. A [Plan] says how to start and probe a cluster. Clients
 // reach each node through a TCP proxy, a [link.Link]. The package never ends a test. It returns errors, which are of
-// type [evidence.UnprovenError] if no verdict is possible, and reports its progress through a callback.
+// type [evidence.EnvironmentError] if no verdict is possible, and reports its progress through a callback.
 package lease
 
 import (

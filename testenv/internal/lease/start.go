@@ -43,7 +43,7 @@ func (s *Set) Start(from *scheduler.Scheduler, p Plan) error {
 	s.Attr("broker_version", p.Release())
 	rt, err := RuntimeOf(s.ctx(), *s.o.Settings)
 	if err != nil {
-		return evidence.Unproven(evidence.NotStarted, "%v", err)
+		return evidence.Environmentf(evidence.NotStarted, "%v", err)
 	}
 	on, err := machineOf(rt.Name(), s.o.Settings.Memory)
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *Set) StartIn(from *scheduler.Scheduler, rt runtime.Runtime, on Machine,
 }
 
 func (p *Plan) notStarted(err error) error {
-	return evidence.Unproven(evidence.NotStarted, "start %s %s: %v", p.Name, p.Release(), err)
+	return evidence.Environmentf(evidence.NotStarted, "start %s %s: %v", p.Name, p.Release(), err)
 }
 
 // acquire waits for a lease from the scheduler. The lease has no nodes yet.
@@ -100,7 +100,7 @@ func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 	}
 	grant, err := from.Acquire(s.ctx(), r)
 	if err != nil {
-		return nil, evidence.Unproven(evidence.NotStarted, "wait for a cluster: %v", err)
+		return nil, evidence.Environmentf(evidence.NotStarted, "wait for a cluster: %v", err)
 	}
 	inCohort := r.Cohort != ""
 	shared := r.Mode == scheduler.Shared || inCohort
@@ -129,7 +129,7 @@ func (l *Lease) reuse(c *cluster) (usable bool, err error) {
 	switch {
 	case l.grant.Joined():
 		if !c.state.join(s) {
-			return false, evidence.Unproven(evidence.BrokerExited, "the shared cluster of %s %s has exited", name, release)
+			return false, evidence.Environmentf(evidence.BrokerExited, "the shared cluster of %s %s has exited", name, release)
 		}
 		s.Say("broker", "%s %s is shared with running tests", name, release)
 	case c.state.alive() && l.isHealthy() && c.state.join(s):
@@ -315,7 +315,7 @@ func (s *Set) Pick(broker, version, image, setting string) (pickedVersion, picke
 	if err != nil {
 		s.Attr("broker", broker)
 		s.Attr("broker_version", releaseOf(version, image))
-		return "", "", evidence.Unproven(evidence.NotStarted, "start %s: %v", broker, err)
+		return "", "", evidence.Environmentf(evidence.NotStarted, "start %s: %v", broker, err)
 	}
 	return found, image, nil
 }

@@ -128,7 +128,7 @@ type Reading struct {
 	// Traffic covers all links. Published counts the requests that carried messages and that the links could decode.
 	Traffic   link.Traffic
 	Published int64
-	// Polled is when a consumer last asked for messages or received some. It is read only for a [Claim] that needs it.
+	// Polled is when a consumer last asked for messages or received some. It is read only for a [ReportedRecovery] that needs it.
 	Polled time.Time
 	// Hit holds the counters of the links to the fault's target nodes, and All those of every broker of the test.
 	Hit, All link.Clients
@@ -160,7 +160,7 @@ type Consequence int
 const (
 	Passes Consequence = iota
 	Warns
-	Unproven
+	Environment
 )
 
 // ConsequenceOf returns the consequence of an apparently broken rule. certain says that, had the rule held, the links
@@ -168,7 +168,7 @@ const (
 func ConsequenceOf(strict, certain bool) Consequence {
 	switch {
 	case strict && certain:
-		return Unproven
+		return Environment
 	case strict || certain:
 		return Warns
 	}

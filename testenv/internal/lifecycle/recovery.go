@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Claim is a recovery that a probe has reported, and that the links have to confirm.
-type Claim struct {
+// ReportedRecovery is a recovery that a probe has reported, and that the links have to confirm.
+type ReportedRecovery struct {
 	// Busy says that the calls of the client continue, so that its traffic has to continue too.
 	Busy bool
 	// Publishes says that those calls made the client send messages before the fault.
@@ -25,7 +25,7 @@ var (
 )
 
 // Confirm returns nil if the links have seen the client work with the broker after the fault.
-func (o Observation) Confirm(c Claim) error {
+func (o Observation) Confirm(c ReportedRecovery) error {
 	switch {
 	case c.Unlinked && o.Now.FailedCalls+o.Now.SlowCalls > o.Start.FailedCalls+o.Start.SlowCalls:
 		// The fault has shown that the calls need the broker.
@@ -49,7 +49,7 @@ func (o Observation) over() Reading {
 
 // overAt returns the time after which traffic counts as evidence of a recovery. That may precede the fault's end: a
 // single call can recover earlier, for example from one lost response, and the client may then have nothing to send.
-func (o Observation) overAt(c Claim) time.Time {
+func (o Observation) overAt(c ReportedRecovery) time.Time {
 	switch over := o.over(); {
 	case c.Busy || o.Freezes:
 		return over.At

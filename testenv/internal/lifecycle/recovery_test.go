@@ -14,22 +14,24 @@ func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	for name, tt := range map[string]struct {
 		Traits
-		Claim
+		reported                                  ReportedRecovery
 		exchanged, published, polled, failedCalls int64
 		want                                      error
 	}{
-		"before the harm":                   {exchanged: 12, want: ErrNoExchange},
-		"a retry during the fault":          {exchanged: 17},
-		"a request to a paused broker":      {Traits: Traits{Freezes: true}, exchanged: 17, want: ErrNoExchange},
-		"a busy client falls silent":        {Claim: Claim{Busy: true}, exchanged: 17, want: ErrNoExchange},
-		"a busy client continues":           {Claim: Claim{Busy: true}, exchanged: 21},
-		"a producer sends only heartbeats":  {Claim: Claim{Publishes: true}, exchanged: 21, want: ErrNoMessage},
-		"a producer sends messages":         {Claim: Claim{Publishes: true}, exchanged: 21, published: 1},
-		"a consumer sends only heartbeats":  {Claim: Claim{Consumes: true}, exchanged: 21, polled: 19, want: ErrNoPoll},
-		"a consumer asks for messages":      {Claim: Claim{Consumes: true}, exchanged: 21, polled: 21},
-		"a consumer waits in silence":       {Claim: Claim{Busy: true, Consumes: true}, exchanged: 17, polled: 21, want: ErrNoExchange},
-		"calls past the links have failed":  {Claim: Claim{Unlinked: true}, failedCalls: 1},
-		"calls past the links never failed": {Claim: Claim{Unlinked: true}, want: ErrNoExchange},
+		"before the harm":                  {exchanged: 12, want: ErrNoExchange},
+		"a retry during the fault":         {exchanged: 17},
+		"a request to a paused broker":     {Traits: Traits{Freezes: true}, exchanged: 17, want: ErrNoExchange},
+		"a busy client falls silent":       {reported: ReportedRecovery{Busy: true}, exchanged: 17, want: ErrNoExchange},
+		"a busy client continues":          {reported: ReportedRecovery{Busy: true}, exchanged: 21},
+		"a producer sends only heartbeats": {reported: ReportedRecovery{Publishes: true}, exchanged: 21, want: ErrNoMessage},
+		"a producer sends messages":        {reported: ReportedRecovery{Publishes: true}, exchanged: 21, published: 1},
+		"a consumer sends only heartbeats": {reported: ReportedRecovery{Consumes: true}, exchanged: 21, polled: 19, want: ErrNoPoll},
+		"a consumer asks for messages":     {reported: ReportedRecovery{Consumes: true}, exchanged: 21, polled: 21},
+		"a consumer waits in silence": {
+			reported: ReportedRecovery{Busy: true, Consumes: true}, exchanged: 17, polled: 21, want: ErrNoExchange,
+		},
+		"calls past the links have failed":  {reported: ReportedRecovery{Unlinked: true}, failedCalls: 1},
+		"calls past the links never failed": {reported: ReportedRecovery{Unlinked: true}, want: ErrNoExchange},
 	} {
 		o := Observation{
 			Traits: tt.Traits,
@@ -38,7 +40,7 @@ func TestOnlyTrafficAfterTheFaultConfirmsARecovery(t *testing.T) {
 			Now:    Reading{Traffic: link.Traffic{Exchanged: at(tt.exchanged)}, Published: tt.published, FailedCalls: tt.failedCalls},
 		}
 		o.Now.Polled = at(tt.polled)
-		assert.Equal(t, tt.want, o.Confirm(tt.Claim), name)
+		assert.Equal(t, tt.want, o.Confirm(tt.reported), name)
 	}
 }
 

@@ -66,7 +66,7 @@ func versionOf(s pins.Source) string {
 // CheckBroker returns an error if the case names an unknown broker.
 func (c *Case) CheckBroker() error {
 	if !slices.Contains(brokers, c.Broker) {
-		return evidence.Unproven(evidence.BadScenario, "Case.Broker is %q; it takes kafka, pulsar or rocketmq", c.Broker)
+		return evidence.Environmentf(evidence.BadScenario, "Case.Broker is %q; it takes kafka, pulsar or rocketmq", c.Broker)
 	}
 	return nil
 }
@@ -77,12 +77,12 @@ var brokers = []string{"kafka", "pulsar", "rocketmq"}
 func (c *Case) CheckKnown() error {
 	for _, bad := range c.KnownBad {
 		if err := bad.Validate(); err != nil {
-			return evidence.Unproven(evidence.BadScenario, "invalid KnownBad entry (%s): %v", bad.Evidence, err)
+			return evidence.Environmentf(evidence.BadScenario, "invalid KnownBad entry (%s): %v", bad.Evidence, err)
 		}
 	}
 	for _, good := range c.KnownGood {
 		if good.Versions != "" {
-			return evidence.Unproven(evidence.BadScenario, "invalid KnownGood entry: only KnownBad takes Versions (%s)", good.Versions)
+			return evidence.Environmentf(evidence.BadScenario, "invalid KnownGood entry: only KnownBad takes Versions (%s)", good.Versions)
 		}
 	}
 	return nil
@@ -162,10 +162,10 @@ func (c *Case) ChosenClients() map[string]string {
 func (c *Case) CheckVersions(ctx context.Context) (warning string, err error) {
 	client := c.Client.Built()
 	if err := client.Validate(); err != nil {
-		return "", evidence.Unproven(evidence.BadScenario, "%v", err)
+		return "", evidence.Environmentf(evidence.BadScenario, "%v", err)
 	}
 	if warning, err = client.CheckShipped(ctx, c.broker()); err != nil {
-		return "", evidence.Unproven(evidence.BadSettings, "%v", err)
+		return "", evidence.Environmentf(evidence.BadSettings, "%v", err)
 	}
 	return warning, nil
 }

@@ -79,8 +79,8 @@ type Inquiry struct {
 	Witness Testimony
 }
 
-// Finding says who is at fault for a failed wait.
-type Finding struct {
+// Attribution says who is at fault for a failed wait.
+type Attribution struct {
 	AtFault evidence.Blame
 	Kind    evidence.ReasonKind
 	// Suffix follows the wait's error in the reason of the verdict.
@@ -136,10 +136,10 @@ const (
 )
 
 // Blame returns who is at fault.
-func Blame(q Inquiry) Finding {
+func Blame(q Inquiry) Attribution {
 	table := q.rules()
 	r := table[slices.IndexFunc(table, func(r rule) bool { return r.applies })]
-	found := Finding{AtFault: r.side, Kind: evidence.WaitFailed, Suffix: "; " + strings.TrimPrefix(r.why, sameBroker)}
+	found := Attribution{AtFault: r.side, Kind: evidence.WaitFailed, Suffix: "; " + strings.TrimPrefix(r.why, sameBroker)}
 	switch r.side {
 	case evidence.Client:
 		found.Responsible = cmp.Or(q.Suspect, "the client") + ": " + r.why

@@ -75,22 +75,22 @@ func Decide(f Facts) Result {
 	case f.Ending.Verdict != "":
 		return f.Ending
 	case f.Failed && !judging:
-		return Unproven(evidence.Asserted, "an assertion failed before any fault was injected")
+		return Environment(evidence.Asserted, "an assertion failed before any fault was injected")
 	case f.Failed && f.NoFault && !f.Waited:
-		return Unproven(evidence.Asserted, "an assertion failed before the first wait")
+		return Environment(evidence.Asserted, "an assertion failed before the first wait")
 	case f.Failed && f.FullDisk != nil:
-		return Unproven(evidence.DiskFull, fmt.Sprintf("an assertion of the test failed, and %v", f.FullDisk))
+		return Environment(evidence.DiskFull, fmt.Sprintf("an assertion of the test failed, and %v", f.FullDisk))
 	case f.Failed:
 		return Unblamed(evidence.Asserted, "an assertion of the test failed")
 	case f.Skipped:
 		return NotRun("the test skipped itself")
 	case !judging:
-		return Unproven(evidence.BadScenario,
+		return Environment(evidence.BadScenario,
 			"the test injected no fault, so it proves nothing; if it needs none, set Case.NoFault")
 	case !f.Waited && f.NoFault:
-		return Unproven(evidence.BadScenario, "the test waited for nothing, so it proves nothing")
+		return Environment(evidence.BadScenario, "the test waited for nothing, so it proves nothing")
 	case !f.Waited:
-		return Unproven(evidence.BadScenario, "the test waited for nothing after its latest fault, so it proves nothing")
+		return Environment(evidence.BadScenario, "the test waited for nothing after its latest fault, so it proves nothing")
 	}
 	return held(f.Tested, f.Inferred)
 }
@@ -126,8 +126,8 @@ func held(tested, inferred []evidence.Combination) Result {
 	return r
 }
 
-// Unproven returns a result with the verdict "environment".
-func Unproven(kind evidence.ReasonKind, reason string) Result {
+// Environment returns a result with the verdict "environment".
+func Environment(kind evidence.ReasonKind, reason string) Result {
 	return Result{Verdict: evidence.Environment, Kind: kind, Reason: reason, Fails: true}
 }
 

@@ -42,7 +42,7 @@ func TestVerdictOfFailedChecks(t *testing.T) {
 		fixed       = failure("fixed", evidence.Combination{Check: "fixed"})
 		vague       = failure("vague", evidence.Combination{Open: "reported"})
 		consequence = Failure{FailedCheck: evidence.FailedCheck{Check: "later", Follows: "open"}}
-		exited      = Unproven(evidence.BrokerExited, "")
+		exited      = Environment(evidence.BrokerExited, "")
 	)
 	const client = "not recovered, wait-failed, client, "
 	for name, c := range map[string]struct {
@@ -84,7 +84,7 @@ func TestVerdictWithoutFailedChecks(t *testing.T) {
 		"NoFault and a later assertion":   {Facts{Failed: true, NoFault: true, Waited: true}, asserted},
 		"an assertion on a full disk":     {Facts{Failed: true, Faults: 1, FullDisk: errors.New("full")}, "environment, disk-full, red"},
 		"a skip":                          {Facts{Skipped: true}, "not run, skipped"},
-		"an early end":                    {Facts{Failed: true, Ending: Unproven(evidence.OutOfTime, "")}, "environment, out-of-time, red"},
+		"an early end":                    {Facts{Failed: true, Ending: Environment(evidence.OutOfTime, "")}, "environment, out-of-time, red"},
 		"a tested bug that does not show": {Facts{Faults: 1, Waited: true, Tested: always, Inferred: flaky}, "recovered, known-bad-holds, red"},
 		"a flaky bug that does not show":  {Facts{Faults: 1, Waited: true, Tested: flaky}, "recovered, known"},
 		"an inferred bug":                 {Facts{Faults: 1, Waited: true, Inferred: always}, "recovered"},

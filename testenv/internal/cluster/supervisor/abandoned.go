@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	lockFile   = "session.lock"
-	gateFile   = "sessions.lock"
-	engineFile = "engine"
-	prefix     = "session-"
+	lockFile         = "session.lock"
+	creationLockFile = "sessions.lock"
+	engineFile       = "engine"
+	prefix           = "session-"
 )
 
 // newDir creates a locked session directory and removes abandoned ones. Both happen under one
@@ -32,11 +32,11 @@ func newDir(root string) (string, *os.File, error) {
 	if err := makeRoot(root); err != nil {
 		return "", nil, err
 	}
-	gate, err := lockFileAt(filepath.Join(root, gateFile), lockExclusive)
+	creationLock, err := lockFileAt(filepath.Join(root, creationLockFile), lockExclusive)
 	if err != nil {
 		return "", nil, err
 	}
-	defer gate.Close()
+	defer creationLock.Close()
 	removeAbandoned(root)
 	dir, err := os.MkdirTemp(root, prefix)
 	if err != nil {

@@ -40,7 +40,7 @@ func TestNothingIsRemovedThroughADirectoryThatOthersControl(t *testing.T) {
 			_, _, err := newDir(root)
 			require.DirExists(t, precious)
 			require.ErrorContains(t, err, problem)
-			require.NoFileExists(t, filepath.Join(root, gateFile))
+			require.NoFileExists(t, filepath.Join(root, creationLockFile))
 			_, _, err = sessions(t.Context(), root)
 			require.ErrorContains(t, err, problem)
 		})

@@ -22,15 +22,15 @@ func sessions(ctx context.Context, root string) (inUse, abandoned int, err error
 	if err := checkRoot(root); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, 0, err
 	}
-	gate := filepath.Join(root, gateFile)
-	if _, err := os.Stat(gate); errors.Is(err, fs.ErrNotExist) {
+	creationLock := filepath.Join(root, creationLockFile)
+	if _, err := os.Stat(creationLock); errors.Is(err, fs.ErrNotExist) {
 		return 0, 0, nil
 	}
 	// The loop below briefly locks each session, which would keep a new session from taking its own lock.
 	// newDir holds this lock file while it creates a session, so holding it too rules that out.
-	lock := flock.New(gate)
+	lock := flock.New(creationLock)
 	if _, err := lock.TryRLockContext(ctx, 50*time.Millisecond); err != nil {
-		return 0, 0, fmt.Errorf("wait for another process to make its session (%s): %w", gate, err)
+		return 0, 0, fmt.Errorf("wait for another process to make its session (%s): %w", creationLock, err)
 	}
 	defer lock.Close()
 	dirs, err := directory.Glob(root, prefix+"*")

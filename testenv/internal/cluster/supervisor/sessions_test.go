@@ -37,9 +37,9 @@ func TestSessionsAreCountedAndLeftAsTheyAre(t *testing.T) {
 
 func TestSessionsAreNotWaitedForWithoutEnd(t *testing.T) {
 	root := newRoot(t)
-	gate, err := lockFileAt(filepath.Join(root, gateFile), syscall.LOCK_EX)
+	creationLock, err := lockFileAt(filepath.Join(root, creationLockFile), syscall.LOCK_EX)
 	require.NoError(t, err)
-	defer gate.Close()
+	defer creationLock.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	_, _, err = sessions(ctx, root)

@@ -66,9 +66,9 @@ type Check struct {
 
 	// Rule returns the records that violate the check. For a wait, those are the records that it still waits for.
 	Rule func(*View) []Violation
-	// Finding precedes the violating records in the error. Empty means "it is not true of the records with these
+	// Heading precedes the violating records in the error. Empty means "it is not true of the records with these
 	// values".
-	Finding string
+	Heading string
 	Stage   Stage
 	// When reports whether the rule applies at its stage. Nil means always.
 	When func(*View) bool

@@ -12,44 +12,44 @@ import (
 // The checks of what is delivered and committed.
 var (
 	ConsumerComplete = define(Check{
-		ID: "consumer/complete", Text: "every stored record is handled", Limit: ConsumerLimit, Rule: Outstanding, Finding: "not handled",
+		ID: "consumer/complete", Text: "every stored record is handled", Limit: ConsumerLimit, Rule: Outstanding, Heading: "not handled",
 		Doc: "Every stored record is handled. A reader skips none.",
 	})
 	ConsumerCommitsAll = define(Check{
-		ID: "consumer/commits-all", Text: "every handled record is committed", Limit: ConsumerLimit, Rule: Uncommitted, Finding: "not committed",
+		ID: "consumer/commits-all", Text: "every handled record is committed", Limit: ConsumerLimit, Rule: Uncommitted, Heading: "not committed",
 		Doc: "Every handled record is committed.",
 	})
 	ConsumerNoEarlyCommit = define(Check{
 		ID: "consumer/no-early-commit", Text: "no record is committed before it is handled", Symptom: evidence.Loss, Stage: Consumed, Rule: committedEarly,
-		Finding: "committed before they were handled",
+		Heading: "committed before they were handled",
 		Doc:     "The committed offset never passes an unhandled record.",
 	})
 	ConsumerOrder = define(Check{
 		ID: "consumer/order", Text: "records are delivered in the promised order", Symptom: evidence.Order, Stage: Consumed, Rule: deliveredLate,
-		Finding: "delivered out of order",
+		Heading: "delivered out of order",
 		Hint:    "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
 		Doc:     "First deliveries are in the promised order.",
 	})
 	ConsumerNoPhantoms = define(Check{
 		ID: "consumer/no-phantoms", Text: "no aborted or unknown record is delivered", Symptom: evidence.Phantom, Stage: Consumed, Rule: phantoms,
-		Finding: "delivered, but aborted or never sent",
+		Heading: "delivered, but aborted or never sent",
 		Hint:    "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 		Doc:     "No aborted record or transaction marker is delivered.",
 	})
 	ConsumerNoReplay = define(Check{
 		ID: "consumer/no-replay", Text: "a restarted consumer gets no committed record", Symptom: evidence.Duplicates, Stage: Consumed, Rule: replayed,
-		Finding: "delivered again",
+		Heading: "delivered again",
 		Doc:     "A consumer that restarts or takes over a partition gets no committed record. A reader gets no record twice.",
 	})
 	ConsumerNoRewind = define(Check{
 		ID: "consumer/no-rewind", Level: Expected, Text: "the group never goes back to records that it had committed before the fault", Symptom: evidence.Duplicates,
-		Finding: "delivered again, or no longer committed",
+		Heading: "delivered again, or no longer committed",
 		Stage:   Consumed, Rule: rewound, When: func(v *View) bool { return len(replayed(v)) == 0 }, // a replay is also a rewind
 		Doc: "Records that were committed before the fault are not delivered again, and stay committed. It applies to claims that start with one member, on Kafka, and on Pulsar unless a process fails.",
 	})
 	ConsumerRetryOrder = define(Check{
 		ID: "consumer/retry-order", Level: Expected, Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
-		Finding: "delivered ahead of a failed record",
+		Heading: "delivered ahead of a failed record",
 		Stage:   Consumed, Rule: overtookRetry,
 		When: func(v *View) bool { return v.RetriesInOrder && len(Outstanding(v))+len(Uncommitted(v)) == 0 },
 		Hint: "if the consumer retries through another topic or queue, set Client.DeadLetters",
@@ -57,21 +57,23 @@ var (
 	})
 	ConsumerKeepsFailedRecord = define(Check{
 		ID: "consumer/keeps-failed-record", Level: Expected, Text: "a record whose handler keeps failing is not committed", Symptom: evidence.Loss,
-		Rule: dropped, Finding: "committed although its handler has only failed",
+		Rule: dropped, Heading: "committed although its handler has only failed",
 		Hint: "if the consumer moves such records elsewhere, set Client.DeadLetters",
 		Doc:  "A record whose handler keeps failing is not committed (in `handler-keeps-failing`).",
 	})
 	ConsumerRetriesCommit = define(Check{
-		ID: "consumer/retries-commit", Level: Advisory, Text: "the rejected commits are repeated", Limit: UsualLimit, Rule: Uncommitted, Finding: "not committed",
+		ID: "consumer/retries-commit", Level: Advisory, Text: "the rejected commits are repeated", Limit: UsualLimit,
+		Rule: Uncommitted, Heading: "not committed",
 		Doc: "A rejected commit is repeated without a further record (in `commits-rejected`).",
 	})
 	ConsumerReadsRetained = define(Check{
-		ID: "consumer/reads-retained", Level: Expected, Text: "the records that retention has left are handled", Limit: ProducerLimit, Rule: Unhandled, Finding: "not handled",
+		ID: "consumer/reads-retained", Level: Expected, Text: "the records that retention has left are handled", Limit: ProducerLimit,
+		Rule: Unhandled, Heading: "not handled",
 		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`). One that reads nothing any more also fails `consumer/resumes`.",
 	})
 	ConsumerDetectsTruncation = define(Check{
 		ID: "consumer/detects-truncation", Level: Expected, Text: "the records that replace the truncated ones are handled", Limit: 5 * time.Second,
-		Symptom: evidence.Loss, Needs: []string{"consumer/resumes"}, Rule: Unhandled, Finding: "skipped records",
+		Symptom: evidence.Loss, Needs: []string{"consumer/resumes"}, Rule: Unhandled, Heading: "skipped records",
 		Doc: "After the log was truncated, the consumer gets the records that reuse the offsets (in `unclean-election`).",
 	})
 )

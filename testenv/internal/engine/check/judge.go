@@ -20,7 +20,7 @@ type Result struct {
 
 // Err returns nil if there are no violations, and otherwise an error that shows the first few.
 func (r Result) Err() error {
-	return Listing(cmp.Or(r.Check.Finding, "it is not true of the records with these values"), r.Violations)
+	return Listing(cmp.Or(r.Check.Heading, "it is not true of the records with these values"), r.Violations)
 }
 
 // Event returns the result as an event, from which [Rejudge] repeats it.

@@ -42,7 +42,7 @@ var (
 	})
 	OutputNoLoss = define(Check{
 		ID: "output/no-loss", Text: "every accepted message is in the output", Symptom: evidence.Loss, Rule: unlessExcused(lost),
-		Finding: "missing, although later messages have arrived",
+		Heading: "missing, although later messages have arrived",
 		Doc:     "Every accepted message reaches the output. It may lag by `-recovery`, also behind its commit.",
 	})
 	OutputTimely = define(Check{
@@ -51,12 +51,12 @@ var (
 	})
 	OutputNoDuplicates = define(Check{
 		ID: "output/no-duplicates", Text: "no message is in the output twice", Symptom: evidence.Duplicates, Rule: unlessExcused(duplicated),
-		Finding: "repeated", When: func(v *View) bool { return !v.Repeats },
+		Heading: "repeated", When: func(v *View) bool { return !v.Repeats },
 		Doc: "No accepted message is in the output twice. It applies with `-exactly-once`.",
 	})
 	OutputOrder = define(Check{
 		ID: "output/order", Text: "the messages of a key are in order", Symptom: evidence.Order, Rule: unlessExcused(storedLate),
-		Finding: "out of order", When: func(v *View) bool { return !v.AnyOrder },
+		Heading: "out of order", When: func(v *View) bool { return !v.AnyOrder },
 		Doc: "The accepted messages of a key are in order, apart from duplicates. It applies with `-ordered`.",
 	})
 )

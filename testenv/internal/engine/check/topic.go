@@ -16,48 +16,48 @@ var (
 	})
 	TopicNoLoss = define(Check{
 		ID: "topic/no-loss", Text: "every acknowledged record is stored", Symptom: evidence.Loss, Stage: Stored, Rule: lost,
-		Finding: "not stored",
+		Heading: "not stored",
 		Doc:     "Every acknowledged record is stored.",
 	})
 	TopicNoDuplicates = define(Check{
 		ID: "topic/no-duplicates", Text: "no acknowledged record is stored more often than promised", Symptom: evidence.Duplicates, Stage: Stored, Rule: duplicated,
-		Finding: "stored more than once",
+		Heading: "stored more than once",
 		Hint:    "if the producer is not meant to be idempotent, set Client.Repeats",
 		Doc: "No acknowledged record is stored twice. It applies to Kafka without `Repeats`, " +
 			"and to Pulsar's producer-only claims, which enable deduplication.",
 	})
 	TopicOrder = define(Check{
 		ID: "topic/order", Text: "each caller's records are stored in order", Symptom: evidence.Order, Stage: Stored, Rule: storedLate,
-		Finding: "stored out of order",
+		Heading: "stored out of order",
 		Doc:     "Each caller's acknowledged records are in order within a partition.",
 	})
 	TopicNoPhantoms = define(Check{
 		ID: "topic/no-phantoms", Text: "only records that were sent are stored", Symptom: evidence.Phantom, Stage: Stored, Rule: NeverSent,
-		Finding: "stored, but never sent",
+		Heading: "stored, but never sent",
 		Doc:     "Only records that were sent are stored.",
 	})
 	TopicKeyAffinity = define(Check{
 		ID: "topic/key-affinity", Level: Expected, Text: "records with the same key are stored in one partition", Symptom: evidence.Order,
-		Finding: "in another partition than their key",
+		Heading: "in another partition than their key",
 		Stage:   Stored, Rule: strayed, When: func(v *View) bool { return !v.Grown },
 		Hint: "choose a partitioner that hashes the key over all partitions, including unavailable ones",
 		Doc:  "Records with the same key are stored in one partition, also while one has no leader (Kafka, with `Key`).",
 	})
 	TopicNoAborted = define(Check{
 		ID: "topic/no-aborted", Text: "no record of an aborted transaction is visible", Symptom: evidence.Phantom,
-		Finding: "aborted, but visible",
+		Heading: "aborted, but visible",
 		Stage:   Stored, Rule: visibleThoughAborted, When: transactional,
 		Doc: "No record of an aborted transaction is visible.",
 	})
 	TopicAtomic = define(Check{
 		ID: "topic/atomic", Text: "each transaction is visible entirely or not at all", Symptom: evidence.Loss,
-		Finding: "missing from a visible transaction",
+		Heading: "missing from a visible transaction",
 		Stage:   Stored, Rule: torn, When: transactional,
 		Doc: "A transaction is visible entirely or not at all.",
 	})
 	TopicAbortHolds = define(Check{
 		ID: "topic/abort-holds", Level: Expected, Text: "no transaction is visible whose abort was reported as successful", Symptom: evidence.Phantom,
-		Rule: visibleThoughRevoked, Finding: "the commit failed and the abort succeeded, but these records are committed",
+		Rule: visibleThoughRevoked, Heading: "the commit failed and the abort succeeded, but these records are committed",
 		Doc: "An abort that follows a failed commit succeeds only if the records are not committed (in `commit-unconfirmed`).",
 	})
 )

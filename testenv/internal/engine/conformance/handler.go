@@ -71,7 +71,7 @@ func keepFailing(r *Run) {
 	}
 	defer r.group.Commits.WatchClosely()()
 	r.Allow(r.Scaled(check.ConsumerLimit), Until(func() bool { return r.history.IsHandled(f.Target()) || len(check.Query(topic, c.Rule)) > 0 }))
-	c.Finding = fmt.Sprintf("committed after %d errors", f.Deliveries())
+	c.Heading = fmt.Sprintf("committed after %d errors", f.Deliveries())
 	if !r.judge(topic, c) {
 		r.excuse(c, check.Query(topic, c.Rule))
 	}

@@ -57,12 +57,12 @@ type member struct {
 
 // uses reports whether the member still relies on a consumer. If not, the member itself caused that consumer's errors.
 func (m *member) uses(ctx context.Context, i *instance) bool {
-	return ctx.Err() == nil && !i.gate.isShut() && !m.cutOff.Load()
+	return ctx.Err() == nil && !i.latch.isShut() && !m.cutOff.Load()
 }
 
 type instance struct {
 	episode.Consumer
-	gate gate
+	latch latch
 	// pausing admits one pause at a time, and newest is the highest record that was delivered.
 	pausing sync.Mutex
 	newest  atomic.Int64
@@ -143,7 +143,7 @@ func (c *consumerRun) perform(step schedule.Step) {
 		}
 	default:
 		if i := m.current.Load(); i != nil {
-			i.gate.through(func() { c.use(i, step) })
+			i.latch.through(func() { c.use(i, step) })
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 		return nil
 	}
 	c.lastError.CompareAndSwap(overcome, nil) // it would split one cause of a later stall into many
-	i.gate.anytime, i.Others = i.CloseAnytime, c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
+	i.latch.anytime, i.Others = i.CloseAnytime, c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
 		commit: i.Commit != nil, cancel: i.Commit != nil, commitAsync: i.CommitAsync != nil, pause: i.Pause != nil, failHandler: i.Redelivers,
 	})
 	m.current.Store(i)
@@ -275,7 +275,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	if m.uses(ctx, i) && !errors.Is(err, errHandler) {
 		c.countError(runErrors, err)
 	}
-	closedElsewhere := i.gate.isShut() // that Close may still be waiting for the handler
+	closedElsewhere := i.latch.isShut() // that Close may still be waiting for the handler
 	c.close(who, i)
 	drained.Store(i.Drains && !closedElsewhere)
 	if ctx.Err() != nil {
@@ -285,7 +285,7 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 }
 
 func (c *consumerRun) close(who int, i *instance) {
-	if i.gate.shut() {
+	if i.latch.shut() {
 		_ = c.call("Close", who, noError(i.Close)) // a panic is recorded
 	}
 }
@@ -299,7 +299,7 @@ func (c *consumerRun) leave(step schedule.Step) {
 		return
 	}
 	// A member between two consumers is in a constructor, which may wait for its broker.
-	if i := m.current.Load(); i != nil && !i.gate.isShut() {
+	if i := m.current.Load(); i != nil && !i.latch.isShut() {
 		if step.Action == closeInOutage {
 			m.cutOff.Store(true)
 			defer m.cutOff.Store(false)

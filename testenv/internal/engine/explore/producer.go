@@ -33,7 +33,7 @@ func (e ReplacedError) Unwrap() error { return e.Err }
 type producerRun struct {
 	*run
 	episode.Producer
-	gate    gate
+	latch   latch
 	callers [schedule.Actors + 1]caller
 	// cancelled says that a context has ended. That may fail the records of other callers in the same batch.
 	cancelled atomic.Bool
@@ -85,14 +85,15 @@ func (r *run) produce() {
 		return
 	}
 	defer func() {
-		if !p.gate.isShut() { // the episode has failed or is abandoned
+		if !p.latch.isShut() { // the episode has failed or is abandoned
 			go p.close()
 		}
 	}()
 	if r.plan.Has(warmUp) && !p.resume() {
 		return
 	}
-	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.gate.isShut() || p.resume() && p.stop()) && r.closeRest(check.ProducerCloses) {
+	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.latch.isShut() || p.resume() && p.stop()) &&
+		r.closeRest(check.ProducerCloses) {
 		r.releaseSlot()
 		p.judge()
 		r.checkReleased(p.Promises)
@@ -117,7 +118,7 @@ func (p *producerRun) start() bool {
 		})
 		p.MayLose = p.MayLose || p.Enqueue != nil && p.setup.Fatal
 		p.Others = p.learned[p.plan.Kind].addCalls(p.Others, map[string]bool{flush: p.Flush != nil})
-		if p.gate.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
+		if p.latch.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
 			p.close()
 		}
 	})
@@ -173,7 +174,7 @@ func (p *producerRun) stop() bool {
 
 func (p *producerRun) close() {
 	defer p.holdFaults(0, p.Promises)()
-	if p.gate.shut() {
+	if p.latch.shut() {
 		_ = p.call("Close", 0, noError(p.Close)) // a panic is recorded
 	}
 }
@@ -196,7 +197,7 @@ func (p *producerRun) perform(step schedule.Step) {
 	case send, stream, sendSync, sendLarge:
 		p.sendAll(step)
 	default:
-		p.gate.through(func() { p.callOther(p.Others, step) })
+		p.latch.through(func() { p.callOther(p.Others, step) })
 	}
 }
 
@@ -228,10 +229,10 @@ func (p *producerRun) sendAll(step schedule.Step) {
 // sendOne sends a record. With wait, it returns the outcome. Caller zero is the probe, whose failures do not count as
 // progress.
 func (p *producerRun) sendOne(who, padding int, wait bool) error {
-	if !p.gate.enter() {
+	if !p.latch.enter() {
 		return errClosed
 	}
-	left := sync.OnceFunc(p.gate.leave)
+	left := sync.OnceFunc(p.latch.leave)
 	defer left()
 	lane := who
 	if inOrder := p.Ordered && (p.SendAsync != nil && (!wait || p.Send == nil) || p.Enqueue != nil); !inOrder {
@@ -249,7 +250,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	switch {
 	case p.Enqueue != nil:
 		err := p.call("Enqueue", who, func() error { return p.Enqueue(v) })
-		if p.CloseAnytime && p.gate.isShut() {
+		if p.CloseAnytime && p.latch.isShut() {
 			err = errors.Join(err, errClosed)
 		}
 		return p.resolve("Enqueue", record, err)
@@ -293,7 +294,7 @@ func (p *producerRun) resolve(name string, records history.Span, err error) erro
 	switch early := p.busy.end(err, p.RetriesFor); {
 	case err != nil:
 		p.history.Append(history.Event{Kind: history.Failed, Span: records, Text: text(err)})
-		if p.cancelled.Load() || p.gate.isShut() {
+		if p.cancelled.Load() || p.latch.isShut() {
 			p.countError(costs.Excused, err)
 			break
 		}
@@ -313,11 +314,11 @@ func (p *producerRun) flush(who int) {
 	if p.Flush == nil {
 		return
 	}
-	p.gate.through(func() {
+	p.latch.through(func() {
 		p.flushedMu.Lock()
 		earlier := slices.Clone(p.flushed)
 		p.flushedMu.Unlock()
-		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.gate.isShut() {
+		if p.callWith(p.callers[who].context(p.ctx), p.Promises, "Flush", who, p.Flush) == nil && !p.latch.isShut() {
 			for _, flushed := range earlier {
 				flushed.Store(true)
 			}
@@ -329,10 +330,10 @@ func (p *producerRun) transact(n int, commits bool) error {
 	c := &p.callers[0]
 	c.turn.Lock()
 	defer c.turn.Unlock()
-	if !p.gate.enter() {
+	if !p.latch.enter() {
 		return errClosed
 	}
-	defer p.gate.leave()
+	defer p.latch.leave()
 	if p.SingleTransactions {
 		n = 1
 	}

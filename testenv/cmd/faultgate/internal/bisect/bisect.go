@@ -78,7 +78,7 @@ func (f *Search) at(version string) suite.Set {
 	if f.Broker != "" {
 		set.Brokers = []suite.Broker{{Name: f.Broker, Version: version}}
 	} else {
-		set.Clients = []suite.Client{{Module: f.Client, Version: version}}
+		set.Clients = []suite.ModuleVersion{{Module: f.Client, Version: version}}
 	}
 	return set
 }
@@ -125,7 +125,7 @@ func (f *Search) Run(ctx context.Context, s *suite.Suite) (last, first int, err 
 // verdictOf reports whether all tests of a report recovered.
 func verdictOf(r *results.Report) (bool, error) {
 	for _, cell := range r.Cells {
-		if cell.Trial() != "" && cell.Outcome() == results.LeftOut {
+		if cell.Trial() != "" && cell.Outcome() == results.NotRun {
 			continue
 		}
 		switch cell.Verdict {

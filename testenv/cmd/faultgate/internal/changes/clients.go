@@ -36,10 +36,10 @@ func (b build) err() error {
 	return seq.Find(b, func(d dependency) bool { return d.Err != nil }).Err
 }
 
-// clients converts the build to [suite.Client] values. Directories keep their paths in the working tree.
-func (b build) clients() []suite.Client {
-	return seq.Map(b, func(d dependency) suite.Client {
-		return suite.Client{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")}
+// clients converts the build to [suite.ModuleVersion] values. Directories keep their paths in the working tree.
+func (b build) clients() []suite.ModuleVersion {
+	return seq.Map(b, func(d dependency) suite.ModuleVersion {
+		return suite.ModuleVersion{Module: d.module, Version: cmp.Or(d.Release, d.Source, "unknown")}
 	})
 }
 

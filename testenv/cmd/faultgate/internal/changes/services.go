@@ -111,7 +111,7 @@ func indexOf(changes []clientChange, module string) int {
 }
 
 // Deployed has one list for each client of a service: the client module, followed by its [gobuild.Parts].
-type Deployed [][]suite.Client
+type Deployed [][]suite.ModuleVersion
 
 // ServiceHere returns the clients of the service that the command runs in. It returns nil outside a module, or if the
 // suite's go.mod is the service's. own means that the suite has the user's cases.

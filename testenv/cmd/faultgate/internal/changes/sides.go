@@ -89,7 +89,7 @@ func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (cases res
 
 // sideClients is like [build.clients], but replaces each directory with its version on side (see
 // [buildlist.Module.Export]).
-func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.Client, error) {
+func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.ModuleVersion, error) {
 	clients := b.clients()
 	for i, d := range b {
 		if !d.IsDirectory() {

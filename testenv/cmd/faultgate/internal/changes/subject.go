@@ -45,9 +45,9 @@ func (sc *Scope) Subject() string {
 	return strings.Join(parts, ", ")
 }
 
-func changedModules(base, head []suite.Client) (parts []string) {
-	versionIn := func(side []suite.Client, module string) string {
-		return seq.Find(side, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(module) }).Version
+func changedModules(base, head []suite.ModuleVersion) (parts []string) {
+	versionIn := func(side []suite.ModuleVersion, module string) string {
+		return seq.Find(side, func(c suite.ModuleVersion) bool { return library.Current(c.Module) == library.Current(module) }).Version
 	}
 	for _, c := range slices.Concat(head, base) {
 		from, to := versionIn(base, c.Module), versionIn(head, c.Module)

@@ -75,7 +75,8 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		report := s.WithFinished(nil).Run(ctx, side.Set)
 		for _, e := range cases {
-			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Held }) {
+			hasRecovered := func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Recovered }
+			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, hasRecovered) {
 				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
 			}
 		}

@@ -62,8 +62,9 @@ func (r *runner) coverage() (all []gate.Coverage) {
 
 // changedFunctions returns the functions of a client module that are new or changed on the head, or nil if the base
 // lacks the module.
-func changedFunctions(ctx context.Context, base []suite.Client, head suite.Client, scratch string) ([]changedcode.Function, error) {
-	i := slices.IndexFunc(base, func(c suite.Client) bool { return library.Current(c.Module) == library.Current(head.Module) })
+func changedFunctions(ctx context.Context, base []suite.ModuleVersion, head suite.ModuleVersion, scratch string,
+) ([]changedcode.Function, error) {
+	i := slices.IndexFunc(base, func(c suite.ModuleVersion) bool { return library.Current(c.Module) == library.Current(head.Module) })
 	if i < 0 || base[i] == head {
 		return nil, nil
 	}

@@ -177,9 +177,9 @@ func (j *job) cutShort() *results.Report {
 	report := results.NewReport()
 	for _, c := range j.ended {
 		hasTrials := slices.ContainsFunc(j.ended, func(t results.Cell) bool {
-			return path.Dir(t.Case) == c.Case && t.Outcome() == results.Held
+			return path.Dir(t.Case) == c.Case && t.Outcome() == results.Recovered
 		})
-		if j.sweep.FaultFree || !c.IsSweep() || c.Outcome() != results.Held || hasTrials && !c.IsExploration() {
+		if j.sweep.FaultFree || !c.IsSweep() || c.Outcome() != results.Recovered || hasTrials && !c.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}
 	}

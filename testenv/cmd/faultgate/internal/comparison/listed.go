@@ -20,7 +20,7 @@ func listedAsBad(e results.Entry, set suite.Set) bool {
 				return listed
 			}
 		}
-		return slices.ContainsFunc(set.Clients, func(c suite.Client) bool {
+		return slices.ContainsFunc(set.Clients, func(c suite.ModuleVersion) bool {
 			return library.Current(c.Module) == library.Current(e.Client) && at.Covers(c.Version)
 		})
 	})

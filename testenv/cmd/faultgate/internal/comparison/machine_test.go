@@ -67,7 +67,7 @@ var claims = []string{"explore", "sweep", "rare-a", "rare-b", "core-a", "core-b"
 
 func newPlan() *Plan {
 	side := func(name, version string) Side {
-		return Side{Name: name, Set: suite.Set{Clients: []suite.Client{{Module: module, Version: version}}}}
+		return Side{Name: name, Set: suite.Set{Clients: []suite.ModuleVersion{{Module: module, Version: version}}}}
 	}
 	return &Plan{
 		Suite:  &suite.Suite{Stderr: io.Discard, Mode: suite.Mode{Episodes: &suite.Episodes{Budget: time.Hour}}},

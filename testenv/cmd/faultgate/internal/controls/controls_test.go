@@ -52,7 +52,7 @@ func TestOnlyTheFailureOfAFindingConfirmsIt(t *testing.T) {
 		"an unknown bug":      {failed("fail", other), true, true, results.NotAsListed},
 		"no failure":          {holds, true, false, results.NotAsListed},
 		"a rare one missed":   {holds, true, true, results.AsListed},
-		"no verdict":          {results.Cell{Verdict: evidence.Environment}, true, true, results.NotTold},
+		"no verdict":          {results.Cell{Verdict: evidence.Environment}, true, true, results.Environment},
 		"fixed":               {holds, false, false, results.AsListed},
 		"fixed, but it fails": {warns, false, false, results.NotAsListed},
 	} {

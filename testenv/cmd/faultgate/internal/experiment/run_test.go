@@ -178,13 +178,13 @@ func TestInterruptedExperimentHasNoConclusion(t *testing.T) {
 }
 
 func TestUpgradeChangesOnlyItsOwnSide(t *testing.T) {
-	codec := suite.Client{Module: "github.com/klauspost/compress", Version: "v1.17.0"}
+	codec := suite.ModuleVersion{Module: "github.com/klauspost/compress", Version: "v1.17.0"}
 	today := suite.Set{
-		Clients:      []suite.Client{{Module: franz, Version: "v1.20.7"}, {Module: franz + "/pkg/kmsg", Version: "v1.12.0"}},
-		Dependencies: []suite.Client{codec}, Brokers: []suite.Broker{{Name: "kafka", Version: "3.5.1"}},
+		Clients:      []suite.ModuleVersion{{Module: franz, Version: "v1.20.7"}, {Module: franz + "/pkg/kmsg", Version: "v1.12.0"}},
+		Dependencies: []suite.ModuleVersion{codec}, Brokers: []suite.Broker{{Name: "kafka", Version: "3.5.1"}},
 	}
 	withClient, withBroker := today, today
-	withClient.Clients = []suite.Client{{Module: franz, Version: "v1.22.4"}}
+	withClient.Clients = []suite.ModuleVersion{{Module: franz, Version: "v1.22.4"}}
 	withBroker.Brokers = []suite.Broker{{Name: "kafka", Version: "4.4.0"}}
 	assert.Equal(t, withClient, Upgrade{Side: Client, Name: franz, To: "v1.22.4"}.applyTo(today))
 	assert.Equal(t, withBroker, Upgrade{Side: Broker, Name: "kafka", To: "4.4.0"}.applyTo(today))

@@ -138,8 +138,8 @@ func (u Upgrade) applyTo(set suite.Set) suite.Set {
 		set.Brokers = append(others, suite.Broker{Name: u.Name, Version: u.To})
 		return set
 	}
-	others := slices.DeleteFunc(slices.Clone(set.Clients), func(c suite.Client) bool { return pins.PartOf(c.Module, u.Name) })
-	set.Clients = append(others, suite.Client{Module: u.Name, Version: u.To})
+	others := slices.DeleteFunc(slices.Clone(set.Clients), func(c suite.ModuleVersion) bool { return pins.PartOf(c.Module, u.Name) })
+	set.Clients = append(others, suite.ModuleVersion{Module: u.Name, Version: u.To})
 	return set
 }
 

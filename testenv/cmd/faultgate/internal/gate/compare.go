@@ -130,7 +130,7 @@ func (u Untested) String() string {
 // kindWithoutBase classifies a case that runs on the base only if it fails on the head.
 func (ch *Change) kindWithoutBase() Kind {
 	switch {
-	case ch.Base == nil && ch.Head.IsLeftOut():
+	case ch.Base == nil && ch.Head.IsNotRun():
 		return NotRun
 	case ch.Base == nil && ch.Head.Holds() && !ch.Head.NeedsBase():
 		return Holds
@@ -210,7 +210,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 
 func (ch *Change) kind() Kind {
 	base, head := ch.Base, ch.Head
-	if base.IsLeftOut() && head.IsLeftOut() {
+	if base.IsNotRun() && head.IsNotRun() {
 		return NotRun
 	}
 	switch {
@@ -218,9 +218,9 @@ func (ch *Change) kind() Kind {
 		return Regressed
 	case head.Holds() && ch.BaseRuns.alwaysFailsEarly():
 		return Fixed
-	case base.IsLeftOut() && head.Holds():
+	case base.IsNotRun() && head.Holds():
 		return Holds
-	case base.IsLeftOut() && head.Fails() && ch.needsNoBase():
+	case base.IsNotRun() && head.Fails() && ch.needsNoBase():
 		return KnownFailure
 	case ch.heaviest().weight() > tolerated:
 		return ch.kindOfNewFailure()
@@ -294,7 +294,7 @@ func (c *Comparison) NothingPassed() bool {
 }
 
 // isUneventful reports whether a run shows no sign that its case is flaky.
-func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsLeftOut() || mayBeOverloaded(c) }
+func isUneventful(c *results.Cell) bool { return c.Holds() || c.IsNotRun() || mayBeOverloaded(c) }
 
 // stop marks a comparison that ended at its first regression, so that missing runs are not blamed on the environment.
 func (c *Comparison) stop() {

@@ -71,7 +71,7 @@ func (ch Change) Label() Kind {
 		return failingOnBoth
 	case ch.Flaky:
 		return flaky
-	case ch.Kind == Environment && ch.Base.IsLeftOut() && ch.Head.Fails():
+	case ch.Kind == Environment && ch.Base.IsNotRun() && ch.Head.Fails():
 		return failingWithoutBase
 	}
 	return ch.Kind

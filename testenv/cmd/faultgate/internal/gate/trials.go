@@ -69,7 +69,7 @@ const (
 // observed returns the runs that count as evidence for a trial. That includes a run in which the client never sent the
 // targeted request, because the request then cannot make the client fail.
 func (r Runs) observed() []*results.Cell {
-	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() && !c.IsLeftOut() })
+	return slices.DeleteFunc(slices.Clone(r.cells), func(c *results.Cell) bool { return !c.HasVerdict() && !c.IsNotRun() })
 }
 
 func (ch *Change) judgeTrial() {
@@ -80,7 +80,7 @@ func (ch *Change) judgeTrial() {
 	switch n := ch.strongest(); {
 	case len(head) == 0:
 		ch.Kind = Environment
-	case seq.All(head, (*results.Cell).IsLeftOut):
+	case seq.All(head, (*results.Cell).IsNotRun):
 		ch.Kind = NotRun
 	case seq.Count(head, (*results.Cell).NeedsBase) == 0:
 		ch.Kind = Holds
@@ -88,7 +88,7 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = Environment
 	case len(base) == 0:
 		ch.Kind = Unconfirmed
-	case seq.All(base, (*results.Cell).IsLeftOut) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) &&
+	case seq.All(base, (*results.Cell).IsNotRun) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) &&
 		(ch.Head.Fails() || ch.Base.IsAbsent()):
 		ch.Kind = KnownFailure
 	case seq.All(base, (*results.Cell).EndedEarly) && !n.Symptom.Conclusive():

@@ -19,8 +19,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Client says which code to build for a client module, or for one of its submodules (see [Parts]).
-type Client struct {
+// ModuleVersion says which code to build for a module: a client, one of its submodules (see [Parts]), or a dependency.
+type ModuleVersion struct {
 	Module string
 	// Version is a version of the module, FORK@VERSION, or an absolute directory.
 	Version string
@@ -34,19 +34,21 @@ type Client struct {
 }
 
 // IsDirectory reports whether the code is in a directory.
-func (c Client) IsDirectory() bool { return filepath.IsAbs(c.Version) }
+func (c ModuleVersion) IsDirectory() bool { return filepath.IsAbs(c.Version) }
 
 // isUpstream reports whether the code is a version of the module itself.
-func (c Client) isUpstream() bool { return !c.IsDirectory() && !strings.Contains(c.Version, "@") }
+func (c ModuleVersion) isUpstream() bool {
+	return !c.IsDirectory() && !strings.Contains(c.Version, "@")
+}
 
 // Flag returns the client as a value of --client.
-func (c Client) Flag() string { return c.Module + "=" + c.Version }
+func (c ModuleVersion) Flag() string { return c.Module + "=" + c.Version }
 
 // Shown returns the version for reports.
-func (c Client) Shown() string { return cmp.Or(c.Label, c.Version) }
+func (c ModuleVersion) Shown() string { return cmp.Or(c.Label, c.Version) }
 
 // query returns the argument with which the go command finds a release or a fork.
-func (c Client) query() string {
+func (c ModuleVersion) query() string {
 	if c.isUpstream() {
 		return c.Module + "@" + c.Version
 	}
@@ -54,7 +56,7 @@ func (c Client) query() string {
 }
 
 // Dependency converts the client to a [pins.Dependency], for pinning in the go.mod of the tests.
-func (c Client) Dependency() pins.Dependency {
+func (c ModuleVersion) Dependency() pins.Dependency {
 	if c.IsDirectory() {
 		return pins.Dependency{Module: c.Module, Source: pins.Source{Dir: c.Version}}
 	}
@@ -92,7 +94,7 @@ func ParseSource(module, source string) (string, error) {
 }
 
 // replacement returns the right-hand side of the replace directive for a client.
-func (m Module) replacement(ctx context.Context, gomod string, c Client) (gomodule.Version, error) {
+func (m Module) replacement(ctx context.Context, gomod string, c ModuleVersion) (gomodule.Version, error) {
 	if c.IsDirectory() {
 		return gomodule.Version{Path: c.Version}, nil
 	}
@@ -108,8 +110,8 @@ func (m Module) replacement(ctx context.Context, gomod string, c Client) (gomodu
 }
 
 // carries reports whether one of the clients uses a module for its encoding or transport (see [library.Library]).
-func carries(module string, clients []Client) bool {
-	return slices.ContainsFunc(clients, func(c Client) bool {
+func carries(module string, clients []ModuleVersion) bool {
+	return slices.ContainsFunc(clients, func(c ModuleVersion) bool {
 		lib, _ := library.Of(c.Module)
 		return slices.Contains(lib.Carriers, module)
 	})
@@ -117,17 +119,17 @@ func carries(module string, clients []Client) bool {
 
 // overrides reports whether the clients cancel a module's pinned version: the module is one of them, or one of their
 // carriers. A carrier that was pinned for one version of a client may not compile with another.
-func overrides(clients []Client, module string) bool {
+func overrides(clients []ModuleVersion, module string) bool {
 	return OneOf(clients, module) || carries(module, clients)
 }
 
 // WithPinned returns the clients, followed by the pinned versions that they do not override.
-func WithPinned(clients, pinned []Client) []Client {
-	return slices.Concat(clients, seq.Filter(pinned, func(c Client) bool { return !overrides(clients, c.Module) }))
+func WithPinned(clients, pinned []ModuleVersion) []ModuleVersion {
+	return slices.Concat(clients, seq.Filter(pinned, func(c ModuleVersion) bool { return !overrides(clients, c.Module) }))
 }
 
 // WithDependencies returns the clients, followed by versions of other modules that they import.
-func WithDependencies(clients, dependencies []Client) []Client {
+func WithDependencies(clients, dependencies []ModuleVersion) []ModuleVersion {
 	all := slices.Clone(clients)
 	for _, d := range dependencies {
 		if !OneOf(all, d.Module) {
@@ -174,6 +176,6 @@ func IsBrokerClient(module string) bool {
 }
 
 // Paths returns the clients' module paths.
-func Paths(clients []Client) []string {
-	return seq.Map(clients, func(c Client) string { return c.Module })
+func Paths(clients []ModuleVersion) []string {
+	return seq.Map(clients, func(c ModuleVersion) string { return c.Module })
 }

@@ -14,7 +14,7 @@ import (
 
 // conflict returns an error that names two requirements with which no build can work, or nil if no failure of the build
 // is due to versions. rejected are the service's versions that the build lacks, because other packages fail with them.
-func (b loadedBuild) conflict(rejected []Client) error {
+func (b loadedBuild) conflict(rejected []ModuleVersion) error {
 	for _, p := range b.failed() {
 		if splits := splitsIn(p.Error.Err); len(splits) > 0 {
 			s := splits[0]
@@ -34,7 +34,7 @@ func (b loadedBuild) conflict(rejected []Client) error {
 }
 
 // conflictOver returns the error for a version of the service that brokerfault cannot be built with.
-func (b loadedBuild) conflictOver(c Client) error {
+func (b loadedBuild) conflictOver(c ModuleVersion) error {
 	required := cmp.Or(b.requirementsOf(pins.Harness)[c.Module], b.versions()[c.Module])
 	advice := fmt.Sprintf("Upgrade it in the service: go get %s@%s", c.Module, required)
 	if oldest := library.Oldest[c.Module]; semver.IsValid(c.Version) && semver.Compare(c.Version, oldest) < 0 {
@@ -57,7 +57,7 @@ func (b loadedBuild) isOfHarness(p Package) bool {
 }
 
 // replaced returns the modules of the build that a replace directive applies to, except brokerfault, sorted.
-func (b loadedBuild) replaced() []Client {
+func (b loadedBuild) replaced() []ModuleVersion {
 	var modules []string
 	for _, p := range b {
 		if p.Module.Replace != nil && !pins.IsBrokerfault(p.Module.Path) {
@@ -65,5 +65,5 @@ func (b loadedBuild) replaced() []Client {
 		}
 	}
 	versions := b.versions()
-	return seq.Map(seq.Set(modules), func(module string) Client { return Client{Module: module, Version: versions[module]} })
+	return seq.Map(seq.Set(modules), func(module string) ModuleVersion { return ModuleVersion{Module: module, Version: versions[module]} })
 }

@@ -26,7 +26,7 @@ var oldestPins = map[string]string{
 // service's code, or a package that it imports, fails with the version that brokerfault requires.
 type dependencySearch struct {
 	module  Module
-	clients []Client
+	clients []ModuleVersion
 	// isForPins means that the versions go into the tests module's go.mod. The search then compiles the tests even if no
 	// version differs, and rejects the versions below [oldestPins].
 	isForPins bool
@@ -34,7 +34,7 @@ type dependencySearch struct {
 	// build is the latest build.
 	build loadedBuild
 	// tried are the service's versions that any build has had, and kept are those that the next build gets.
-	tried, kept []Client
+	tried, kept []ModuleVersion
 	// rejected maps each module for which the tests cannot use the service's version to the reason, as the end of a
 	// sentence about the tests.
 	rejected map[string]string
@@ -44,7 +44,7 @@ type dependencySearch struct {
 	endStep func()
 }
 
-func (m Module) newDependencySearch(clients []Client) *dependencySearch {
+func (m Module) newDependencySearch(clients []ModuleVersion) *dependencySearch {
 	d := &dependencySearch{module: m, clients: clients, rejected: map[string]string{}, broken: map[string]bool{}}
 	d.module.Packages, d.module.Stderr = m.Shipped.packages, io.Discard
 	return d
@@ -114,8 +114,8 @@ func (d *dependencySearch) load(ctx context.Context, env []string, flags ...stri
 }
 
 // libraries returns the clients whose dependencies follow the service.
-func (d *dependencySearch) libraries() []Client {
-	return seq.Filter(d.clients, func(c Client) bool {
+func (d *dependencySearch) libraries() []ModuleVersion {
+	return seq.Filter(d.clients, func(c ModuleVersion) bool {
 		_, isKnown := library.Of(c.Module)
 		return !c.isDependency && (isKnown || !c.IsDirectory())
 	})
@@ -126,7 +126,7 @@ func (d *dependencySearch) runByClients() []string {
 }
 
 // differing returns the service's version of each of the modules that is undecided, and has another one in the build.
-func (d *dependencySearch) differing(ctx context.Context, modules []string) (more []Client, err error) {
+func (d *dependencySearch) differing(ctx context.Context, modules []string) (more []ModuleVersion, err error) {
 	modules = seq.Filter(modules, func(module string) bool {
 		isDecided := OneOf(d.kept, module) || d.rejected[module] != ""
 		return !isDecided && !overrides(d.clients, module) && !pins.IsBrokerfault(module)
@@ -139,7 +139,7 @@ func (d *dependencySearch) differing(ctx context.Context, modules []string) (mor
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range seq.Filter(libraries, func(c Client) bool { return c.Version != wanted[c.Module] }) {
+	for _, c := range seq.Filter(libraries, func(c ModuleVersion) bool { return c.Version != wanted[c.Module] }) {
 		// An upgrade of the service to this version of the client would raise these too.
 		for module, least := range d.build.requirementsOf(c.Module) {
 			if semver.IsValid(wanted[module]) && semver.Compare(wanted[module], least) < 0 {
@@ -149,13 +149,13 @@ func (d *dependencySearch) differing(ctx context.Context, modules []string) (mor
 	}
 	present := d.build.versions()
 	for _, module := range modules {
-		want := Client{Module: module, Version: wanted[module], isDependency: true, isResolved: true}
+		want := ModuleVersion{Module: module, Version: wanted[module], isDependency: true, isResolved: true}
 		switch {
 		case unknown[module] != nil:
 			d.rejected[module] = ": " + unknown[module].Error()
 		case d.isForPins && semver.IsValid(want.Version) && semver.Compare(want.Version, oldestPins[module]) < 0:
 			d.rejected[module] = " that plain go test runs, because go mod tidy fails with " + want.Version
-		case want.IsDirectory() && Client{Version: present[module]}.IsDirectory(): // Each revision has its copy of it.
+		case want.IsDirectory() && ModuleVersion{Version: present[module]}.IsDirectory(): // Each revision has its copy of it.
 		case want.Version != "" && want.Version != present[module]:
 			more = append(more, want)
 		}
@@ -211,18 +211,18 @@ func (d *dependencySearch) rejectCauses() (hasChanged bool) {
 	return hasChanged
 }
 
-func (d *dependencySearch) keep(versions []Client) {
+func (d *dependencySearch) keep(versions []ModuleVersion) {
 	d.kept, d.tried = slices.Concat(d.kept, versions), slices.Concat(d.tried, versions)
 }
 
-func (d *dependencySearch) reject(suspects []Client) {
+func (d *dependencySearch) reject(suspects []ModuleVersion) {
 	for _, c := range suspects {
 		d.rejected[c.Module] = ", which do not build with " + c.Version
 	}
-	d.kept = slices.DeleteFunc(slices.Clone(d.kept), func(c Client) bool { return OneOf(suspects, c.Module) })
+	d.kept = slices.DeleteFunc(slices.Clone(d.kept), func(c ModuleVersion) bool { return OneOf(suspects, c.Module) })
 }
 
 // abandoned returns the service's versions that were tried, and are not kept.
-func (d *dependencySearch) abandoned() []Client {
-	return seq.Filter(d.tried, func(c Client) bool { return !OneOf(d.kept, c.Module) })
+func (d *dependencySearch) abandoned() []ModuleVersion {
+	return seq.Filter(d.tried, func(c ModuleVersion) bool { return !OneOf(d.kept, c.Module) })
 }

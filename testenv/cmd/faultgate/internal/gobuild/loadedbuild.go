@@ -48,7 +48,7 @@ func (m Module) loadBuild(ctx context.Context, env []string, flags ...string) (l
 	return build, err
 }
 
-// versions returns each module's version, in the form of [Client.Version].
+// versions returns each module's version, in the form of [ModuleVersion.Version].
 func (b loadedBuild) versions() map[string]string {
 	all := map[string]string{}
 	for _, p := range b {
@@ -133,9 +133,9 @@ func (b loadedBuild) wideCircles(p Package) [][]string {
 }
 
 // innermost returns those of the candidates that are in the first circle that has any.
-func innermost(circles [][]string, candidates []Client) []Client {
+func innermost(circles [][]string, candidates []ModuleVersion) []ModuleVersion {
 	for _, modules := range circles {
-		if found := seq.Filter(candidates, func(c Client) bool { return slices.Contains(modules, c.Module) }); len(found) > 0 {
+		if found := seq.Filter(candidates, func(c ModuleVersion) bool { return slices.Contains(modules, c.Module) }); len(found) > 0 {
 			return found
 		}
 	}
@@ -143,8 +143,8 @@ func innermost(circles [][]string, candidates []Client) []Client {
 }
 
 // namedIn returns the modules that an error of the go command names, or all if it names none.
-func namedIn(message string, modules []Client) []Client {
-	named := seq.Filter(modules, func(c Client) bool { return strings.Contains(message, c.Module+"@") })
+func namedIn(message string, modules []ModuleVersion) []ModuleVersion {
+	named := seq.Filter(modules, func(c ModuleVersion) bool { return strings.Contains(message, c.Module+"@") })
 	if len(named) == 0 {
 		return modules
 	}

@@ -34,7 +34,7 @@ type Module struct {
 
 // WithClients returns the environment in which the go command uses these client versions. done removes the temporary
 // files.
-func (m Module) WithClients(ctx context.Context, clients []Client) (env []string, done func(), err error) {
+func (m Module) WithClients(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
 	work, err := m.Workspace()
 	if err != nil {
 		return nil, nil, err
@@ -64,7 +64,7 @@ func (m Module) WithClients(ctx context.Context, clients []Client) (env []string
 
 // modfile copies go.mod and go.sum into dir, selects the clients there, and returns the environment that makes the go
 // command use the copy, even if a test runs it. flags is the current GOFLAGS. The checkout is not modified.
-func (m Module) modfile(ctx context.Context, dir, flags string, clients []Client) ([]string, error) {
+func (m Module) modfile(ctx context.Context, dir, flags string, clients []ModuleVersion) ([]string, error) {
 	gomod, err := m.GoMod(ctx, "another client version needs a go.mod here or above")
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Client
 	if err := cmp.Or(write(copied, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
 	}
-	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c Client) bool { return c.isDependency }))
+	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency }))
 	outvoted = outvoted || m.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {
@@ -104,7 +104,7 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Client
 // splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if outvoted is
 // set. A transport such as gRPC is replaced, and so is a dependency: requiring an older one would downgrade every
 // module that uses it.
-func splitByDirective(clients []Client, outvoted bool) (required, replaced []Client) {
+func splitByDirective(clients []ModuleVersion, outvoted bool) (required, replaced []ModuleVersion) {
 	for _, c := range clients {
 		transport := !IsBrokerClient(c.Module) &&
 			slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
@@ -120,8 +120,8 @@ func splitByDirective(clients []Client, outvoted bool) (required, replaced []Cli
 // partsOfForks returns the versions of submodules, such as kmsg, that the go.mod of a client's fork or directory
 // requires, unless they are among the clients. Requiring them downgrades add-ons such as kadm to releases that compile
 // with an old fork. A go.mod that cannot be read is left to the build.
-func (m Module) partsOfForks(ctx context.Context, gomod string, clients []Client) []Client {
-	var parts []Client
+func (m Module) partsOfForks(ctx context.Context, gomod string, clients []ModuleVersion) []ModuleVersion {
+	var parts []ModuleVersion
 	for _, c := range clients {
 		if c.isUpstream() {
 			continue
@@ -136,7 +136,7 @@ func (m Module) partsOfForks(ctx context.Context, gomod string, clients []Client
 		}
 		for _, r := range f.Require {
 			if pins.Within(r.Mod.Path, c.Module) && carries(r.Mod.Path, clients) && !OneOf(clients, r.Mod.Path) {
-				parts = append(parts, Client{Module: r.Mod.Path, Version: r.Mod.Version})
+				parts = append(parts, ModuleVersion{Module: r.Mod.Path, Version: r.Mod.Version})
 			}
 		}
 	}
@@ -156,11 +156,11 @@ func quoted(flag string) string {
 
 // require makes a go.mod require the clients. It also downgrades modules that need newer versions, such as a client's
 // add-ons.
-func (m Module) require(ctx context.Context, gomod string, clients []Client) error {
+func (m Module) require(ctx context.Context, gomod string, clients []ModuleVersion) error {
 	if len(clients) == 0 {
 		return nil
 	}
-	get := append([]string{"get", "-modfile=" + gomod}, seq.Map(clients, Client.query)...)
+	get := append([]string{"get", "-modfile=" + gomod}, seq.Map(clients, ModuleVersion.query)...)
 	// The go command reports its edits of the copy, such as "go: downgraded" for the base of an upgrade. They would
 	// read as changes of the user's module, so its output is shown only if it fails.
 	var output bytes.Buffer
@@ -175,7 +175,7 @@ func (m Module) require(ctx context.Context, gomod string, clients []Client) err
 }
 
 // hasVersions returns an error unless a go.mod selects the requested versions.
-func (m Module) hasVersions(ctx context.Context, gomod string, clients []Client, reason string) error {
+func (m Module) hasVersions(ctx context.Context, gomod string, clients []ModuleVersion, reason string) error {
 	for _, c := range clients {
 		got, err := m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.Module)
 		if err != nil {

@@ -46,7 +46,7 @@ func (m Module) Latest(ctx context.Context, module string) (string, error) {
 }
 
 // Download gets the modules that the tests need with these clients, and builds the tests.
-func (m Module) Download(ctx context.Context, clients []Client) error {
+func (m Module) Download(ctx context.Context, clients []ModuleVersion) error {
 	env, done, err := m.WithShipped(ctx, clients)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func (m Module) Download(ctx context.Context, clients []Client) error {
 }
 
 // Retraction returns why a client's author has retracted its version, or "". A directory is never retracted.
-func Retraction(ctx context.Context, c Client) (string, error) {
+func Retraction(ctx context.Context, c ModuleVersion) (string, error) {
 	if _, version, _ := strings.Cut(c.query(), "@"); c.IsDirectory() || !semver.IsValid(version) {
 		return "", nil
 	}
@@ -92,7 +92,7 @@ func Retraction(ctx context.Context, c Client) (string, error) {
 	return "", err
 }
 
-func retraction(ctx context.Context, outside gocmd.Runner, env []string, c Client) (string, error) {
+func retraction(ctx context.Context, outside gocmd.Runner, env []string, c ModuleVersion) (string, error) {
 	reason, err := outside.RunWith(ctx, env, "list", "-m", "-retracted", `-f={{join .Retracted "; "}}`, c.query())
 	if reason != "" || err != nil {
 		return reason, err
@@ -105,7 +105,7 @@ func retraction(ctx context.Context, outside gocmd.Runner, env []string, c Clien
 
 // SourceOf returns the directory of a client's code, downloading it if necessary. scratch is an empty directory outside
 // any module.
-func SourceOf(ctx context.Context, c Client, scratch string) (string, error) {
+func SourceOf(ctx context.Context, c ModuleVersion, scratch string) (string, error) {
 	if c.IsDirectory() {
 		return c.Version, nil
 	}

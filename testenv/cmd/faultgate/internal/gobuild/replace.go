@@ -17,7 +17,7 @@ import (
 
 // overridesRequires reports whether a go.mod cannot select its clients with require directives, because it replaces them or
 // requires brokerfault, which raises their versions.
-func overridesRequires(f *modfile.File, clients []Client) bool {
+func overridesRequires(f *modfile.File, clients []ModuleVersion) bool {
 	replaced := func(r *modfile.Replace) bool { return OneOf(clients, r.Old.Path) }
 	ours := func(r *modfile.Require) bool { return r.Mod.Path == pins.Harness }
 	return slices.ContainsFunc(f.Replace, replaced) || slices.ContainsFunc(f.Require, ours)
@@ -41,7 +41,7 @@ func provideHarness(f *modfile.File, dir string) {
 }
 
 // replace makes a go.mod replace each client with the requested version, regardless of the requirements.
-func (m Module) replace(ctx context.Context, gomod string, clients []Client) error {
+func (m Module) replace(ctx context.Context, gomod string, clients []ModuleVersion) error {
 	f, err := parse(gomod)
 	if err != nil {
 		return err
@@ -69,8 +69,8 @@ func (m Module) replace(ctx context.Context, gomod string, clients []Client) err
 }
 
 // OneOf reports whether a module is one of the clients.
-func OneOf(clients []Client, module string) bool {
-	return slices.ContainsFunc(clients, func(c Client) bool { return c.Module == module })
+func OneOf(clients []ModuleVersion, module string) bool {
+	return slices.ContainsFunc(clients, func(c ModuleVersion) bool { return c.Module == module })
 }
 
 func write(gomod string, f *modfile.File) error {

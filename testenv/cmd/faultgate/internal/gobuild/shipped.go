@@ -13,7 +13,7 @@ import (
 )
 
 // ServiceVersions returns the version of each given module that a service is built with, in the form of
-// [Client.Version], and an error for each module whose version is unknown. It omits the modules that the service does
+// [ModuleVersion.Version], and an error for each module whose version is unknown. It omits the modules that the service does
 // not use.
 type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
 
@@ -26,18 +26,18 @@ type Shipped struct {
 	notes    io.Writer
 
 	mu      sync.Mutex
-	byBuild map[string][]Client
+	byBuild map[string][]ModuleVersion
 	noted   map[string]bool
 }
 
 // NewShipped returns what builds the packages with the versions of a service, as far as they compile with them. It writes the
 // exceptions to notes.
 func NewShipped(versions ServiceVersions, packages []string, notes io.Writer) *Shipped {
-	return &Shipped{versions: versions, packages: packages, notes: notes, byBuild: map[string][]Client{}, noted: map[string]bool{}}
+	return &Shipped{versions: versions, packages: packages, notes: notes, byBuild: map[string][]ModuleVersion{}, noted: map[string]bool{}}
 }
 
 // WithShipped is like WithClients, but also selects the service's versions of the clients' dependencies.
-func (m Module) WithShipped(ctx context.Context, clients []Client) (env []string, done func(), err error) {
+func (m Module) WithShipped(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
 	dependencies, err := m.shippedDependencies(ctx, clients)
 	if err != nil {
 		return nil, nil, err
@@ -47,7 +47,7 @@ func (m Module) WithShipped(ctx context.Context, clients []Client) (env []string
 
 // shippedDependencies returns the dependencies to replace so that the tests use the same versions as the service.
 // If there are any, it compiles the tests.
-func (m Module) shippedDependencies(ctx context.Context, clients []Client) ([]Client, error) {
+func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion) ([]ModuleVersion, error) {
 	sh, key := m.Shipped, m.Key(clients)
 	if sh == nil || len(clients) == 0 {
 		return nil, nil
@@ -68,7 +68,7 @@ func (m Module) shippedDependencies(ctx context.Context, clients []Client) ([]Cl
 
 // DependenciesToPin is like [Module.shippedDependencies], but always compiles the tests. It returns an error if the
 // requirements of the service and of brokerfault leave no versions with which they compile.
-func (m Module) DependenciesToPin(ctx context.Context, clients []Client) ([]Client, error) {
+func (m Module) DependenciesToPin(ctx context.Context, clients []ModuleVersion) ([]ModuleVersion, error) {
 	sh := m.Shipped
 	if sh == nil {
 		return nil, nil
@@ -108,8 +108,8 @@ func (sh *Shipped) note(line string) {
 }
 
 // Key returns a name for the build with these clients.
-func (m Module) Key(clients []Client) string {
-	names := append(seq.Map(clients, Client.Flag), m.Dir)
+func (m Module) Key(clients []ModuleVersion) string {
+	names := append(seq.Map(clients, ModuleVersion.Flag), m.Dir)
 	slices.Sort(names)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(names, "\n"))))
 }

@@ -22,12 +22,12 @@ var afterSplit = map[string]string{"google.golang.org/genproto": "v0.0.0-2023053
 var ambiguousImport = regexp.MustCompile(`ambiguous import: found package \S+ in multiple modules:\n\s+(\S+) (\S+) .*\n\s+(\S+) (\S+) `)
 
 // moduleSplit is a module that still contains a package of a module that was later split from it.
-type moduleSplit struct{ whole, part Client }
+type moduleSplit struct{ whole, part ModuleVersion }
 
 // splitsIn returns the splits that errors of the go command report.
 func splitsIn(errors string) (all []moduleSplit) {
 	for _, m := range ambiguousImport.FindAllStringSubmatch(errors, -1) {
-		s := moduleSplit{Client{Module: m[1], Version: m[2]}, Client{Module: m[3], Version: m[4]}}
+		s := moduleSplit{ModuleVersion{Module: m[1], Version: m[2]}, ModuleVersion{Module: m[3], Version: m[4]}}
 		if len(s.whole.Module) > len(s.part.Module) {
 			s.whole, s.part = s.part, s.whole
 		}

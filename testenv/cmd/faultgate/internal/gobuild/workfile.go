@@ -19,7 +19,7 @@ import (
 // workfile copies a go.work and its go.work.sum into dir, adds replace directives for the clients, and returns the
 // environment that makes the go command use it. The go command does not accept -modfile in a workspace. flags is the
 // current GOFLAGS.
-func (m Module) workfile(ctx context.Context, dir, work, flags string, clients []Client) ([]string, error) {
+func (m Module) workfile(ctx context.Context, dir, work, flags string, clients []ModuleVersion) ([]string, error) {
 	text, err := os.ReadFile(work)
 	if err != nil {
 		return nil, fmt.Errorf("read the workspace: %w", err)
@@ -73,7 +73,8 @@ func (m Module) workfile(ctx context.Context, dir, work, flags string, clients [
 
 // releases resolves the clients' versions, and downgrades the modules that require a newer client. It uses a copy of
 // the module's go.mod outside the workspace and without the workspace's modules, which may be unpublished.
-func (m Module) releases(ctx context.Context, dir string, used map[string]bool, clients []Client) (map[string]gomodule.Version, error) {
+func (m Module) releases(ctx context.Context, dir string, used map[string]bool, clients []ModuleVersion,
+) (map[string]gomodule.Version, error) {
 	gomod, err := m.Run(ctx, "env", "GOMOD")
 	if err != nil {
 		return nil, err

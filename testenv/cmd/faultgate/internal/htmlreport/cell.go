@@ -34,10 +34,10 @@ type Mood struct {
 
 var moods = []Mood{
 	{bad, "✗", "failed", results.Failed},
-	{untold, "!", "environment", results.Untold},
+	{untold, "!", "environment", results.Environment},
 	{listed, "≈", "fails as listed", results.FailsAsListed},
-	{none, "–", "not run", results.LeftOut},
-	{good, "✓", "recovered", results.Held},
+	{none, "–", "not run", results.NotRun},
+	{good, "✓", "recovered", results.Recovered},
 }
 
 // cell is a result together with the content of its artifacts.
@@ -173,7 +173,7 @@ func failuresOf(p Page, cases []section) (cards []failure, more int) {
 		all = render.ChangeFailures(p.Comparison)
 	} else {
 		all = slices.DeleteFunc(render.Failures(p.Report), func(f render.Failure) bool {
-			return f.Cell.Outcome() == results.LeftOut || f.Cell.Outcome() == results.Held && len(f.Cell.Warnings) == 0
+			return f.Cell.Outcome() == results.NotRun || f.Cell.Outcome() == results.Recovered && len(f.Cell.Warnings) == 0
 		})
 	}
 	for _, f := range all[:min(len(all), maxFailures)] {

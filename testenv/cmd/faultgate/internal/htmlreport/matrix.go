@@ -39,7 +39,7 @@ type square struct {
 
 func (s *square) add(c *cell) {
 	s.trials = append(s.trials, c)
-	if s.Worst == nil || s.Worst.Outcome() == results.LeftOut || c.Outcome() != results.LeftOut && c.rank < s.Worst.rank {
+	if s.Worst == nil || s.Worst.Outcome() == results.NotRun || c.Outcome() != results.NotRun && c.rank < s.Worst.rank {
 		s.Worst = c
 	}
 }
@@ -91,7 +91,7 @@ func matrixOf(title string, trials []*cell, room int) matrix {
 		faults[last.Fault], requests[last.Request] = true, true
 		squares[at] = cmp.Or(squares[at], &square{})
 		squares[at].add(c)
-		if c.Outcome() == results.LeftOut {
+		if c.Outcome() == results.NotRun {
 			m.NotReached = append(m.NotReached, trial.String()+": "+c.Reason)
 		}
 	}

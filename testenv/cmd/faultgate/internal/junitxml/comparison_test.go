@@ -72,7 +72,7 @@ func TestCombinationThatIsNotAsListedIsAFailure(t *testing.T) {
 	all := results.Controls{
 		{Case: "x/one", At: results.Combination{Client: "v0.18.0", Broker: "3.0.2"}, Bad: true, Outcome: results.AsListed},
 		{Case: "x/one", At: results.Combination{Client: "v0.21.0"}, Outcome: results.NotAsListed, Reason: "listed as holding, but: dead"},
-		{Case: "x/two", Outcome: results.NotTold, Reason: "no engine answers"},
+		{Case: "x/two", Outcome: results.Environment, Reason: "no engine answers"},
 	}
 	d := readBack(t, func(w io.Writer) error { return WriteControls(w, all) })
 	require.Equal(t, []int{3, 1, 1, 0}, []int{d.Tests, d.Failures, d.Errors, d.Skipped})

@@ -105,11 +105,11 @@ func testcase(c results.Cell) junit.Testcase {
 	switch c.Outcome() {
 	case results.Failed:
 		t.Failure = result
-	case results.Untold:
+	case results.Environment:
 		t.Error = result
-	case results.FailsAsListed, results.LeftOut:
+	case results.FailsAsListed, results.NotRun:
 		t.Skipped = result
-	case results.Held:
+	case results.Recovered:
 		if len(c.Warnings) > 0 {
 			t.SystemOut.Data += result.Data + "\n"
 		}
@@ -243,7 +243,7 @@ func WriteControls(w io.Writer, all results.Controls) error {
 			t.Skipped = result
 		case results.NotAsListed, results.MissesStall:
 			t.Failure = result
-		case results.NotTold:
+		case results.Environment:
 			t.Error = result
 		}
 		s.AddTestcase(t)

@@ -124,14 +124,14 @@ func (r Result) Complete() bool {
 // Wanted lists the versions to download.
 type Wanted struct {
 	// Clients are sets of client versions; the empty set means the versions of go.mod.
-	Clients [][]suite.Client
+	Clients [][]suite.ModuleVersion
 	// Brokers may have duplicates.
 	Brokers []suite.Broker
 }
 
 // AddClients adds a set unless it is there already.
-func (w *Wanted) AddClients(set []suite.Client) {
-	if !slices.ContainsFunc(w.Clients, func(other []suite.Client) bool { return slices.Equal(other, set) }) {
+func (w *Wanted) AddClients(set []suite.ModuleVersion) {
+	if !slices.ContainsFunc(w.Clients, func(other []suite.ModuleVersion) bool { return slices.Equal(other, set) }) {
 		w.Clients = append(w.Clients, set)
 	}
 }

@@ -85,7 +85,7 @@ func ExplainChange(ch gate.Change) Failure {
 }
 
 // outcomes is the order in which failures are listed.
-var outcomes = []results.Outcome{results.Failed, results.Untold, results.FailsAsListed, results.Held, results.LeftOut}
+var outcomes = []results.Outcome{results.Failed, results.Environment, results.FailsAsListed, results.Recovered, results.NotRun}
 
 // Failures returns the runs that need an explanation, the worst first. Trials with one cause share an entry.
 func Failures(r *results.Report) []Failure {

@@ -22,7 +22,7 @@ func IsTrial(name string) bool {
 // IsQuietTrial reports whether a run is a trial that reports count but do not list, because it passed without warnings
 // or was not reached.
 func IsQuietTrial(c results.Cell) bool {
-	return (c.Outcome() == results.Held && len(c.Warnings) == 0 || c.Outcome() == results.LeftOut) && IsTrial(c.Case)
+	return (c.Outcome() == results.Recovered && len(c.Warnings) == 0 || c.Outcome() == results.NotRun) && IsTrial(c.Case)
 }
 
 // SweepName returns the name of a trial's sweep, followed by the client and broker versions.
@@ -129,7 +129,7 @@ func tally(words []string, separator string) string {
 // IsPassedBaseline reports whether the cell is a sweep's fault-free run or an exploration, and passed. That implies
 // nothing about the trials.
 func IsPassedBaseline(c results.Cell) bool {
-	return c.Outcome() == results.Held && c.IsSweep()
+	return c.Outcome() == results.Recovered && c.IsSweep()
 }
 
 type trialTotals map[string]map[results.Outcome]int
@@ -147,11 +147,11 @@ func (t trialTotals) add(name string, c *results.Cell) {
 // verdict returns the worst outcome of a sweep's trials, or "" if no trial ran or the baseline did not pass.
 func (t trialTotals) verdict(name string, baseline *results.Cell) string {
 	n := t[name]
-	total := n[results.Failed] + n[results.Untold] + n[results.FailsAsListed] + n[results.Held]
+	total := n[results.Failed] + n[results.Environment] + n[results.FailsAsListed] + n[results.Recovered]
 	if total == 0 || baseline != nil && !IsPassedBaseline(*baseline) {
 		return ""
 	}
 	worst := outcomes[slices.IndexFunc(outcomes, func(o results.Outcome) bool { return n[o] > 0 })]
-	words := map[results.Outcome]string{results.Untold: "have no verdict", results.FailsAsListed: "failed as listed"}
+	words := map[results.Outcome]string{results.Environment: "have no verdict", results.FailsAsListed: "failed as listed"}
 	return fmt.Sprintf("%d of %d trials %s", n[worst], total, cmp.Or(words[worst], string(worst)))
 }

@@ -109,10 +109,10 @@ type Outcome string
 // The outcomes, the worst first.
 const (
 	Failed        Outcome = "failed"
-	Untold        Outcome = "environment"
+	Environment           = "environment" // It is untyped, because a control can have this outcome too.
 	FailsAsListed Outcome = "fails as listed"
-	LeftOut       Outcome = "not run"
-	Held          Outcome = "recovered"
+	NotRun        Outcome = "not run"
+	Recovered     Outcome = "recovered"
 )
 
 // Outcome classifies the cell by its verdict and its go test result.
@@ -124,11 +124,11 @@ func (c Cell) Outcome() Outcome {
 	case c.Verdict == evidence.NotRecovered, c.Verdict == evidence.Recovered && c.Result == failed:
 		return Failed
 	case c.Verdict == evidence.Recovered:
-		return Held
+		return Recovered
 	case c.Verdict == evidence.NotRun && c.Result != failed:
-		return LeftOut
+		return NotRun
 	}
-	return Untold
+	return Environment
 }
 
 // IsFaultless reports whether the case injects no fault.

@@ -23,8 +23,8 @@ func (c *Cell) Holds() bool {
 // Fails reports whether the run has a verdict and the claim did not hold.
 func (c *Cell) Fails() bool { return c.HasVerdict() && !c.Holds() }
 
-// IsLeftOut reports whether the test itself declared that it cannot run in this environment.
-func (c *Cell) IsLeftOut() bool { return c != nil && c.Outcome() == LeftOut }
+// IsNotRun reports whether the test itself declared that it cannot run in this environment.
+func (c *Cell) IsNotRun() bool { return c != nil && c.Outcome() == NotRun }
 
 // NeedsBase reports whether the run may be a regression, and so must be compared with a run on the base.
 func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.clientWarnings()) > 0 }

@@ -30,11 +30,10 @@ type Control struct {
 	Seen *Cell `json:"-"`
 }
 
-// The outcomes of a control.
+// The outcomes of a control, besides [Environment].
 const (
 	AsListed    = "as listed"
 	NotAsListed = "not as listed"
-	NotTold     = "environment"
 )
 
 // Judge compares a report with the control's KnownBad or KnownGood entry, and sets Outcome and Reason.
@@ -51,7 +50,7 @@ func (c *Control) Judge(r *Report) {
 	untold := slices.IndexFunc(cells, func(cell Cell) bool { return !cell.HasVerdict() })
 	switch {
 	case len(cells) == 0:
-		c.Outcome, c.Reason = NotTold, "no test of the case ran with these versions"
+		c.Outcome, c.Reason = Environment, "no test of the case ran with these versions"
 		if len(r.Environment) > 0 {
 			c.Reason = strings.TrimSpace(r.Environment[0].Output)
 		}
@@ -64,7 +63,7 @@ func (c *Control) Judge(r *Report) {
 	case broke >= 0:
 		c.Outcome, c.Reason = NotAsListed, "the claim held, but the test failed: "+cells[broke].Reason
 	case untold >= 0:
-		c.Outcome, c.Reason = NotTold, cells[untold].Reason
+		c.Outcome, c.Reason = Environment, cells[untold].Reason
 	case c.Bad && c.At.Sometimes:
 		c.Outcome = AsListed // but not seen to fail
 	case c.Bad:
@@ -100,7 +99,7 @@ func (all Controls) ExitCode() int {
 	switch {
 	case has(NotAsListed), has(MissesStall):
 		return ExitFailed
-	case has(NotTold):
+	case has(Environment):
 		return ExitEnvironment
 	case !has(AsListed) && !has(DetectsStall):
 		return ExitNothingRan
@@ -144,7 +143,7 @@ func (all Controls) Title() string {
 	return cmp.Or(strings.Join(parts, ", and "), "no control applies")
 }
 
-// The outcomes of the control in which the client never gets its broker back, besides [NotTold].
+// The outcomes of the control in which the client never gets its broker back, besides [Environment].
 const (
 	DetectsStall  = "detects a stall"
 	MissesStall   = "cannot detect a stall"
@@ -180,7 +179,7 @@ func (c *Cell) withoutControl() (outcome, reason string) {
 	case c.Verdict == evidence.NotRun:
 		return NotApplicable, "the case did not run: " + c.Reason
 	case !c.HasVerdict():
-		return NotTold, c.Reason
+		return Environment, c.Reason
 	case !c.Holds():
 		return NotApplicable, "the case fails even with its broker: " + c.Reason
 	case c.NoFault:
@@ -196,7 +195,7 @@ func (c *Cell) withoutControl() (outcome, reason string) {
 // StallControl judges whether a case detects a stall, from its normal run and a run in which the client never gets its
 // broker back. The test with the worst outcome decides.
 func StallControl(name string, usual, stalled *Report) Control {
-	worstFirst := []string{MissesStall, NotTold, DetectsStall, NotApplicable, ""}
+	worstFirst := []string{MissesStall, Environment, DetectsStall, NotApplicable, ""}
 	c := Control{Case: name, Bad: true, Stall: true}
 	for _, cell := range seq.Filter(usual.Cells, func(cell Cell) bool { return cell.Case == name }) {
 		outcome, reason := cell.withoutControl()
@@ -214,14 +213,14 @@ func StallControl(name string, usual, stalled *Report) Control {
 }
 
 func judgeStalled(usual Cell, stalled *Report) (outcome, reason string) {
-	outcome, reason = NotTold, "the control did not run"
+	outcome, reason = Environment, "the control did not run"
 	for _, cell := range stalled.Cells {
 		switch {
 		case cell.Case != usual.Case || cell.Test != usual.Test:
 		case !cell.HasVerdict() && cell.ReasonKind != evidence.RecoveryNotSeen:
-			return NotTold, cell.Reason
+			return Environment, cell.Reason
 		case cell.Details.FaultsEnded < usual.Details.FaultsEnded:
-			return NotTold, "the control ended before the last fault: " + cmp.Or(cell.Reason, "it had fewer faults than the first run")
+			return Environment, "the control ended before the last fault: " + cmp.Or(cell.Reason, "it had fewer faults than the first run")
 		case cell.Holds():
 			return MissesStall, missesStall
 		default:

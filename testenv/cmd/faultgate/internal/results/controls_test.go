@@ -38,7 +38,7 @@ func TestOnlyTheListedFailureIsAsListed(t *testing.T) {
 		"only another listed one fails":               {Combination{Fails: "it sends", Sometimes: true, Open: "no release"}, fails("it receives", skipped), AsListed},
 		"an unlisted one fails in its place":          {Combination{Fails: "it sends", Sometimes: true, Open: "no release"}, fails("it receives", failed), NotAsListed},
 		"it holds":                                    {Combination{}, Cell{Case: "p/c", Verdict: evidence.Recovered}, NotAsListed},
-		"the environment keeps it from being reached": {Combination{}, Cell{Case: "p/c", Verdict: evidence.Environment}, NotTold},
+		"the environment keeps it from being reached": {Combination{}, Cell{Case: "p/c", Verdict: evidence.Environment}, Environment},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReport()
@@ -53,7 +53,7 @@ func TestOnlyTheListedFailureIsAsListed(t *testing.T) {
 func TestControlFindsTheBrokerOfAPairOfVersions(t *testing.T) {
 	run := &Report{Cells: []Cell{{Case: "c", BrokerVersion: "5.3.2", Verdict: evidence.Recovered, Result: "pass"}}}
 	for broker, want := range map[string]string{
-		"": AsListed, "5.3.2": AsListed, "5.3.3-broker-5.3.2": AsListed, "5.3.2-broker-5.3.3": NotTold, "5.3.3": NotTold,
+		"": AsListed, "5.3.2": AsListed, "5.3.3-broker-5.3.2": AsListed, "5.3.2-broker-5.3.3": Environment, "5.3.3": Environment,
 	} {
 		c := Control{Case: "c", At: Combination{Broker: broker}}
 		c.Judge(run)
@@ -79,10 +79,10 @@ func TestStallControlCountsOnlyAFailureAfterTheLastFault(t *testing.T) {
 		"it fails":                 {green, red, DetectsStall, ExitOK},
 		"the links see nothing":    {green, run(evidence.Environment, evidence.RecoveryNotSeen, 2), DetectsStall, ExitOK},
 		"it still passes":          {green, green, MissesStall, ExitFailed},
-		"it fails too early":       {green, run(evidence.NotRecovered, evidence.WaitFailed, 1), NotTold, ExitEnvironment},
-		"the broker exits":         {green, run(evidence.Environment, evidence.BrokerExited, 2), NotTold, ExitEnvironment},
-		"the control does not run": {green, NewReport(), NotTold, ExitEnvironment},
-		"nothing runs":             {NewReport(), NewReport(), NotTold, ExitEnvironment},
+		"it fails too early":       {green, run(evidence.NotRecovered, evidence.WaitFailed, 1), Environment, ExitEnvironment},
+		"the broker exits":         {green, run(evidence.Environment, evidence.BrokerExited, 2), Environment, ExitEnvironment},
+		"the control does not run": {green, NewReport(), Environment, ExitEnvironment},
+		"nothing runs":             {NewReport(), NewReport(), Environment, ExitEnvironment},
 		"it always fails":          {red, NewReport(), NotApplicable, ExitNothingRan},
 		"it ends during its fault": {run(evidence.Recovered, "", 0), NewReport(), NotApplicable, ExitNothingRan},
 	} {

@@ -58,5 +58,5 @@ Goroutine 7 (running) created at:`) {
 	require.Equal(t, "faultgate run -- -race", cell.Replay)
 	replay = "faultgate run -- -tags harness"
 	require.Equal(t, replay+" -race", cellOf("example.com/client").Replay)
-	require.Equal(t, Untold, cellOf("github.com/brokerfault/brokerfault/testenv/client").Outcome())
+	require.Equal(t, Outcome(Environment), cellOf("github.com/brokerfault/brokerfault/testenv/client").Outcome())
 }

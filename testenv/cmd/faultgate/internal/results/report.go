@@ -85,9 +85,9 @@ func (r *Report) ExitCode() int {
 		switch c.Outcome() {
 		case Failed:
 			return ExitFailed
-		case Held, FailsAsListed:
+		case Recovered, FailsAsListed:
 			ran = true
-		case Untold:
+		case Environment:
 			environment = environment || c.Verdict == evidence.Environment
 			missing = missing || c.Verdict == evidence.NotRun
 		}

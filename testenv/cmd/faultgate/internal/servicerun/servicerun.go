@@ -149,7 +149,7 @@ func replace(report, repeated *results.Report) (held []string) {
 			continue
 		}
 		report.Cells[i] = c
-		if c.Outcome() == results.Held {
+		if c.Outcome() == results.Recovered {
 			held = append(held, c.ClaimID)
 		}
 	}

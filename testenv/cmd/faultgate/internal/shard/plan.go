@@ -83,7 +83,7 @@ func setOf(axes []Axis, versions []string, clients int) suite.Set {
 	var s suite.Set
 	for i, v := range versions {
 		if i < clients {
-			s.Clients = append(s.Clients, suite.Client{Module: axes[i].Name, Version: v})
+			s.Clients = append(s.Clients, suite.ModuleVersion{Module: axes[i].Name, Version: v})
 		} else {
 			s.Brokers = append(s.Brokers, suite.Broker{Name: axes[i].Name, Version: v})
 		}

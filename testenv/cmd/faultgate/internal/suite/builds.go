@@ -71,7 +71,7 @@ func (b *keptBuilds) module(library string, write func() (string, func(), error)
 }
 
 // env is like [gobuild.Module.WithShipped], but reuses what an earlier call with keep created for the same clients.
-func (b *keptBuilds) env(ctx context.Context, m gobuild.Module, clients []Client, keep bool) (env []string, done func(), err error) {
+func (b *keptBuilds) env(ctx context.Context, m gobuild.Module, clients []ModuleVersion, keep bool) (env []string, done func(), err error) {
 	key := m.Key(clients)
 	if b == nil {
 		return m.WithShipped(ctx, clients)

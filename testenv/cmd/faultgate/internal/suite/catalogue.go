@@ -25,7 +25,7 @@ var ErrNoCase = errors.New("there is no case")
 func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	var all results.Catalogue
 	s.unlisted = nil
-	if err := s.eachModule(ctx, s.listWith, func(one *Suite, embedded string, own []Client) error {
+	if err := s.eachModule(ctx, s.listWith, func(one *Suite, embedded string, own []ModuleVersion) error {
 		one.listWith = own
 		some, uncompiled, err := one.listModule(ctx, embedded)
 		all, s.unlisted = append(all, some...), append(s.unlisted, uncompiled...)
@@ -48,7 +48,7 @@ func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 func (s *Suite) Want(named string, libraries []string) { s.Named, s.Libraries = named, libraries }
 
 // ListWith makes List use these client versions instead of those of go.mod, because they will be built anyway.
-func (s *Suite) ListWith(clients []Client) { s.listWith = clients }
+func (s *Suite) ListWith(clients []ModuleVersion) { s.listWith = clients }
 
 // Unlisted returns the packages that List could not compile, with the compiler's errors. Their cases are unknown.
 func (s *Suite) Unlisted() []results.Failure { return s.unlisted }

@@ -227,6 +227,6 @@ func TestListedReleaseIsBuiltWithTheModulePathThatItHad(t *testing.T) {
 		{franz, "v1.15.3", franz},
 	} {
 		set := SetOf(results.Entry{Client: tt.module}, results.Combination{Client: tt.version})
-		require.Equal(t, []Client{{Module: tt.want, Version: tt.version}}, set.Clients)
+		require.Equal(t, []ModuleVersion{{Module: tt.want, Version: tt.version}}, set.Clients)
 	}
 }

@@ -87,7 +87,7 @@ func (r moduleRun) keepCrash(cell *results.Cell) error {
 	})
 	replay := evidence.Replay{
 		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
-		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, Client.Flag),
+		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, ModuleVersion.Flag),
 	}
 	for _, flag := range picked(s.Flags, "tags") {
 		_, replay.Tags, _ = strings.Cut(flag, "=")

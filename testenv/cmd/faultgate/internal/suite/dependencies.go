@@ -14,8 +14,8 @@ import (
 )
 
 // ParseDependencies reads the values of --dependency, each MODULE=SOURCE.
-func ParseDependencies(given []string) ([]Client, error) {
-	var all []Client
+func ParseDependencies(given []string) ([]ModuleVersion, error) {
+	var all []ModuleVersion
 	for _, one := range given {
 		module, versions, err := split(one)
 		if err != nil || len(versions) > 1 || gobuild.OneOf(all, module) {
@@ -25,7 +25,7 @@ func ParseDependencies(given []string) ([]Client, error) {
 		if err != nil {
 			return nil, fmt.Errorf("--dependency %q: %w", one, err)
 		}
-		all = append(all, Client{Module: module, Version: source})
+		all = append(all, ModuleVersion{Module: module, Version: source})
 	}
 	return all, nil
 }
@@ -36,16 +36,16 @@ func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func
 	quiet := *s
 	quiet.Stderr = io.Discard
 	if s.embeds(client) {
-		own := set.where(func(c Client) bool { return library.Current(c.Module) == library.Current(client) })
+		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(client) })
 		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })
 	}
 	quiet.Packages = s.rootPackages()
-	return use(&quiet, set.where(func(c Client) bool { return !s.embeds(c.Module) }))
+	return use(&quiet, set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) }))
 }
 
 // Imports returns the other modules that a client's packages are built from in the tests, sorted. build is the
 // client, followed by its parts. Nothing is compiled.
-func (s *Suite) Imports(ctx context.Context, build []Client) (modules []string, err error) {
+func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []string, err error) {
 	client := build[0].Module
 	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one *Suite, set Set) error {
 		if lib, _ := library.Of(client); one.builtin {
@@ -84,10 +84,10 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 
 // Download gets the Go modules that the tests need with these clients, and builds the
 // tests, so that a later run with them needs no network.
-func (s *Suite) Download(ctx context.Context, clients []Client) error {
+func (s *Suite) Download(ctx context.Context, clients []ModuleVersion) error {
 	some := *s
 	some.Libraries = Set{Clients: clients}.Modules()
-	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []Client) error {
+	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []ModuleVersion) error {
 		return one.Module().Download(ctx, gobuild.WithPinned(own, s.Pinned))
 	})
 }

@@ -58,7 +58,9 @@ func TestPackagesGetAnHourUnlessGOFLAGSSetsALimit(t *testing.T) {
 func TestProgressNamesWhatAWrapperIsBuiltWith(t *testing.T) {
 	var lines []string
 	// The upgrade changes a Kafka client and a Pulsar client. The wrapper is for Kafka.
-	set := Set{Clients: []Client{{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"}}}
+	set := Set{Clients: []ModuleVersion{
+		{Module: "github.com/IBM/sarama", Version: "v1.61.1"}, {Module: "github.com/apache/pulsar-client-go", Version: "v0.21.0"},
+	}}
 	tell := set.namingBuiltOn(func(p results.Progress) { lines = append(lines, render.ProgressLine(p)) })
 	for _, client := range []string{"github.com/orders/bus", "github.com/IBM/sarama"} {
 		tell(results.Progress{Result: "pass", Cell: &results.Cell{Case: "bus/restart", Client: client, ClientVersion: "v1.0.0", Broker: "kafka", Verdict: evidence.Recovered}})

@@ -155,14 +155,14 @@ func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 	}
 	all := results.NewReport()
 	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e results.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
-		all.Add(moduleRun{s.Only(inRoot), set.where(func(c Client) bool { return !s.embeds(c.Module) })}.report(ctx))
+		all.Add(moduleRun{s.Only(inRoot), set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) })}.report(ctx))
 	}
 	for _, module := range s.only.Clients() {
 		if !s.embeds(module) {
 			continue
 		}
 		cases := s.only.Of(module)
-		own := set.where(func(c Client) bool { return library.Current(c.Module) == library.Current(module) })
+		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(module) })
 		if len(own.Clients) > 0 {
 			module = own.Clients[0].Module // The set may have the library's other path.
 		}
@@ -178,17 +178,18 @@ func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
 
 // eachModule calls use for each selected module, with the clients whose cases it contains. If cgo is unavailable,
 // libraries that need it are skipped unless they were requested.
-func (s *Suite) eachModule(ctx context.Context, clients []Client, use func(one *Suite, embedded string, own []Client) error) error {
+func (s *Suite) eachModule(ctx context.Context, clients []ModuleVersion,
+	use func(one *Suite, embedded string, own []ModuleVersion) error) error {
 	root, embedded := s.selection()
 	if root {
 		one := *s
 		one.Packages = s.rootPackages()
-		if err := use(&one, "", seq.Filter(clients, func(c Client) bool { return !s.embeds(c.Module) })); err != nil {
+		if err := use(&one, "", seq.Filter(clients, func(c ModuleVersion) bool { return !s.embeds(c.Module) })); err != nil {
 			return err
 		}
 	}
 	for _, module := range embedded {
-		own := seq.Filter(clients, func(c Client) bool { return c.Module == module })
+		own := seq.Filter(clients, func(c ModuleVersion) bool { return c.Module == module })
 		err := s.inEmbedded(ctx, module, func(one *Suite) error { return use(one, module, own) })
 		if errors.Is(err, errNeedsCgo) && len(s.Libraries) == 0 {
 			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the cases of %s are skipped: %v\n", module, errNeedsCgo)

@@ -32,8 +32,8 @@ func (s Set) sourceSettings() []string {
 	return []string{sourceSetting(evidence.ClientsSetting, s.Clients), sourceSetting(evidence.DependenciesSetting, s.Dependencies)}
 }
 
-func sourceSetting(name string, modules []Client) string {
-	given := seq.Map(modules, func(c Client) string {
+func sourceSetting(name string, modules []ModuleVersion) string {
+	given := seq.Map(modules, func(c ModuleVersion) string {
 		return c.Module + "=" + strings.ReplaceAll(url.PathEscape(c.Version), "%2F", "/")
 	})
 	return name + "=" + strings.Join(given, " ")
@@ -58,7 +58,7 @@ func Sets(clients, brokers []string) ([]Set, error) {
 			}
 		}
 		seen = append(seen, library.Current(module))
-		sets = times(sets, versions, func(s *Set, v string) { s.Clients = append(s.Clients, Client{Module: module, Version: v}) })
+		sets = times(sets, versions, func(s *Set, v string) { s.Clients = append(s.Clients, ModuleVersion{Module: module, Version: v}) })
 	}
 	for _, given := range brokers {
 		name, versions, err := split(given)
@@ -125,7 +125,7 @@ func CheckListed(c results.Catalogue) error {
 func SetOf(e results.Entry, at results.Combination) Set {
 	var s Set
 	if at.Client != "" {
-		s.Clients = []Client{{Module: adapters.PathAt(e.Client, at.Client), Version: at.Client}}
+		s.Clients = []ModuleVersion{{Module: adapters.PathAt(e.Client, at.Client), Version: at.Client}}
 	}
 	if name := BrokerOf(e); at.Broker != "" && name != "" {
 		s.Brokers = []Broker{{name, at.Broker}}

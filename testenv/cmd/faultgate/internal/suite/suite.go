@@ -31,7 +31,7 @@ type Suite struct {
 	// Libraries are the client modules whose cases are wanted: List builds no other built-in cases. Empty means all.
 	Libraries []string
 	// Pinned are the client versions to build with, unless a run's [Set] overrides them.
-	Pinned []Client
+	Pinned []ModuleVersion
 	// Untidy makes the go command work on a copy of go.mod, which it may update.
 	Untidy bool
 	// Env holds additional environment variables, as KEY=VALUE.
@@ -50,7 +50,7 @@ type Suite struct {
 	Mode
 
 	// listWith is set by [Suite.ListWith], and kept by [Suite.KeepBuilds].
-	listWith []Client
+	listWith []ModuleVersion
 	kept     *keptBuilds
 	// shipped has the service's dependency versions after [Suite.FollowService], and is otherwise nil.
 	shipped *gobuild.Shipped
@@ -86,17 +86,17 @@ type Mode struct {
 	Grace time.Duration
 }
 
-// Client is a version of a module.
-type Client = gobuild.Client
+// ModuleVersion is a version of a module.
+type ModuleVersion = gobuild.ModuleVersion
 
 // Broker is a version of a broker: "kafka", "3.9.2".
 type Broker struct{ Name, Version string }
 
 // Set holds the versions that override go.mod and the settings for a run.
 type Set struct {
-	Clients []Client
+	Clients []ModuleVersion
 	// Dependencies are modules that the clients import, such as codecs.
-	Dependencies []Client `json:",omitempty"`
+	Dependencies []ModuleVersion `json:",omitempty"`
 	Brokers      []Broker
 	// Dir is another copy of the suite's source to run. It defaults to the suite's directory.
 	Dir string `json:",omitempty"`
@@ -111,15 +111,15 @@ func (s Set) IsZero() bool {
 	return len(s.Clients)+len(s.Dependencies)+len(s.Brokers) == 0 && s.Code == ""
 }
 
-func (s Set) where(keep func(Client) bool) Set {
-	s.Clients = slices.DeleteFunc(slices.Clone(s.Clients), func(c Client) bool { return !keep(c) })
+func (s Set) where(keep func(ModuleVersion) bool) Set {
+	s.Clients = slices.DeleteFunc(slices.Clone(s.Clients), func(c ModuleVersion) bool { return !keep(c) })
 	return s
 }
 
 // Modules returns the clients' module paths.
 func (s Set) Modules() []string { return gobuild.Paths(s.Clients) }
 
-func (s Set) modules() []Client { return gobuild.WithDependencies(s.Clients, s.Dependencies) }
+func (s Set) modules() []ModuleVersion { return gobuild.WithDependencies(s.Clients, s.Dependencies) }
 
 // maxNamedDependencies keeps the name of a set readable.
 const maxNamedDependencies = 2
@@ -169,13 +169,13 @@ func (s *Suite) AllowUntidy() { s.Untidy = true }
 func (s *Suite) AddEnv(env ...string) { s.Env = append(s.Env, env...) }
 
 // PinRevision replaces Pinned with the clients of a service's commit, and names that commit to the tests.
-func (s *Suite) PinRevision(commit string, clients []Client) {
+func (s *Suite) PinRevision(commit string, clients []ModuleVersion) {
 	s.Pinned = clients
 	s.AddEnv(evidence.RevisionSetting + "=" + commit)
 }
 
 // Pin adds clients to Pinned, replacing their other versions.
-func (s *Suite) Pin(clients []Client) { s.Pinned = gobuild.WithPinned(clients, s.Pinned) }
+func (s *Suite) Pin(clients []ModuleVersion) { s.Pinned = gobuild.WithPinned(clients, s.Pinned) }
 
 // FollowService makes the suite build the clients' dependencies with the versions of a service.
 func (s *Suite) FollowService(versions gobuild.ServiceVersions) {

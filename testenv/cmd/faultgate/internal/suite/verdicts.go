@@ -59,7 +59,7 @@ func (e cacheEntry) keep(report *results.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
-	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Untold }) {
+	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment }) {
 		return nil
 	}
 	path, err := e.file()
@@ -78,7 +78,7 @@ func (e cacheEntry) keep(report *results.Report) error {
 
 func (e cacheEntry) file() (string, error) {
 	s, set := e.suite, e.set
-	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), Client.IsDirectory) {
+	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), ModuleVersion.IsDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
 	revision := repo.Revision(s.Dir)

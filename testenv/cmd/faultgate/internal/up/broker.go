@@ -96,7 +96,7 @@ func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, er
 	if err = cmp.Or(rejected, err); err == nil {
 		return b, nil
 	}
-	if errors.As(err, new(*evidence.UnprovenError)) {
+	if errors.As(err, new(*evidence.EnvironmentError)) {
 		_, reason := b.leases.Diagnose(err)
 		err = errors.New(reason)
 		b.timeline.Add("verdict", "environment: %v", err)

@@ -64,7 +64,7 @@ func (r *Record) Write(root string) error {
 
 // Add records a run, unless it has no verdict on the client.
 func (r *Record) Add(col Column, c results.Cell, machine string) error {
-	if c.Outcome() == results.Untold {
+	if c.Outcome() == results.Environment {
 		return fmt.Errorf("%s, %s: no verdict: %s", col.Name, c.ClaimID, c.Reason)
 	}
 	result := Result{Claim: c.Claim, Settings: col.Settings, Client: c.ClientVersion, Outcome: outcome(c)}

@@ -32,7 +32,7 @@ func main() {
 func notices(cells []results.Cell, cases []findings.Case) (all []string) {
 	for _, cell := range cells {
 		i := slices.IndexFunc(cases, func(c findings.Case) bool { return c.Name == cell.Case })
-		if i < 0 || cell.Outcome() != results.Held {
+		if i < 0 || cell.Outcome() != results.Recovered {
 			continue
 		}
 		onBroker := func(c results.Combination) bool { return c.OnBroker(cell.BrokerVersion) }
