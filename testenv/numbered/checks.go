@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -439,7 +438,7 @@ func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 	if ofBacklog > 0 {
 		c := check.ConsumerStarts.At(check.Advisory).Saying("the consumer begins with the backlog of Append")
 		c.Symptom, c.Hint = evidence.Violation, "to require these messages, leave out Feed"
-		err := fmt.Errorf("it has begun after %s, which the case therefore does not require", tally.Count(ofBacklog, "message"))
+		err := fmt.Errorf("it has begun after %s, which the case therefore does not require", evidence.Plural(ofBacklog, "message"))
 		t.report.Conclude(c, judge.Unexplained("with Feed, a consumer may begin at the end of the topic", err))
 	}
 }

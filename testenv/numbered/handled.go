@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -92,7 +92,7 @@ func (p period) describeHandled(events iter.Seq[history.Event]) string {
 	}
 	text := "no message " + p.name
 	if got.messages > 0 {
-		text = fmt.Sprintf("%s %s: %v", tally.Count(got.messages, "message"), p.name, got)
+		text = fmt.Sprintf("%s %s: %v", evidence.Plural(got.messages, "message"), p.name, got)
 	}
 	return fmt.Sprintf("%s; the last was %d, %v ago", text, last.First, max(0, p.to-last.At).Round(time.Second))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -103,7 +103,7 @@ func explainFlagError(c *cobra.Command, err error) error {
 	return err
 }
 
-var brokerName = regexp.MustCompile(`(?i)^(` + strings.Join(suite.Brokers, "|") + `)(=|$)`)
+var brokerName = regexp.MustCompile(`(?i)^(` + strings.Join(evidence.Brokers, "|") + `)(=|$)`)
 
 // lowerBrokerNames lowercases the broker names in --broker and --base-broker, so that every command accepts a name such
 // as RocketMQ. A version or an image keeps its letter case.
@@ -147,7 +147,7 @@ func flagFor(c *cobra.Command, argument string) string {
 	switch {
 	case argument == "." || strings.HasSuffix(argument, "/..."):
 		candidates = []string{"packages"}
-	case hasVersion && slices.Contains(suite.Brokers, name):
+	case hasVersion && slices.Contains(evidence.Brokers, name):
 		candidates = []string{"broker"}
 	case hasVersion && strings.Contains(name, "/"):
 		candidates = []string{"client"}

@@ -207,7 +207,7 @@ type deployment struct {
 	command []string
 }
 
-var versionWithoutEquals = regexp.MustCompile(`^(kafka|pulsar|rocketmq)[:@ -]+v?(\d+\.[\d.]+)$`)
+var versionWithoutEquals = regexp.MustCompile(`^(` + strings.Join(evidence.Brokers, "|") + `)[:@ -]+v?(\d+\.[\d.]+)$`)
 
 // newRun returns the run of a deployment on a broker, or an error if they are invalid.
 func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deployment) (run servicerun.Run, err error) {

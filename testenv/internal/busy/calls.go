@@ -10,7 +10,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -215,7 +214,7 @@ func (c *Calls) NeverFailed(context.Context) error {
 	if c.first == nil {
 		return nil
 	}
-	err := fmt.Errorf("%s failed, the first with: %w", lifecycle.Plural(int64(c.failed), "call"), c.first)
+	err := fmt.Errorf("%s failed, the first with: %w", evidence.Plural(c.failed, "call"), c.first)
 	return judge.WithSymptom(evidence.Violation, err)
 }
 

@@ -6,6 +6,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
@@ -182,5 +183,6 @@ func (d Debt) String() string {
 		return fmt.Sprintf("%s; %v", text, d.Rhythm)
 	}
 	return fmt.Sprintf("%s; at least %s succeeded in that time, and covered only %s; when the fault began, it was behind by %s",
-		text, tally.Count(d.Advances, "commit"), tally.Count(d.Advanced, "older message"), tally.Count(max(0, d.Lag), "handled message"))
+		text, evidence.Plural(d.Advances, "commit"), evidence.Plural(d.Advanced, "older message"),
+		evidence.Plural(max(0, d.Lag), "handled message"))
 }

@@ -90,3 +90,11 @@ func (f FailedCheck) whatFailed() string {
 	}
 	return fmt.Sprintf(`"%s" was not true`, claim)
 }
+
+// Plural returns a number with its noun, such as "1 message" or "2 messages".
+func Plural[N int | int64](n N, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}

@@ -3,7 +3,18 @@ package evidence
 import (
 	"path"
 	"regexp"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
+
+// Brokers are the names of the supported brokers.
+var Brokers = []string{"kafka", "pulsar", "rocketmq"}
+
+// BrokerOf returns the broker with whose name the name of a package begins, or "".
+func BrokerOf(pkg string) string {
+	return seq.Find(Brokers, func(broker string) bool { return strings.HasPrefix(pkg, broker) })
+}
 
 var majorVersion = regexp.MustCompile(`^v\d+$`)
 

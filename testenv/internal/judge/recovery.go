@@ -85,8 +85,9 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 		return nil, evidence.Environmentf(evidence.BadScenario, "%s: a stall may have passed during the injection, which took %v; %s",
 			claim, clock.Hidden.Round(time.Millisecond), ThenAdvice)
 	case j.isBypassed():
-		return nil, evidence.Environmentf(evidence.BadScenario, "%s: no client has connected through the links, so the faults hit nothing; "+
-			"give the client under test Addresses, not AdminAddresses", claim)
+		return nil, evidence.Environmentf(evidence.BadScenario,
+			"%s: no client has connected through the links, so the faults hit nothing; "+
+				"give the client under test Addresses, not AdminAddresses", claim)
 	}
 	j.faults.NoteWait()
 	clock.Hidden = 0
@@ -176,7 +177,8 @@ func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
 		return nil // The failure explains the silence.
 	}
 	j.judgeMeetings() // A client that has not even met the fault needs other advice.
-	return evidence.Environmentf(evidence.RecoveryNotSeen, "%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
+	return evidence.Environmentf(evidence.RecoveryNotSeen,
+		"%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
 		r.Claim, r.Missing, awaitResponse+advice)
 }
 

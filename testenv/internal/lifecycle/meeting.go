@@ -1,11 +1,11 @@
 package lifecycle
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
@@ -47,11 +47,11 @@ func (o Observation) effects() (texts []string) {
 	}
 	add(o.Effect != "", o.Effect)
 	hit, all := o.Now.Hit.Since(o.Start.Hit), o.Now.All.Since(o.Start.All)
-	add(hit.Lost > 0, "lost "+Plural(hit.Lost, "connection"))
-	add(hit.FailedDials > 0, "had "+Plural(hit.FailedDials, "failed dial"))
+	add(hit.Lost > 0, "lost "+evidence.Plural(hit.Lost, "connection"))
+	add(hit.FailedDials > 0, "had "+evidence.Plural(hit.FailedDials, "failed dial"))
 	add(hit.Withheld > 0, "waited for bytes that the fault withheld")
 	// A network fault causes no error response by itself, so such errors have other causes.
-	add(all.Errors > 0 && !o.OfLinks, "got "+Plural(all.Errors, "error response"))
+	add(all.Errors > 0 && !o.OfLinks, "got "+evidence.Plural(all.Errors, "error response"))
 
 	during := o.Now
 	if o.End != nil {
@@ -62,8 +62,8 @@ func (o Observation) effects() (texts []string) {
 	add(o.startedWithoutNodes(), "connected during the fault, and used these nodes only afterwards")
 
 	failed, slow := o.Now.FailedCalls-o.Start.FailedCalls, o.Now.SlowCalls-o.Start.SlowCalls
-	add(failed > 0, "had "+Plural(failed, "failed call"))
-	add(slow > 0, "had "+Plural(slow, "slow call"))
+	add(failed > 0, "had "+evidence.Plural(failed, "failed call"))
+	add(slow > 0, "had "+evidence.Plural(slow, "slow call"))
 	return texts
 }
 
@@ -113,14 +113,6 @@ var digits = regexp.MustCompile(`\d+`)
 
 // kindOf returns the name of a fault without the numbers of its nodes.
 func kindOf(name string) string { return digits.ReplaceAllString(name, "#") }
-
-// Plural returns a count with its noun, for the text of an effect.
-func Plural(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
 
 // Reading is a snapshot of the counters that a fault can change.
 type Reading struct {

@@ -65,13 +65,11 @@ func versionOf(s pins.Source) string {
 
 // CheckBroker returns an error if the case names an unknown broker.
 func (c *Case) CheckBroker() error {
-	if !slices.Contains(brokers, c.Broker) {
+	if !slices.Contains(evidence.Brokers, c.Broker) {
 		return evidence.Environmentf(evidence.BadScenario, "Case.Broker is %q; it takes kafka, pulsar or rocketmq", c.Broker)
 	}
 	return nil
 }
-
-var brokers = []string{"kafka", "pulsar", "rocketmq"}
 
 // CheckKnown returns an error if an entry of KnownBad or KnownGood is invalid.
 func (c *Case) CheckKnown() error {
@@ -111,7 +109,7 @@ func (c *Case) IsEpisode() bool {
 
 // broker returns the broker that the case is about, or "" if neither the case nor its package names one.
 func (c *Case) broker() string {
-	for _, name := range brokers {
+	for _, name := range evidence.Brokers {
 		if c.Broker == "" && strings.HasPrefix(built.TestPackageName(), name) {
 			return name
 		}

@@ -16,8 +16,9 @@ var (
 		Doc: "Every stored record is handled. A reader skips none.",
 	})
 	ConsumerCommitsAll = define(Check{
-		ID: "consumer/commits-all", Text: "every handled record is committed", Limit: ConsumerLimit, Rule: Uncommitted, Heading: "not committed",
-		Doc: "Every handled record is committed.",
+		ID: "consumer/commits-all", Text: "every handled record is committed", Limit: ConsumerLimit, Rule: Uncommitted,
+		Heading: "not committed",
+		Doc:     "Every handled record is committed.",
 	})
 	ConsumerNoEarlyCommit = define(Check{
 		ID: "consumer/no-early-commit", Text: "no record is committed before it is handled", Symptom: evidence.Loss, Stage: Consumed, Rule: committedEarly,

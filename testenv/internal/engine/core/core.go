@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // table has a row for each measured case or claim that has caught a bug. Its header describes the method.
@@ -53,11 +53,6 @@ func (r row) covers(name string) bool {
 	if !isClaim || len(parts) != 3 {
 		return r.name == name
 	}
-	named := brokerOf(parts[0])
+	named := evidence.BrokerOf(parts[0])
 	return claim == parts[1] && (named == "" || named == broker)
-}
-
-// brokerOf returns the broker name with which pkg begins, or "".
-func brokerOf(pkg string) string {
-	return seq.Find([]string{"kafka", "pulsar", "rocketmq"}, func(broker string) bool { return strings.HasPrefix(pkg, broker) })
 }

@@ -1,7 +1,6 @@
 package tally
 
 import (
-	"fmt"
 	"slices"
 	"time"
 )
@@ -49,14 +48,6 @@ func Later(a, b time.Time) time.Time {
 		return a
 	}
 	return b
-}
-
-// Count returns a number with its noun, such as "1 message" or "2 messages".
-func Count[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // Progress is the state of the requests that worked before a fault.

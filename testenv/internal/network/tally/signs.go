@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // stillOccurs reports whether the broker has kept responding with these errors since the latest fault.
@@ -143,7 +145,8 @@ func (r Reading) Seek(w Window) string {
 	if !r.HasSought(w) || len(r.Groups) > 1 {
 		return ""
 	}
-	return fmt.Sprintf("it has sent SEEK or UNSUBSCRIBE, and has then got %s again", Count(r.SoughtReplays, "acknowledged message"))
+	return fmt.Sprintf("it has sent SEEK or UNSUBSCRIBE, and has then got %s again",
+		evidence.Plural(r.SoughtReplays, "acknowledged message"))
 }
 
 // IsStarved reports whether a consumer keeps sending [Kind.Dispatched] polls that do not fail, and gets no message.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -78,7 +79,7 @@ func (p *printer) absent(r *Report, s search) {
 		}
 	}
 	if more := len(absent) - maxAbsent; more > 0 {
-		p.line("\nNot shown: %s of other versions.", render.Counted(more, "more matching bug"))
+		p.line("\nNot shown: %s of other versions.", evidence.Plural(more, "more matching bug"))
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // name returns "github.com/IBM/sarama v1.60.0" or "Kafka 3.9.2".
@@ -29,7 +29,7 @@ func (p *printer) summary(r *Report, c Client) {
 		p.paragraph("Not audited:", reason)
 		if c.Coverage == Replaced && c.Base != "" {
 			p.paragraph("Base:", fmt.Sprintf("go.mod requires %s, which has %s; the replacement may have them too",
-				c.Base, render.Counted(len(c.Findings), "known bug")))
+				c.Base, evidence.Plural(len(c.Findings), "known bug")))
 		}
 		if c.Coverage == Replaced && (c.Base == "" || c.product.CompilesWith(c.Base)) {
 			p.field("Test it:", "faultgate run -client "+shellescape.Quote(c.Module+"="+c.Replacement))
@@ -79,9 +79,9 @@ func (c *Client) totals() string {
 	case len(c.Findings) == 0:
 		return "no bug is listed" + where
 	case known == 0:
-		return render.Counted(possible, "possible bug") + where
+		return evidence.Plural(possible, "possible bug") + where
 	}
-	totals := fmt.Sprintf("%s%s (%s)", render.Counted(known, "known bug"), where,
+	totals := fmt.Sprintf("%s%s (%s)", evidence.Plural(known, "known bug"), where,
 		counts(tally{confirmed, "reproduced"}, tally{known - confirmed, "reported"}))
 	switch {
 	case c.isBroker() && possible > 0:
@@ -90,7 +90,7 @@ func (c *Client) totals() string {
 	case c.count(Finding.fixable) > 0:
 		totals += fmt.Sprintf("; an upgrade fixes %d", c.count(Finding.fixable))
 	case c.Upgrade != nil:
-		totals += "; an upgrade fixes only " + render.Counted(c.Upgrade.Fixes, "possible bug")
+		totals += "; an upgrade fixes only " + evidence.Plural(c.Upgrade.Fixes, "possible bug")
 	default:
 		totals += "; no upgrade fixes any"
 	}
@@ -122,7 +122,7 @@ func (c *Client) notes() (notes []string) {
 func (p *printer) pairs(r *Report, broker Client) {
 	for _, c := range r.Clients {
 		if n := c.count(func(f Finding) bool { return f.known() && f.Pair == broker.name() }); n > 0 {
-			p.paragraph("Client bugs:", fmt.Sprintf("%s has %s with this broker, listed below", c.name(), render.Counted(n, "bug")))
+			p.paragraph("Client bugs:", fmt.Sprintf("%s has %s with this broker, listed below", c.name(), evidence.Plural(n, "bug")))
 		}
 	}
 }

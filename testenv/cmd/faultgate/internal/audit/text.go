@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -64,7 +65,7 @@ func (r *Report) conclusion() string {
 	case results.ExitOK:
 		verdict := "Passed: no blocking bugs."
 		if n := r.count(func(f Finding) bool { return !f.Ignored && !f.source.ReportedOfBroker() }); n > 0 {
-			verdict += " With -strict, " + render.Counted(n, "bug") + " would block."
+			verdict += " With -strict, " + evidence.Plural(n, "bug") + " would block."
 		}
 		if r.count(func(f Finding) bool { return f.source.ReportedOfBroker() }) > 0 {
 			verdict += " Reported bugs of brokers never block."
@@ -72,7 +73,7 @@ func (r *Report) conclusion() string {
 		return verdict
 	case results.ExitFailed:
 		blocking := r.count(Finding.blocks)
-		return fmt.Sprintf("Failed: %s. To accept a bug, pass -ignore ID.", render.Counted(blocking, "blocking bug"))
+		return fmt.Sprintf("Failed: %s. To accept a bug, pass -ignore ID.", evidence.Plural(blocking, "blocking bug"))
 	}
 	gaps := seq.Map(r.incomplete, func(c Client) string { return c.name() + " " + coverageGaps[c.Coverage] })
 	names := seq.Distinct(seq.Map(r.incomplete, func(c Client) string { return c.Module }))

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -237,7 +237,7 @@ func (p *printer) introduced(u *Upgrade) {
 		}
 	}
 	if len(reported) > 0 {
-		p.paragraph("", fmt.Sprintf("Adds %s: %s.", render.Counted(len(reported), "reported bug"), findings.Enumerate(reported)))
+		p.paragraph("", fmt.Sprintf("Adds %s: %s.", evidence.Plural(len(reported), "reported bug"), findings.Enumerate(reported)))
 	}
 	if len(named) > 0 {
 		p.paragraph("", fmt.Sprintf("Adds %d of the bugs named above (%s).", len(named), impacts(named, findings.Impacts...)))

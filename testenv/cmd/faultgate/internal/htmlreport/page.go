@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -133,7 +134,7 @@ func viewOf(p Page, dir string) view {
 		v.addComparison(p.Comparison)
 	}
 	if n := counts[results.Failed]; v.Title == "" && n > 0 {
-		v.Title = fmt.Sprintf("%d of %s failed", n, render.Counted(len(cells), "result"))
+		v.Title = fmt.Sprintf("%d of %s failed", n, evidence.Plural(len(cells), "result"))
 	}
 	v.Title = cmp.Or(v.Title, end.text)
 	return v

@@ -220,11 +220,3 @@ func Wrap(s string, width int, indent string) string {
 	}
 	return b.String()
 }
-
-// Counted returns a number with its noun, such as "2 bugs".
-func Counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}

@@ -194,7 +194,8 @@ func WithService(set suite.Set, deployed changes.Deployed, cases results.Catalog
 	given := set.Modules()
 	for _, b := range deployed {
 		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
-			set.Clients = append(set.Clients, seq.Filter(b, func(c suite.ModuleVersion) bool { return !slices.Contains(given, c.Module) })...)
+			others := seq.Filter(b, func(c suite.ModuleVersion) bool { return !slices.Contains(given, c.Module) })
+			set.Clients = append(set.Clients, others...)
 		}
 	}
 	return set

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
@@ -60,7 +61,7 @@ func (s *Suite) selection() (root bool, embedded []string) {
 	named := strings.TrimSuffix(s.Named, "/")
 	inRoot := slices.ContainsFunc([]string{named, "testenv/" + named, "docs/" + named}, func(dir string) bool {
 		_, err := os.Stat(filepath.Join(s.Dir, dir))
-		return err == nil && slices.ContainsFunc(Brokers, func(broker string) bool { return strings.HasPrefix(named, broker) })
+		return err == nil && evidence.BrokerOf(named) != ""
 	})
 	inClients := named != "" && slices.ContainsFunc(library.All, func(l library.Library) bool { return l.Package == named })
 	for _, module := range wanted(s.Libraries) {

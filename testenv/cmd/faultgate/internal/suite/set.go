@@ -19,9 +19,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// Brokers are the names that a set's broker can have.
-var Brokers = []string{"kafka", "pulsar", "rocketmq"}
-
 func setting(b Broker) string { return "BROKERFAULT_" + strings.ToUpper(b.Name) + "=" + b.Version }
 
 // Settings returns the environment variables that select the brokers' versions.
@@ -62,9 +59,9 @@ func Sets(clients, brokers []string) ([]Set, error) {
 	}
 	for _, given := range brokers {
 		name, versions, err := split(given)
-		if err != nil || !slices.Contains(Brokers, name) {
+		if err != nil || !slices.Contains(evidence.Brokers, name) {
 			return nil, fmt.Errorf("--broker %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", given,
-				strings.Join(Brokers, ", "))
+				strings.Join(evidence.Brokers, ", "))
 		}
 		if slices.Contains(seen, name) {
 			return nil, fmt.Errorf("--broker names %s twice; separate its versions with commas", name)
@@ -103,7 +100,7 @@ func split(given string) (name string, versions []string, err error) {
 
 // BrokerOf returns the broker that a case names, or else the broker that its package name begins with, or "".
 func BrokerOf(e results.Entry) string {
-	return cmp.Or(e.Broker, seq.Find(Brokers, func(name string) bool { return strings.HasPrefix(path.Base(e.Package), name) }))
+	return cmp.Or(e.Broker, evidence.BrokerOf(path.Base(e.Package)))
 }
 
 // NameBroker is the advice in errors about a case that does not name its broker.

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -68,7 +69,7 @@ func missingFixes(p *findings.Product) string {
 	}
 	ids := seq.Map(missing, func(f *findings.Finding) string { return "`" + f.ID() + "`" })
 	return fmt.Sprintf("It lacks the fix for %s below, which only the main branch or another release has: %s.",
-		render.Counted(len(missing), "bug"), strings.Join(ids, ", "))
+		evidence.Plural(len(missing), "bug"), strings.Join(ids, ", "))
 }
 
 func writeFinding(b *strings.Builder, p *findings.Product, f *findings.Finding) {

@@ -20,6 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -141,7 +142,7 @@ func UpFaultsSection() Section {
 // UpSettingsSection returns the table of broker settings that faultgate up changes from the distributions' defaults.
 func UpSettingsSection() Section {
 	rows := [][]string{{"broker", "setting", "stock", "one node", "three nodes", "can fail a test because"}}
-	for _, broker := range []string{"kafka", "pulsar", "rocketmq"} {
+	for _, broker := range evidence.Brokers {
 		byName := map[string][]string{}
 		for column, nodes := range map[int]int{3: 1, 4: 3} {
 			for _, d := range (up.Spec{Broker: broker, Nodes: nodes}).Differences() {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 // The directories of the modules that have clients.
@@ -16,7 +18,7 @@ const (
 )
 
 // packageOfCases matches the directory of a package of cases, whose name begins with the broker's name.
-var packageOfCases = regexp.MustCompile(`^(docs/|testenv/|testenv/clients/)?(kafka|pulsar|rocketmq)[^/.]*$`)
+var packageOfCases = regexp.MustCompile(`^(docs/|testenv/|testenv/clients/)?(` + strings.Join(evidence.Brokers, "|") + `)[^/.]*$`)
 
 // packagesOfCases returns the directories of the repository's packages of cases, the suites included.
 func packagesOfCases(repository fs.FS) ([]string, error) {
