@@ -57,7 +57,7 @@ func (f closerFunc) Close() error { return f() }
 func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyClient {
 	e.t.Helper()
 	if open == nil {
-		e.endUnproven(evidence.BadScenario, "Busy needs a function that opens the client")
+		e.environmentf(evidence.BadScenario, "Busy needs a function that opens the client")
 	}
 	hadConsumer := e.busy.HasEarlierConsumer(e.judge.Activity() > 0)
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
@@ -78,7 +78,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 func (c *BusyClient) Witness(claim string, open func() (call Probe, client io.Closer, err error)) {
 	c.env.t.Helper()
 	if open == nil {
-		c.env.endUnproven(evidence.BadScenario, "Witness needs a function that opens a client")
+		c.env.environmentf(evidence.BadScenario, "Witness needs a function that opens a client")
 	}
 	c.client.SetWitness(claim, open)
 }
@@ -92,7 +92,7 @@ func (c *BusyClient) takeWitness() { c.env.judge.OfferWitness(c.client.Witness()
 func (c *BusyClient) Rounds(n int) *BusyClient {
 	c.env.t.Helper()
 	if n < 1 {
-		c.env.endUnproven(evidence.BadScenario, "Rounds(%d): the number must be at least 1", n)
+		c.env.environmentf(evidence.BadScenario, "Rounds(%d): the number must be at least 1", n)
 	}
 	repeated := *c
 	repeated.rounds = n
@@ -110,12 +110,12 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 	e := c.env
 	e.t.Helper()
 	if len(faults) == 0 {
-		e.endUnproven(evidence.BadScenario, "Survives needs a fault; after a fault that you inject yourself, call Recovers")
+		e.environmentf(evidence.BadScenario, "Survives needs a fault; after a fault that you inject yourself, call Recovers")
 	}
 	rounds := c.rounds
 	switch {
 	case rounds > 1 && slices.ContainsFunc(faults, func(f Fault) bool { return f.lasting }):
-		e.endUnproven(evidence.BadScenario, "Rounds(%d): a lasting fault cannot be repeated", rounds)
+		e.environmentf(evidence.BadScenario, "Rounds(%d): a lasting fault cannot be repeated", rounds)
 	case rounds > 0:
 	case slices.ContainsFunc(faults, func(f Fault) bool { return !f.isRepeatable() }):
 		rounds = 1
@@ -257,7 +257,8 @@ func (c *BusyClient) requireWorkAtEnd() {
 	case c.client.Hanging() != nil || poll.IsPanic(err) || e.judge.Interrupted(err) != "":
 		e.endIf(e.judge.Fail(c.check(), recoversClaim, limit, err))
 	default:
-		e.endUnproven(evidence.RecoveryNotSeen, "a busy client has not worked since the last fault, and the case never asks about it: %v; "+
-			"call its Recovers to learn who is responsible, or open it without Busy if the case closes it", err)
+		e.environmentf(evidence.RecoveryNotSeen,
+			"a busy client has not worked since the last fault, and the case never asks about it: %v; "+
+				"call its Recovers to learn who is responsible, or open it without Busy if the case closes it", err)
 	}
 }

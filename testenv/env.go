@@ -99,7 +99,7 @@ func (e *Env) begin() {
 	e.t.Helper()
 	s, err := settings.FromEnvironment()
 	if err = errors.Join(err, sweep.CheckSettings(s)); err != nil {
-		e.endUnproven(evidence.BadSettings, "read the settings: %v", err)
+		e.environmentf(evidence.BadSettings, "read the settings: %v", err)
 	}
 	e.settings = s
 	if e.c.Broker != "" {
@@ -142,8 +142,8 @@ func (e *Env) endIf(reason error) {
 	e.t.Fatal(message)
 }
 
-// endUnproven ends the test because nothing can be proven. The verdict is environment, unless a check has failed.
-func (e *Env) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
+// environmentf ends the test because nothing can be proven. The verdict is environment, unless a check has failed.
+func (e *Env) environmentf(kind evidence.ReasonKind, format string, args ...any) {
 	e.t.Helper()
 	e.endIf(evidence.Environmentf(kind, format, args...))
 }

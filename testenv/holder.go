@@ -72,7 +72,7 @@ func (h *holder) endIf(reason error) {
 	}
 }
 
-func (h *holder) endUnproven(kind evidence.ReasonKind, format string, args ...any) {
+func (h *holder) environmentf(kind evidence.ReasonKind, format string, args ...any) {
 	h.Helper()
 	h.end(evidence.Environmentf(kind, format, args...))
 }

@@ -10,7 +10,7 @@ type privateEnv struct{ e *Env }
 
 func (p privateEnv) Reject(format string, args ...any) {
 	p.e.t.Helper()
-	p.e.endUnproven(evidence.BadScenario, format, args...)
+	p.e.environmentf(evidence.BadScenario, format, args...)
 }
 
 func (p privateEnv) Conclude(c judge.Check, claim string, err error) bool {

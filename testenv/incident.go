@@ -36,9 +36,10 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	e := New(t, c)
 	switch {
 	case len(more) > 1:
-		e.endUnproven(evidence.BadScenario, "Incident takes at most one Case, and got %d", len(more))
+		e.environmentf(evidence.BadScenario, "Incident takes at most one Case, and got %d", len(more))
 	case c.Client.Module == "" && !c.Client.none:
-		e.endUnproven(evidence.BadScenario, "the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient", client)
+		e.environmentf(evidence.BadScenario,
+			"the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient", client)
 	}
 	e.faults.MakeStrict()
 	return e

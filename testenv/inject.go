@@ -149,12 +149,12 @@ func (i *Injected) Last(d time.Duration) {
 	e := i.env
 	e.t.Helper()
 	if d < 0 {
-		e.endUnproven(evidence.BadScenario, "let %q last: negative duration %v", i.life.Name, d)
+		e.environmentf(evidence.BadScenario, "let %q last: negative duration %v", i.life.Name, d)
 	}
 	e.Note("%s: lasts for %v", i.life.Name, d)
 	defer e.record.Announce("the end of a fault (" + i.life.Name + ")")()
 	if !e.scope.Pause(d) {
-		e.endUnproven(e.judge.Interrupted(nil), "let %q last: %v", i.life.Name, context.Cause(e.Context()))
+		e.environmentf(e.judge.Interrupted(nil), "let %q last: %v", i.life.Name, context.Cause(e.Context()))
 	}
 }
 

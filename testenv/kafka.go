@@ -89,7 +89,7 @@ func (k *Kafka) Connections() int {
 func (k *Kafka) Node(id int) *Broker {
 	k.holder.Helper()
 	if k.nodes.IsAbsent(kafka.NodeName(id)) {
-		k.holder.endUnproven(evidence.BadScenario, "broker %d is a spare: inject AddBroker first", id)
+		k.holder.environmentf(evidence.BadScenario, "broker %d is a spare: inject AddBroker first", id)
 	}
 	return k.part(kafka.NodeName(id))
 }

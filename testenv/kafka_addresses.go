@@ -32,7 +32,7 @@ func (k *Kafka) Bootstrap() string {
 	if k.other.bootstrap == nil {
 		l, err := link.Listen("bootstrap")
 		if err != nil {
-			k.holder.endUnproven(evidence.NotStarted, "open a bootstrap address: %v", err)
+			k.holder.environmentf(evidence.NotStarted, "open a bootstrap address: %v", err)
 		}
 		k.holder.Scope.CloseAtEnd("the bootstrap address", func() { _ = l.Close() })
 		var turn atomic.Int64
@@ -73,7 +73,7 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 	k.holder.Helper()
 	from := k.linkAtAddress(address)
 	if from == nil {
-		k.holder.endUnproven(evidence.BadScenario,
+		k.holder.environmentf(evidence.BadScenario,
 			"redirect %q: it is neither the bootstrap address nor a current or former address of a broker", address)
 	}
 	var targets []lease.LinkPort
@@ -81,7 +81,7 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 		targets, _ = to.nodes.LinkPorts() // An error means that there is no link.
 	}
 	if len(targets) != 1 || targets[0].Link == from {
-		k.holder.endUnproven(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
+		k.holder.environmentf(evidence.BadScenario, "redirect %q: the target must be one other broker, such as Node(2)", address)
 	}
 	target := targets[0]
 	name := address + " leads to " + to.nodes.Name() + " at " + target.Link.Address()

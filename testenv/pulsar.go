@@ -210,7 +210,7 @@ func (p *Pulsar) Owner(ctx context.Context, topic string) (int, error) {
 func (p *Pulsar) Proxy() *Broker {
 	p.holder.Helper()
 	if !p.topology.Proxy {
-		p.holder.endUnproven(evidence.BadScenario, "there is no proxy: set PulsarSpec.Proxy")
+		p.holder.environmentf(evidence.BadScenario, "there is no proxy: set PulsarSpec.Proxy")
 	}
 	return p.part(pulsar.Proxy)
 }

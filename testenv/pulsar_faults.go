@@ -147,7 +147,7 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 	m, err := pulsar.Commands(c).Match(false)
 	if err != nil {
 		p.holder.Helper()
-		p.holder.endUnproven(evidence.BadScenario, "count commands: %v", err)
+		p.holder.environmentf(evidence.BadScenario, "count commands: %v", err)
 	}
 	return int(p.wire.Seen(m.Type, m.Direction))
 }

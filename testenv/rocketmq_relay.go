@@ -98,7 +98,7 @@ func (r *RocketMQ) Relay() *Relay {
 func (r *RocketMQ) Intercept() *Relay {
 	r.holder.Helper()
 	if r.proxies > 1 {
-		r.holder.endUnproven(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
+		r.holder.environmentf(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
 	}
 	if r.intercepted == nil && r.isAttached() {
 		r.intercepted = newRelay(r.nodes.Attached().Nodes()[0].Relay)
@@ -126,7 +126,7 @@ func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
 	r.holder.Helper()
 	relay, err := rawgrpc.Listen(target, rocketmq.Certificate(), rocketmq.Telemetry)
 	if err != nil {
-		r.holder.endUnproven(evidence.NotStarted, "open a relay: %v", err)
+		r.holder.environmentf(evidence.NotStarted, "open a relay: %v", err)
 	}
 	r.holder.Scope.CloseAtEnd("the relay", func() { _ = relay.Close() })
 	return newRelay(relay)

@@ -50,7 +50,7 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (runningBroker, *RocketMQ) {
 			}
 			address, err := n.Address(port.Name)
 			if err != nil {
-				e.endUnproven(evidence.NotStarted, "find the ports: %v", err)
+				e.environmentf(evidence.NotStarted, "find the ports: %v", err)
 			}
 			wide = append(wide, address)
 		}
