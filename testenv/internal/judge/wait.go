@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 )
@@ -202,11 +203,6 @@ func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
 	return poll.Until(j.scope.Context(), poll.Options{Budget: budget}, j.observed(probe))
 }
 
-// digits matches numbers, which are often the only difference between the errors of two connections.
-var digits = regexp.MustCompile(`\d+`)
-
-func withoutNumbers(text string) string { return digits.ReplaceAllString(text, "#") }
-
 // observed returns a probe that writes its result to the timeline whenever that changes. Once the wait's own
 // deadline makes requests fail, it keeps returning the error from before that.
 func (j *Judge) observed(probe poll.Probe) poll.Probe {
@@ -226,7 +222,7 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		former = err
 		kind := "succeeds"
 		if err != nil {
-			kind = withoutNumbers(err.Error())
+			kind = lifecycle.WithoutNumbers(err.Error())
 		}
 		if kind == last || noted == maxProbes {
 			return err

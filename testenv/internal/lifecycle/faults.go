@@ -138,7 +138,7 @@ func (fs *Faults) settle(isDue func(*Injection) bool) (settled []*Injection) {
 // different nodes, count as one.
 func (fs *Faults) Unmet() (unmet []*Injection) {
 	for _, i := range fs.all {
-		isSame := func(other *Injection) bool { return kindOf(other.Name) == kindOf(i.Name) }
+		isSame := func(other *Injection) bool { return WithoutNumbers(other.Name) == WithoutNumbers(i.Name) }
 		isMet := func(other *Injection) bool { return isSame(other) && other.Meeting().Met }
 		if !fs.Any(isMet) && !slices.ContainsFunc(unmet, isSame) {
 			unmet = append(unmet, i)

@@ -111,8 +111,8 @@ func (o Observation) advice() string {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// kindOf returns the name of a fault without the numbers of its nodes.
-func kindOf(name string) string { return digits.ReplaceAllString(name, "#") }
+// WithoutNumbers masks the numbers in a text. They are often the only difference between two faults or two errors.
+func WithoutNumbers(text string) string { return digits.ReplaceAllString(text, "#") }
 
 // Reading is a snapshot of the counters that a fault can change.
 type Reading struct {
