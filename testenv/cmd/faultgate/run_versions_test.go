@@ -483,7 +483,9 @@ func TestOwnTestsHaveTheClientsDependenciesOfTheService(t *testing.T) {
 	service.goCommand("get", "example.com/codec@v1.2.0")
 	says(t, results.ExitOK, "run", "-own") // The pin is out of date.
 	out, _ := says(t, results.ExitOK, "pin")
-	assert.NotContains(t, out+tests.goCommand("list", "-m", "example.com/codec"), "=> example.com/codec")
+	assert.Contains(t, out, "  - replace example.com/codec =>")
+	assert.NotContains(t, out, "+ replace example.com/codec")
+	assert.NotContains(t, tests.goCommand("list", "-m", "example.com/codec"), "=> example.com/codec")
 
 	// An unrelated compile error must not change the selected versions.
 	require.NoError(t, os.Mkdir("draft", 0o755))
