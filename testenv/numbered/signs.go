@@ -138,7 +138,8 @@ func (f facts) ofStall(missing []check.Placed) (s verdict.Signs) {
 		case r.HasAbandoned(w, p.demand):
 			return omission("it does not fetch partition %d, which is assigned to it", n)
 		case r.StaysBefore(w, p.demand, p.start):
-			return omission("it keeps fetching offset %d of partition %d, whose first message now has offset %d", p.demand.Offset, n, p.start)
+			return omission("it keeps fetching offset %d of partition %d, whose first message now has offset %d",
+				p.demand.Offset, n, p.start)
 		}
 	}
 	return s

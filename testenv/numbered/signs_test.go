@@ -158,14 +158,18 @@ func TestStallIsTheClientsIfNothingKeepsItFromAsking(t *testing.T) {
 		"it has stopped":                  {factsOf(onKafka, stopped), "it has not asked for messages for 31s"},
 		"a fault may have stopped it":     {factsOf(onKafka, stopped, disturbed), ""},
 		"another member may be in charge": {factsOf(onKafka, stopped, hasRival), ""},
-		"it was fenced during the fault":  {factsOf(onKafka, stopped, failed(tally.Kind{Name: "Heartbeat"}, tally.Code{Final: true}, 15, 15)), ""},
-		"it leaves the partition out":     {factsOf(onKafka, polls, assigned(9)), "it does not fetch partition 0, which is assigned to it"},
-		"it fetches in vain":              {factsOf(onKafka, polls, assigned(40)), ""},
+		"it was fenced during the fault": {
+			factsOf(onKafka, stopped, failed(tally.Kind{Name: "Heartbeat"}, tally.Code{Final: true}, 15, 15)), "",
+		},
+		"it leaves the partition out": {factsOf(onKafka, polls, assigned(9)), "it does not fetch partition 0, which is assigned to it"},
+		"it fetches in vain":          {factsOf(onKafka, polls, assigned(40)), ""},
 		"its offset has expired": {
 			factsOf(onKafka, polls, assigned(40), outOfRange),
 			"it keeps fetching offset 2 of partition 0, whose first message now has offset 5",
 		},
-		"it looks for a new offset": {factsOf(onKafka, polls, assigned(40), outOfRange, succeeded(tally.Kind{Name: "ListOffsets"}, 30)), ""},
+		"it looks for a new offset": {
+			factsOf(onKafka, polls, assigned(40), outOfRange, succeeded(tally.Kind{Name: "ListOffsets"}, 30)), "",
+		},
 		"it has left": {
 			factsOf(onPulsar, consumers("billing", 0)), `it has no consumer of "billing" left, and has sent no SUBSCRIBE for 35s`,
 		},
@@ -228,7 +232,9 @@ func TestDebtIsTheClientsIfItDoesNotTryToCommit(t *testing.T) {
 	commits, owed := succeeded(commit, 39), got(5, tally.Message{Deliveries: 1, IsOwed: true})
 	waits := entry(tally.Entry{Kind: commit, Asked: at(30), Unanswered: at(30)})
 	accusations{
-		"it sends no commit":           {factsOf(onKafka, succeeded(commit, 9)), "it keeps handling messages, and has sent no commit for 31s"},
+		"it sends no commit": {
+			factsOf(onKafka, succeeded(commit, 9)), "it keeps handling messages, and has sent no commit for 31s",
+		},
 		"it commits an old offset":     {factsOf(onKafka, commits, committed(5, 5)), untried},
 		"it has tried":                 {factsOf(onKafka, commits, committed(5, 6)), ""},
 		"it awaits a slow response":    {factsOf(onKafka, waits, committed(5, 5)), ""},
@@ -242,7 +248,9 @@ func TestDebtIsTheClientsIfItDoesNotTryToCommit(t *testing.T) {
 func TestProducerIsAccusedByItsOwnCounts(t *testing.T) {
 	confirmed := func(n int64) change { return func(f *facts) { f.requests.Confirmed = n } }
 	accusations{
-		"fewer are confirmed":    {factsOf(onKafka, confirmed(8)), "it has reported 10 messages as sent, and the broker has confirmed only 8"},
+		"fewer are confirmed": {
+			factsOf(onKafka, confirmed(8)), "it has reported 10 messages as sent, and the broker has confirmed only 8",
+		},
 		"all are confirmed":      {factsOf(onKafka, confirmed(10)), ""},
 		"it awaits no responses": {factsOf(onKafka), ""},
 		"a batch counts as one":  {factsOf(onRocketMQ, confirmed(8), func(f *facts) { f.requests.MiscountsSends = true }), ""},

@@ -142,7 +142,8 @@ func TestBacklogThatFeedExcusesGetsAWarning(t *testing.T) {
 			kafka := env.StartKafka(testenv.KafkaSpec{})
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
 			orders.Append(20)
-			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { orders.Handled(r.Value) }, kgo.ConsumeResetOffset(tt.start)))
+			handle := func(r *kgo.Record) { orders.Handled(r.Value) }
+			require.NoError(t, consumeKafka(env, kafka, orders, handle, kgo.ConsumeResetOffset(tt.start)))
 			orders.Feed()
 			env.Inject(kafka.ResetConnections())
 			orders.RequireHandled(time.Minute)

@@ -87,10 +87,12 @@ func TestVerdictWithoutFailedChecks(t *testing.T) {
 		"an early end": {
 			Facts{Failed: true, Ending: Environment(evidence.OutOfTime, "")}, "environment, out-of-time, red",
 		},
-		"a tested bug that does not show": {Facts{Faults: 1, Waited: true, Tested: always, Inferred: flaky}, "recovered, known-bad-holds, red"},
-		"a flaky bug that does not show":  {Facts{Faults: 1, Waited: true, Tested: flaky}, "recovered, known"},
-		"an inferred bug":                 {Facts{Faults: 1, Waited: true, Inferred: always}, "recovered"},
-		"an inferred flaky bug":           {Facts{Faults: 1, Waited: true, Inferred: flaky}, "recovered, known"},
+		"a tested bug that does not show": {
+			Facts{Faults: 1, Waited: true, Tested: always, Inferred: flaky}, "recovered, known-bad-holds, red",
+		},
+		"a flaky bug that does not show": {Facts{Faults: 1, Waited: true, Tested: flaky}, "recovered, known"},
+		"an inferred bug":                {Facts{Faults: 1, Waited: true, Inferred: always}, "recovered"},
+		"an inferred flaky bug":          {Facts{Faults: 1, Waited: true, Inferred: flaky}, "recovered, known"},
 	} {
 		assert.Equal(t, c.want, summarize(Decide(c.facts)), name)
 	}

@@ -244,7 +244,9 @@ func TestLogStaysUnderOneMegabyte(t *testing.T) {
 		subject            func(i int) Subject
 	}{
 		"a million messages": {1_000_000, 20_000, func(int) Subject { return send }},
-		"endless long names": {30_000, 1_000_000, func(i int) Subject { return Subject{long, long, fmt.Sprint(long, i), long, long, Sends} }},
+		"endless long names": {30_000, 1_000_000, func(i int) Subject {
+			return Subject{long, long, fmt.Sprint(long, i), long, long, Sends}
+		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(Log)

@@ -101,7 +101,8 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 			"- Produce t/0 (acks=1) 4 ok, throttled for up to 5ms", "- Produce t/1 (acks=1) - NOT_ENOUGH_REPLICAS, throttled for up to 5ms",
 		}},
 		"a login": {kafkaframes.Tally, steps{kafka(
-			&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(secret)}, &kmsg.SASLAuthenticateResponse{ErrorCode: 58, ErrorMessage: new(secret)},
+			&kmsg.SASLAuthenticateRequest{SASLAuthBytes: []byte(secret)},
+			&kmsg.SASLAuthenticateResponse{ErrorCode: 58, ErrorMessage: new(secret)},
 		)}, []string{"- SASLAuthenticate - SASL_AUTHENTICATION_FAILED"}},
 		"a deletion": {kafkaframes.Tally, steps{kafka(&kmsg.DeleteTopicsRequest{TopicNames: []string{"t"}}, &kmsg.DeleteTopicsResponse{})},
 			[]string{"- DeleteTopics t - ok"}},
@@ -118,7 +119,8 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 			{nil, pulsarCommand("MESSAGE", f().WithBytes(2, entry(9)))},
 			{pulsarCommand("ACK", f().WithBytes(3, entry(9)).WithBytes(3, entry(7))), nil},
 		}, []string{
-			subscribed, "billing MESSAGE orders/2 (from the broker) 3:7..3:9 sent, 1 marked as redelivered", "billing ACK orders/2 3:9 sent",
+			subscribed, "billing MESSAGE orders/2 (from the broker) 3:7..3:9 sent, 1 marked as redelivered",
+			"billing ACK orders/2 3:9 sent",
 		}},
 		"a duplicate": {pulsarframes.Tally, steps{
 			{pulsarCommand("CONNECT", f().WithText(wire.ConnectAuthData, secret)), pulsarCommand("CONNECTED", nil)},
@@ -130,7 +132,8 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 				`"subscription":"paid","AccessKey":"s3cret"}}`),
 			remotingFrame(`{"code":19,"flag":1,"remark":"s3cret","extFields":{"minOffset":"0","maxOffset":"8"}}`),
 		}}, []string{"billing PULL_MESSAGE t/1 (filter paid) 5 ok, 0 with messages, the queue's offsets 0 to 8"}},
-		"a one-way send": {rocketmqframes.Tally, steps{{remotingFrame(`{"code":310,"flag":2,"extFields":{"b":"t","e":"0","i":"s3cret"}}`), nil}},
+		"a one-way send": {rocketmqframes.Tally,
+			steps{{remotingFrame(`{"code":310,"flag":2,"extFields":{"b":"t","e":"0","i":"s3cret"}}`), nil}},
 			[]string{"- SEND_MESSAGE t/0 - sent"}},
 		"a dead letter": {rocketmq.Tally, steps{
 			grpcCall(1, "ReceiveMessage",
@@ -140,7 +143,8 @@ func TestLogHasTheFieldsThatChangeARequestsMeaning(t *testing.T) {
 			grpcCall(3, "ForwardMessageToDeadLetterQueue", f().WithBytes(1, resource("billing")).WithBytes(2, resource("t")),
 				status(42900)),
 			grpcCall(5, "EndTransaction", f().WithBytes(1, resource("t")).WithUint(5, 2), status(20000)),
-			grpcCall(7, "SendMessage", f().WithBytes(1, f().WithBytes(1, resource("t")).WithBytes(3, f().WithUint(6, 4)).WithText(4, secret))),
+			grpcCall(7, "SendMessage",
+				f().WithBytes(1, f().WithBytes(1, resource("t")).WithBytes(3, f().WithUint(6, 4)).WithText(4, secret))),
 		}, []string{
 			"billing ReceiveMessage t (filter paid, invisible for 10s) 6 ok, 1 with messages, 1 marked as redelivered, queue 0",
 			"billing ForwardMessageToDeadLetterQueue t - TOO_MANY_REQUESTS",

@@ -31,7 +31,9 @@ func TestCaseTablesSeparateBugsFromPropertiesAndLinkTheirTests(t *testing.T) {
 	record, err := trackrecord.Read("../../../../../testdata/trackrecord_example.json")
 	require.NoError(t, err)
 	const issue = "https://github.com/x/y/issues/1"
-	bad := []results.Combination{{Client: "v1.0.0"}, {Broker: "3.0.2", Open: "nowhere", Sometimes: true}, {Client: "v2.0.0", Broker: "3.0.2"}}
+	bad := []results.Combination{
+		{Client: "v1.0.0"}, {Broker: "3.0.2", Open: "nowhere", Sometimes: true}, {Client: "v2.0.0", Broker: "3.0.2"},
+	}
 	good := []results.Combination{{Client: "v1.1.0"}}
 	cases := results.Catalogue{
 		{Case: "p/a", Claim: "it holds", Package: "p", Tests: []string{"TestA"}, Issue: issue, KnownBad: bad, KnownGood: good},
