@@ -107,7 +107,7 @@ func (c NamedCheck) Recovers(claim string, budget time.Duration, probe Probe) bo
 	c.env.t.Helper()
 	r := c.awaitRecovery(claim, budget, probe)
 	if r != nil {
-		c.env.judge.ClaimRecovery(r)
+		c.env.judge.ReportOnceConfirmed(r)
 	}
 	return r != nil
 }

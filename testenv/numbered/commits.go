@@ -339,8 +339,8 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	}
 	replay = replay.Saying("a message below a confirmed commit is not handled again")
 	repeated := o.Repeated()
-	const finding = "messages came again although the broker had confirmed their commit"
-	err := check.Listing(finding, seq.Map(repeated, func(m commits.Message) string {
+	const what = "messages came again although the broker had confirmed their commit"
+	err := check.Listing(what, seq.Map(repeated, func(m commits.Message) string {
 		return fmt.Sprintf("%d (partition %d, %s)", m.Number, m.Partition, position(m.Offset))
 	}))
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// clues are the observations that can explain why a message is missing.
-type clues struct {
+// signs are the observations that can explain why a message is missing.
+type signs struct {
 	// oneWay says that the service's writes get no responses.
 	oneWay bool
 	// rejected is the latest message before the end of a fault in which every write failed, or zero.
@@ -42,13 +42,13 @@ type clues struct {
 	written map[history.ID]bool
 }
 
-func (r *run) noteFailedWrites() { r.clues.rejected = history.ID(r.history.Len()) }
+func (r *run) noteFailedWrites() { r.signs.rejected = history.ID(r.history.Len()) }
 
 // noteEnd records what the service had confirmed when a fault ended it.
 func (r *run) noteEnd() {
-	r.clues.ended, r.clues.committed = history.ID(r.history.Len()), nil
+	r.signs.ended, r.signs.committed = history.ID(r.history.Len()), nil
 	if r.in.shape == viaHTTP {
-		r.clues.confirmed = "accepted with a 2xx"
+		r.signs.confirmed = "accepted with a 2xx"
 	}
 	if r.in.shape != viaTopic || r.names.group == "" {
 		return
@@ -56,9 +56,9 @@ func (r *run) noteEnd() {
 	ctx, cancel := context.WithTimeout(r.env.Context(), r.scaled(5*time.Second))
 	defer cancel()
 	if p, isPulsar := r.broker.(*pulsarBroker); isPulsar && p.redelivers(ctx, r.names) {
-		r.clues.confirmed = "acknowledged"
+		r.signs.confirmed = "acknowledged"
 	}
-	r.clues.committed, _ = r.committedOffsets(ctx) // Without them, a loss has no named cause.
+	r.signs.committed, _ = r.committedOffsets(ctx) // Without them, a loss has no named cause.
 }
 
 // committedOffsets returns the group's offsets by stream of the input.
@@ -89,8 +89,8 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 			r.env.Note("look for the missing messages in %s: %s", r.secrets.hide(topic), r.secrets.hide(err.Error()))
 			continue
 		}
-		early := slices.DeleteFunc(slices.Clone(r.clues.early), func(id history.ID) bool { return seen.copies[int(id)] == 0 })
-		if len(early) > len(r.clues.early)/2 {
+		early := slices.DeleteFunc(slices.Clone(r.signs.early), func(id history.ID) bool { return seen.copies[int(id)] == 0 })
+		if len(early) > len(r.signs.early)/2 {
 			continue
 		}
 		if len(r.names.inputs) > 0 && !r.isFixed(r.inTopics) {
@@ -106,13 +106,13 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 }
 
 // firstLost returns the first missing message that is in no other topic. If there is none, it returns missing[0].
-func (c clues) firstLost(missing []history.ID) history.ID {
+func (c signs) firstLost(missing []history.ID) history.ID {
 	return missing[max(0, slices.IndexFunc(missing, func(id history.ID) bool { return c.elsewhere[id] == "" }))]
 }
 
-// explain adds the cause to the error about missing messages, if the clues show one. input has the messages of the
+// explain adds the cause to the error about missing messages, if the signs show one. input has the messages of the
 // input topics.
-func (c clues) explain(err error, missing []history.ID, input []sighting) error {
+func (c signs) explain(err error, missing []history.ID, input []sighting) error {
 	id, subject := c.firstLost(missing), "the first missing message"
 	if len(c.elsewhere) > 0 {
 		topics := slices.Compact(slices.Sorted(maps.Values(c.elsewhere)))

@@ -13,41 +13,50 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-func TestOnlyWhatTheCluesShowIsACause(t *testing.T) {
+func TestOnlyWhatTheSignsShowIsACause(t *testing.T) {
 	input := []sighting{{n: 7, stream: 1, offset: 2}}
 	for _, c := range []struct {
-		clues       clues
+		signs       signs
 		cause, says string
 	}{
-		{clues{}, "", ""},
-		{clues{ended: 7, committed: []int64{0, 3, 0}}, "early commit", "offset 2 of partition 1 was committed before its output was written"},
-		{clues{ended: 7, committed: []int64{9, 2, 9}}, "", ""},
-		{clues{ended: 7, committed: []int64{0, 3, 0}, written: map[history.ID]bool{7: true}}, "", "disappeared"},
-		{clues{ended: 7, confirmed: "acknowledged"}, "early acknowledgement", "was acknowledged before"},
-		{clues{ended: 6, confirmed: "acknowledged"}, "", ""},
-		{clues{rejected: 7}, "dropped write", "the write of the first missing message failed during the fault, and the service did not repeat it"},
-		{clues{rejected: 7, elsewhere: map[history.ID]string{7: "{in}-retry"}}, "detour through {in}-retry", "written 1 of them to {in}-retry"},
-		{clues{rejected: 6}, "", ""},
-		{clues{rejected: 7, exited: true}, "", ""},
-		{clues{rejected: 7, oneWay: true}, "one-way sends", "one-way"},
+		{signs{}, "", ""},
+		{
+			signs{ended: 7, committed: []int64{0, 3, 0}},
+			"early commit", "offset 2 of partition 1 was committed before its output was written",
+		},
+		{signs{ended: 7, committed: []int64{9, 2, 9}}, "", ""},
+		{signs{ended: 7, committed: []int64{0, 3, 0}, written: map[history.ID]bool{7: true}}, "", "disappeared"},
+		{signs{ended: 7, confirmed: "acknowledged"}, "early acknowledgement", "was acknowledged before"},
+		{signs{ended: 6, confirmed: "acknowledged"}, "", ""},
+		{
+			signs{rejected: 7},
+			"dropped write", "the write of the first missing message failed during the fault, and the service did not repeat it",
+		},
+		{
+			signs{rejected: 7, elsewhere: map[history.ID]string{7: "{in}-retry"}},
+			"detour through {in}-retry", "written 1 of them to {in}-retry",
+		},
+		{signs{rejected: 6}, "", ""},
+		{signs{rejected: 7, exited: true}, "", ""},
+		{signs{rejected: 7, oneWay: true}, "one-way sends", "one-way"},
 	} {
-		err := c.clues.explain(errors.New("missing"), []history.ID{7}, input)
+		err := c.signs.explain(errors.New("missing"), []history.ID{7}, input)
 		var f evidence.FailedCheck
 		f.AdoptCause(err)
-		assert.Equal(t, c.cause, f.Cause, c.clues)
+		assert.Equal(t, c.cause, f.Cause, c.signs)
 		assert.ErrorContains(t, err, c.says)
 	}
 }
 
 func TestMessageInAnotherTopicDoesNotHideALoss(t *testing.T) {
 	var f evidence.FailedCheck
-	f.AdoptCause(clues{rejected: 8, elsewhere: map[history.ID]string{7: "retries"}}.explain(errors.New("missing"), []history.ID{7, 8}, nil))
+	f.AdoptCause(signs{rejected: 8, elsewhere: map[history.ID]string{7: "retries"}}.explain(errors.New("missing"), []history.ID{7, 8}, nil))
 	assert.Equal(t, "dropped write", f.Cause)
 }
 
 func TestHintOfAnEarlyCommitAllowsForAnOutbox(t *testing.T) {
 	var f evidence.FailedCheck
-	f.AdoptCause(clues{ended: 7, committed: []int64{1}}.explain(errors.New("missing"), []history.ID{7}, []sighting{{n: 7}}))
+	f.AdoptCause(signs{ended: 7, committed: []int64{1}}.explain(errors.New("missing"), []history.ID{7}, []sighting{{n: 7}}))
 	assert.Contains(t, f.Hint, "outbox")
 	assert.NotContains(t, f.Hint, "automatic")
 }

@@ -88,7 +88,7 @@ func (r *run) checkOutput() {
 	r.excuseInput(asOf)
 	unaided := r.awaitOutput(asOf)
 	r.connectionsStayFew()
-	r.clues.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
+	r.signs.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
 	final := unaided
 	logEnd := r.instances[0].log.size()
 	if len(r.missing(unaided, asOf)) > 0 {
@@ -97,8 +97,8 @@ func (r *run) checkOutput() {
 	}
 	input := r.excuseInput(asOf) // Later messages may be duplicates too.
 	r.reading.Lock()
-	clues := r.clues
-	clues.written = maps.Clone(clues.written)
+	signs := r.signs
+	signs.written = maps.Clone(signs.written)
 	r.reading.Unlock()
 	if r.Filters {
 		r.excuseFiltered(final, asOf)
@@ -107,7 +107,7 @@ func (r *run) checkOutput() {
 		r.env.RecordCount("dead letters", len(final.deadLetters))
 	}
 	if len(final.deadLetters) > 0 || len(r.missing(final, asOf)) > 0 { // The service has given up on messages.
-		r.clues.retrying = false
+		r.signs.retrying = false
 	}
 	output := check.Record(r.history, asOf, final.all())
 	for _, c := range []check.Check{check.OutputNoLoss, check.OutputNoDuplicates, check.OutputOrder} {
@@ -123,9 +123,9 @@ func (r *run) checkOutput() {
 			c.Hint = "if the service merges messages on purpose, add -filters, so that only the verify command decides"
 		default:
 			lost := r.missing(final, asOf)
-			clues.elsewhere = r.findElsewhere(lost)
-			err = clues.explain(err, lost, input)
-			r.excerpt = r.instances[0].log.around(clues.firstLost(lost), r.prefix, logEnd)
+			signs.elsewhere = r.findElsewhere(lost)
+			err = signs.explain(err, lost, input)
+			r.excerpt = r.instances[0].log.around(signs.firstLost(lost), r.prefix, logEnd)
 		}
 		if !r.report.ConcludeAt(c, &result, err) || c.ID != check.OutputNoLoss.ID {
 			continue

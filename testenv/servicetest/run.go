@@ -74,7 +74,7 @@ type run struct {
 	resumed bool
 	// connections is how many were open after the warm-up.
 	connections int
-	clues       clues
+	signs       signs
 	// excerpt is the part of the log that a failure shows. Empty means the log's end.
 	excerpt string
 	// listed has the accepted failures of the claim.
@@ -86,7 +86,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	set, _ := settings.FromEnvironment() // New has checked them
 	r := &run{
 		spec: s, t: t, env: env, scale: set.Scale, prefix: newIDPrefix(), limit: s.Recovery,
-		listed: s.knownBad(c), clues: clues{written: map[history.ID]bool{}},
+		listed: s.knownBad(c), signs: signs{written: map[history.ID]bool{}},
 		history: history.New(history.Promises{Repeats: !s.ExactlyOnce, AnyOrder: !s.Ordered}),
 	}
 	// Whole IDs can be searched for in logs and in the output.

@@ -32,10 +32,10 @@ func (r *run) warmUp() {
 		s.awaitState()
 	}
 	if rocket, isRocketMQ := r.broker.(*rocketMQBroker); isRocketMQ {
-		r.clues.oneWay = rocket.sendsOneWay()
+		r.signs.oneWay = rocket.sendsOneWay()
 	}
 	r.reading.Lock()
-	r.clues.early = slices.Collect(maps.Keys(r.clues.written))
+	r.signs.early = slices.Collect(maps.Keys(r.signs.written))
 	r.reading.Unlock()
 	_, r.connections = r.broker.links().ConnectionCounts()
 }

@@ -196,7 +196,7 @@ func rejectOutput(r *run) {
 	rejected := r.inject(r.underLoad(lasting(r.Outage, reject)))
 	isRetrying := r.watchRetries(writes)
 	r.backsOff(rejected, r.Outage, what, attempts)
-	r.clues.retrying = isRetrying()
+	r.signs.retrying = isRetrying()
 }
 
 func loseResponses(r *run) {

@@ -80,7 +80,7 @@ func (r *run) read(ctx context.Context) (snapshot, error) {
 	add := func(stream *[]history.Stored, n int) {
 		if n >= 1 && n <= sent {
 			*stream = append(*stream, history.Stored{Offset: int64(len(*stream)), ID: history.ID(n)})
-			r.clues.written[history.ID(n)] = true
+			r.signs.written[history.ID(n)] = true
 		}
 	}
 	for _, s := range seen.list {

@@ -15,7 +15,7 @@ func withoutBroker(messages int) (r *run, write, deadLetter func(n int)) {
 	output, dead := &collector{}, &collector{}
 	r = &run{
 		spec: &spec{}, history: history.New(history.Promises{}), feed: &feed{},
-		output: output.read, deadLetters: dead.read, clues: clues{written: map[history.ID]bool{}},
+		output: output.read, deadLetters: dead.read, signs: signs{written: map[history.ID]bool{}},
 	}
 	r.history.Append(history.Event{Kind: history.Acknowledged, Span: r.history.Send(0, messages)})
 	return r, func(n int) { output.seen.add(sighting{n: n}) }, func(n int) { dead.seen.add(sighting{n: n}) }

@@ -23,7 +23,7 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 	claim, err := f.Claim, f.err
 	reason = fmt.Sprintf("%s: %v", claim, err)
 	requests, w := j.leases.Tally().Read(), j.window()
-	q := verdict.Inquiry{
+	q := verdict.FailedWait{
 		Suspect: j.suspect(), FaultActive: j.faults.AwaitsHealing(), Obstacle: obstacle,
 		Listed: j.listedSide(f), Signs: j.signs(f, requests, w),
 		ClientPanicked: errors.As(err, new(*panicking.Client)), Incompatible: isIncompatibility(err), ProbePanicked: poll.IsPanic(err),
@@ -62,7 +62,7 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 
 // askAbout asks a witness, which may be nil, whether it can do what has failed. The reference client can only show that
 // the broker is at fault, so the case's own witness follows it.
-func (j *Judge) askAbout(f failure, w *Witness) verdict.Testimony {
+func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 	j.t.Helper()
 	before, began := j.leases.Tally().Read(), time.Now()
 	said := j.Ask(w)
@@ -260,10 +260,10 @@ func (j *Judge) witnessFor(f failure) *Witness {
 }
 
 // Ask runs a witness, which may be nil, and returns its result.
-func (j *Judge) Ask(w *Witness) verdict.Testimony {
+func (j *Judge) Ask(w *Witness) verdict.WitnessResult {
 	j.t.Helper()
 	if w == nil {
-		return verdict.Testimony{}
+		return verdict.WitnessResult{}
 	}
 	w.asked = true
 	for _, l := range j.leases.Links() {
@@ -278,7 +278,7 @@ func (j *Judge) Ask(w *Witness) verdict.Testimony {
 	j.record.Trace(wait, "witness", "%s?", w.Claim)
 	r, err := poll.Until(j.scope.Context(), poll.Options{Budget: j.settings.Scaled(witnessBudget), Every: time.Second}, w.Probe)
 	j.record.LogStack(err)
-	said := verdict.Testimony{Claim: w.Claim, Err: err}
+	said := verdict.WitnessResult{Claim: w.Claim, Err: err}
 	switch {
 	case poll.IsPanic(err) || r.Hung || errors.Is(err, poll.ErrGoexit):
 		said.Outcome = verdict.Unfinished

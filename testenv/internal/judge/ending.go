@@ -59,9 +59,9 @@ func (j *Judge) recordEnding(r verdict.Result) {
 // judging reports whether a failed wait counts: after the first fault, and throughout a case with NoFault.
 func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
 
-// unproven returns an error that ends the test if a failed wait proves nothing about the client or the broker, for
+// asEnvironment returns an error that ends the test if a failed wait proves nothing about the client or the broker, for
 // example because no fault was injected yet.
-func (j *Judge) unproven(claim string, err error) (end error) {
+func (j *Judge) asEnvironment(claim string, err error) (end error) {
 	const tooEarly = "; no fault had been injected yet"
 	kind, suffix := j.Interrupted(err), ""
 	switch {

@@ -78,7 +78,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	}
 	j.preserve() // The witness takes its time.
 	err = j.asIncompatibility(err)
-	if end := j.unproven(claim, err); end != nil {
+	if end := j.asEnvironment(claim, err); end != nil {
 		return end
 	}
 	found, end := j.classify(c, claim, err)

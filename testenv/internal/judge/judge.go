@@ -51,8 +51,8 @@ type Judge struct {
 	// result is the verdict, which is set during the clean-up.
 	result verdict.Result
 
-	// claimed holds the recoveries that probes have reported, and that the traffic at the proxies has yet to confirm.
-	claimed                []*Recovery
+	// unconfirmed holds the recoveries that probes have reported, and that the traffic at the proxies has yet to confirm.
+	unconfirmed            []*Recovery
 	control                control
 	beforeEachFault, atEnd []func()
 	requests               requests

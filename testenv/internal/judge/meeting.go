@@ -51,8 +51,8 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	return r.Probes > 1
 }
 
-// judgeMeetings warns, or makes the case unproven, if a fault has not affected the client. It does neither if the case is
-// not strict and the links might have missed the effect. It runs before the clean-up heals anything.
+// judgeMeetings warns, or sets the verdict environment, if a fault has not affected the client. It does neither if the
+// case is not strict and the links might have missed the effect. It runs before the clean-up heals anything.
 func (j *Judge) judgeMeetings() {
 	j.t.Helper()
 	j.ReportMeetings(j.faults.SettleAll())

@@ -130,9 +130,9 @@ func (j *Judge) watch(r *Recovery, deadline time.Time, confirm func() error) {
 	}
 }
 
-// ClaimRecovery reports a recovery once traffic confirms it. It does not wait for that, because the next wait may be the
+// ReportOnceConfirmed reports a recovery once traffic confirms it. It does not wait for that, because the next wait may be the
 // first that makes the client send something.
-func (j *Judge) ClaimRecovery(r *Recovery) {
+func (j *Judge) ReportOnceConfirmed(r *Recovery) {
 	j.t.Helper()
 	confirm := j.confirmation(lifecycle.ReportedRecovery{})
 	if !j.faults.Strict || j.IsCutOff() || confirm() == nil {
@@ -141,7 +141,7 @@ func (j *Judge) ClaimRecovery(r *Recovery) {
 	}
 	j.record.Note("%s: the probe succeeds, but the links have not seen the client work with the broker yet", r.Claim)
 	r.done = make(chan struct{})
-	j.claimed = append(j.claimed, r)
+	j.unconfirmed = append(j.unconfirmed, r)
 	j.scope.Go(func() {
 		defer close(r.done)
 		j.watch(r, r.Start.Add(r.Budget), confirm)
@@ -152,9 +152,9 @@ func (j *Judge) ClaimRecovery(r *Recovery) {
 // before each further fault, and at the end.
 func (j *Judge) judgeRecoveries() (end error) {
 	j.t.Helper()
-	claimed := j.claimed
-	j.claimed = nil
-	for _, r := range claimed {
+	unconfirmed := j.unconfirmed
+	j.unconfirmed = nil
+	for _, r := range unconfirmed {
 		<-r.done
 		if end := j.JudgeRecovery(r, "; if it only requires Close or an error, use Within in place of Recovers"); end != nil {
 			return end
@@ -235,14 +235,14 @@ func (j *Judge) recordRecovery(r Reading, hasOwnClock bool) {
 // warnOfSilence warns of a case that passes although its client has not used the broker since the last fault was over.
 func (j *Judge) warnOfSilence() {
 	j.t.Helper()
-	claimed := j.faults.Clock.Tightest.Budget > 0
-	neverOver := j.faults.AwaitsHealing() || (j.IsCutOff() && !claimed)
-	if !j.IsPassing() || neverOver || lifecycle.ConsequenceOf(j.faults.Strict, claimed) == lifecycle.Passes {
+	hasRecovered := j.faults.Clock.Tightest.Budget > 0
+	neverOver := j.faults.AwaitsHealing() || (j.IsCutOff() && !hasRecovered)
+	if !j.IsPassing() || neverOver || lifecycle.ConsequenceOf(j.faults.Strict, hasRecovered) == lifecycle.Passes {
 		return
 	}
 	missing := j.confirmation(lifecycle.ReportedRecovery{})()
 	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
-	if missing == nil && claimed {
+	if missing == nil && hasRecovered {
 		missing, hint = j.unseenRecovery(), "check the messages with a numbered topic"
 	}
 	missedFault := slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool { return w.Check == evidence.FaultMetCheck })

@@ -27,8 +27,8 @@ const (
 	Unfinished
 )
 
-// Testimony is the result of a witness (see [Outcome]).
-type Testimony struct {
+// WitnessResult is the result of a witness (see [Outcome]).
+type WitnessResult struct {
 	Outcome Outcome
 	Claim   string
 	Err     error
@@ -59,8 +59,8 @@ func (s Signs) Or(other Signs) Signs {
 	}
 }
 
-// Inquiry is what is known about a failed wait.
-type Inquiry struct {
+// FailedWait is what is known about a failed wait.
+type FailedWait struct {
 	// Suspect names the code under test, such as "the client". It is empty if the case has none.
 	Suspect string
 	// ClientPanicked says that a call into the client has panicked, and ProbePanicked that other code of a probe has.
@@ -76,7 +76,7 @@ type Inquiry struct {
 	FaultActive bool
 	// Hung is the client's function that has not returned by the end of the wait, or empty.
 	Hung    string
-	Witness Testimony
+	Witness WitnessResult
 }
 
 // Attribution says who is at fault for a failed wait.
@@ -97,7 +97,7 @@ type rule struct {
 
 // rules returns the table of blame, in which the first matching row decides. A side is blamed only on direct evidence:
 // its own action, its known bug, or a witness that repeated the failed operation.
-func (q Inquiry) rules() []rule {
+func (q FailedWait) rules() []rule {
 	const client, broker, nobody = evidence.Client, evidence.Broker, evidence.Unknown
 	w := q.Witness
 	failure := fmt.Sprintf("(expected: %s; observed: %v)", w.Claim, w.Err)
@@ -136,7 +136,7 @@ const (
 )
 
 // Blame returns who is at fault.
-func Blame(q Inquiry) Attribution {
+func Blame(q FailedWait) Attribution {
 	table := q.rules()
 	r := table[slices.IndexFunc(table, func(r rule) bool { return r.applies })]
 	found := Attribution{AtFault: r.side, Kind: evidence.WaitFailed, Suffix: "; " + strings.TrimPrefix(r.why, sameBroker)}

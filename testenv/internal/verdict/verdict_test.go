@@ -105,41 +105,41 @@ func TestSideIsNamedOnlyOnDirectEvidence(t *testing.T) {
 	type sides = [6]evidence.Blame
 	always := func(b evidence.Blame) sides { return sides{b, b, b, b, b, b} }
 	for name, c := range map[string]struct {
-		inquiry Inquiry
-		want    sides
+		wait FailedWait
+		want sides
 	}{
-		"only a witness":          {Inquiry{}, sides{nobody, client, nobody, nobody, broker, nobody}},
-		"an active fault":         {Inquiry{FaultActive: true}, sides{nobody, client, nobody, nobody, broker, nobody}},
-		"a panic of the probe":    {Inquiry{ProbePanicked: true}, sides{nobody, client, nobody, nobody, broker, nobody}},
-		"a panic of the client":   {Inquiry{ClientPanicked: true, Listed: broker}, always(client)},
-		"an incompatible client":  {Inquiry{Incompatible: true}, always(client)},
-		"an obstacle":             {Inquiry{Obstacle: "no broker", Signs: Signs{Omission: "no commit"}}, always(nobody)},
-		"a seek":                  {Inquiry{Signs: Signs{ClientAct: "seek", Unexplained: "rejected"}}, always(client)},
-		"a replay":                {Inquiry{Signs: Signs{BrokerAct: "replay"}}, always(broker)},
-		"a rejection":             {Inquiry{Signs: Signs{Unexplained: "busy"}}, sides{nobody, nobody, nobody, nobody, broker, nobody}},
-		"an omission":             {Inquiry{Signs: Signs{Omission: "no commit"}}, sides{client, client, client, client, broker, client}},
-		"a hang":                  {Inquiry{Hung: "Close", FaultActive: true}, sides{client, client, client, nobody, broker, nobody}},
-		"a known bug of a broker": {Inquiry{Listed: broker}, always(broker)},
+		"only a witness":          {FailedWait{}, sides{nobody, client, nobody, nobody, broker, nobody}},
+		"an active fault":         {FailedWait{FaultActive: true}, sides{nobody, client, nobody, nobody, broker, nobody}},
+		"a panic of the probe":    {FailedWait{ProbePanicked: true}, sides{nobody, client, nobody, nobody, broker, nobody}},
+		"a panic of the client":   {FailedWait{ClientPanicked: true, Listed: broker}, always(client)},
+		"an incompatible client":  {FailedWait{Incompatible: true}, always(client)},
+		"an obstacle":             {FailedWait{Obstacle: "no broker", Signs: Signs{Omission: "no commit"}}, always(nobody)},
+		"a seek":                  {FailedWait{Signs: Signs{ClientAct: "seek", Unexplained: "rejected"}}, always(client)},
+		"a replay":                {FailedWait{Signs: Signs{BrokerAct: "replay"}}, always(broker)},
+		"a rejection":             {FailedWait{Signs: Signs{Unexplained: "busy"}}, sides{nobody, nobody, nobody, nobody, broker, nobody}},
+		"an omission":             {FailedWait{Signs: Signs{Omission: "no commit"}}, sides{client, client, client, client, broker, client}},
+		"a hang":                  {FailedWait{Hung: "Close", FaultActive: true}, sides{client, client, client, nobody, broker, nobody}},
+		"a known bug of a broker": {FailedWait{Listed: broker}, always(broker)},
 		"a known bug of a client": {
-			Inquiry{Listed: client, Signs: Signs{Unexplained: "rejected"}}, sides{client, client, client, client, broker, client},
+			FailedWait{Listed: client, Signs: Signs{Unexplained: "rejected"}}, sides{client, client, client, client, broker, client},
 		},
 	} {
 		for outcome, want := range c.want {
-			q := c.inquiry
+			q := c.wait
 			q.Suspect, q.Witness.Outcome = "the client", Outcome(outcome)
 			found := Blame(q)
 			assert.Equal(t, want, found.AtFault, "%s, outcome %d", name, outcome)
 			assert.NotContains(t, found.Responsible, "may be at fault")
 		}
 	}
-	assert.Equal(t, broker, Blame(Inquiry{}).AtFault, "no client takes part")
+	assert.Equal(t, broker, Blame(FailedWait{}).AtFault, "no client takes part")
 }
 
 func TestAccusationStatesItsEvidence(t *testing.T) {
-	witness := func(o Outcome) Testimony {
-		return Testimony{Outcome: o, Claim: "a fresh client sends", Err: errors.New("timeout")}
+	witness := func(o Outcome) WitnessResult {
+		return WitnessResult{Outcome: o, Claim: "a fresh client sends", Err: errors.New("timeout")}
 	}
-	for want, q := range map[string]Inquiry{
+	for want, q := range map[string]FailedWait{
 		"the client: the panic came from a call into it":           {ClientPanicked: true},
 		"the client: it has sought":                                {Signs: Signs{ClientAct: "it has sought"}},
 		"the client: it has stopped":                               {Signs: Signs{Omission: "it has stopped"}},
@@ -158,5 +158,5 @@ func TestAccusationStatesItsEvidence(t *testing.T) {
 		q.Suspect = "the client"
 		assert.Equal(t, want, Blame(q).Responsible)
 	}
-	assert.Equal(t, "the broker: no client under test takes part", Blame(Inquiry{}).Responsible)
+	assert.Equal(t, "the broker: no client under test takes part", Blame(FailedWait{}).Responsible)
 }

@@ -42,7 +42,7 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	result, isKnown := trials.Load(own.id)
 	if !isKnown && !hasPeers && own.first.listens {
 		err := c.tryCopies(ctx, limit)
-		if isInconclusive(ctx, err) {
+		if isOfEnvironment(ctx, err) {
 			return err
 		}
 		result = err
@@ -55,8 +55,8 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	return nil
 }
 
-// isInconclusive reports whether a copy failed to start because of the engine, or because the test has ended.
-func isInconclusive(ctx context.Context, err error) bool {
+// isOfEnvironment reports whether a copy failed to start because of the engine, or because the test has ended.
+func isOfEnvironment(ctx context.Context, err error) bool {
 	return err != nil && (errors.Is(err, errNoCopy) || ctx.Err() != nil)
 }
 
@@ -71,7 +71,7 @@ func (c *Cluster) tryCopies(ctx context.Context, limit time.Duration) error {
 	err := own.rehearse(ctx, c.options.Report, nil, patience, limit)
 	mode := now.HostConfig.NetworkMode
 	hasOwnNetwork := !mode.IsHost() && !mode.IsContainer() && !mode.IsNone()
-	if err == nil || isInconclusive(ctx, err) || !hasOwnNetwork {
+	if err == nil || isOfEnvironment(ctx, err) || !hasOwnNetwork {
 		return err
 	}
 	c.options.Report("the copy has not started without a network, so another is started with one")

@@ -228,7 +228,7 @@ func TestShrinkingFindsTheStepsOfAFlakyFailure(t *testing.T) {
 	require.Greater(t, minimal, 35)
 }
 
-// Many findings share the time after the budget, so each gets only a few rounds.
+// Many discoveries share the time after the budget, so each gets only a few rounds.
 func TestTwoRoundsOfShrinkingRemoveMostOfAFrequentFailure(t *testing.T) {
 	failed := parse(t, "producer_a=1_b=1_c=1_d=1_e=1_f=1_g=1_h=1_start.warm-up_0ms.send.a.x8_1ms.stream.b.x9_2ms.flush.b_2ms.send-sync.c.x2_3ms.cancel.a"+
 		"_4ms.send.response-lost.x3_5ms.close_6ms.stream.a.x4_7ms.stream.a.x4_7ms.stream.a.x4_8ms.send-large.a.x1")
@@ -291,8 +291,8 @@ func TestStallIsNotReducedToASlowRecovery(t *testing.T) {
 	}
 	s.record(s.playAll([]schedule.Schedule{parse(t, "producer_stalls=true")}, limits{until: t.Context(), patience: shrinkPatience})[0])
 	s.tasks.Wait()
-	require.Len(t, s.findings, 1)
-	require.Equal(t, "producer_stalls=true", s.findings[0].plan.String())
+	require.Len(t, s.discoveries, 1)
+	require.Equal(t, "producer_stalls=true", s.discoveries[0].plan.String())
 }
 
 func TestSearchReportsEachCauseOnceWithItsSmallestSchedule(t *testing.T) {
@@ -308,7 +308,7 @@ func TestSearchReportsEachCauseOnceWithItsSmallestSchedule(t *testing.T) {
 		s.tasks.Wait()
 	}
 	found := map[string]int{}
-	for _, f := range s.findings {
+	for _, f := range s.discoveries {
 		found[f.check.ID+" "+f.plan.String()] = f.count
 	}
 	require.Equal(t, map[string]int{

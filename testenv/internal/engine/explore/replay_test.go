@@ -44,6 +44,6 @@ func TestFrequentWarningDoesNotEndTheReplaysOfARareFailure(t *testing.T) {
 	require.Equal(t, check.CallsErrorsHidden.ID, outcomes[0].failures[0].check.ID)
 	require.Len(t, outcomes, 240)
 
-	outcomes, _ = s.playWaves(t.Context(), t.Context(), plan, new(explorer).wants(plan, []*finding{{failure: outcomes[0].failures[0]}}))
+	outcomes, _ = s.playWaves(t.Context(), t.Context(), plan, new(explorer).wants(plan, []*discovery{{failure: outcomes[0].failures[0]}}))
 	require.Len(t, outcomes, 20, "the warning itself is replayed")
 }

@@ -75,7 +75,7 @@ type observation struct {
 	// count is the number of replays that had it.
 	count int
 	// found is nil unless the search has found it.
-	found *finding
+	found *discovery
 }
 
 // isAccident reports whether the failure is a single stall or leak, which a busy machine can cause, unlike a loss.

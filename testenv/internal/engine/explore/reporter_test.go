@@ -118,10 +118,10 @@ func TestSavedHistoryOfAnEpisodeHasTheVerdictOfItsTest(t *testing.T) {
 			s := newSession(t.Context(), e.Subject, b, requests, 1)
 			defer s.close()
 			o := s.playAll([]schedule.Schedule{parse(t, plan)}, limits{until: t.Context()})[0]
-			var found []*finding
+			var found []*discovery
 			for _, f := range o.failures {
 				if !c.searched || e.warns(f) {
-					found = append(found, &finding{failure: f, first: o, plan: o.plan, count: 1, known: true})
+					found = append(found, &discovery{failure: f, first: o, plan: o.plan, count: 1, known: true})
 				}
 			}
 			test := &recordedTest{attrs: map[string]string{}}

@@ -17,7 +17,7 @@ import (
 const (
 	// variantsPerCause is how many unrelated schedules are reported for failures that look alike.
 	variantsPerCause = 3
-	maxFindings      = 30
+	maxDiscoveries   = 30
 	// frequent is how often a stall may recur before the search avoids similar schedules, since each stall leaves a
 	// client behind.
 	frequent = 10
@@ -34,8 +34,8 @@ const (
 // kindWeights give groups most of the time: they have three times as many faults as producers, and cost three times as much.
 var kindWeights = map[schedule.Kind]int{schedule.Producer: 7, schedule.Transactions: 3, schedule.Consumer: 6}
 
-// finding is a group of failures that probably have one cause.
-type finding struct {
+// discovery is a group of failures that probably have one cause.
+type discovery struct {
 	failure
 	// first is the episode that found it, and plan the smallest schedule that is known to fail.
 	first *outcome
@@ -51,21 +51,21 @@ type search struct {
 	isKnown func(failure, schedule.Schedule) bool
 	// crashed are the schedules that have ended earlier attempts.
 	crashed []schedule.Schedule
-	// announce is called with each new finding, so that it outlasts a crash. It may be nil.
-	announce func(*finding)
+	// announce is called with each new discovery, so that it outlasts a crash. It may be nil.
+	announce func(*discovery)
 	// keep is called with each episode whose costs are worth a comparison. It may be nil.
 	keep func(costs.Suspect)
 	// drawing ends with the budget, and shrinking ends when shrinking must stop. The semaphore shrinkers limits how
 	// much of the budget shrinking takes.
 	drawing, shrinking context.Context
 	shrinkers          chan struct{}
-	// shrinkAfter delays the shrinking of a finding while new episodes are still drawn.
+	// shrinkAfter delays the shrinking of a discovery while new episodes are still drawn.
 	shrinkAfter time.Duration
 	tasks       sync.WaitGroup
 
-	mu       sync.Mutex
-	findings []*finding
-	played   map[schedule.Kind]int
+	mu          sync.Mutex
+	discoveries []*discovery
+	played      map[schedule.Kind]int
 }
 
 // explore starts episodes of some kinds until the budget is spent, and returns when all have been judged.
@@ -77,7 +77,7 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 	defer abandon()
 	shrinking, stopShrinking := context.WithTimeout(s.ctx, budget+s.longestStall(kinds...)+overtime)
 	defer stopShrinking()
-	// Shrinking one finding takes as many episodes as a short budget has.
+	// Shrinking one discovery takes as many episodes as a short budget has.
 	s.drawing, s.shrinking, s.shrinkAfter = drawing, shrinking, time.Minute
 	var episodes sync.WaitGroup
 	for r, left := rand.New(rand.NewPCG(seed, 1)), newDecks(seed); drawing.Err() == nil; {
@@ -123,7 +123,7 @@ func (s *search) record(o *outcome) {
 	}
 	for _, f := range o.failures {
 		known, variants := s.isKnown(f, o.plan), 0
-		i := slices.IndexFunc(s.findings, func(other *finding) bool {
+		i := slices.IndexFunc(s.discoveries, func(other *discovery) bool {
 			if other.key() != f.key() || other.plan.Kind != o.plan.Kind || other.known != known {
 				return false
 			}
@@ -132,20 +132,20 @@ func (s *search) record(o *outcome) {
 		})
 		switch {
 		case i >= 0:
-			s.findings[i].count++
-		case len(s.findings) < maxFindings || f.check.Level != check.Advisory && len(s.findings) < 2*maxFindings:
-			found := &finding{failure: f, first: o, plan: o.plan, count: 1, known: known}
+			s.discoveries[i].count++
+		case len(s.discoveries) < maxDiscoveries || f.check.Level != check.Advisory && len(s.discoveries) < 2*maxDiscoveries:
+			found := &discovery{failure: f, first: o, plan: o.plan, count: 1, known: known}
 			if s.announce != nil {
 				s.announce(found)
 			}
-			if s.findings = append(s.findings, found); !known {
+			if s.discoveries = append(s.discoveries, found); !known {
 				s.tasks.Go(func() { s.shrink(found) })
 			}
 		}
 	}
 }
 
-func (s *search) shrink(f *finding) {
+func (s *search) shrink(f *discovery) {
 	if poll.Sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
 		<-s.drawing.Done()
 	}
@@ -177,7 +177,7 @@ func (s *search) shrink(f *finding) {
 
 // isOnlySlow reports whether a reduced schedule no longer stalls or leaks. Under the short limit of shrinking, a slow
 // recovery looks like a stall, but its replays would pass with both versions of a client.
-func (s *search) isOnlySlow(reduced schedule.Schedule, f *finding) bool {
+func (s *search) isOnlySlow(reduced schedule.Schedule, f *discovery) bool {
 	if f.symptom != evidence.Stall && !f.isLeak() || size(reduced) == size(f.first.plan) {
 		return false
 	}
@@ -218,8 +218,8 @@ func hasFamily(s schedule.Schedule, of schedule.Step) bool {
 	return of.Action == warmUp || slices.ContainsFunc(s.Steps, func(step schedule.Step) bool { return family(step) == family(of) })
 }
 
-// covers reports whether a schedule has all the kinds of steps that the finding needs, and so may fail for its cause.
-func (f *finding) covers(s schedule.Schedule) bool {
+// covers reports whether a schedule has all the kinds of steps that the discovery needs, and so may fail for its cause.
+func (f *discovery) covers(s schedule.Schedule) bool {
 	return s.Kind == f.plan.Kind && !slices.ContainsFunc(f.plan.Steps, func(needed schedule.Step) bool { return !hasFamily(s, needed) })
 }
 
@@ -227,7 +227,7 @@ func (f *finding) covers(s schedule.Schedule) bool {
 func (s *search) avoids(plan schedule.Schedule) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.findings, func(f *finding) bool {
+	return slices.ContainsFunc(s.discoveries, func(f *discovery) bool {
 		return f.shrunk && f.symptom == evidence.Stall && f.count >= frequent && f.covers(plan)
 	})
 }

@@ -105,13 +105,13 @@ func (s Suite) explorer(t testing.TB) *explorer {
 	return e
 }
 
-// Explore runs random episodes as the case PKG/explore/CLIENT, and replays each finding as a case below it. If
+// Explore runs random episodes as the case PKG/explore/CLIENT, and replays each discovery as a case below it. If
 // schedules are named, it replays those instead. The settings override the argument.
 func (s Suite) Explore(t *testing.T, named []string) {
 	t.Helper()
 	e := s.withLibraryBugs().explorer(t)
 	name := path.Join(built.TestPackageName(), sweep.Explore, e.client)
-	var findings []*finding
+	var discoveries []*discovery
 	if e.settings.Trials != "" || e.settings.ExploreBudget > 0 {
 		named = slices.DeleteFunc(strings.Split(e.settings.Trials, ","), func(trial string) bool { return !schedule.IsNamed(trial) })
 	}
@@ -119,12 +119,12 @@ func (s Suite) Explore(t *testing.T, named []string) {
 		named = nil
 		t.Run(sweep.Explore, func(t *testing.T) {
 			t.Attr(evidence.KindAttr, string(evidence.ExplorationCase))
-			findings = e.search(t, name)
+			discoveries = e.search(t, name)
 		})
 	}
 	var cases sync.WaitGroup
 	defer cases.Wait()
-	run := func(plan schedule.Schedule, found []*finding) {
+	run := func(plan schedule.Schedule, found []*discovery) {
 		cases.Go(func() {
 			t.Run(plan.String(), func(t *testing.T) {
 				t.Attr(evidence.KindAttr, string(evidence.TrialCase))
@@ -135,8 +135,8 @@ func (s Suite) Explore(t *testing.T, named []string) {
 	for _, text := range named {
 		run(e.parse(t, text), nil)
 	}
-	byPlan := map[string][]*finding{}
-	for _, f := range findings {
+	byPlan := map[string][]*discovery{}
+	for _, f := range discoveries {
 		byPlan[f.plan.String()] = append(byPlan[f.plan.String()], f)
 	}
 	t.Attr("trials", fmt.Sprint(len(named)+len(byPlan)))
@@ -222,13 +222,13 @@ func (e *explorer) warmUp(r reporter, s *session, kinds []schedule.Kind) []*outc
 	return outcomes
 }
 
-func (e *explorer) search(t testing.TB, name string) []*finding {
+func (e *explorer) search(t testing.TB, name string) []*discovery {
 	env := e.newEnv(t, name, "random episodes of calls, settings and faults run; each failure is a case of its own", nil)
 	r := newReporter(t, env)
 	s := &search{session: e.newSession(t, env), shrinkers: make(chan struct{}, 2), played: map[schedule.Kind]int{}}
 	defer s.close()
 	s.isKnown = e.isKnown
-	s.announce = func(f *finding) { env.Note("found %s in %s", f.key(), f.plan) }
+	s.announce = func(f *discovery) { env.Note("found %s in %s", f.key(), f.plan) }
 	avoided, _ := schedule.Spellings(e.settings.ExploreAvoid)
 	for text := range strings.SplitSeq(avoided, ",") {
 		if plan, err := schedule.Parse(text); err == nil { // only an empty setting is invalid
@@ -265,7 +265,7 @@ func (e *explorer) search(t testing.TB, name string) []*finding {
 	}
 	r.Faults("random calls and faults", proof)
 	r.requireBroker(s.driver)
-	return s.findings
+	return s.discoveries
 }
 
 func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) {
@@ -312,8 +312,8 @@ func listedClaim(bad testenv.Combination) string {
 	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
 }
 
-// replay replays a schedule as a test case. found has the search's findings for that schedule, if any.
-func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, found []*finding) {
+// replay replays a schedule as a test case. found has the search's discoveries for that schedule, if any.
+func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, found []*discovery) {
 	t.Helper()
 	var known []testenv.Combination
 	for _, bad := range e.KnownBad {
@@ -332,7 +332,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	if found == nil {
 		e.warmUp(r, s, []schedule.Kind{plan.Kind})
 	}
-	if found == nil || slices.ContainsFunc(found, func(f *finding) bool { return !f.known }) {
+	if found == nil || slices.ContainsFunc(found, func(f *discovery) bool { return !f.known }) {
 		outcomes, undecided = s.replay(plan, e.wants(plan, found))
 		r.requireHarness(s)
 	}
@@ -363,12 +363,12 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 }
 
 // wants returns which failures a replay looks for: those that the search has found, or else any that fails the case.
-func (e *explorer) wants(plan schedule.Schedule, found []*finding) func(failure) bool {
+func (e *explorer) wants(plan schedule.Schedule, found []*discovery) func(failure) bool {
 	if found == nil {
 		return func(f failure) bool { return !e.warns(f) && !e.isKnown(f, plan) }
 	}
 	return func(f failure) bool {
-		return slices.ContainsFunc(found, func(other *finding) bool { return other.key() == f.key() })
+		return slices.ContainsFunc(found, func(other *discovery) bool { return other.key() == f.key() })
 	}
 }
 
