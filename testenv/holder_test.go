@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
@@ -24,9 +25,9 @@ func TestHolderWithoutATestReturnsWhatWouldEndOne(t *testing.T) {
 	require.PanicsWithValue(t, "a bug", func() { _ = h.Try(func() { panic("a bug") }) })
 }
 
-func TestOnExpiryRegistersWithTheClusterOfItsKafka(t *testing.T) {
+func TestOnRemovalRegistersWithTheClusterOfItsKafka(t *testing.T) {
 	k := newKafka(holderWithoutTest())
-	hooks.OnExpiry(k, "orders", func() {})
-	_, isRegistered := k.control.OnExpiry.Load("orders")
+	hooks.OnRemoval(k, "orders", func(kafka.Removal) {})
+	_, isRegistered := k.control.OnRemoval.Load("orders")
 	require.True(t, isRegistered)
 }

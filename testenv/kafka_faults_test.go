@@ -173,7 +173,7 @@ func TestAddedPartitionsAreWritableOnceTheFaultTakesEffect(t *testing.T) {
 	e := New(t, Case{Client: NoClient, Concurrent: true, NoFault: true})
 	k, topic, numbered := e.StartKafka(KafkaSpec{Brokers: 2}), e.UniqueName("orders"), e.UniqueName("numbered")
 	require.NoError(t, k.CreateTopic(t.Context(), topic, 1))
-	hooks.OnExpiry(k, numbered, func() {})
+	hooks.OnRemoval(k, numbered, func(kafka.Removal) {})
 	for want, rejected := range map[string]Fault{
 		"must be positive":    k.AddPartitions(topic, 0),
 		"does not exist":      k.AddPartitions(e.UniqueName("unknown"), 1),

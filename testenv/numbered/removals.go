@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 )
 
 // removals says which messages the case has removed on purpose. The history knows those of ExpireRecords.
@@ -22,6 +23,14 @@ type removals struct {
 	// beforeFaultAsOf. The case's set-up has removed the others.
 	beforeFault     check.Census
 	beforeFaultAsOf int
+}
+
+func (t *Topic) noteRemoval(how kafka.Removal) {
+	if how == kafka.Expired {
+		t.history.Append(history.Event{Kind: history.Expired})
+	} else {
+		t.removals.askedUpTo.Store(int64(t.history.Len()))
+	}
 }
 
 func (r *removals) isAsked(v *check.View, id history.ID) bool {

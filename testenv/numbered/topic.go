@@ -135,9 +135,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.history = history.New(history.Promises{
 		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: onPulsar,
 	})
-	if kafka, is := any(broker).(*testenv.Kafka); is {
-		hooks.OnExpiry(kafka, t.Name, func() { t.history.Append(history.Event{Kind: history.Expired}) })
-		hooks.OnRemoval(kafka, t.Name, func() { t.removals.askedUpTo.Store(int64(t.history.Len())) })
+	if k, is := any(broker).(*testenv.Kafka); is {
+		hooks.OnRemoval(k, t.Name, t.noteRemoval)
 	}
 	t.pace = newPace(t.backend.partitions)
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}

@@ -74,7 +74,7 @@ func (h Handle) private() *lease.Selection { return h.nodes }
 // OfBroker returns the nodes that a broker selects.
 func OfBroker(b PublicBroker) *lease.Selection { return b.private() }
 
-// KafkaHandle lets [OnExpiry] reach the cluster of the *testenv.Kafka that embeds it.
+// KafkaHandle lets [OnRemoval] reach the cluster of the *testenv.Kafka that embeds it.
 type KafkaHandle struct{ cluster *kafka.Cluster }
 
 // NewKafkaHandle returns the handle of a cluster.
@@ -82,14 +82,8 @@ func NewKafkaHandle(c *kafka.Cluster) KafkaHandle { return KafkaHandle{c} }
 
 func (h KafkaHandle) kafkaCluster() *kafka.Cluster { return h.cluster }
 
-// OnExpiry makes the fault ExpireRecords of a *testenv.Kafka call notify once it has deleted records of a topic.
-func OnExpiry(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func()) {
-	k.kafkaCluster().OnExpiry.Store(topic, notify)
-}
-
-// OnRemoval makes DeleteTopic and the fault ElectUnclean of a *testenv.Kafka call notify once they have removed records of
-// a topic.
-func OnRemoval(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func()) {
+// OnRemoval makes a *testenv.Kafka call notify once one of its faults, or DeleteTopic, has removed records of a topic.
+func OnRemoval(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func(kafka.Removal)) {
 	k.kafkaCluster().OnRemoval.Store(topic, notify)
 }
 

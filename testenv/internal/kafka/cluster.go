@@ -45,10 +45,7 @@ type Cluster struct {
 		Has(topic string) bool
 		Forget(topic string)
 	}
-	// OnExpiry maps a topic to a func(), which [Cluster.ExpireRecords] calls once it has deleted records.
-	OnExpiry sync.Map
-	// OnRemoval maps a topic to a func(), which is called once [Cluster.DeleteTopic] or [Cluster.ElectUnclean] has removed
-	// its records.
+	// OnRemoval maps a topic to a func([Removal]), which is called once the harness has removed records of that topic.
 	OnRemoval sync.Map
 
 	// groups maps a group's name to its latest reference.Group that had a subscription.

@@ -105,13 +105,21 @@ func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
 	if c.Attached != nil {
 		c.Created.Forget(topic)
 	}
-	defer c.noteRemoval(topic) // A broker may accept writes until it has learned of the deletion.
+	defer c.noteRemoval(topic, Discarded) // A broker may accept writes until it has learned of the deletion.
 	return c.awaitTopic(ctx, topic, 0)
 }
 
-func (c *Cluster) noteRemoval(topic string) {
+// Removal says how the harness has removed records of a topic.
+type Removal int
+
+const (
+	Expired   Removal = iota // by [Cluster.ExpireRecords]
+	Discarded                // by [Cluster.DeleteTopic] or [Cluster.ElectUnclean]
+)
+
+func (c *Cluster) noteRemoval(topic string, how Removal) {
 	if notify, is := c.OnRemoval.Load(topic); is {
-		notify.(func())()
+		notify.(func(Removal))(how)
 	}
 }
 

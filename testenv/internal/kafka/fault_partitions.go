@@ -75,8 +75,8 @@ func (c *Cluster) AddPartitions(topic string, n int) fault.Steps {
 			if n < 1 {
 				return fmt.Errorf("cannot add %d partitions: the number must be positive", n)
 			}
-			// Every numbered topic is in OnExpiry. Its checks would report the messages of a new partition as lost.
-			if _, isNumbered := c.OnExpiry.Load(topic); isNumbered {
+			// Every numbered topic is in OnRemoval. Its checks would report the messages of a new partition as lost.
+			if _, isNumbered := c.OnRemoval.Load(topic); isNumbered {
 				return fmt.Errorf("%q is a numbered topic, which has a fixed number of partitions: use a topic of CreateTopic", topic)
 			}
 			now, err := c.Partitions(ctx, topic)
@@ -124,9 +124,7 @@ func (c *Cluster) ExpireRecords(topic string) fault.Steps {
 			if !deleted {
 				return poll.Stop(fmt.Errorf("%q had no records", topic))
 			}
-			if notify, is := c.OnExpiry.Load(topic); is {
-				notify.(func())()
-			}
+			c.noteRemoval(topic, Expired)
 			return nil
 		},
 	}
@@ -137,7 +135,7 @@ func (c *Cluster) ElectUnclean(topic string, partition int, write func(ctx conte
 	u := &uncleanElection{c: c, write: write, old: Partition{Topic: topic, Index: int32(partition)}}
 	return fault.Steps{
 		Apply: poll.InOrder(u.check, u.dropFollower, u.diverge, u.failOver),
-		Proof: poll.InOrder(u.truncated, c.InSync, func(context.Context) error { c.noteRemoval(topic); return nil }),
+		Proof: poll.InOrder(u.truncated, c.InSync, func(context.Context) error { c.noteRemoval(topic, Discarded); return nil }),
 	}
 }
 
