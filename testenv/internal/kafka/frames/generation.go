@@ -3,7 +3,6 @@ package frames
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,9 +24,7 @@ func (g generation) String() string { return fmt.Sprint(g.member, " ", g.number)
 // generationOf returns the generation in a request or a response. A response may lack the member ID.
 func generationOf(message any) (g generation) {
 	fields := fieldsOf(message)
-	if member := reflect.Indirect(fields.FieldByName("MemberID")); member.IsValid() {
-		g.member = member.String()
-	}
+	g.member = textOf(fieldOf(fields, "MemberID"))
 	for _, name := range []string{"Generation", "MemberEpoch"} {
 		if number := fields.FieldByName(name); number.IsValid() {
 			g.number = number.Int()

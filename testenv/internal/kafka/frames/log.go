@@ -56,14 +56,14 @@ func walk(c *tally.Conn, p part, visit func(p part, isLeaf bool)) {
 	switch {
 	case p.partition != "":
 	case p.topic != "":
-		for _, partition := range listOf(p.fields, "Partitions") {
+		for _, partition := range children("Partitions", p.fields) {
 			inner = append(inner, part{p.group, p.topic, partitionOf(partition), partition})
 		}
 	default:
-		for _, topic := range listOf(p.fields, "Topics", "TopicNames") {
-			inner = append(inner, part{group: p.group, topic: cmp.Or(nameOfTopic(c, topic), "?"), fields: topic})
+		for _, topic := range slices.Concat(children("Topics", p.fields), children("TopicNames", p.fields)) {
+			inner = append(inner, part{group: p.group, topic: cmp.Or(topicNameOf(c, topic), "?"), fields: topic})
 		}
-		for _, group := range listOf(p.fields, "Groups") {
+		for _, group := range children("Groups", p.fields) {
 			inner = append(inner, part{group: cmp.Or(textOf(group), textOf(fieldOf(group, "Group"))), fields: group})
 		}
 	}
@@ -175,7 +175,7 @@ func optionsOf(request kmsg.Request, p part) string {
 
 // acknowledgeTypesIn names the types of a share group's acknowledgements (KIP-932), other than a plain acceptance.
 func acknowledgeTypesIn(fields reflect.Value) string {
-	partitions := append(children("Partitions", listOf(fields, "Topics")...), fields)
+	partitions := append(children("Partitions", children("Topics", fields)...), fields)
 	types := children("AcknowledgeTypes", children("AcknowledgementBatches", partitions...)...)
 	var names []string
 	for number, name := range []string{2: "release", 3: "reject", 4: "renew"} {
@@ -221,7 +221,7 @@ func logResults(c *tally.Conn, key kmsg.Key, all []asked, response kmsg.Response
 		}
 		walk(c, whole, note)
 		if key == kmsg.FindCoordinator {
-			for _, coordinator := range listOf(whole.fields, "Coordinators") {
+			for _, coordinator := range children("Coordinators", whole.fields) {
 				note(part{fields: coordinator}, false)
 			}
 		}
@@ -239,7 +239,7 @@ func addToResult(r *requestlog.Result, key kmsg.Key, p part, isExact bool) {
 	code := errorOf("ErrorCode", p.fields)
 	if key == shareFetch {
 		code = cmp.Or(code, errorOf("AcknowledgeErrorCode", p.fields))
-		r.HasMessages = r.HasMessages || len(listOf(p.fields, "AcquiredRecords")) > 0
+		r.HasMessages = r.HasMessages || len(children("AcquiredRecords", p.fields)) > 0
 	}
 	if code != 0 && r.Error == "" {
 		r.Error = codeOf(key, code, false).Name
@@ -283,14 +283,6 @@ func positionOf(p part, fields ...string) requestlog.Position {
 		return requestlog.Offset(offset)
 	}
 	return requestlog.Position{}
-}
-
-func nameOfTopic(c *tally.Conn, topic reflect.Value) string {
-	if name := cmp.Or(textOf(topic), textOf(fieldOf(topic, "Topic"))); name != "" || !fieldOf(topic, "TopicID").IsValid() {
-		return name
-	}
-	id, _ := reflect.TypeAssert[[16]byte](fieldOf(topic, "TopicID"))
-	return cmp.Or(c.TopicName(id), fmt.Sprintf("%x", id))
 }
 
 func partitionOf(partition reflect.Value) string {

@@ -100,10 +100,7 @@ func fieldsOf(message any) reflect.Value { return reflect.ValueOf(message).Elem(
 // children returns the elements of the named slice field of each struct that has it.
 func children(field string, structs ...reflect.Value) (all []reflect.Value) {
 	for _, s := range structs {
-		if s.Kind() != reflect.Struct { // Some messages list names.
-			continue
-		}
-		if list := s.FieldByName(field); list.IsValid() {
+		if list := fieldOf(s, field); list.Kind() == reflect.Slice {
 			for i := range list.Len() {
 				all = append(all, list.Index(i))
 			}
@@ -185,24 +182,12 @@ func MemberID(frame []byte) string {
 
 // The functions below accept any part of any message, and return a zero value if it lacks a field of the right type.
 
-// fieldOf returns the first of the named fields that a struct has.
+// fieldOf returns the first of the named fields that a struct has. Some messages list names in place of structs.
 func fieldOf(s reflect.Value, names ...string) (field reflect.Value) {
 	for i := 0; s.Kind() == reflect.Struct && !field.IsValid() && i < len(names); i++ {
 		field = s.FieldByName(names[i])
 	}
 	return field
-}
-
-// listOf returns the elements of the named lists.
-func listOf(s reflect.Value, names ...string) (all []reflect.Value) {
-	for _, name := range names {
-		if list := fieldOf(s, name); list.Kind() == reflect.Slice {
-			for i := range list.Len() {
-				all = append(all, list.Index(i))
-			}
-		}
-	}
-	return all
 }
 
 func textOf(v reflect.Value) string {

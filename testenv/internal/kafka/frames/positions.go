@@ -30,8 +30,8 @@ func partitionsIn(c *tally.Conn, parent reflect.Value) iter.Seq2[tally.Partition
 
 // topicNameOf returns the name of a topic in a message. A topic whose name no Metadata has shown goes by its ID.
 func topicNameOf(c *tally.Conn, topic reflect.Value) string {
-	name := topic.FieldByName("Topic").String()
-	if field := topic.FieldByName("TopicID"); name == "" && field.IsValid() {
+	name := cmp.Or(textOf(topic), textOf(fieldOf(topic, "Topic")))
+	if field := fieldOf(topic, "TopicID"); name == "" && field.IsValid() {
 		id, _ := reflect.TypeAssert[[16]byte](field)
 		name = cmp.Or(c.TopicName(id), fmt.Sprintf("%x", id))
 	}
@@ -79,8 +79,8 @@ func noteOffsets(c *tally.Conn, group string, response kmsg.Response) {
 
 // notePositions records what a response tells a client about where and when to continue.
 func notePositions(c *tally.Conn, response kmsg.Response) {
-	if throttle := fieldsOf(response).FieldByName("ThrottleMillis"); throttle.IsValid() && throttle.Int() > 0 {
-		c.Throttle(kmsg.NameForKey(response.Key()), time.Duration(throttle.Int())*time.Millisecond)
+	if throttle, _ := numberIn(fieldsOf(response), "ThrottleMillis"); throttle > 0 {
+		c.Throttle(kmsg.NameForKey(response.Key()), time.Duration(throttle)*time.Millisecond)
 	}
 	switch response := response.(type) {
 	case *kmsg.MetadataResponse:

@@ -190,11 +190,8 @@ func hasRecords(partition reflect.Value) bool {
 // errorOf returns the error code in a field of a response's part, or zero. It ignores MEMBER_ID_REQUIRED, which only
 // gives a client its member ID.
 func errorOf(field string, part reflect.Value) int16 {
-	if part.Kind() != reflect.Struct { // Some messages list names.
-		return 0
-	}
-	if code := part.FieldByName(field); code.IsValid() && code.Int() != int64(kerr.MemberIDRequired.Code) {
-		return int16(code.Int())
+	if code, _ := numberIn(part, field); code != int64(kerr.MemberIDRequired.Code) {
+		return int16(code)
 	}
 	return 0
 }
@@ -245,10 +242,7 @@ const maxAcquired = 10_000
 
 // noteShareRequest reads a ShareAcknowledge, or a ShareFetch, which can carry acknowledgements too (KIP-932).
 func noteShareRequest(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response)) {
-	var group string
-	if id := fieldsOf(request).FieldByName("GroupID"); id.Kind() == reflect.Pointer && !id.IsNil() {
-		group = id.Elem().String()
-	}
+	group := textOf(fieldOf(fieldsOf(request), "GroupID"))
 	asked, acknowledge := partitionsByName(request), kindOf(shareAcknowledge)
 	isFetch := request.Key() == int16(shareFetch)
 	return func(response kmsg.Response) {
