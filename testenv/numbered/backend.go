@@ -49,22 +49,15 @@ type backend struct {
 	// withholds describes how the broker is withholding messages from a consumer that asks for them, or returns "". It is
 	// nil on RocketMQ.
 	withholds func(context.Context) (string, error)
-	// acknowledged returns the offsets after the last committed messages, which may follow uncommitted ones.
-	// It is nil except on Pulsar.
-	acknowledged func(ctx context.Context, partitions int) ([]int64, error)
 	// members returns how many of the case's consumers are in the group, or zero after an error. It is nil except on
 	// Kafka.
 	members func(context.Context) int
-	// consumers returns how many consumers the subscription has. It is nil except on Pulsar.
-	consumers func(context.Context) (int, error)
-	// partitionName returns the full name of a partition. It is nil except on Pulsar.
-	partitionName func(partition int) string
 	// retention returns the settings by which messages leave the topic, as far as the broker reports them.
 	retention func(context.Context) map[string]string
 	// failsOver says that another node can take over the writes to a partition.
 	failsOver bool
-	// subscriptionTypes returns types such as "Key_Shared". It is nil except on Pulsar.
-	subscriptionTypes func(context.Context) ([]string, error)
+	// pulsar is the store of a topic on Pulsar, and otherwise zero.
+	pulsar store.Pulsar
 }
 
 func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
@@ -188,10 +181,7 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
 		Partitioned: spec.Partitions > 0, Form: form, Keys: keys, Headers: spec.Headers,
 	}
-	b := backend{kind: onPulsar, store: s, partitions: max(1, spec.Partitions), failsOver: true}
-	b.subscriptionTypes, b.acknowledged = s.SubscriptionTypes, s.Acknowledged
-	b.consumers, b.partitionName = s.Consumers, s.Partition
-	b.retention = s.Retention
+	b := backend{kind: onPulsar, store: s, pulsar: s, partitions: max(1, spec.Partitions), retention: s.Retention, failsOver: true}
 	b.hidesDelivered = func() bool { return false }
 	b.withholds = func(ctx context.Context) (string, error) { return s.Withholds(ctx, b.partitions) }
 	if s.Partitioned {

@@ -265,7 +265,7 @@ func (t *Topic) noteSubscriptionTypes() {
 		return
 	}
 	t.withReference(func(ctx context.Context) error {
-		types, err := t.backend.subscriptionTypes(ctx)
+		types, err := t.backend.pulsar.SubscriptionTypes(ctx)
 		t.subscriptionTypes = append(t.subscriptionTypes, types...)
 		return err
 	})

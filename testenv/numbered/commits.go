@@ -223,7 +223,7 @@ func (t *Topic) debts(since time.Time) []commits.Debt {
 	defer cancel()
 	read := t.backend.store.Committed
 	if t.backend.kind == onPulsar && !t.hasReconnected() {
-		read = t.backend.acknowledged
+		read = t.backend.pulsar.Acknowledged
 	}
 	offsets, err := read(ctx, t.messages.Partitions())
 	if err != nil {

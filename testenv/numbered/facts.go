@@ -31,7 +31,7 @@ func (t *Topic) facts(topic *check.Topic) facts {
 		p := &f.partitions[n]
 		p.demand = counted.Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(n)})
 		if f.kind == onPulsar {
-			p.source = tally.Source{Group: t.Group, Topic: t.backend.partitionName(n)}
+			p.source = tally.Source{Group: t.Group, Topic: t.backend.pulsar.Partition(n)}
 		}
 		if len(records) > 0 {
 			p.start = records[0].Offset

@@ -131,9 +131,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
 		owners.Reject("create the numbered topic: %v", err)
 	}
-	_, onPulsar := any(broker).(*testenv.Pulsar)
 	t.history = history.New(history.Promises{
-		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: onPulsar,
+		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.kind == onPulsar,
 	})
 	if k, is := any(broker).(*testenv.Kafka); is {
 		hooks.OnRemoval(k, t.Name, t.noteRemoval)

@@ -68,7 +68,7 @@ func (t *Topic) countConsumers() (n int) {
 	case onKafka:
 		n = t.backend.members(ctx)
 	case onPulsar:
-		n, _ = t.backend.consumers(ctx) // withholding reports a broker that does not respond.
+		n, _ = t.backend.pulsar.Consumers(ctx) // withholding reports a broker that does not respond.
 	case onRocketMQ:
 	}
 	return n
