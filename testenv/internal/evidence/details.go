@@ -105,5 +105,8 @@ func (t *Timeline) Details() Details {
 // Heals reports whether the entry ends the named fault.
 func (e Entry) Heals(fault string) bool {
 	return e.Kind == "heal" && e.Wait != nil && e.Wait.TookMS != nil && e.Wait.Name == fault ||
-		e.Kind == "cleanup" && strings.HasPrefix(e.Text, "heal "+fault+":")
+		e.Kind == "cleanup" && strings.HasPrefix(e.Text, HealingStep(fault)+":")
 }
+
+// HealingStep returns the name of the clean-up's step that heals a fault. Stored timelines have it, so it cannot change.
+func HealingStep(fault string) string { return "heal " + fault }

@@ -35,7 +35,7 @@ func (s *Set) HealAll(faults *lifecycle.Faults) {
 			}
 			limit = HealLimit
 		}
-		if !s.o.Scope.Step("heal "+f.Name, limit, f.Heal) {
+		if !s.o.Scope.Step(evidence.HealingStep(f.Name), limit, f.Heal) {
 			s.harmed = true
 		}
 	}

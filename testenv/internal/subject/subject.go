@@ -2,6 +2,7 @@
 package subject
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path"
@@ -108,14 +109,7 @@ func (c *Case) IsEpisode() bool {
 }
 
 // broker returns the broker that the case is about, or "" if neither the case nor its package names one.
-func (c *Case) broker() string {
-	for _, name := range evidence.Brokers {
-		if c.Broker == "" && strings.HasPrefix(built.TestPackageName(), name) {
-			return name
-		}
-	}
-	return c.Broker
-}
+func (c *Case) broker() string { return cmp.Or(c.Broker, evidence.BrokerOf(built.TestPackageName())) }
 
 // Library returns the client's module and version. If the client is a wrapper, it returns those of the underlying
 // library.

@@ -82,7 +82,7 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 
 func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 	t.Helper()
-	if e.Containers && reported["verdict"] == "not run" {
+	if e.Containers && reported["verdict"] == string(evidence.NotRun) {
 		t.Skip(reported["reason"])
 	}
 	ids := func(attribute string) (ids []string) {
