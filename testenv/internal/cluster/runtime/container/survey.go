@@ -23,8 +23,8 @@ type Survey struct {
 	Version, Root string
 	// Memory is the total of the engine's machine in bytes, or zero if unknown.
 	Memory uint64
-	// Base and Maven report whether the engine has the images with Java and with Maven.
-	Base, Maven bool
+	// Base reports whether the engine has the image with Java.
+	Base bool
 	// Images holds the names of the broker images. ImageBytes is their total size; layers that they share are counted for
 	// each image.
 	Images     []string
@@ -62,9 +62,6 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 	}
 	r := Runtime{engine: engine}
 	if s.Base, err = r.has(ctx, fromHub(base)); err != nil {
-		return err
-	}
-	if s.Maven, err = r.has(ctx, fromHub(MavenImage)); err != nil {
 		return err
 	}
 	images, err := engine.ImageList(ctx, client.ImageListOptions{Filters: make(client.Filters).Add("label", imageLabel+"=image")})
