@@ -41,7 +41,7 @@ func subjectOf(method string, request fields) requestlog.Subject {
 		const resolution, source = 4, 5
 		s.Topic = first
 		s.Options = seq.Join(", ", cmp.Or(map[uint64]string{1: "commit", 2: "rollback"}[request.Uint(resolution)], "no resolution"),
-			map[uint64]string{2: "after the broker's check"}[request.Uint(source)])
+			seq.When(request.Uint(source) == 2, "after the broker's check"))
 	case "Heartbeat", "NotifyClientTermination":
 		s.Group = first
 	}
@@ -53,14 +53,10 @@ func durationOf(d fields) time.Duration {
 }
 
 func optionsOfReceive(request fields) string {
-	var filter, invisible string
-	if expression := request.Nested(3).Text(2); expression != "" && expression != "*" {
-		filter = "filter " + expression
-	}
-	if renews := request.Uint(6) != 0; !renews {
-		invisible = "invisible for " + durationOf(request.Nested(5)).Round(time.Second).String()
-	}
-	return seq.Join(", ", filter, invisible)
+	expression, renews := request.Nested(3).Text(2), request.Uint(6) != 0
+	invisible := durationOf(request.Nested(5)).Round(time.Second)
+	filter := seq.When(expression != "" && expression != "*", "filter "+expression)
+	return seq.Join(", ", filter, seq.When(!renews, "invisible for "+invisible.String()))
 }
 
 // logCall is the [rawgrpc.Asked] that writes to the log of requests.

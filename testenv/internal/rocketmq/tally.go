@@ -31,10 +31,7 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 			Dispatched: method == ReceiveMessage, OneWay: method == Telemetry, Directs: method == "QueryAssignment",
 		}
 	}
-	asked := func(method string, request []byte) func(rawgrpc.Call, string) { return logCall(c, method, request) }
-	return rawgrpc.Decode(c, Telemetry, kindOf, asked, func(kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
-		noteCall(c, kind, call, deadline)
-	})
+	return rawgrpc.Decode(c, Telemetry, kindOf, logCall, noteCall)
 }
 
 // LinkTLS returns the configurations with which a link terminates the TLS of a proxy's clients. It presents the

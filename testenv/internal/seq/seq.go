@@ -75,3 +75,11 @@ func Group[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 func Join(separator string, parts ...string) string {
 	return strings.Join(Filter(parts, func(part string) bool { return part != "" }), separator)
 }
+
+// When returns a part for [Join], which is empty unless it applies.
+func When(applies bool, part string) string {
+	if applies {
+		return part
+	}
+	return ""
+}

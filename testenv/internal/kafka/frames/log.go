@@ -144,28 +144,22 @@ func withSession(named []part, session []tally.Partition) []part {
 var timestamps = map[int64]string{-1: "latest", -2: "earliest", -3: "largest timestamp"}
 
 func optionsOf(request kmsg.Request, p part) string {
-	when := func(applies bool, text string) string {
-		if applies {
-			return text
-		}
-		return ""
-	}
 	switch r := request.(type) {
 	case nil:
 		return ""
 	case *kmsg.ProduceRequest:
-		return when(r.Acks == 0, "acks=0") + when(r.Acks == 1, "acks=1") + when(r.TransactionID != nil, "transactional")
+		return seq.When(r.Acks == 0, "acks=0") + seq.When(r.Acks == 1, "acks=1") + seq.When(r.TransactionID != nil, "transactional")
 	case *kmsg.FetchRequest:
-		return when(r.IsolationLevel == 1, "read_committed")
+		return seq.When(r.IsolationLevel == 1, "read_committed")
 	case *kmsg.ListOffsetsRequest:
 		timestamp, has := numberIn(p.fields, "Timestamp")
-		return when(has, cmp.Or(timestamps[timestamp], "by time"))
+		return seq.When(has, cmp.Or(timestamps[timestamp], "by time"))
 	case *kmsg.EndTxnRequest:
-		return cmp.Or(when(r.Commit, "commit"), "abort")
+		return cmp.Or(seq.When(r.Commit, "commit"), "abort")
 	case *kmsg.JoinGroupRequest:
-		return when(r.InstanceID != nil, "static member")
+		return seq.When(r.InstanceID != nil, "static member")
 	case *kmsg.OffsetCommitRequest:
-		return when(r.MemberID == "", "without a member ID")
+		return seq.When(r.MemberID == "", "without a member ID")
 	}
 	if epoch, has := numberIn(p.fields, "MemberEpoch"); has && epoch < 0 && roles[kmsg.Key(request.Key())] == tally.Heartbeat {
 		return "leaves"

@@ -23,11 +23,11 @@ const (
 )
 
 // Ended receives a finished call, and the time at which its client would have given up, or zero.
-type Ended func(kind tally.Kind, call Call, deadline time.Time)
+type Ended func(c *tally.Conn, kind tally.Kind, call Call, deadline time.Time)
 
 // Asked receives a call's request once that is complete, and returns a function for its end. failure names a status of
 // gRPC other than OK, or is empty. The function is not called for a message of the method that never ends.
-type Asked func(method string, request []byte) (ended func(call Call, failure string))
+type Asked func(c *tally.Conn, method string, request []byte) (ended func(call Call, failure string))
 
 type decoder struct {
 	conn *tally.Conn
@@ -112,7 +112,7 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 	case *http2.DataFrame:
 		if d.streams[id] && len(frame.Data()) > 0 {
 			d.conn.Ask(d.kindOf(d.stream))
-			d.asked(d.stream, nil)
+			d.asked(d.conn, d.stream, nil)
 		}
 		if call != nil && len(call.request) < maxCallBytes {
 			call.request = append(call.request, frame.Data()...)
@@ -128,7 +128,7 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 // completeRequest passes a request to d.asked, once.
 func (d *decoder) completeRequest(call *observedCall) {
 	if call.ended == nil {
-		call.ended = d.asked(call.method, append(messagesOf(call.request), nil)[0])
+		call.ended = d.asked(d.conn, call.method, append(messagesOf(call.request), nil)[0])
 	}
 }
 
@@ -194,7 +194,7 @@ func (d *decoder) begin(id uint32, method string, deadline time.Time) {
 		}
 		d.completeRequest(call)
 		call.ended(ended, failure)
-		d.ended(kind, ended, deadline)
+		d.ended(d.conn, kind, ended, deadline)
 	})
 }
 

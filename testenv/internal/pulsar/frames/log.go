@@ -79,13 +79,6 @@ func highestOf(command wire.Command, ids wire.Field) (highest requestlog.Positio
 	return highest
 }
 
-func when(applies bool, text string) string {
-	if applies {
-		return text
-	}
-	return ""
-}
-
 // nameOf returns the name of an enumeration's value.
 func nameOf(value uint64, names ...string) string {
 	if value < uint64(len(names)) {
@@ -113,7 +106,7 @@ func (l *logger) describe(name string, command wire.Command) (s requestlog.Subje
 		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
 		s, at = l.consumers[command.Uint(wire.Handle)], highestOf(command, redeliverIDs)
-		s.Options = when(command.Nested(redeliverIDs) == nil, "all")
+		s.Options = seq.When(command.Nested(redeliverIDs) == nil, "all")
 	case "SUBSCRIBE":
 		s, at = l.subscribe(command), entryOf(command.Nested(wire.SubscribeStart))
 	case "PRODUCER":
@@ -142,12 +135,12 @@ func (l *logger) subscribe(command wire.Command) requestlog.Subject {
 	const readsCompacted, initialPosition = 11, 13
 	s := subjectOfTopic(command.Text(wire.Topic))
 	isReader := command.HasUint(wire.SubscribeDurable) && command.Uint(wire.SubscribeDurable) == 0
-	s.Group = when(!isReader, command.Text(wire.SubscribeName)) // A reader's name is usually random.
+	s.Group = seq.When(!isReader, command.Text(wire.SubscribeName)) // A reader's name is usually random.
 	remember(l.consumers, command.Uint(wire.SubscribeConsumer), s)
 	start := "initial position " + nameOf(command.Uint(initialPosition), "Latest", "Earliest")
 	s.Options = seq.Join(", ", nameOf(command.Uint(wire.SubscribeType), "Exclusive", "Shared", "Failover", "Key_Shared"),
-		when(isReader, "not durable"), when(command.Nested(wire.SubscribeStart) == nil, start),
-		when(command.Uint(readsCompacted) != 0, "compacted"))
+		seq.When(isReader, "not durable"), seq.When(command.Nested(wire.SubscribeStart) == nil, start),
+		seq.When(command.Uint(readsCompacted) != 0, "compacted"))
 	return s
 }
 
@@ -155,8 +148,8 @@ func (l *logger) subscribe(command wire.Command) requestlog.Subject {
 func describeAcknowledgement(command wire.Command) (options string, highest requestlog.Position) {
 	const ackType, messageIDs, validationError, transaction = 2, 3, 4, 6
 	if cumulative := command.Uint(ackType) == 1; cumulative || command.HasUint(transaction) || command.HasUint(validationError) {
-		options = seq.Join(", ", when(cumulative, "cumulative"), when(command.HasUint(transaction), "in a transaction"),
-			when(command.HasUint(validationError), "discards an invalid message"))
+		options = seq.Join(", ", seq.When(cumulative, "cumulative"), seq.When(command.HasUint(transaction), "in a transaction"),
+			seq.When(command.HasUint(validationError), "discards an invalid message"))
 	}
 	return options, highestOf(command, messageIDs)
 }

@@ -127,11 +127,8 @@ func sendOf(command wire.Command) [2]uint64 {
 }
 
 func (c counter) noteSend(command wire.Command) {
-	if len(c.sends) >= framing.MaxInFlight {
-		clear(c.sends)
-	}
 	messages := max(1, int64(command.Uint(wire.SendCount)))
-	c.sends[sendOf(command)] = pendingSend{messages, time.Now()}
+	remember(c.sends, sendOf(command), pendingSend{messages, time.Now()})
 	topic := c.producers[command.Uint(wire.Handle)]
 	c.Sequence(topic, topic, int64(command.Uint(wire.Sequence)), messages)
 }
