@@ -337,7 +337,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 func (t *Topic) prepareForFault() {
 	t.report.T.Helper()
 	defer t.pace.keepBatch()
-	defer func() { t.issuedAtFault = history.Query(t.history, lastID) }()
+	defer func() { t.issuedAtFault = history.ID(t.history.Len()) }()
 	t.prepareProducer()
 	t.checkSentValues()
 	if t.feeding {
@@ -402,13 +402,6 @@ func countStored(topic *check.Topic, meets func(check.Placed) bool) int {
 }
 
 func isUnhandled(p check.Placed) bool { return p.Handled == 0 }
-
-func lastID(s *history.State) (last history.ID) {
-	for id := range s.All().IDs() {
-		last = id
-	}
-	return last
-}
 
 func hasDeliveries(s *history.State) bool {
 	for id := range s.All().IDs() {

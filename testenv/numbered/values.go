@@ -97,20 +97,11 @@ func (t *Topic) decodingAdvice() string {
 // does not delay the fault for long.
 func (t *Topic) checkSentValues() {
 	t.report.T.Helper()
-	if !history.Query(t.history, hasAcknowledgedSends) {
+	if t.history.AcknowledgedSends() == 0 {
 		return
 	}
 	if topic, err := t.readWithoutAppending(lookLimit); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
 		t.storedAtFault = topic.Census
 	}
-}
-
-func hasAcknowledgedSends(s *history.State) bool {
-	for id := range s.All().IDs() {
-		if outcome, _ := s.Outcome(id); outcome == history.Acknowledged && s.Record(id).Caller != history.Reference {
-			return true
-		}
-	}
-	return false
 }

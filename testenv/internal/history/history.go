@@ -120,6 +120,18 @@ func (h *History) Len() int { return Query(h, (*State).Len) }
 // Backlog returns the number of acknowledged records that are not handled.
 func (h *History) Backlog() int { return Query(h, func(s *State) int { return s.backlog }) }
 
+// AcknowledgedSends returns the number of acknowledged records, without those of the reference client.
+func (h *History) AcknowledgedSends() int64 {
+	return Query(h, func(s *State) (n int64) {
+		for id := range s.All().IDs() {
+			if outcome, _ := s.Outcome(id); outcome == Acknowledged && s.Record(id).Caller != Reference {
+				n++
+			}
+		}
+		return n
+	})
+}
+
 // IsHandled reports whether a record was handled.
 func (h *History) IsHandled(id ID) bool {
 	return Query(h, func(s *State) bool { return s.Record(id).Handled > 0 })

@@ -87,7 +87,7 @@ func callOf(stack []runtime.Frame) (c call, found bool) {
 		}
 	}
 	c.isWaiting = slices.ContainsFunc(stack, func(f runtime.Frame) bool {
-		return f.Function == "runtime.gopark" || f.Function == "runtime.cgocall" || packageOf(f) == "syscall"
+		return f.Function == "runtime.gopark" || f.Function == "runtime.cgocall" || built.PackageOf(f.Function) == "syscall"
 	})
 	return c, found && c.function+c.line != ""
 }
@@ -234,13 +234,8 @@ func isTestCode(f runtime.Frame) bool { return strings.HasSuffix(f.File, "_test.
 
 func isHarness(f runtime.Frame) bool { return strings.HasPrefix(f.File, harnessDir) && !isTestCode(f) }
 
-func isOfService(f runtime.Frame) bool { return !isHarness(f) && built.IsLocal(packageOf(f)) }
-
-// packageOf returns the import path of a frame's function. The linker escapes the dots in its last element.
-func packageOf(f runtime.Frame) string {
-	dir, name := path.Split(f.Function)
-	name, _, _ = strings.Cut(name, ".")
-	return dir + strings.ReplaceAll(name, "%2e", ".")
+func isOfService(f runtime.Frame) bool {
+	return !isHarness(f) && built.IsLocal(built.PackageOf(f.Function))
 }
 
 // shortName returns a name such as "kgo.(*Client).Close".

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -76,7 +77,7 @@ func (j *Judge) functionBelow(caller func(context.Context, poll.Probe) error, mo
 // module if the client is a wrapper.
 func outermostFunction(stack []runtime.Frame, module string) string {
 	for _, f := range slices.Backward(stack) {
-		if !isTestCode(f) && pins.Within(packageOf(f), module) {
+		if !isTestCode(f) && pins.Within(built.PackageOf(f.Function), module) {
 			return shortName(f)
 		}
 	}

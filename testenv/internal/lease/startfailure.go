@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logkinds"
 )
@@ -153,11 +154,7 @@ func (s *state) quoteLogs(nodes ...runtime.Node) (quotes []string, areErrors boo
 		return quotes, false
 	}
 	slices.SortStableFunc(all, func(a, b loggedError) int { return cmp.Or(cmp.Compare(a.rank, b.rank), b.count-a.count) })
-	quotes = nil
-	for _, e := range all[:min(len(all), maxQuotes)] {
-		quotes = append(quotes, e.String())
-	}
-	return quotes, true
+	return seq.Map(all[:min(len(all), maxQuotes)], loggedError.String), true
 }
 
 // explain adds what the nodes have logged to the error of their start, unless it already quotes a log or the broker is

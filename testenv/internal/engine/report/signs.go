@@ -5,7 +5,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
@@ -22,7 +21,7 @@ func (r Reporter) compareWithSends(c check.Check, result *check.Result, err erro
 		return err
 	}
 	// The history is read first, because the links count an acknowledgement before the client receives it.
-	acknowledged := history.Query(r.History, countAcknowledged)
+	acknowledged := r.History.AcknowledgedSends()
 	if why := excuseOfSends(c.ID, len(result.Violations), acknowledged, owners.Leases.Tally().Read()); why != "" {
 		return judge.Unexplained(why, err)
 	}
@@ -48,13 +47,4 @@ func (r Reporter) actOf(c check.Check) string {
 	}
 	requests, window := hooks.Of(r.Env).Judge.Requests()
 	return requests.Seek(window)
-}
-
-func countAcknowledged(s *history.State) (n int64) {
-	for id := range s.All().IDs() {
-		if outcome, _ := s.Outcome(id); outcome == history.Acknowledged && s.Record(id).Caller != history.Reference {
-			n++
-		}
-	}
-	return n
 }

@@ -16,12 +16,16 @@ func locate(symbol any) (pkg, file string) {
 		return "", ""
 	}
 	file, _ = f.FileLine(entry)
-	// The linker escapes dots in the last element of the package path: "example.com/bus%2ev2.(*Bus).Send".
-	name := f.Name()
-	slash := strings.LastIndex(name, "/") + 1
-	last, _, _ := strings.Cut(name[slash:], ".")
-	pkg, _ = url.PathUnescape(name[:slash] + last)
-	return pkg, file
+	return PackageOf(f.Name()), file
+}
+
+// PackageOf returns the import path in a function's name. The linker escapes the dots in its last element, as in
+// "example.com/bus%2ev2.(*Bus).Send".
+func PackageOf(function string) string {
+	slash := strings.LastIndex(function, "/") + 1
+	last, _, _ := strings.Cut(function[slash:], ".")
+	pkg, _ := url.PathUnescape(function[:slash] + last)
+	return pkg
 }
 
 // function returns the entry address of a function, or of the first method of a value's type. It returns zero if there

@@ -1,8 +1,9 @@
 package tally
 
 import (
-	"slices"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -36,10 +37,7 @@ func (r Reading) Of(role Role) (latest Entry) {
 }
 
 func (r Reading) named(name string) Entry {
-	if i := slices.IndexFunc(r.Entries, func(e Entry) bool { return e.Name == name }); i >= 0 {
-		return r.Entries[i]
-	}
-	return Entry{}
+	return seq.Find(r.Entries, func(e Entry) bool { return e.Name == name })
 }
 
 // Later returns the later of two times.
