@@ -44,8 +44,8 @@ type dependencySearch struct {
 	endStep func()
 }
 
-func (m Module) newDependencySearch(clients []ModuleVersion) *dependencySearch {
-	d := &dependencySearch{module: m, clients: clients, rejected: map[string]string{}, broken: map[string]bool{}}
+func (m Module) newDependencySearch(clients []ModuleVersion, isForPins bool) *dependencySearch {
+	d := &dependencySearch{module: m, clients: clients, isForPins: isForPins, rejected: map[string]string{}, broken: map[string]bool{}}
 	d.module.Packages, d.module.Stderr = m.Shipped.packages, io.Discard
 	return d
 }

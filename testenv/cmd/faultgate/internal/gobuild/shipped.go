@@ -38,18 +38,24 @@ func NewShipped(versions ServiceVersions, packages []string, notes io.Writer) *S
 
 // WithShipped is like WithClients, but also selects the service's versions of the clients' dependencies.
 func (m Module) WithShipped(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
-	dependencies, err := m.shippedDependencies(ctx, clients)
+	dependencies, err := m.shippedDependencies(ctx, clients, false)
 	if err != nil {
 		return nil, nil, err
 	}
 	return m.WithClients(ctx, slices.Concat(clients, dependencies))
 }
 
+// DependenciesToPin returns the dependencies that [Module.WithShipped] would select. It always compiles the tests, and
+// returns an error if the requirements of the service and of brokerfault leave no versions with which they compile.
+func (m Module) DependenciesToPin(ctx context.Context, clients []ModuleVersion) ([]ModuleVersion, error) {
+	return m.shippedDependencies(ctx, clients, true)
+}
+
 // shippedDependencies returns the dependencies to replace so that the tests use the same versions as the service.
 // If there are any, it compiles the tests.
-func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion) ([]ModuleVersion, error) {
-	sh, key := m.Shipped, m.Key(clients)
-	if sh == nil || len(clients) == 0 {
+func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion, isForPins bool) ([]ModuleVersion, error) {
+	sh, key := m.Shipped, fmt.Sprint(m.Key(clients), isForPins)
+	if sh == nil || len(clients) == 0 && !isForPins {
 		return nil, nil
 	}
 	sh.mu.Lock()
@@ -57,33 +63,16 @@ func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion
 	if found, isKnown := sh.byBuild[key]; isKnown {
 		return found, nil
 	}
-	search := m.newDependencySearch(clients)
-	if err := search.run(ctx); err != nil {
+	search := m.newDependencySearch(clients, isForPins)
+	err := search.run(ctx)
+	if err == nil && isForPins {
+		err = search.build.conflict(search.abandoned())
+	}
+	if err != nil {
 		return nil, err
 	}
 	sh.noteExceptions(search)
 	sh.byBuild[key] = search.kept
-	return search.kept, nil
-}
-
-// DependenciesToPin is like [Module.shippedDependencies], but always compiles the tests. It returns an error if the
-// requirements of the service and of brokerfault leave no versions with which they compile.
-func (m Module) DependenciesToPin(ctx context.Context, clients []ModuleVersion) ([]ModuleVersion, error) {
-	sh := m.Shipped
-	if sh == nil {
-		return nil, nil
-	}
-	sh.mu.Lock()
-	defer sh.mu.Unlock()
-	search := m.newDependencySearch(clients)
-	search.isForPins = true
-	if err := search.run(ctx); err != nil {
-		return nil, err
-	}
-	if err := search.build.conflict(search.abandoned()); err != nil {
-		return nil, err
-	}
-	sh.noteExceptions(search)
 	return search.kept, nil
 }
 
