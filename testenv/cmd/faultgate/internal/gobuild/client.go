@@ -94,7 +94,7 @@ func ParseSource(module, source string) (string, error) {
 }
 
 // replacement returns the right-hand side of the replace directive for a client.
-func (m Module) replacement(ctx context.Context, gomod string, c ModuleVersion) (gomodule.Version, error) {
+func (mod modCopy) replacement(ctx context.Context, c ModuleVersion) (gomodule.Version, error) {
 	if c.IsDirectory() {
 		return gomodule.Version{Path: c.Version}, nil
 	}
@@ -102,7 +102,7 @@ func (m Module) replacement(ctx context.Context, gomod string, c ModuleVersion) 
 	if c.isResolved {
 		return gomodule.Version{Path: module, Version: version}, nil
 	}
-	version, err := m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.query())
+	version, err := mod.list(ctx, "Version", c.query())
 	if err != nil {
 		return gomodule.Version{}, fmt.Errorf("find %s %s: %w", c.Module, c.Version, err)
 	}

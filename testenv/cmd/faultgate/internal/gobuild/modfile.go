@@ -32,6 +32,17 @@ type Module struct {
 	Shipped *Shipped
 }
 
+// modCopy is a copy of a module's go.mod, and the go command that edits it.
+type modCopy struct {
+	gocmd.Runner
+	file string
+}
+
+// list returns a field of the module that a query selects.
+func (mod modCopy) list(ctx context.Context, field, query string) (string, error) {
+	return mod.Run(ctx, "list", "-mod=mod", "-modfile="+mod.file, "-m", "-f", "{{."+field+"}}", query)
+}
+
 // WithClients returns the environment in which the go command uses these client versions. done removes the temporary
 // files.
 func (m Module) WithClients(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
@@ -74,15 +85,15 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 		return nil, err
 	}
 	provideHarness(f, filepath.Dir(gomod))
-	copied := filepath.Join(dir, "go.mod")
-	if err := cmp.Or(write(copied, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
+	copied := modCopy{m.Runner, filepath.Join(dir, "go.mod")}
+	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
 	}
 	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency }))
 	outvoted = outvoted || m.Untidy // The service of a tests module requires its own versions.
 	required, replaced := splitByDirective(clients, outvoted)
 	if !outvoted {
-		if err := m.require(ctx, copied, slices.Concat(required, m.partsOfForks(ctx, copied, clients))); err != nil {
+		if err := copied.require(ctx, slices.Concat(required, copied.partsOfForks(ctx, clients))); err != nil {
 			return nil, err
 		}
 	}
@@ -91,14 +102,14 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 	}
 	// Use -mod=mod, because another client version may need new checksums. The go command may then also select a newer
 	// release if this one lacks a package, and prints a message. The build reports packages that cannot be loaded.
-	if err := m.complete(ctx, copied); err != nil {
+	if err := m.complete(ctx, copied.file); err != nil {
 		return nil, err
 	}
 	const tooOld = "because the requested release lacks a package that the tests import, and so is too old for the cases"
-	if err := m.hasVersions(ctx, copied, required, tooOld); err != nil {
+	if err := copied.hasVersions(ctx, required, tooOld); err != nil {
 		return nil, err
 	}
-	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied)), gocmd.InWorkspace("")}, nil
+	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied.file)), gocmd.InWorkspace("")}, nil
 }
 
 // splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if outvoted is
@@ -120,7 +131,7 @@ func splitByDirective(clients []ModuleVersion, outvoted bool) (required, replace
 // partsOfForks returns the versions of submodules, such as kmsg, that the go.mod of a client's fork or directory
 // requires, unless they are among the clients. Requiring them downgrades add-ons such as kadm to releases that compile
 // with an old fork. A go.mod that cannot be read is left to the build.
-func (m Module) partsOfForks(ctx context.Context, gomod string, clients []ModuleVersion) []ModuleVersion {
+func (mod modCopy) partsOfForks(ctx context.Context, clients []ModuleVersion) []ModuleVersion {
 	var parts []ModuleVersion
 	for _, c := range clients {
 		if c.isUpstream() {
@@ -128,7 +139,7 @@ func (m Module) partsOfForks(ctx context.Context, gomod string, clients []Module
 		}
 		file := filepath.Join(c.Version, "go.mod")
 		if !c.IsDirectory() {
-			file, _ = m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.GoMod}}", c.query())
+			file, _ = mod.list(ctx, "GoMod", c.query())
 		}
 		f, err := parse(file)
 		if err != nil {
@@ -156,28 +167,28 @@ func quoted(flag string) string {
 
 // require makes a go.mod require the clients. It also downgrades modules that need newer versions, such as a client's
 // add-ons.
-func (m Module) require(ctx context.Context, gomod string, clients []ModuleVersion) error {
+func (mod modCopy) require(ctx context.Context, clients []ModuleVersion) error {
 	if len(clients) == 0 {
 		return nil
 	}
-	get := append([]string{"get", "-modfile=" + gomod}, seq.Map(clients, ModuleVersion.query)...)
+	get := append([]string{"get", "-modfile=" + mod.file}, seq.Map(clients, ModuleVersion.query)...)
 	// The go command reports its edits of the copy, such as "go: downgraded" for the base of an upgrade. They would
 	// read as changes of the user's module, so its output is shown only if it fails.
 	var output bytes.Buffer
-	quiet := gocmd.Runner{Dir: m.Dir, Stderr: &output}
+	quiet := gocmd.Runner{Dir: mod.Dir, Stderr: &output}
 	if _, err := quiet.Run(ctx, get...); err != nil {
-		if m.Stderr != nil {
-			_, _ = output.WriteTo(m.Stderr)
+		if mod.Stderr != nil {
+			_, _ = output.WriteTo(mod.Stderr)
 		}
 		return err
 	}
-	return m.hasVersions(ctx, gomod, clients, "because of the requirements of other modules")
+	return mod.hasVersions(ctx, clients, "because of the requirements of other modules")
 }
 
 // hasVersions returns an error unless a go.mod selects the requested versions.
-func (m Module) hasVersions(ctx context.Context, gomod string, clients []ModuleVersion, reason string) error {
+func (mod modCopy) hasVersions(ctx context.Context, clients []ModuleVersion, reason string) error {
 	for _, c := range clients {
-		got, err := m.Run(ctx, "list", "-mod=mod", "-modfile="+gomod, "-m", "-f", "{{.Version}}", c.Module)
+		got, err := mod.list(ctx, "Version", c.Module)
 		if err != nil {
 			return err
 		}

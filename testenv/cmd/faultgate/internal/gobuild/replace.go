@@ -41,8 +41,8 @@ func provideHarness(f *modfile.File, dir string) {
 }
 
 // replace makes a go.mod replace each client with the requested version, regardless of the requirements.
-func (m Module) replace(ctx context.Context, gomod string, clients []ModuleVersion) error {
-	f, err := parse(gomod)
+func (m Module) replace(ctx context.Context, copied modCopy, clients []ModuleVersion) error {
+	f, err := parse(copied.file)
 	if err != nil {
 		return err
 	}
@@ -55,17 +55,17 @@ func (m Module) replace(ctx context.Context, gomod string, clients []ModuleVersi
 		}
 	}
 	// Write the file first. Otherwise any version would resolve to the old replacement.
-	if err := write(gomod, f); err != nil {
+	if err := write(copied.file, f); err != nil {
 		return err
 	}
 	for _, c := range clients {
-		to, err := m.replacement(ctx, gomod, c)
+		to, err := copied.replacement(ctx, c)
 		if err != nil {
 			return err
 		}
 		_ = f.AddReplace(c.Module, "", to.Path, to.Version) // It never fails.
 	}
-	return write(gomod, f)
+	return write(copied.file, f)
 }
 
 // OneOf reports whether a module is one of the clients.

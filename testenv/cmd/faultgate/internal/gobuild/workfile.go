@@ -87,12 +87,11 @@ func (m Module) releases(ctx context.Context, dir string, used map[string]bool, 
 	if err != nil {
 		return nil, err
 	}
-	alone := Module{Runner: gocmd.Runner{Dir: dir, Stderr: m.Stderr}}
-	copied := filepath.Join(dir, "go.mod")
-	if err := cmp.Or(os.Mkdir(dir, 0o700), os.WriteFile(copied, text, 0o600)); err != nil {
+	copied := modCopy{gocmd.Runner{Dir: dir, Stderr: m.Stderr}, filepath.Join(dir, "go.mod")}
+	if err := cmp.Or(os.Mkdir(dir, 0o700), os.WriteFile(copied.file, text, 0o600)); err != nil {
 		return nil, fmt.Errorf("copy the suite's go.mod: %w", err)
 	}
-	f, err := parse(copied)
+	f, err := parse(copied.file)
 	if err != nil {
 		return nil, err
 	}
@@ -112,12 +111,12 @@ func (m Module) releases(ctx context.Context, dir string, used map[string]bool, 
 			_ = f.DropRequire(r.Mod.Path)
 		}
 	}
-	if err := write(copied, f); err != nil {
+	if err := write(copied.file, f); err != nil {
 		return nil, err
 	}
 	releases := map[string]gomodule.Version{}
 	for _, c := range clients {
-		if releases[c.Module], err = alone.replacement(ctx, copied, c); err != nil {
+		if releases[c.Module], err = copied.replacement(ctx, c); err != nil {
 			return nil, err
 		}
 	}
@@ -125,10 +124,10 @@ func (m Module) releases(ctx context.Context, dir string, used map[string]bool, 
 		return releases, nil
 	}
 	required, _ := splitByDirective(clients, false)
-	if err := alone.require(ctx, copied, required); err != nil {
+	if err := copied.require(ctx, required); err != nil {
 		return nil, err
 	}
-	if f, err = parse(copied); err != nil {
+	if f, err = parse(copied.file); err != nil {
 		return nil, err
 	}
 	for _, r := range f.Require {
