@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -121,7 +122,7 @@ func (q Query) Select(ctx context.Context, set suite.Set, deployed changes.Deplo
 	var preferred []string
 	s.Want(s.Named, modules)
 	if len(modules) == 0 {
-		preferred = suite.Set{Clients: slices.Concat(deployed...)}.Modules()
+		preferred = gobuild.Paths(slices.Concat(deployed...))
 	}
 	cases, err := q.Matching(ctx, preferred...)
 	if err != nil {

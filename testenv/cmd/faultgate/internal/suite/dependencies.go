@@ -3,7 +3,6 @@ package suite
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -33,14 +32,13 @@ func ParseDependencies(given []string) ([]ModuleVersion, error) {
 // inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
 // module's clients.
 func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
-	quiet := *s
-	quiet.Stderr = io.Discard
+	quiet := s.quiet()
 	if s.embeds(client) {
 		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(client) })
 		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })
 	}
 	quiet.Packages = s.rootPackages()
-	return use(&quiet, set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) }))
+	return use(quiet, set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) }))
 }
 
 // Imports returns the other modules that a client's packages are built from in the tests, sorted. build is the
@@ -86,7 +84,7 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 // tests, so that a later run with them needs no network.
 func (s *Suite) Download(ctx context.Context, clients []ModuleVersion) error {
 	some := *s
-	some.Libraries = Set{Clients: clients}.Modules()
+	some.Libraries = gobuild.Paths(clients)
 	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []ModuleVersion) error {
 		return one.Module().Download(ctx, gobuild.WithPinned(own, s.Pinned))
 	})

@@ -124,11 +124,12 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
+	goCommand := module.Runner
 	if set.Coverage != nil {
-		module.Stderr = withoutUnlinked{s.Stderr}
+		goCommand = gocmd.Runner{Dir: s.Dir, Stderr: withoutUnlinked{s.Stderr}}
 	}
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return module.Test(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
+		return goCommand.Test(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
 			slices.Concat(env, s.sweep.settings(s.only, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
 	}
 	began := time.Now()

@@ -8,7 +8,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -53,8 +52,7 @@ var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(interna
 // read asks the go command for the packages and what they import. With the flag -e, it tolerates a missing import, which
 // only the service's version of a module may have.
 func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
-	quiet := s.Module()
-	quiet.Stderr = io.Discard // the run repeats any error
+	quiet := s.quiet().Module() // The run repeats any error.
 	env, done, err := quiet.WithClients(ctx, s.Pinned)
 	if err != nil {
 		return nil, err

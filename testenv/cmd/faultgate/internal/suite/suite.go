@@ -152,6 +152,13 @@ func (s *Suite) Module() gobuild.Module {
 	return gobuild.Module{Runner: in, Packages: s.Packages, Tags: picked(s.Flags, "tags"), Untidy: s.Untidy, Shipped: s.shipped}
 }
 
+// quiet returns the suite without the go command's messages.
+func (s *Suite) quiet() *Suite {
+	one := *s
+	one.Stderr = io.Discard
+	return &one
+}
+
 // Locate moves the suite to brokerfault's cases (see [repo.Locate]).
 func (s *Suite) Locate(ctx context.Context) error {
 	at, err := repo.Locate(ctx, s.Stderr)
