@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -50,7 +49,7 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 	base.Service.Name = head.Service.Name
 
 	plan := &comparison.Plan{
-		Suite: &suite.Suite{Stderr: s.display}, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
+		Stderr: s.display, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
 		Parallel: 1, Policy: gate.Policy{Strict: s.strict},
 	}
 	claims, _, _ := head.Service.Plan() // newRun has checked it

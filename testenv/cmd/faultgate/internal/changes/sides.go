@@ -16,7 +16,9 @@ import (
 // that turn out to be untestable to sc.untested.
 func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	s := sc.Suite
-	t := &comparison.Plan{Suite: s, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings}
+	t := &comparison.Plan{
+		Suite: s, Stderr: s.Stderr, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings,
+	}
 	t.Head.Unlisted = s.Unlisted()
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
 	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set); err != nil {

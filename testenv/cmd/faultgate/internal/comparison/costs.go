@@ -70,7 +70,7 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		if err := os.Mkdir(next, 0o700); err != nil {
 			return nil, err
 		}
-		_, _ = fmt.Fprintln(all.Stderr, "comparing the failures, errors, times and requests of episodes")
+		_, _ = fmt.Fprintln(r.Stderr, "comparing the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its results are not judged.
 		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		report := s.WithFinished(nil).Run(ctx, side.Set)

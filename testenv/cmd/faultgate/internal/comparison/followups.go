@@ -97,7 +97,7 @@ func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 		j.round, j.group = o, g
 	}
 	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.Head }) {
-		_, _ = fmt.Fprintln(r.Suite.Stderr, "repeating the cases and trials whose results differ")
+		_, _ = fmt.Fprintln(r.Stderr, "repeating the cases and trials whose results differ")
 	}
 	return slices.Clone(o.jobs)
 }
@@ -105,7 +105,7 @@ func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) []job {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsRepeat(result.Needs, e) })
 	// A confirmation takes three runs, so the second and third share a build and a cluster.
-	times := max(1, 3-r.Suite.Runs())
+	times := max(1, 3-r.runs())
 	// The base catches up with the head's spare runs, so that a failure of both sides has an equal chance to show.
 	behind := map[string]int{}
 	for _, e := range cases {

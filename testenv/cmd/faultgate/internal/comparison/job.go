@@ -1,6 +1,7 @@
 package comparison
 
 import (
+	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -95,23 +96,10 @@ func (r *runner) start(ctx context.Context, j *job) {
 		ctx, stopWindow = context.WithTimeoutCause(ctx, r.window(j), errOutOfTime)
 	}
 	ctx, j.cancel = context.WithCancelCause(ctx)
-	s := r.suiteOf(j)
-	j.runs = s.Runs()
+	j.runs = cmp.Or(j.times, r.runs())
+	s := r.suiteOf(ctx, j)
 	r.started, r.running = append(r.started, j), append(r.running, j)
 	r.cpus.reset()
-	show := r.Suite.Finished
-	s = s.WithFinished(func(p results.Progress) {
-		if outOfTime(ctx) {
-			return // The tests are being interrupted.
-		}
-		if show != nil {
-			show(p)
-		}
-		if p.Cell != nil && j.cases.Named(p.Cell.SweepCase()) {
-			cell := *p.Cell
-			r.events <- func() { j.ended = append(j.ended, cell) }
-		}
-	})
 	go func() {
 		defer stopWindow()
 		defer j.cancel(nil)
@@ -125,8 +113,24 @@ func (r *runner) start(ctx context.Context, j *job) {
 	}()
 }
 
-func (r *runner) suiteOf(j *job) *suite.Suite {
-	s := r.Suite.Sweeping(j.sweep).Only(j.cases)
+// suiteOf returns the suite that runs a job and sends its results to the loop, or nil if the plan has no suite.
+func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
+	if r.Suite == nil {
+		return nil
+	}
+	show := r.Suite.Finished
+	s := r.Suite.Sweeping(j.sweep).Only(j.cases).WithFinished(func(p results.Progress) {
+		if outOfTime(ctx) {
+			return // The tests are being interrupted.
+		}
+		if show != nil {
+			show(p)
+		}
+		if p.Cell != nil && j.cases.Named(p.Cell.SweepCase()) {
+			cell := *p.Cell
+			r.events <- func() { j.ended = append(j.ended, cell) }
+		}
+	})
 	if j.screens {
 		return s
 	}

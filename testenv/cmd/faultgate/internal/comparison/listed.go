@@ -52,7 +52,7 @@ func (p *Plan) isListedForHead(e results.Entry) bool {
 // listedForHead returns the cases that are listed as always failing with the head, and not with the base.
 func (p *Plan) listedForHead() map[string]bool {
 	names := map[string]bool{}
-	if p.hasFork() || p.Suite.Runs() > 1 { // With -count, the first two runs share a broker.
+	if p.hasFork() || p.runs() > 1 { // With -count, the first two runs share a broker.
 		return names
 	}
 	for _, e := range p.Cases {

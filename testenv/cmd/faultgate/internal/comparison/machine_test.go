@@ -70,8 +70,8 @@ func newPlan() *Plan {
 		return Side{Name: name, Set: suite.Set{Clients: []suite.ModuleVersion{{Module: module, Version: version}}}}
 	}
 	return &Plan{
-		Suite:  &suite.Suite{Stderr: io.Discard, Mode: suite.Mode{Episodes: &suite.Episodes{Budget: time.Hour}}},
-		Within: limit, Parallel: 2,
+		Suite:  &suite.Suite{Mode: suite.Mode{Episodes: &suite.Episodes{Budget: time.Hour}}},
+		Stderr: io.Discard, Within: limit, Parallel: 2,
 		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
 		InCore: func(e results.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -44,7 +45,10 @@ type Findings struct {
 
 // Plan is a comparison to run.
 type Plan struct {
-	Suite      *suite.Suite
+	// Suite runs the cases. It is nil if Execute does.
+	Suite *suite.Suite
+	// Stderr receives the progress.
+	Stderr     io.Writer
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
 	Cases, Added results.Catalogue
@@ -66,7 +70,8 @@ type Plan struct {
 	Covers bool
 	// Policy holds the user's choices and the known facts. Run fills in its remaining fields from the Plan.
 	Policy gate.Policy
-	// Execute runs some cases once on a side, in place of go test. It may be nil.
+	// Execute runs some cases once on a side, in place of go test. It may be nil. A plan with it sets Parallel, and
+	// neither Within nor Covers.
 	Execute func(context.Context, *Side, results.Catalogue) *results.Report
 	// Confirmed is called once for each regression, as soon as it is certain. It may be nil.
 	Confirmed func(gate.Change)
@@ -115,7 +120,7 @@ func (p *Plan) runJob(ctx context.Context, s *suite.Suite, j *job) *results.Repo
 	switch {
 	case p.Execute != nil:
 		report := results.NewReport()
-		for i := 0; i < s.Runs() && ctx.Err() == nil; i++ {
+		for i := 0; i < j.runs && ctx.Err() == nil; i++ {
 			report.Add(p.Execute(ctx, j.side, j.cases))
 		}
 		return report
@@ -123,6 +128,14 @@ func (p *Plan) runJob(ctx context.Context, s *suite.Suite, j *job) *results.Repo
 		return s.RunCached(ctx, set, j.side.Cache)
 	}
 	return s.Run(ctx, set)
+}
+
+// runs returns how often a job runs each case by default.
+func (p *Plan) runs() int {
+	if p.Suite == nil {
+		return 1
+	}
+	return p.Suite.Runs()
 }
 
 func (p *Plan) note(format string, args ...any) {

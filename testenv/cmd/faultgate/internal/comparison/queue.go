@@ -45,7 +45,7 @@ func (r *runner) loop(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	if r.Within > 0 {
-		_, _ = fmt.Fprintf(r.Suite.Stderr, "%s of %v starts\n", LimitStarts, r.Within)
+		_, _ = fmt.Fprintf(r.Stderr, "%s of %v starts\n", LimitStarts, r.Within)
 		limited, cancel := context.WithTimeoutCause(ctx, r.Within, errOutOfTime)
 		defer cancel()
 		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.Within, 1-reserveShare))

@@ -50,6 +50,6 @@ func (r *runner) spareRuns(e results.Entry) (n int) {
 
 // repeated counts the cases that have had all their spare runs.
 func (r *runner) repeated() int {
-	all := max(1, ownRuns-r.Suite.Runs())
+	all := max(1, ownRuns-r.runs())
 	return seq.Count(slices.Concat(r.Cases, r.Added), func(e results.Entry) bool { return r.spareRuns(e) >= all })
 }
