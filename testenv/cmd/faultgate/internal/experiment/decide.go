@@ -5,7 +5,6 @@ package experiment
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -65,9 +64,11 @@ func Decide(today, client, broker, wrapper results.Attempt) Decision {
 		return Decision{Next: Today, Runs: steadyFailures - today.Failed}
 	case runs < maxRuns:
 		return Decision{Next: Today, Runs: min(flakyFailures-today.Failed, maxRuns-runs)}
+	case today.Failed == 0:
+		return Decision{Conclusion: results.CannotTell, Reason: fmt.Sprintf("none of %d runs failed with today's versions", runs)}
 	default:
 		reason := fmt.Sprintf("only %d of %d runs failed with today's versions", today.Failed, runs)
-		return Decision{Conclusion: results.CannotTell, Reason: strings.Replace(reason, "only 0", "none", 1)}
+		return Decision{Conclusion: results.CannotTell, Reason: reason}
 	}
 	needed := PassesNeeded(today)
 	ofClient, ofBroker := effectOf(client, needed), effectOf(broker, needed)

@@ -28,6 +28,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
 // Module is the path of brokerfault's module.
@@ -88,7 +89,7 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	if err := folder.useCase(c, at); err != nil {
 		return nil, err
 	}
-	if at.Sometimes || strings.Contains(f.Command(), " explore ") {
+	if at.Sometimes || findings.CaseArguments(c.Name, "", "", at)[0] == sweep.Explore {
 		folder.failure += " It runs the case several times, because one run may pass."
 	}
 	if found, err := folder.useStandalone(); found || err != nil {

@@ -107,18 +107,18 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 		cmd.Stderr = io.MultiWriter(r.Stderr, &said)
 	}
 	if err := cmd.Run(); err != nil {
-		return "", fmt.Errorf("go %s: %w%s", strings.Join(args, " "), err, reasonIn(said.String()))
+		if last := LastLine(said.String()); last != "" {
+			err = fmt.Errorf("%w: %s", err, last)
+		}
+		return "", fmt.Errorf("go %s: %w", strings.Join(args, " "), err)
 	}
 	return strings.TrimSpace(out.String()), nil
 }
 
-func reasonIn(said string) string {
-	lines := strings.Split(strings.TrimSpace(said), "\n")
-	last := strings.TrimSpace(lines[len(lines)-1])
-	if last == "" {
-		return ""
-	}
-	return ": " + last
+// LastLine returns the last line of the go command's messages, which says why it failed.
+func LastLine(said string) string {
+	said = strings.TrimSpace(said)
+	return strings.TrimSpace(said[strings.LastIndex(said, "\n")+1:])
 }
 
 // interruptGrace is how long the go command may take to exit after an interrupt.

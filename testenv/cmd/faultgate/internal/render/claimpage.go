@@ -76,8 +76,10 @@ func inClaimGrid(c results.Cell, section string) string {
 		return "– not run"
 	case c.Verdict == evidence.Environment:
 		return fmt.Sprintf("[! no verdict](#%s)", Anchor(section))
+	case c.Accepted():
+		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(whatAndWho(c)), Anchor(section))
 	case !c.Holds():
-		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(strings.TrimSuffix(Verdict(c), ", as listed")), Anchor(section))
+		return fmt.Sprintf("[✗ %s](#%s)", escape.Markdown(Verdict(c)), Anchor(section))
 	case len(c.Warnings) > 0:
 		return fmt.Sprintf("✓ [with warnings](#%s)", Anchor(section))
 	case c.RecoveryMS != nil && c.BudgetMS != nil:

@@ -11,12 +11,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
+// whatAndWho returns what happened, and who is responsible.
+func whatAndWho(c results.Cell) string {
+	if c.AtFault == "" {
+		return resultOf(c).What()
+	}
+	return fmt.Sprintf("%s (%s)", resultOf(c).What(), c.AtFault)
+}
+
 // Verdict returns what happened, who is responsible, and whether it was expected.
 func Verdict(c results.Cell) string {
-	s := resultOf(c).What()
-	if c.AtFault != "" {
-		s += fmt.Sprintf(" (%s)", c.AtFault)
-	}
+	s := whatAndWho(c)
 	switch {
 	case IsPassedBaseline(c) && c.IsExploration():
 		s = "explored"

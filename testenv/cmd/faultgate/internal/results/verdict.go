@@ -122,8 +122,9 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
 		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),
 		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"], NoFault: t.attrs["no_fault"] == "true",
-		ReasonKind: reasonKind(t.attrs), FailedWait: t.attrs["failed_wait"],
-		Evidence: map[string]int64{}, SpentMS: map[string]int64{}, Artifacts: t.artifacts,
+		ReasonKind: cmp.Or(evidence.ReasonKind(t.attrs["reason_kind"]), oldReasonKind(t.attrs["reason"])),
+		FailedWait: t.attrs["failed_wait"],
+		Evidence:   map[string]int64{}, SpentMS: map[string]int64{}, Artifacts: t.artifacts,
 		ElapsedMS: int64(math.Round(t.elapsed * 1000)), Result: cmp.Or(t.result, cutOff),
 		Claim: t.attrs["claim"], ClaimID: t.attrs["claim_id"], Subject: t.attrs["subject"],
 		FixedIn: t.attrs["fixed_in"], Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
@@ -196,16 +197,16 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	return cell, bad
 }
 
-func reasonKind(attrs map[string]string) evidence.ReasonKind {
-	kind, reason := evidence.ReasonKind(attrs["reason_kind"]), attrs["reason"]
+// oldReasonKind recognizes the reasons that the first release of testenv reports without a kind. A tests module may
+// still require that release, whose words cannot change.
+func oldReasonKind(reason string) evidence.ReasonKind {
 	switch {
-	case kind != "":
 	case reason == "an assertion of the test failed", reason == "an assertion failed before any fault was injected":
 		return evidence.Asserted
 	case strings.HasPrefix(reason, "the test panicked at "):
 		return evidence.Panicked
 	}
-	return kind
+	return ""
 }
 
 // logged matches the prefix of a line that a test logged. timelineLine matches a line that testenv logged.

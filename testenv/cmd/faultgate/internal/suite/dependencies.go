@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
@@ -72,9 +73,9 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 		}
 		defer done()
 		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, picked(s.Flags, "tags"), one.Packages)
-		if _, err = one.Module().RunWith(ctx, env, args...); err != nil {
-			_, reason, _ := strings.Cut(strings.TrimPrefix(err.Error(), "go "+strings.Join(args, " ")+": "), ": ")
-			return fmt.Errorf("compile the tests: %s", reason)
+		var said strings.Builder
+		if _, err = (gocmd.Runner{Dir: one.Dir, Stderr: &said}).RunWith(ctx, env, args...); err != nil {
+			return fmt.Errorf("compile the tests: %s", gocmd.LastLine(said.String()))
 		}
 		return nil
 	})

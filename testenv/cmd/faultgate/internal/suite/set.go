@@ -57,18 +57,24 @@ func Sets(clients, brokers []string) ([]Set, error) {
 		seen = append(seen, library.Current(module))
 		sets = times(sets, versions, func(s *Set, v string) { s.Clients = append(s.Clients, ModuleVersion{Module: module, Version: v}) })
 	}
+	return WithBrokers(sets, "--broker", brokers)
+}
+
+// WithBrokers returns each set with each combination of the broker versions, which are the values of a flag.
+func WithBrokers(sets []Set, flag string, brokers []string) ([]Set, error) {
+	var seen []string
 	for _, given := range brokers {
 		name, versions, err := split(given)
 		if err != nil || !slices.Contains(evidence.Brokers, name) {
-			return nil, fmt.Errorf("--broker %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", given,
+			return nil, fmt.Errorf("%s %q: want NAME=VERSION[,VERSION...], where NAME is one of %s", flag, given,
 				strings.Join(evidence.Brokers, ", "))
 		}
 		if slices.Contains(seen, name) {
-			return nil, fmt.Errorf("--broker names %s twice; separate its versions with commas", name)
+			return nil, fmt.Errorf("%s names %s twice; separate its versions with commas", flag, name)
 		}
 		for _, v := range versions {
 			if _, err := settings.Parse([]string{setting(Broker{name, v})}); err != nil {
-				return nil, fmt.Errorf("--broker %q: %w", given, err)
+				return nil, fmt.Errorf("%s %q: %w", flag, given, err)
 			}
 		}
 		seen = append(seen, name)

@@ -63,10 +63,10 @@ func Parse(base, head []string) (Upgrades, []suite.Broker, error) {
 }
 
 func parseSide(flag string, values []string) ([]suite.Broker, error) {
-	sets, err := suite.Sets(nil, values)
+	sets, err := suite.WithBrokers([]suite.Set{{}}, flag, values)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%s%s", flag, strings.TrimPrefix(err.Error(), "--broker"))
+		return nil, err
 	case len(sets) > 1:
 		return nil, fmt.Errorf("%s: a comparison takes one version of each broker; run one comparison for each version", flag)
 	}
