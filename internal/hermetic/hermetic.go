@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/internal/goenv"
 )
 
 // marker tells a child of a test that its environment is the test's choice.
@@ -76,7 +78,7 @@ func Isolate() {
 	if !isTest || os.Getenv(marker) != "" {
 		return
 	}
-	env := isolated(variables(os.Environ()), storedByGo(), startsBrokers(os.Args[1:], hasHarnessTag()))
+	env := isolated(goenv.Variables(os.Environ()), goenv.Stored(), startsBrokers(os.Args[1:], hasHarnessTag()))
 	os.Clearenv()
 	for name, value := range env {
 		_ = os.Setenv(name, value) // Only the nameless variables of Windows are rejected.
@@ -114,30 +116,6 @@ func matches(patterns []string, name string) bool {
 		is, _ := path.Match(pattern, name)
 		return is
 	})
-}
-
-// variables parses NAME=VALUE entries.
-func variables(entries []string) map[string]string {
-	all := map[string]string{}
-	for _, entry := range entries {
-		if name, value, is := strings.Cut(entry, "="); is && !strings.HasPrefix(name, "#") {
-			all[name] = value
-		}
-	}
-	return all
-}
-
-// storedByGo returns the values that go env -w has stored.
-func storedByGo() map[string]string {
-	file := os.Getenv("GOENV")
-	if file == "off" {
-		return nil
-	}
-	if dir, err := os.UserConfigDir(); file == "" && err == nil {
-		file = filepath.Join(dir, "go", "env")
-	}
-	text, _ := os.ReadFile(file) // Most users have none.
-	return variables(strings.Split(string(text), "\n"))
 }
 
 // startsBrokers reports whether a test binary with these arguments may start a broker. It cannot use package flag,

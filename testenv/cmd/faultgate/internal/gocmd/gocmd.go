@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brokerfault/brokerfault/internal/goenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
@@ -66,20 +67,10 @@ func WithoutVendor() []string {
 
 // Flags returns GOFLAGS as the go command finds it: in the environment, or else where go env -w has stored it.
 func Flags() string {
-	flags, file := os.Getenv("GOFLAGS"), os.Getenv("GOENV")
-	if flags != "" || file == "off" {
+	if flags := os.Getenv("GOFLAGS"); flags != "" {
 		return flags
 	}
-	if dir, err := os.UserConfigDir(); file == "" && err == nil {
-		file = filepath.Join(dir, "go", "env")
-	}
-	stored, _ := os.ReadFile(file) // Most users have none.
-	for line := range strings.Lines(string(stored)) {
-		if value, is := strings.CutPrefix(line, "GOFLAGS="); is {
-			flags = strings.TrimSpace(value)
-		}
-	}
-	return flags
+	return strings.TrimSpace(goenv.Stored()["GOFLAGS"])
 }
 
 // InWorkspace returns the variable that selects a go.work, or none if work is empty.
