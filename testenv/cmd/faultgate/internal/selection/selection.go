@@ -46,33 +46,24 @@ type Query struct {
 func (q Query) Matching(ctx context.Context, clients ...string) (results.Catalogue, error) {
 	if s, named := q.Suite, q.Suite.Named; s.Builtin() && len(clients) > 0 {
 		s.Want(named, clients)
-		if cases, err := q.matching(ctx); !isNothing(err) {
-			return cases, Classify(err)
+		if cases, err := q.matching(ctx); !errors.As(err, new(results.NothingError)) {
+			return cases, err
 		}
 		s.Want(named, nil)
 	}
-	cases, err := q.matching(ctx)
-	return cases, Classify(err)
+	return q.matching(ctx)
+}
+
+func nothing(format string, args ...any) error {
+	return results.NothingError{Err: fmt.Errorf(format, args...)}
 }
 
 // Classify returns an error of [suite.Suite.List] as a [results.NothingError] or a [results.EnvironmentError].
 func Classify(err error) error {
-	switch {
-	case err == nil:
-		return nil
-	case isNothing(err):
+	if errors.Is(err, suite.ErrNoCase) {
 		return results.NothingError{Err: err}
 	}
 	return results.EnvironmentError{Err: err}
-}
-
-// noMatch is the error for a --case that selects nothing.
-type noMatch struct{ error }
-
-func nothing(reason string) error { return results.NothingError{Err: errors.New(reason)} }
-
-func isNothing(err error) bool {
-	return errors.Is(err, suite.ErrNoCase) || errors.As(err, new(noMatch))
 }
 
 func (q Query) matching(ctx context.Context) (results.Catalogue, error) {
@@ -83,24 +74,24 @@ func (q Query) matching(ctx context.Context) (results.Catalogue, error) {
 	all, err := s.List(ctx)
 	switch none := errors.Is(err, suite.ErrNoCase); {
 	case none && q.Own:
-		return nil, fmt.Errorf("%w; if the tests are in a separate module, run the command in its directory", err)
+		return nil, nothing("%w; if the tests are in a separate module, run the command in its directory", err)
 	case none && of != "":
-		return nil, noMatch{fmt.Errorf("--case and --packages select no case%s; %s names the cases", of, q.listing())}
+		return nil, nothing("--case and --packages select no case%s; %s names the cases", of, q.listing())
 	case err != nil:
-		return nil, err
+		return nil, Classify(err)
 	}
 	if some := all.Matching(q.Pattern); len(some) > 0 {
 		return some, nil
 	}
 	if err := s.UnlistedError(); err != nil { // The case may be in such a package.
-		return nil, err
+		return nil, results.EnvironmentError{Err: err}
 	}
 	if s.Named == "" {
-		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(all), of, q.listing())}
+		return nil, nothing("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(all), of, q.listing())
 	}
 	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(q.Pattern) {
-		return nil, noMatch{fmt.Errorf("--case %q matches none of the %d cases%s that begin with %s; %s names them", q.Pattern, n, of,
-			s.Named, q.listing())}
+		return nil, nothing("--case %q matches none of the %d cases%s that begin with %s; %s names them", q.Pattern, n, of,
+			s.Named, q.listing())
 	}
 	s.Want("", s.Libraries) // A test may compose the name from parts.
 	return q.matching(ctx)
