@@ -125,13 +125,13 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	defer remove()
 	var at about
-	sc := &changes.Scope{Options: changes.Options{
+	sc := &changes.Scope{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
 		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
-	}}
+	}
 	err = p.judge(c, sc, &at)
 	return p.refused(c, sc, at, err)
 }

@@ -22,8 +22,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Options are what the user has asked to compare.
-type Options struct {
+// Scope is what a comparison has to test. [Scope.Find] derives it from the fields above Known, which say what the user has
+// asked to compare.
+type Scope struct {
 	Suite *suite.Suite
 	// Base and Head are nil for an upgrade of brokers outside any module.
 	Base, Head *buildlist.Module
@@ -44,11 +45,7 @@ type Options struct {
 	Announce func(gate.Known)
 	// Note is copied to the [comparison.Plan].
 	Note func(string)
-}
 
-// Scope is what a comparison has to test.
-type Scope struct {
-	Options
 	// Known holds the upgrade's retractions and known bugs, which need no test.
 	Known    gate.Known
 	findings comparison.Findings

@@ -124,12 +124,6 @@ func (r Runner) GoMod(ctx context.Context, missing string) (string, error) {
 	return at, err
 }
 
-// Provides reports whether the module's requirements cover all imports of the tests in the directory.
-func (r Runner) Provides(ctx context.Context) bool {
-	_, err := r.Run(ctx, "list", "-deps", "-test", ".")
-	return err == nil
-}
-
 // BuildDir returns the environment that gives go test and its tests a dedicated temporary directory, because they leave
 // their files behind if they are killed. The name is short because tests may create sockets there, whose path length is
 // limited.

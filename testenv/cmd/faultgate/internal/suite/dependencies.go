@@ -33,7 +33,7 @@ func ParseDependencies(given []string) ([]ModuleVersion, error) {
 // inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
 // module's clients.
 func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
-	quiet := s.quiet()
+	quiet := s.Quiet()
 	if s.embeds(client) {
 		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(client) })
 		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })

@@ -52,7 +52,7 @@ var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(interna
 // read asks the go command for the packages and what they import. With the flag -e, it tolerates a missing import, which
 // only the service's version of a module may have.
 func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
-	quiet := s.quiet().Module() // The run repeats any error.
+	quiet := s.Quiet().Module() // The run repeats any error.
 	env, done, err := quiet.WithClients(ctx, s.Pinned)
 	if err != nil {
 		return nil, err

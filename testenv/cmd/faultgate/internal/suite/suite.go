@@ -152,8 +152,8 @@ func (s *Suite) Module() gobuild.Module {
 	return gobuild.Module{Runner: in, Packages: s.Packages, Tags: picked(s.Flags, "tags"), Untidy: s.Untidy, Shipped: s.shipped}
 }
 
-// quiet returns the suite without the go command's messages.
-func (s *Suite) quiet() *Suite {
+// Quiet returns the suite without the go command's messages.
+func (s *Suite) Quiet() *Suite {
 	one := *s
 	one.Stderr = io.Discard
 	return &one

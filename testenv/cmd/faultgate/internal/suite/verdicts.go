@@ -27,8 +27,7 @@ import (
 // suite's commit, flags and settings.
 func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.Report {
 	var report *results.Report
-	entry := cacheEntry{s, set, cache}
-	path, err := entry.file()
+	path, err := cacheFile(cache, s, set)
 	if info, errStat := os.Stat(path); err == nil && errStat == nil {
 		if report, err = results.Read(path); err == nil {
 			at := info.ModTime().Format(time.DateTime)
@@ -39,7 +38,7 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 		err = cmp.Or(err, errStat)
 	}
 	if report = s.Run(ctx, set); err == nil {
-		err = entry.keep(report)
+		err = keep(cache, s, set, report)
 	}
 	if err != nil {
 		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
@@ -47,22 +46,15 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 	return report
 }
 
-// cacheEntry is the place of a run's report in the directory dir.
-type cacheEntry struct {
-	suite *Suite
-	set   Set
-	dir   string
-}
-
 // keep stores a report for later runs, unless a case has no verdict in it.
-func (e cacheEntry) keep(report *results.Report) error {
+func keep(cache string, s *Suite, set Set, report *results.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment }) {
 		return nil
 	}
-	path, err := e.file()
+	path, err := cacheFile(cache, s, set)
 	if err != nil {
 		return err
 	}
@@ -70,14 +62,14 @@ func (e cacheEntry) keep(report *results.Report) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(e.dir, 0o755); err != nil {
+	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
 	return outfile.Write(path, text)
 }
 
-func (e cacheEntry) file() (string, error) {
-	s, set := e.suite, e.set
+// cacheFile returns the place of a run's report in the directory cache.
+func cacheFile(cache string, s *Suite, set Set) (string, error) {
 	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), ModuleVersion.IsDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
@@ -106,5 +98,5 @@ func (e cacheEntry) file() (string, error) {
 		"revision": revision, "set": set, "pinned": s.Pinned, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
 		"machine": runtime.GOOS + "/" + runtime.GOARCH, "go": runtime.Version(),
 	})
-	return filepath.Join(e.dir, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
+	return filepath.Join(cache, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
 }

@@ -246,7 +246,7 @@ func (e Editor) printNextSteps(ctx context.Context, t scaffold.ClientTest, w sca
 		pkg = "."
 	}
 	steps = append(steps, tests.SetUpCommands(ctx)...)
-	if in := (gocmd.Runner{Dir: t.Dir}); !in.Provides(ctx) {
+	if _, err := (gocmd.Runner{Dir: t.Dir}).Run(ctx, "list", "-deps", "-test", "."); err != nil { // The module lacks a requirement.
 		update := tests.UpdateCommands(pkg)
 		if len(update) == 0 { // a workspace that lacks the client
 			update = []string{"go get -t " + shellescape.Quote(pkg)}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -82,11 +81,8 @@ const downloading = "downloading the modules that the tests need"
 
 // followServices pins the tests module to the services' versions.
 func (e Editor) followServices(ctx context.Context, tests *pins.Module, services []*pins.Module) error {
-	suiteWith := func(stderr io.Writer) *suite.Suite {
-		return &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: stderr}
-	}
-	s := suiteWith(e.Stderr)
-	if err := e.pinClients(ctx, suiteWith(io.Discard), tests, services); err != nil {
+	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: e.Stderr}
+	if err := e.pinClients(ctx, s.Quiet(), tests, services); err != nil {
 		return err
 	}
 	tests, err := pins.Load(tests.Dir) // The go command has edited go.mod.
