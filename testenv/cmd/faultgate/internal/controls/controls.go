@@ -2,7 +2,6 @@
 package controls
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -217,9 +216,7 @@ func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalog
 		if controls[i].Outcome != results.NotApplicable || len(e.KnownGood) == 0 || !slices.ContainsFunc(usual.Cells, fails) {
 			continue
 		}
-		good := slices.MaxFunc(e.KnownGood, func(a, b results.Combination) int {
-			return cmp.Or(results.ByVersion(a.Client, b.Client), results.ByVersion(a.Broker, b.Broker))
-		})
+		good := slices.MaxFunc(e.KnownGood, results.ByVersions)
 		again, _ := runWithoutBroker(ctx, s, suite.SetOf(e, good), results.Catalogue{e}, report)
 		controls[i] = again[0]
 		controls[i].At = good

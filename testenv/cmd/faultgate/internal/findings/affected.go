@@ -168,11 +168,11 @@ func (f *Finding) knownBad() (all []results.Combination) {
 
 // FailsFromAnotherBug reports whether the finding's case fails with a version that does not have this bug.
 func (f *Finding) FailsFromAnotherBug(version string) bool {
-	fails := func(c Case) bool { return slices.Contains(f.product.versionsIn(c.KnownBad), version) }
+	fails := func(c Case) bool { return slices.Contains(f.product.VersionsIn(c.KnownBad), version) }
 	return slices.Contains(f.Unaffected, version) && slices.ContainsFunc(f.cases, fails)
 }
 
-func (f *Finding) failing() []string { return f.product.versionsIn(f.knownBad()) }
+func (f *Finding) failing() []string { return f.product.VersionsIn(f.knownBad()) }
 
 // passing returns the versions that pass the finding's first case. The other cases may test narrower variants of the
 // bug.
@@ -180,7 +180,7 @@ func (f *Finding) passing() []string {
 	if !f.Reproduced() {
 		return nil
 	}
-	return f.product.versionsIn(seq.Filter(f.cases[0].KnownGood, func(c results.Combination) bool { return !f.maskedBy(c.Broker) }))
+	return f.product.VersionsIn(seq.Filter(f.cases[0].KnownGood, func(c results.Combination) bool { return !f.maskedBy(c.Broker) }))
 }
 
 // maskedBy reports whether an affected client passes on this broker version, so that a pass there is no evidence of a
@@ -191,7 +191,8 @@ func (f *Finding) maskedBy(broker string) bool {
 	})
 }
 
-func (p *Product) versionsIn(all []results.Combination) (versions []string) {
+// VersionsIn returns the product's versions that the combinations name.
+func (p *Product) VersionsIn(all []results.Combination) (versions []string) {
 	for _, c := range all {
 		if p.Module == "" {
 			versions = append(versions, c.Broker)

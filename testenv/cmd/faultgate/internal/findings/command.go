@@ -25,7 +25,7 @@ func (f *Finding) Command() string {
 
 // Reproduction returns the first case of a reproduced bug, and the newest versions with which it fails.
 func (f *Finding) Reproduction() (Case, results.Combination) {
-	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, byVersions)
+	return f.cases[0], slices.MaxFunc(f.cases[0].KnownBad, results.ByVersions)
 }
 
 // CommandFor returns the shell command that tests a version of the product for the bug, using the case most likely to
@@ -41,7 +41,7 @@ func (f *Finding) CommandForFork(module, version, fork, broker string) string {
 	case !f.Reproduced():
 		return ""
 	case f.product.Module == "":
-		at := slices.MaxFunc(f.cases[0].KnownBad, byVersions)
+		at := slices.MaxFunc(f.cases[0].KnownBad, results.ByVersions)
 		at.Broker = version
 		return f.command(f.cases[0], f.cases[0].Client, at)
 	}
@@ -93,8 +93,4 @@ func CaseArguments(name, module, broker string, at results.Combination) []string
 		args = append(args, "--", "-count=5")
 	}
 	return args
-}
-
-func byVersions(a, b results.Combination) int {
-	return cmp.Or(results.ByVersion(a.Client, b.Client), results.ByVersion(a.Broker, b.Broker))
 }

@@ -62,7 +62,7 @@ func (p *Product) testedVersions(cases []Case) (versions []string) {
 			about = strings.HasPrefix(c.Name, p.BrokerName())
 		}
 		if about {
-			versions = append(versions, p.versionsIn(slices.Concat(c.KnownBad, c.KnownGood))...)
+			versions = append(versions, p.VersionsIn(slices.Concat(c.KnownBad, c.KnownGood))...)
 		}
 	}
 	slices.SortFunc(versions, results.ByVersion)

@@ -3,6 +3,7 @@ package gobuild
 import (
 	"context"
 	"io"
+	"path/filepath"
 	"slices"
 
 	"golang.org/x/mod/semver"
@@ -155,7 +156,7 @@ func (d *dependencySearch) differing(ctx context.Context, modules []string) (mor
 			d.rejected[module] = ": " + unknown[module].Error()
 		case d.isForPins && semver.IsValid(want.Version) && semver.Compare(want.Version, oldestPins[module]) < 0:
 			d.rejected[module] = " that plain go test runs, because go mod tidy fails with " + want.Version
-		case want.IsDirectory() && ModuleVersion{Version: present[module]}.IsDirectory(): // Each revision has its copy of it.
+		case want.IsDirectory() && filepath.IsAbs(present[module]): // Each revision has its copy of it.
 		case want.Version != "" && want.Version != present[module]:
 			more = append(more, want)
 		}

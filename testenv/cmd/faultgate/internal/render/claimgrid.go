@@ -23,7 +23,7 @@ type Subject struct{ Name, Module, Version string }
 
 // String returns "sarama v1.62.0", or "our-bus (sarama v1.62.0)" for a wrapper.
 func (s Subject) String() string {
-	library := results.Cell{Client: s.Module}.ClientName()
+	library := evidence.LibraryName(s.Module)
 	if library == "" || library == s.Name {
 		return version(s.Name, s.Version)
 	}

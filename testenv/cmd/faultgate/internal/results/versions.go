@@ -59,3 +59,8 @@ func ByVersion(a, b string) int {
 		return cmp.Compare(x, y)
 	})
 }
+
+// ByVersions compares combinations by the client's version, and then by the broker's.
+func ByVersions(a, b Combination) int {
+	return cmp.Or(ByVersion(a.Client, b.Client), ByVersion(a.Broker, b.Broker))
+}

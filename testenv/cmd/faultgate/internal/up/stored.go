@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -36,13 +37,10 @@ type Stored struct {
 }
 
 func (s Stored) String() string {
-	switch {
-	case s.Err != nil:
+	if s.Err != nil {
 		return fmt.Sprintf("an unknown number of records: %v", s.Err)
-	case s.Records == 1:
-		return "1 record" + s.Remark
 	}
-	return fmt.Sprintf("%d records%s", s.Records, s.Remark)
+	return evidence.Plural(s.Records, "record") + s.Remark
 }
 
 // Stored heals all faults, and counts the records directly on the brokers, bypassing the fault proxies.

@@ -78,13 +78,5 @@ func (b exampleBug) row(root string, db findings.Database, cases []findings.Case
 
 // sortedVersions returns the product's versions that the combinations name, the oldest first.
 func sortedVersions(p *findings.Product, listed []results.Combination) []string {
-	versions := seq.Map(listed, func(c results.Combination) string {
-		if p.Module == "" {
-			return c.Broker
-		}
-		return c.Client
-	})
-	versions = seq.Filter(versions, func(v string) bool { return v != "" })
-	slices.SortFunc(versions, results.ByVersion)
-	return versions
+	return slices.SortedFunc(slices.Values(p.VersionsIn(listed)), results.ByVersion)
 }
