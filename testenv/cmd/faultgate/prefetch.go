@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,14 +72,11 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 	if err := s.Requires(c.Context(), clients[0].Modules()...); err != nil {
 		return err
 	}
-	if p.runtime != "" {
-		in.Runtime = p.runtime
-	}
 	f := prefetch.Fetcher{
 		Suite:    s,
 		Progress: func(format string, args ...any) { _, _ = fmt.Fprintf(s.Stderr, format+"\n", args...) },
 		Runtime: func(ctx context.Context) (runtime.Runtime, error) {
-			return auto.New(ctx, auto.Choice{Runtime: in.Runtime, Cache: in.Cache, BaseImage: in.BaseImage})
+			return auto.New(ctx, auto.Choice{Runtime: cmp.Or(p.runtime, in.Runtime), Cache: in.Cache, BaseImage: in.BaseImage})
 		},
 	}
 	var want prefetch.Wanted

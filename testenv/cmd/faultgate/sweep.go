@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -72,10 +73,7 @@ func completeSweep(c *cobra.Command, w *suite.Sweep) error {
 	case w.Budget == 0, seeded:
 		return nil
 	}
-	seed := in.SweepSeed
-	if seed == 0 {
-		seed = uint64(rand.Uint32())
-	}
+	seed := cmp.Or(in.SweepSeed, uint64(rand.Uint32()))
 	c.PrintErrf("random sequences use --seed %d\n", seed)
 	return c.Flags().Set("seed", fmt.Sprint(seed)) // The report's command line includes it.
 }

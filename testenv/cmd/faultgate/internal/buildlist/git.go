@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 func git(ctx context.Context, dir string, args ...string) (string, error) {
@@ -134,11 +135,6 @@ func (c *commit) paths(ctx context.Context, args ...string) ([]string, error) {
 	if err != nil {
 		return nil, unresolved("list the changed files: %w", err)
 	}
-	var files []string
-	for name := range strings.SplitSeq(names, "\x00") {
-		if name != "" {
-			files = append(files, filepath.Join(c.top, name))
-		}
-	}
-	return files, nil
+	files := strings.FieldsFunc(names, func(r rune) bool { return r == 0 })
+	return seq.Map(files, func(name string) string { return filepath.Join(c.top, name) }), nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -108,10 +109,9 @@ func (f *Folder) calls(origin Origin) string {
 	if commit, err := module.PseudoVersionRev(origin.Version); err == nil {
 		revision = commit
 	}
-	var links []string
-	for _, file := range f.callFiles(origin) {
-		links = append(links, fmt.Sprintf("[%s](https://%s/blob/%s/%s)", escape.Markdown(file), Module, revision, file))
-	}
+	links := seq.Map(f.callFiles(origin), func(file string) string {
+		return fmt.Sprintf("[%s](https://%s/blob/%s/%s)", escape.Markdown(file), Module, revision, file)
+	})
 	return "The client's settings and calls are in " + strings.Join(links, ", ") + "."
 }
 

@@ -1,6 +1,7 @@
 package findings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -86,10 +87,7 @@ func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
 // Exploration returns the name of the case that runs the client's episodes.
 func (p *Product) Exploration() string {
 	l, _ := library.Of(p.Module)
-	if l.Package == "" {
-		l.Package = l.Broker + "test"
-	}
-	return path.Join(l.Package, sweep.Explore, p.Name)
+	return path.Join(cmp.Or(l.Package, l.Broker+"test"), sweep.Explore, p.Name)
 }
 
 func (e *Episode) asCase(p *Product) Case {

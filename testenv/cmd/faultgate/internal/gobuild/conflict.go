@@ -3,6 +3,7 @@ package gobuild
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"golang.org/x/mod/semver"
@@ -48,12 +49,10 @@ func (b loadedBuild) conflictOver(c ModuleVersion) error {
 
 // isOfHarness reports whether a package belongs to brokerfault, or is imported by it.
 func (b loadedBuild) isOfHarness(p Package) bool {
-	for _, importer := range b {
-		if importer.Module.Path == pins.Harness && (importer.ImportPath == p.ImportPath || slices.Contains(importer.Deps, p.ImportPath)) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(slices.Collect(maps.Values(b)), func(importer Package) bool {
+		return importer.Module.Path == pins.Harness &&
+			(importer.ImportPath == p.ImportPath || slices.Contains(importer.Deps, p.ImportPath))
+	})
 }
 
 // replaced returns the modules of the build that a replace directive applies to, except brokerfault, sorted.

@@ -91,13 +91,9 @@ func (b loadedBuild) requirementsOf(module string) map[string]string {
 	return required
 }
 
-func (b loadedBuild) failed() (all []Package) {
-	for _, path := range slices.Sorted(maps.Keys(b)) {
-		if b[path].Error != nil {
-			all = append(all, b[path])
-		}
-	}
-	return all
+func (b loadedBuild) failed() []Package {
+	all := seq.Map(slices.Sorted(maps.Keys(b)), func(path string) Package { return b[path] })
+	return seq.Filter(all, func(p Package) bool { return p.Error != nil })
 }
 
 // qualifier matches the name of a package before an exported name, or at the end of its quoted path.

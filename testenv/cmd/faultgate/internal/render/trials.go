@@ -106,11 +106,9 @@ func sweepCounts(r *results.Report) []string {
 }
 
 func trialCounts(words map[string][]string) []string {
-	var lines []string
-	for _, name := range slices.Sorted(maps.Keys(words)) {
-		lines = append(lines, fmt.Sprintf("trials of %s: %s", name, tally(words[name], "; ")))
-	}
-	return lines
+	return seq.Map(slices.Sorted(maps.Keys(words)), func(name string) string {
+		return fmt.Sprintf("trials of %s: %s", name, tally(words[name], "; "))
+	})
 }
 
 // tally counts words, the most frequent first: "3 stalled, 1 lost".

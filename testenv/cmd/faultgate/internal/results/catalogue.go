@@ -68,11 +68,7 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 		}
 		e.Tests = append(e.Tests, cell.Test)
 	}
-	var all Catalogue
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		all = append(all, *byName[name])
-	}
-	return all, nil
+	return seq.Map(slices.Sorted(maps.Keys(byName)), func(name string) Entry { return *byName[name] }), nil
 }
 
 // Matching returns the cases whose name, or former name, contains a match of the pattern.
@@ -178,10 +174,5 @@ func wasNamed(name string, pattern *regexp.Regexp) bool {
 
 // WasName reports whether the pattern may refer to any renamed case by its former name.
 func WasName(pattern *regexp.Regexp) bool {
-	for former := range formerNames {
-		if pattern.MatchString(former) {
-			return true
-		}
-	}
-	return namesFranzGoCopy(pattern)
+	return slices.ContainsFunc(slices.Collect(maps.Keys(formerNames)), pattern.MatchString) || namesFranzGoCopy(pattern)
 }

@@ -55,11 +55,9 @@ func (s *Suite) Unlisted() []results.Failure { return s.unlisted }
 
 // UnlistedError returns an error that names the packages of [Suite.Unlisted], or nil if there are none.
 func (s *Suite) UnlistedError() error {
-	var errs []error
-	for _, f := range s.unlisted {
-		errs = append(errs, fmt.Errorf("list the cases: %s does not compile:\n%s", f.Package, f.Output))
-	}
-	return errors.Join(errs...)
+	return errors.Join(seq.Map(s.unlisted, func(f results.Failure) error {
+		return fmt.Errorf("list the cases: %s does not compile:\n%s", f.Package, f.Output)
+	})...)
 }
 
 // ListIn lists the cases in set.Dir, another copy of the suite's source that may lack some packages. It also returns

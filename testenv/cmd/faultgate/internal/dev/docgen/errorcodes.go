@@ -10,6 +10,7 @@ import (
 	pulsar "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	remoting "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ErrorCodeSections returns the tables of docs/reference/error-codes.md.
@@ -40,11 +41,9 @@ func kafkaCodes(request string, applied bool) (names []string) {
 	return names
 }
 
-func pulsarCodes(command string, fromBroker bool) (names []string) {
-	for _, code := range pulsar.AllCodes(command, fromBroker) {
-		names = append(names, code+rareMark(pulsar.Codes(command, fromBroker), code))
-	}
-	return names
+func pulsarCodes(command string, fromBroker bool) []string {
+	usual := pulsar.Codes(command, fromBroker)
+	return seq.Map(pulsar.AllCodes(command, fromBroker), func(code string) string { return code + rareMark(usual, code) })
 }
 
 func rareMark[T comparable](swept []T, code T) string {
