@@ -161,7 +161,7 @@ func (p *compare) open(c *cobra.Command, sc *changes.Scope, at *about) (err erro
 	if sc.Base, sc.Head, err = buildlist.Open(c.Context(), p.base, p.head); err != nil {
 		return err
 	}
-	*at = aboutOf(sc.Base, sc.Head)
+	*at = about{BaseCommit: sc.Base.Commit, BaseBranch: sc.Base.Branch, BaseDirectory: sc.Base.Moved, HeadCommit: sc.Head.Commit}
 	_, _ = fmt.Fprint(c.ErrOrStderr(), at.text())
 	if sc.Base.IsNew {
 		at.note(c, "the module is new, so its cases run on the head only")
@@ -353,10 +353,6 @@ type about struct {
 	HeadCommit    string `json:"head_commit,omitempty"`
 	// Notes are remarks on the decision, such as which clients were not compared.
 	Notes []string `json:"notes,omitempty"`
-}
-
-func aboutOf(base, head *buildlist.Module) about {
-	return about{BaseCommit: base.Commit, BaseBranch: base.Branch, BaseDirectory: base.Moved, HeadCommit: head.Commit}
 }
 
 // note prints a remark, and adds it to every format of the result.

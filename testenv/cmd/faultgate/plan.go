@@ -76,12 +76,11 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	m := matrix{shard.Plan(cases, sets, durations, p.shards, p.own)}
 	n := len(m.Include)
 	if n < p.shards {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(),
-			"faultgate: %d shards instead of %d, because there are no more combinations of case and version\n", n, p.shards)
+		tell(c, "%d shards instead of %d, because there are no more combinations of case and version", n, p.shards)
 	}
 	if n > maxJobs {
-		_, _ = fmt.Fprintf(c.ErrOrStderr(), "faultgate: %d shards are more than the %d jobs that a GitHub Actions matrix allows; "+
-			"use --shards %d, or split the run with --case\n", n, maxJobs, maxJobs)
+		tell(c, "%d shards are more than the %d jobs that a GitHub Actions matrix allows; "+
+			"use --shards %d, or split the run with --case", n, maxJobs, maxJobs)
 	}
 	e := json.NewEncoder(c.OutOrStdout())
 	e.SetEscapeHTML(false)

@@ -20,11 +20,11 @@ func (r *runner) build(ctx context.Context) bool {
 		return false
 	}
 	mayRunBase := r.Within > 0 || !r.Quick && r.Base.Cache == ""
-	if mayRunBase || len(head.Uncompiled()) > 0 {
+	if mayRunBase || len(head.Uncompiled) > 0 {
 		// The runs of the base report its other failures, if they are needed.
 		base = r.Suite.Build(ctx, r.Cases, r.Base.Set)
 	}
-	r.setAside(slices.Concat(r.Base.Unlisted, base.Uncompiled()), slices.Concat(r.Head.Unlisted, head.Uncompiled()))
+	r.setAside(slices.Concat(r.Base.Unlisted, base.Uncompiled), slices.Concat(r.Head.Unlisted, head.Uncompiled))
 	return len(r.Cases)+len(r.Added) > 0
 }
 

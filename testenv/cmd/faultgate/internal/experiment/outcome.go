@@ -99,7 +99,7 @@ func (f failure) count(a *results.Attempt, r *results.Report) {
 	switch doubt := whyInconclusive(r); {
 	case slices.ContainsFunc(checks, func(check string) bool { return slices.Contains(f.checks, check) }):
 		a.Failed++
-	case len(r.Uncompiled()) > 0:
+	case len(r.Uncompiled) > 0:
 		a.NotTested = "the tests do not compile"
 	case len(others) > 0:
 		a.Inconclusive++

@@ -137,7 +137,7 @@ func (r *Report) Add(other *Report) {
 	r.Origins = append(r.Origins, other.Origins...)
 	r.Failures = append(r.Failures, other.Failures...)
 	r.Environment = append(r.Environment, other.Environment...)
-	r.uncompiled = append(r.uncompiled, other.uncompiled...)
+	r.Uncompiled = append(r.Uncompiled, other.Uncompiled...)
 	r.BuildMS += other.BuildMS
 	r.Interrupted = r.Interrupted || other.Interrupted
 	r.flagsRefused = cmp.Or(r.flagsRefused, other.flagsRefused)

@@ -30,10 +30,13 @@ type Report struct {
 	// Experiment is the result of -try-upgrades, or nil without that flag.
 	Experiment *Experiment `json:"experiment,omitempty"`
 
+	// Unlisted are the tests that were skipped without naming a case.
+	Unlisted []Failure `json:"-"`
+	// CutShort are the packages whose process exited before their tests finished, with its output.
+	CutShort []Failure `json:"-"`
+	// Uncompiled are the packages that do not compile, with the compiler's errors. Environment has them too.
+	Uncompiled   []Failure `json:"-"`
 	flagsRefused FlagsRefused
-	unlisted     []Failure
-	cutShort     []Failure
-	uncompiled   []Failure
 }
 
 // Origin is a command that ran cases, and when and where it did.
@@ -49,18 +52,9 @@ type Origin struct {
 	Revision string `json:"revision"`
 }
 
-// Unlisted returns the tests that were skipped without naming a case.
-func (r *Report) Unlisted() []Failure { return r.unlisted }
-
-// CutShort returns the packages whose process exited before their tests finished, with its output.
-func (r *Report) CutShort() []Failure { return r.cutShort }
-
-// Uncompiled returns the packages that do not compile, with the compiler's errors. Environment has them too.
-func (r *Report) Uncompiled() []Failure { return r.uncompiled }
-
 // IsUncompiled reports whether a failure is that of a package that does not compile.
 func (r *Report) IsUncompiled(f Failure) bool {
-	return slices.ContainsFunc(r.uncompiled, func(u Failure) bool { return u.Package == f.Package })
+	return slices.ContainsFunc(r.Uncompiled, func(u Failure) bool { return u.Package == f.Package })
 }
 
 // NewReport returns an empty report whose lists encode as [] in JSON.

@@ -39,7 +39,7 @@ func (c *Collector) Report(interrupted bool) *Report {
 		case t.result == "" && !c.unfinishedBelow(t.key) && !c.below(t.key, func(sub *test) bool { return sub.crash != nil }):
 			r.Environment = append(r.Environment, Failure{t.pkg, t.name, t.tail()})
 		case t.result == skipped:
-			r.unlisted = append(r.unlisted, Failure{t.pkg, t.name, t.tail()})
+			r.Unlisted = append(r.Unlisted, Failure{t.pkg, t.name, t.tail()})
 		}
 	}
 	r.Failures = append(r.Failures, c.unattributed()...)
@@ -53,18 +53,18 @@ func (c *Collector) Report(interrupted bool) *Report {
 // packageEnd adds to the report any failure of a package that none of its tests explains.
 func (c *Collector) packageEnd(r *Report, p *test) {
 	if p.result == failed && p.failedBuild == "" && !p.ended {
-		r.cutShort = append(r.cutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
+		r.CutShort = append(r.CutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
 	}
 	switch {
 	case p.failedBuild != "":
 		words := strings.Join(c.builds[p.failedBuild], "\n")
 		f := Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())}
-		r.Environment, r.uncompiled = append(r.Environment, f), append(r.uncompiled, f)
+		r.Environment, r.Uncompiled = append(r.Environment, f), append(r.Uncompiled, f)
 	// If a test exits the process with code 0, go test assigns the package's result to that test.
 	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
-		r.cutShort = append(r.cutShort,
+		r.CutShort = append(r.CutShort,
 			Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)})
-		r.Environment = append(r.Environment, r.cutShort[len(r.cutShort)-1])
+		r.Environment = append(r.Environment, r.CutShort[len(r.CutShort)-1])
 	case p.result != failed:
 	case slices.ContainsFunc(c.order, func(t *test) bool {
 		return t.pkg == p.pkg && t != p && (t.result == failed || t.result == "")

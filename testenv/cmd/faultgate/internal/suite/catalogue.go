@@ -95,7 +95,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	}
 	// With -short, a test may end before it reaches all of its cases.
 	later, tests := src.shortened()
-	for _, t := range r.Unlisted() {
+	for _, t := range r.Unlisted {
 		if src != nil && src.mayBeCase(t.Package, t.Test) {
 			name, _, _ := strings.Cut(t.Test, "/")
 			later, tests = append(later, t.Package), append(tests, regexp.QuoteMeta(name))
@@ -121,7 +121,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 			c[i].BuiltOn = below[c[i].Client]
 		}
 	}
-	return c, r.Uncompiled(), nil
+	return c, r.Uncompiled, nil
 }
 
 // listing runs the tests with BROKERFAULT_LIST=1, so that they only name their cases. It returns an error if a case of
@@ -140,7 +140,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	}
 	r, err := moduleRun{&one, Set{Clients: gobuild.WithPinned(s.listWith, s.Pinned)}}.test(ctx)
 	// Retry without those versions. The runs that use them report the error.
-	if (err != nil || len(r.Uncompiled()) > 0) && len(s.listWith) > 0 && ctx.Err() == nil {
+	if (err != nil || len(r.Uncompiled) > 0) && len(s.listWith) > 0 && ctx.Err() == nil {
 		r, err = moduleRun{&one, Set{Clients: s.Pinned}}.test(ctx)
 	}
 	if ctx.Err() != nil {
@@ -151,7 +151,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 	}
 	var errs []error
 	cut := map[string]bool{}
-	for _, f := range r.CutShort() {
+	for _, f := range r.CutShort {
 		cut[f.Package] = true
 		errs = append(errs, fmt.Errorf("the tests of %s ended before each could name its case:\n%s", f.Package, f.Output))
 	}
