@@ -109,3 +109,6 @@ func requireOnly(gomod []byte, module string) ([]byte, error) {
 	f.Cleanup()
 	return f.Format()
 }
+
+// LastRelease returns the last release under a library's former module path, or "" for any other path.
+func LastRelease(former string) string { return lastRelease[former] }

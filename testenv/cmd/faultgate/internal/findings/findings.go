@@ -286,3 +286,35 @@ func (f *Finding) Status() string {
 	}
 	return "open"
 }
+
+// Cause is the place in a product's source that causes a bug.
+type Cause struct {
+	// Function is the faulty function or method.
+	Function string `json:"function"`
+	// File is the function's path in the product's repository.
+	File string `json:"file"`
+	// Release is the version whose source was read.
+	Release string `json:"release"`
+	// Text says in one sentence what the function does wrong.
+	Text string `json:"text"`
+	// Proven means that the finding's test passed with a copy of Release in which only this code was changed. Otherwise
+	// the cause is model-labelled, from reading the source.
+	Proven bool `json:"proven"`
+}
+
+// DescribeCause returns the cause and its evidence in Markdown. If no cause is known, it says so for an open,
+// reproduced bug, and returns "" for other bugs.
+func (f *Finding) DescribeCause() string {
+	c := f.Cause
+	switch {
+	case c == nil && f.Reproduced() && f.Status() == "open":
+		return "The cause has not been found."
+	case c == nil:
+		return ""
+	}
+	basis := "This cause is model-labelled: it comes from reading the source, and no run has proven it."
+	if c.Proven {
+		basis = "This cause is proven: the test passes with a copy of that release in which only this place is changed."
+	}
+	return fmt.Sprintf("`%s` in `%s` of %s. %s %s", c.Function, c.File, c.Release, c.Text, basis)
+}

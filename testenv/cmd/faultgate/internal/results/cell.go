@@ -1,9 +1,12 @@
 package results
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Cell is the result of one case with one client, broker and runtime.
@@ -150,3 +153,93 @@ func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
 
 // TestFailed reports whether go test failed the test.
 func (c Cell) TestFailed() bool { return c.Result == failed }
+
+// BrokerVersions returns the broker's version, or both versions of an upgrade: "3.9.2 to 4.0.0". A proxy's version
+// follows in parentheses.
+func (c Cell) BrokerVersions() string {
+	text := c.BrokerVersion
+	if c.BrokerUpgradedTo != "" && c.BrokerUpgradedTo != c.BrokerVersion {
+		text += " to " + c.BrokerUpgradedTo
+	}
+	if c.ProxyVersion != "" {
+		text += " (proxy " + c.ProxyVersion + ")"
+	}
+	return text
+}
+
+// PairAcross makes a comparison ignore a broker version in the names of subtests, so that "TestA/on_3.9.2" is
+// compared with "TestA/on_4.0.0". For an image the version is empty, and go test calls an empty name "#00".
+func (r *Report) PairAcross(version string) {
+	for i, c := range r.Cells {
+		if test, subtest, found := strings.Cut(c.PairingName(), "/"); found {
+			r.Cells[i].pairedAs = test + "/" + strings.TrimPrefix(strings.ReplaceAll(subtest, version, ""), "#00")
+		}
+	}
+}
+
+// PairingName returns the test name by which a comparison pairs the cells of base and head.
+func (c Cell) PairingName() string { return cmp.Or(c.pairedAs, c.Test) }
+
+// HasVerdict reports whether the verdict is "recovered" or "not recovered". c may be nil.
+func (c *Cell) HasVerdict() bool {
+	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)
+}
+
+// Holds reports whether the claim held and the test passed. It is also true if the test failed only because the claim
+// held with versions that are listed as known-bad.
+func (c *Cell) Holds() bool {
+	return c != nil && c.Verdict == evidence.Recovered && (c.Result != failed || c.ReasonKind == evidence.HoldsThoughListed)
+}
+
+// Fails reports whether the run has a verdict and the claim did not hold.
+func (c *Cell) Fails() bool { return c.HasVerdict() && !c.Holds() }
+
+// IsNotRun reports whether the test itself declared that it cannot run in this environment.
+func (c *Cell) IsNotRun() bool { return c != nil && c.Outcome() == NotRun }
+
+// NeedsBase reports whether the run may be a regression, and so must be compared with a run on the base.
+func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.clientWarnings()) > 0 }
+
+// Checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
+// an older version, it derives one from the verdict.
+func (c *Cell) Checks() []evidence.FailedCheck {
+	if len(c.FailedChecks) > 0 || !c.Fails() {
+		return slices.Concat(c.FailedChecks, c.clientWarnings())
+	}
+	f := evidence.FailedCheck{
+		Check: cmp.Or(evidence.CheckID(c.FailedWait), evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
+		Listed: c.Accepted() || c.KnownBad != "",
+	}
+	if c.ReasonKind == evidence.Panicked || c.ReasonKind == evidence.NoVerdict {
+		f.Symptom = evidence.Panic
+	}
+	return append([]evidence.FailedCheck{f}, c.clientWarnings()...)
+}
+
+// CheckLabels lists the recorded failed checks and warnings in one line.
+func (c Cell) CheckLabels() string {
+	labels := seq.Map(slices.Concat(c.FailedChecks, c.Warnings), evidence.FailedCheck.Label)
+	return strings.Join(seq.Distinct(labels), ", ")
+}
+
+// Has reports whether one of the run's failed checks or warnings satisfies is.
+func (c *Cell) Has(is func(evidence.FailedCheck) bool) bool {
+	return slices.ContainsFunc(c.Checks(), is)
+}
+
+// EndedEarly reports whether a failure kept the run from its remaining checks.
+func (c *Cell) EndedEarly() bool {
+	return c.Fails() && len(c.FailedChecks) == 0 || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
+}
+
+// clientWarnings returns the warnings that are about the client, and not about the case.
+func (c *Cell) clientWarnings() []evidence.FailedCheck {
+	return seq.Filter(c.Warnings, func(f evidence.FailedCheck) bool {
+		return f.Check != evidence.FaultMetCheck && f.Check != evidence.RecoverySeenCheck
+	})
+}
+
+// MissedFault reports whether the run passed without the fault affecting its client, so that it may prove nothing.
+func (c *Cell) MissedFault() bool {
+	return c.Holds() && slices.ContainsFunc(c.Warnings, func(f evidence.FailedCheck) bool { return f.Check == evidence.FaultMetCheck })
+}

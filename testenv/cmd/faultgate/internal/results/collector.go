@@ -307,13 +307,3 @@ func (c *Collector) flagsRefused() FlagsRefused {
 	}
 	return ""
 }
-
-// EnvironmentError ends a command with [ExitEnvironment].
-type EnvironmentError struct{ Err error }
-
-func (e EnvironmentError) Error() string { return e.Err.Error() }
-
-// NothingError ends a command with [ExitNothingRan].
-type NothingError struct{ Err error }
-
-func (e NothingError) Error() string { return e.Err.Error() }
