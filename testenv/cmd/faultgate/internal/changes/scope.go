@@ -310,8 +310,8 @@ func (sc *Scope) upgrades(module string) bool {
 // The cases about a broker itself are in brokerfault's root module, with the cases of its client.
 func (sc *Scope) findBrokerClients() (libraries []string) {
 	for _, u := range sc.Brokers {
-		used := slices.DeleteFunc(pathsOf(slices.Concat(sc.changed, sc.same)), func(m string) bool { return !evidence.SpeaksTo(m, u.Broker) })
-		builtin := library.All[slices.IndexFunc(library.All, func(l library.Library) bool { return l.Broker == u.Broker && l.Package == "" })].Module
+		used := seq.Filter(pathsOf(slices.Concat(sc.changed, sc.same)), func(m string) bool { return evidence.SpeaksTo(m, u.Broker) })
+		builtin := seq.Find(library.All, func(l library.Library) bool { return l.Broker == u.Broker && l.Package == "" }).Module
 		if len(used) == 0 {
 			used = []string{builtin}
 			sc.Note(fmt.Sprintf("no go.mod has a supported client of %s, so brokerfault's version of %s is tested", u.Broker, builtin))

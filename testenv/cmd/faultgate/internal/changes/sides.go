@@ -140,9 +140,12 @@ func (sc *Scope) selectCases() results.Catalogue {
 		sc.Note("not run, because they always start the same broker release: " + strings.Join(pinned, ", "))
 	}
 	for _, u := range sc.Brokers {
-		rolls := slices.ContainsFunc(selected, func(e results.Entry) bool { return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker })
+		rolls := slices.ContainsFunc(selected, func(e results.Entry) bool {
+			return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker
+		})
 		if !rolls {
-			sc.Note(fmt.Sprintf("no running cluster is rolled from %v: %s", u, cmp.Or(u.NotRolled, "no selected case is a suite's claim "+settings.UpgradeClaim)))
+			sc.Note(fmt.Sprintf("no running cluster is rolled from %v: %s", u,
+				cmp.Or(u.NotRolled, "no selected case is a suite's claim "+settings.UpgradeClaim)))
 		}
 	}
 	return selected

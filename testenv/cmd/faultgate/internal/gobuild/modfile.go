@@ -87,9 +87,10 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 	if err != nil {
 		return nil, err
 	}
-	provideHarness(f, filepath.Dir(gomod))
+	root := filepath.Dir(gomod)
+	provideHarness(f, root)
 	copied := modCopy{m.Runner, filepath.Join(dir, "go.mod")}
-	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(filepath.Dir(gomod), "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
+	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(root, "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
 	}
 	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency }))

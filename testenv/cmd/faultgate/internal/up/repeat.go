@@ -176,5 +176,6 @@ func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 		return append(lines, fmt.Sprintf("the command fails only with faults: it exited with %d; no fault hit a connection, "+
 			"so either a client could not connect, or the command is flaky", code))
 	}
-	return append(lines, fmt.Sprintf("no fault hit a client, but the second run exited with %d: the command is flaky, or cannot run twice", code))
+	return append(lines, fmt.Sprintf("no fault hit a client, but the second run exited with %d: "+
+		"the command is flaky, or cannot run twice", code))
 }

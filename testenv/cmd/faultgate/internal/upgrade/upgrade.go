@@ -134,7 +134,8 @@ func (u *Upgrade) CheckPath(from, to string) (err error) {
 func checkKafka(from, to string) (string, error) {
 	switch {
 	case kafka.HasZooKeeper(from) && !dist.Before(to, 4): // KIP-833
-		return "", fmt.Errorf("%w: Kafka 4 needs a KRaft cluster of 3.3 or newer; compare with 3.9 first, and then 3.9 with %s", ErrUnsupported, to)
+		return "", fmt.Errorf("%w: Kafka 4 needs a KRaft cluster of 3.3 or newer; compare with 3.9 first, and then 3.9 with %s",
+			ErrUnsupported, to)
 	case results.ByVersion(line(to), line(from)) < 0:
 		return "Kafka does not start on the metadata of a newer release", nil
 	case kafka.HasZooKeeper(from) != kafka.HasZooKeeper(to):
@@ -149,7 +150,8 @@ func checkKafka(from, to string) (string, error) {
 func checkPulsar(from, to string) (string, error) {
 	switch steps := major(to) - major(from); {
 	case steps > 1:
-		return "", fmt.Errorf("%w: Pulsar is upgraded by one major release at a time; compare with %d.0 first", ErrUnsupported, major(from)+1)
+		return "", fmt.Errorf("%w: Pulsar is upgraded by one major release at a time; compare with %d.0 first",
+			ErrUnsupported, major(from)+1)
 	case steps < -1:
 		return "Pulsar is downgraded by one major release at a time", nil
 	}

@@ -111,7 +111,8 @@ var advices = []advice{
 	{"franz-go", "franz-go default", "franz-go recommended",
 		"`RequestTimeoutOverhead` 5 s and `SessionTimeout` 10 s. After `UNKNOWN_TOPIC_ID`, purge the topic and add it again."},
 	{"sarama", "sarama default", "sarama recommended",
-		"`RequiredAcks = WaitForAll`, `Idempotent`, `Retry.Max` 50. `Net.ReadTimeout` 12 s, above a `Rebalance.Timeout` of 10 s; other network timeouts 7 s."},
+		"`RequiredAcks = WaitForAll`, `Idempotent`, `Retry.Max` 50. `Net.ReadTimeout` 12 s, " +
+			"above a `Rebalance.Timeout` of 10 s; other network timeouts 7 s."},
 	{"kafka-go", "kafka-go default", "kafka-go recommended",
 		"`RequiredAcks: RequireAll`. `FetchMessage` and `CommitMessages` in place of `ReadMessage`, in a loop that survives errors."},
 	{"confluent-kafka-go", "confluent-kafka-go default", "confluent-kafka-go recommended",
