@@ -18,7 +18,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -300,24 +299,3 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 }
 
 func pathsOf(changes []clientChange) []string { return seq.Map(changes, clientChange.module) }
-
-// upgrades reports whether the broker of a client module changes.
-func (sc *Scope) upgrades(module string) bool {
-	return slices.ContainsFunc(sc.Brokers, func(u upgrade.Upgrade) bool { return evidence.SpeaksTo(module, u.Broker) })
-}
-
-// findBrokerClients sets sc.brokerClients, and returns the libraries whose cases have to be listed for the upgrades.
-// The cases about a broker itself are in brokerfault's root module, with the cases of its client.
-func (sc *Scope) findBrokerClients() (libraries []string) {
-	for _, u := range sc.Brokers {
-		used := seq.Filter(pathsOf(slices.Concat(sc.changed, sc.same)), func(m string) bool { return evidence.SpeaksTo(m, u.Broker) })
-		builtin := seq.Find(library.All, func(l library.Library) bool { return l.Broker == u.Broker && l.Package == "" }).Module
-		if len(used) == 0 {
-			used = []string{builtin}
-			sc.Note(fmt.Sprintf("no go.mod has a supported client of %s, so brokerfault's version of %s is tested", u.Broker, builtin))
-		}
-		sc.brokerClients = append(sc.brokerClients, used...)
-		libraries = append(append(libraries, used...), builtin)
-	}
-	return libraries
-}

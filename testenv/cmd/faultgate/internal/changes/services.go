@@ -3,7 +3,6 @@ package changes
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -206,69 +205,4 @@ func deployedIn(
 		}
 	}
 	return builds, err
-}
-
-// MoveToRevision changes s and sets so that the current tests run against the service's code and client versions at a
-// git revision. The tests run in a copy, which remove deletes. The working tree is only read.
-func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revision string) (remove func(), err error) {
-	root, err := workspace.Root(".")
-	if err != nil {
-		return nil, err
-	}
-	tests, err := buildlist.OpenOne(ctx, filepath.Join(root, "go.mod"))
-	if err != nil {
-		return nil, err
-	}
-	services, err := servicesOf(tests, true)
-	if err != nil {
-		return nil, err
-	}
-	onlyTests := len(services) > 0
-	if !onlyTests {
-		services = []string{root}
-	}
-	former, err := openServiceAt(ctx, revision, services)
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			former.Close()
-		}
-	}()
-	copied, err := former.WithTests(ctx, root, onlyTests)
-	if err != nil {
-		return nil, err
-	}
-	s.FollowService(shippedBy(services, former))
-	deployed, err := deployedIn(ctx, s, true, tests, services, former)
-	if err != nil {
-		return nil, err
-	}
-	here, err := filepath.Abs(".")
-	if err != nil {
-		return nil, err
-	}
-	below, err := filepath.Rel(root, here)
-	if err != nil {
-		return nil, err
-	}
-	s.PinRevision(former.Commit[:12], slices.Concat(deployed...))
-	for i := range sets {
-		sets[i].Dir, sets[i].Code = filepath.Join(copied, below), former.Label()
-	}
-	return former.Close, nil
-}
-
-// openServiceAt returns the first service that a revision has. The others may be in other repositories.
-func openServiceAt(ctx context.Context, revision string, dirs []string) (*buildlist.Module, error) {
-	var errs error
-	for _, dir := range dirs {
-		m, err := buildlist.OpenRevision(ctx, revision, dir)
-		if err == nil {
-			return m, nil
-		}
-		errs = errors.Join(errs, err)
-	}
-	return nil, fmt.Errorf("find the service: %w", errs)
 }

@@ -3,16 +3,13 @@ package changes
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
 // Plan selects the cases, and exports the directories of git revisions so that they can be built. It moves the clients
@@ -109,44 +106,4 @@ func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.
 		}
 	}
 	return clients, nil
-}
-
-// selectCases returns the cases whose verdict a change of clients or brokers can alter. It adds a note on the omitted
-// cases that involve a changed client or broker.
-func (sc *Scope) selectCases() results.Catalogue {
-	var selected results.Catalogue
-	var ofBroker, pinned []string
-	ofImporters := sc.casesOfImporters()
-	for _, e := range sc.cases {
-		one := results.Catalogue{e}
-		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
-		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0
-		byBroker := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0) ||
-			suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
-		switch {
-		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
-		case sc.code, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
-			selected = append(selected, e)
-		case byBroker:
-			pinned = append(pinned, e.Case)
-		case byClient:
-			ofBroker = append(ofBroker, e.Case)
-		}
-	}
-	if ofBroker != nil {
-		sc.Note("not run, because they are about the broker and not the client: " + strings.Join(ofBroker, ", "))
-	}
-	if pinned != nil {
-		sc.Note("not run, because they always start the same broker release: " + strings.Join(pinned, ", "))
-	}
-	for _, u := range sc.Brokers {
-		rolls := slices.ContainsFunc(selected, func(e results.Entry) bool {
-			return e.ClaimID == settings.UpgradeClaim && e.Broker == u.Broker
-		})
-		if !rolls {
-			sc.Note(fmt.Sprintf("no running cluster is rolled from %v: %s", u,
-				cmp.Or(u.NotRolled, "no selected case is a suite's claim "+settings.UpgradeClaim)))
-		}
-	}
-	return selected
 }

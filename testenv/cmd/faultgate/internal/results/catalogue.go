@@ -176,9 +176,3 @@ func wasNamed(name string, pattern *regexp.Regexp) bool {
 func WasName(pattern *regexp.Regexp) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(formerNames)), pattern.MatchString) || namesFranzGoCopy(pattern)
 }
-
-// TestsBroker reports whether a case can find a broker bug that would affect any client library.
-func (e Entry) TestsBroker() bool {
-	return e.Client == "" || e.About == evidence.AboutBroker || e.ClaimID == "" && !e.IsSweep() &&
-		slices.ContainsFunc(e.KnownBad, func(bad Combination) bool { return bad.Broker != "" && bad.Client == "" })
-}

@@ -154,32 +154,6 @@ func (c Cell) Claimed() bool { return c.ClaimID != "" && c.Subject != "" }
 // TestFailed reports whether go test failed the test.
 func (c Cell) TestFailed() bool { return c.Result == failed }
 
-// BrokerVersions returns the broker's version, or both versions of an upgrade: "3.9.2 to 4.0.0". A proxy's version
-// follows in parentheses.
-func (c Cell) BrokerVersions() string {
-	text := c.BrokerVersion
-	if c.BrokerUpgradedTo != "" && c.BrokerUpgradedTo != c.BrokerVersion {
-		text += " to " + c.BrokerUpgradedTo
-	}
-	if c.ProxyVersion != "" {
-		text += " (proxy " + c.ProxyVersion + ")"
-	}
-	return text
-}
-
-// PairAcross makes a comparison ignore a broker version in the names of subtests, so that "TestA/on_3.9.2" is
-// compared with "TestA/on_4.0.0". For an image the version is empty, and go test calls an empty name "#00".
-func (r *Report) PairAcross(version string) {
-	for i, c := range r.Cells {
-		if test, subtest, found := strings.Cut(c.PairingName(), "/"); found {
-			r.Cells[i].pairedAs = test + "/" + strings.TrimPrefix(strings.ReplaceAll(subtest, version, ""), "#00")
-		}
-	}
-}
-
-// PairingName returns the test name by which a comparison pairs the cells of base and head.
-func (c Cell) PairingName() string { return cmp.Or(c.pairedAs, c.Test) }
-
 // HasVerdict reports whether the verdict is "recovered" or "not recovered". c may be nil.
 func (c *Cell) HasVerdict() bool {
 	return c != nil && (c.Verdict == evidence.Recovered || c.Verdict == evidence.NotRecovered)

@@ -5,10 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-
-	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -143,26 +140,4 @@ func withoutBlame(reason, responsible string) string {
 		reason, _, _ = strings.Cut(reason, ": the "+string(side)+" is at fault")
 	}
 	return reason
-}
-
-// ByVersion compares semantic versions by semver rules. It compares others, such as Kafka's 0.8.2.1, part by part,
-// numerically if both parts are numbers.
-func ByVersion(a, b string) int {
-	va, vb := "v"+strings.TrimPrefix(a, "v"), "v"+strings.TrimPrefix(b, "v")
-	if semver.IsValid(va) && semver.IsValid(vb) {
-		return semver.Compare(va, vb)
-	}
-	return slices.CompareFunc(strings.Split(va[1:], "."), strings.Split(vb[1:], "."), func(x, y string) int {
-		nx, errX := strconv.Atoi(x)
-		ny, errY := strconv.Atoi(y)
-		if errX == nil && errY == nil {
-			return cmp.Compare(nx, ny)
-		}
-		return cmp.Compare(x, y)
-	})
-}
-
-// ByVersions compares combinations by the client's version, and then by the broker's.
-func ByVersions(a, b Combination) int {
-	return cmp.Or(ByVersion(a.Client, b.Client), ByVersion(a.Broker, b.Broker))
 }

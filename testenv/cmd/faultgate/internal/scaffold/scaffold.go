@@ -6,10 +6,7 @@ import (
 	_ "embed" // for case.tmpl
 	"errors"
 	"fmt"
-	"go/ast"
 	"go/format"
-	"go/parser"
-	"go/token"
 	"io/fs"
 	"net/url"
 	"os"
@@ -22,7 +19,6 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -224,109 +220,4 @@ func create(path string, text []byte) error {
 		return fmt.Errorf("write the skeleton: %w", errors.Join(err, os.Remove(path)))
 	}
 	return nil
-}
-
-// Kind says whose bug a case is about, and selects its skeleton. It is the value of a flag. Empty means Producer.
-type Kind string
-
-// The kinds of case. Each has a template of its name in case.tmpl.
-const (
-	Producer Kind = "producer"
-	Consumer Kind = "consumer"
-	Broker   Kind = "broker"
-)
-
-var kinds = []Kind{Producer, Consumer, Broker}
-
-// Set parses a kind.
-func (k *Kind) Set(name string) error {
-	if !slices.Contains(kinds, Kind(name)) {
-		return errors.New("the kinds are producer, consumer and broker")
-	}
-	*k = Kind(name)
-	return nil
-}
-
-func (k *Kind) String() string { return string(*k) }
-
-// Type returns the placeholder of the flag's value in the help.
-func (*Kind) Type() string { return "string" }
-
-// redArguments returns the arguments of faultgate that run a case with a bad and a fixed version of its subject. module
-// is the path of the case's client library.
-func redArguments(kind Kind, name, module string) string {
-	subject := "-client " + module
-	if kind == Broker {
-		lib, _ := library.Of(module)
-		subject = "-broker " + lib.Broker
-	}
-	return fmt.Sprintf("run -own -case '^%s$' %s=BAD,FIXED", name, subject)
-}
-
-// taken holds the names and strings that a package already uses, with their files.
-type taken struct {
-	// names are the declared and the imported names.
-	names map[string]string
-	// declared excludes the imported names.
-	declared map[string]bool
-	// texts are the string literals, which include the names of cases.
-	texts map[string]string
-}
-
-var errNoGoFile = errors.New("there is no Go file")
-
-func readPackage(dir string) (taken, error) {
-	t := taken{map[string]string{}, map[string]bool{}, map[string]string{}}
-	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
-	if err == nil && len(paths) == 0 {
-		err = fmt.Errorf("%w in %s", errNoGoFile, dir)
-	}
-	if err != nil {
-		return taken{}, fmt.Errorf("read the package: %w", err)
-	}
-	for _, path := range paths {
-		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
-		if err != nil {
-			return taken{}, fmt.Errorf("read the package: %w", err)
-		}
-		t.read(file, filepath.Base(path))
-	}
-	return t, nil
-}
-
-func (t taken) read(file *ast.File, in string) {
-	for _, i := range file.Imports {
-		path, _ := strconv.Unquote(i.Path.Value)
-		t.names[filepath.Base(path)] = in
-		if i.Name != nil {
-			t.names[i.Name.Name] = in
-		}
-	}
-	for _, d := range file.Decls {
-		if f, isFunc := d.(*ast.FuncDecl); isFunc && f.Recv != nil {
-			continue
-		}
-		for _, name := range suite.DeclaredNames(d) {
-			t.names[name], t.declared[name] = in, true
-		}
-	}
-	ast.Inspect(file, func(n ast.Node) bool {
-		if l, is := n.(*ast.BasicLit); is && l.Kind == token.STRING {
-			if text, err := strconv.Unquote(l.Value); err == nil {
-				t.texts[text] = in
-			}
-		}
-		return true
-	})
-}
-
-// camel turns "unconfirmed-commit" into UnconfirmedCommit or unconfirmedCommit.
-func camel(name string, exported bool) string {
-	words := strings.Split(name, "-")
-	for i, w := range words {
-		if i > 0 || exported {
-			words[i] = strings.ToUpper(w[:1]) + w[1:]
-		}
-	}
-	return strings.Join(words, "")
 }

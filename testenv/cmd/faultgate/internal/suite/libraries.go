@@ -13,8 +13,6 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -201,65 +199,4 @@ func (s *Suite) eachModule(ctx context.Context, clients []ModuleVersion,
 		}
 	}
 	return nil
-}
-
-// inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
-// module's clients.
-func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
-	quiet := s.Quiet()
-	if s.embeds(client) {
-		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(client) })
-		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })
-	}
-	quiet.Packages = s.rootPackages()
-	return use(quiet, set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) }))
-}
-
-// Imports returns the other modules that a client's packages are built from in the tests, sorted. build is the
-// client, followed by its parts. Nothing is compiled.
-func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []string, err error) {
-	client := build[0].Module
-	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one *Suite, set Set) error {
-		if lib, _ := library.Of(client); one.builtin {
-			one.Packages = []string{"./testenv/" + lib.Broker + "test"}
-		}
-		one.Pin(set.Clients)
-		src, err := one.read(ctx)
-		if err == nil {
-			modules = src.modulesBelow(client)
-		}
-		return err
-	})
-	return slices.DeleteFunc(modules, func(m string) bool { return gobuild.OneOf(build, m) || pins.IsBrokerfault(m) }), err
-}
-
-// Compile compiles the tests of a client's cases with a set. It links and runs nothing.
-func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalogue, set Set) error {
-	return s.inModuleOf(ctx, client, set, func(one *Suite, set Set) error {
-		if !s.embeds(client) {
-			one = one.Only(cases)
-		}
-		set.Clients = gobuild.WithPinned(set.Clients, one.Pinned)
-		env, done, err := one.Module().WithShipped(ctx, set.modules())
-		if err != nil {
-			return err
-		}
-		defer done()
-		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, picked(s.Flags, "tags"), one.Packages)
-		var said strings.Builder
-		if _, err = (gocmd.Runner{Dir: one.Dir, Stderr: &said}).RunWith(ctx, env, args...); err != nil {
-			return fmt.Errorf("compile the tests: %s", gocmd.LastLine(said.String()))
-		}
-		return nil
-	})
-}
-
-// Download gets the Go modules that the tests need with these clients, and builds the
-// tests, so that a later run with them needs no network.
-func (s *Suite) Download(ctx context.Context, clients []ModuleVersion) error {
-	some := *s
-	some.Libraries = gobuild.Paths(clients)
-	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []ModuleVersion) error {
-		return one.Module().Download(ctx, gobuild.WithPinned(own, s.Pinned))
-	})
 }

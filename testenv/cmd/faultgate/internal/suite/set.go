@@ -189,20 +189,3 @@ func About(c results.Catalogue, brokers []Broker) (about results.Catalogue, unkn
 	}
 	return about, unknown
 }
-
-// ParseDependencies reads the values of --dependency, each MODULE=SOURCE.
-func ParseDependencies(given []string) ([]ModuleVersion, error) {
-	var all []ModuleVersion
-	for _, one := range given {
-		module, versions, err := split(one)
-		if err != nil || len(versions) > 1 || gobuild.OneOf(all, module) {
-			return nil, fmt.Errorf("--dependency %q: want MODULE=VERSION, once for each module", one)
-		}
-		source, err := gobuild.ParseSource(module, versions[0])
-		if err != nil {
-			return nil, fmt.Errorf("--dependency %q: %w", one, err)
-		}
-		all = append(all, ModuleVersion{Module: module, Version: source})
-	}
-	return all, nil
-}

@@ -4,17 +4,12 @@ package upgrade
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
-	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -111,111 +106,4 @@ func (all Upgrades) Settings() []string {
 // IsHead reports whether the broker version that a test has reported is the upgrade's target.
 func (u Upgrade) IsHead(reported string) bool {
 	return reported == u.To || strings.HasSuffix(reported, " ("+u.To+")") || strings.HasSuffix(u.To, "-broker-"+reported)
-}
-
-// ErrUnsupported is the error of an upgrade path that the broker rules out.
-var ErrUnsupported = errors.New("the broker does not support this upgrade")
-
-// CheckPath returns an error if a cluster cannot be upgraded between from and to, the resolved versions of From and To.
-// Otherwise it sets NotRolled if a rolling upgrade cannot be tested.
-func (u *Upgrade) CheckPath(from, to string) (err error) {
-	switch u.Broker {
-	case "kafka":
-		u.NotRolled, err = checkKafka(from, to)
-	case "pulsar":
-		u.NotRolled, err = checkPulsar(from, to)
-	}
-	if err != nil {
-		return fmt.Errorf("%v: %w", u, err)
-	}
-	return nil
-}
-
-func checkKafka(from, to string) (string, error) {
-	switch {
-	case kafka.HasZooKeeper(from) && !dist.Before(to, 4): // KIP-833
-		return "", fmt.Errorf("%w: Kafka 4 needs a KRaft cluster of 3.3 or newer; compare with 3.9 first, and then 3.9 with %s",
-			ErrUnsupported, to)
-	case results.ByVersion(line(to), line(from)) < 0:
-		return "Kafka does not start on the metadata of a newer release", nil
-	case kafka.HasZooKeeper(from) != kafka.HasZooKeeper(to):
-		return "tests use ZooKeeper before 3.3 and KRaft from then on, and do not migrate", nil
-	case kafka.HasOneAddress(from) != kafka.HasOneAddress(to):
-		return "tests use other listeners from 0.10.2 on", nil
-	}
-	return "", nil
-}
-
-// checkPulsar follows https://pulsar.apache.org/contribute/release-policy/.
-func checkPulsar(from, to string) (string, error) {
-	switch steps := major(to) - major(from); {
-	case steps > 1:
-		return "", fmt.Errorf("%w: Pulsar is upgraded by one major release at a time; compare with %d.0 first",
-			ErrUnsupported, major(from)+1)
-	case steps < -1:
-		return "Pulsar is downgraded by one major release at a time", nil
-	}
-	return "", nil
-}
-
-// line returns a Kafka version without its patch number: "3.9", or "0.10.2".
-func line(version string) string {
-	parts, n := strings.Split(dist.Upstream(version), "."), 2
-	if parts[0] == "0" {
-		n = 3
-	}
-	return strings.Join(parts[:min(n, len(parts))], ".")
-}
-
-func major(version string) int {
-	first, _, _ := strings.Cut(version, ".")
-	n, _ := strconv.Atoi(first) // Zero lets the start of the broker decide.
-	return n
-}
-
-// latestPatches has the latest release of each line that can be tested. Maven has no command that lists versions.
-var latestPatches = map[string]string{
-	"kafka": "0.8.2.2 0.9.0.1 0.10.0.1 0.10.1.1 0.10.2.2 0.11.0.3 1.0.2 1.1.1 2.0.1 2.1.1 2.2.2 2.3.1 2.4.1 2.5.1 2.6.3 2.7.2 2.8.2 " +
-		"3.0.2 3.1.2 3.2.3 3.3.2 3.4.1 3.5.2 3.6.2 3.7.2 3.8.1 3.9.2 4.0.2 4.1.2 4.2.2 4.3.2 4.4.0",
-	"pulsar":   "2.11.4 3.0.17 3.1.3 3.2.4 3.3.9 4.0.13 4.1.3 4.2.4",
-	"rocketmq": "5.1.4 5.2.0 5.3.4 5.4.0 5.5.1",
-}
-
-// Releases returns a broker's releases between good and bad, inclusive, oldest first. The candidates are given or, if
-// that is empty, the releases that this version of brokerfault knows.
-func Releases(broker, good, bad string, given []string) ([]string, error) {
-	if latestPatches[broker] == "" {
-		return nil, fmt.Errorf("--broker %q: want kafka, pulsar or rocketmq", broker)
-	}
-	for _, version := range append([]string{good, bad}, given...) {
-		if distribution, err := catalogue.Jars(broker, version); err != nil {
-			return nil, err
-		} else if distribution.Image.Ref != "" {
-			return nil, fmt.Errorf("%q is an image, and images have no order: bisect takes versions", version)
-		}
-	}
-	if results.ByVersion(good, bad) == 0 {
-		return nil, fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
-	}
-	outside := func(version string) bool { return results.ByVersion(version, good)*results.ByVersion(version, bad) > 0 }
-	if i := slices.IndexFunc(given, outside); i >= 0 {
-		return nil, fmt.Errorf("--versions %s is not between --good %s and --bad %s", given[i], good, bad)
-	}
-	if len(given) == 0 {
-		given = slices.DeleteFunc(known(broker), outside)
-	}
-	all := append([]string{good, bad}, given...)
-	slices.SortFunc(all, results.ByVersion)
-	return slices.Compact(all), nil
-}
-
-func known(broker string) (all []string) {
-	for latest := range strings.FieldsSeq(latestPatches[broker]) {
-		dot := strings.LastIndex(latest, ".") + 1
-		last, _ := strconv.Atoi(latest[dot:])
-		for patch := range last + 1 {
-			all = append(all, latest[:dot]+strconv.Itoa(patch))
-		}
-	}
-	return all
 }

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -11,7 +9,6 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
 
@@ -154,64 +151,3 @@ func (g gomods) ownersOfChangedLines() map[string]bool {
 }
 
 func nameOf(lib library.Library) string { return strings.Split(lib.Module, "/")[2] }
-
-// The directories of the modules that have clients.
-const (
-	rootDir    = "."
-	clientsDir = "testenv/clients"
-)
-
-// packageOfCases matches the directory of a package of cases, whose name begins with the broker's name.
-var packageOfCases = regexp.MustCompile(`^(docs/|testenv/|testenv/clients/)?(` + strings.Join(evidence.Brokers, "|") + `)[^/.]*$`)
-
-// packagesOfCases returns the directories of the repository's packages of cases, the suites included.
-func packagesOfCases(repository fs.FS) ([]string, error) {
-	var dirs []string
-	for _, parent := range []string{".", "docs", "testenv", clientsDir} {
-		files, err := fs.Glob(repository, path.Join(parent, "*", "*_test.go"))
-		if err != nil {
-			return nil, err
-		}
-		for _, file := range files {
-			if dir := path.Dir(file); packageOfCases.MatchString(dir) {
-				dirs = append(dirs, dir)
-			}
-		}
-	}
-	if len(dirs) == 0 {
-		return nil, errors.New("there are no packages of cases here: run this in the repository's directory")
-	}
-	return slices.Compact(dirs), nil
-}
-
-// control is a job of faultgate controls.
-type control struct {
-	Name    string `json:"name"`
-	Runtime string `json:"runtime"`
-	// Module is the directory that the command runs in, and Package is relative to it.
-	Module  string `json:"module"`
-	Package string `json:"package"`
-	Flags   string `json:"flags"`
-}
-
-// controlsOf returns a job for each package and runtime.
-func controlsOf(packages []string) (jobs []control) {
-	for _, dir := range packages {
-		job := control{Name: path.Base(dir), Module: rootDir, Package: "./" + dir}
-		switch dir {
-		case "docs/kafkaorders": // The examples list no versions.
-			continue
-		case clientsDir + "/rocketmqclients":
-			// The cases of kafkaclients run from the root module instead, because only their embedded copy can be built
-			// with a library's former module path.
-			job.Module, job.Package, job.Flags = clientsDir, "./"+job.Name, "-own"
-		}
-		for _, job.Runtime = range []string{"process", "container"} {
-			// The name servers of old RocketMQ releases connect to the machine's outward address, so they run in containers.
-			if job.Runtime == "container" || !strings.HasPrefix(job.Name, "rocketmq") {
-				jobs = append(jobs, job)
-			}
-		}
-	}
-	return jobs
-}
