@@ -12,20 +12,20 @@ import (
 
 // build builds the tests before any runs, and sets aside the packages that do not compile. It reports whether the head can run.
 func (r *runner) build(ctx context.Context) bool {
-	head, base := r.Suite.Build(ctx, slices.Concat(r.Cases, r.Added), r.Head.Set), results.NewReport()
+	head, base := r.plan.Suite.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set), results.NewReport()
 	// Without a time limit, the runs report the other failures, which may be those of only one client.
-	isBroken := r.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
+	isBroken := r.plan.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
 	if isBroken || head.Interrupted || head.Refused() != nil {
-		r.started = append(r.started, &job{side: &r.Head, report: head})
+		r.started = append(r.started, &job{side: &r.plan.Head, report: head})
 		return false
 	}
-	mayRunBase := r.Within > 0 || !r.Quick && r.Base.Cache == ""
+	mayRunBase := r.plan.Within > 0 || !r.plan.Quick && r.plan.Base.Cache == ""
 	if mayRunBase || len(head.Uncompiled) > 0 {
 		// The runs of the base report its other failures, if they are needed.
-		base = r.Suite.Build(ctx, r.Cases, r.Base.Set)
+		base = r.plan.Suite.Build(ctx, r.plan.Cases, r.plan.Base.Set)
 	}
-	r.setAside(slices.Concat(r.Base.Unlisted, base.Uncompiled), slices.Concat(r.Head.Unlisted, head.Uncompiled))
-	return len(r.Cases)+len(r.Added) > 0
+	r.setAside(slices.Concat(r.plan.Base.Unlisted, base.Uncompiled), slices.Concat(r.plan.Head.Unlisted, head.Uncompiled))
+	return len(r.plan.Cases)+len(r.plan.Added) > 0
 }
 
 // setAside drops the cases of the packages that do not compile on the head, and makes those that do not compile on the
@@ -37,12 +37,12 @@ func (r *runner) setAside(onBase, onHead []results.Failure) {
 	for _, pkg := range seq.Set(seq.Map(slices.Concat(onBase, onHead), func(f results.Failure) string { return f.Package })) {
 		isIn := func(e results.Entry) bool { return e.Package == pkg }
 		u := gate.Uncompiled{Package: pkg, Base: errorsOf(onBase, pkg), Head: errorsOf(onHead, pkg)}
-		cases := seq.Filter(slices.Concat(r.Cases, r.Added), isIn)
-		u.Required = r.requires(u, cases)
-		r.Policy.Uncompiled = append(r.Policy.Uncompiled, u)
-		r.Cases, r.Added = slices.DeleteFunc(slices.Clone(r.Cases), isIn), slices.DeleteFunc(slices.Clone(r.Added), isIn)
+		cases := seq.Filter(slices.Concat(r.plan.Cases, r.plan.Added), isIn)
+		u.Required = r.plan.requires(u, cases)
+		r.plan.Policy.Uncompiled = append(r.plan.Policy.Uncompiled, u)
+		r.plan.Cases, r.plan.Added = slices.DeleteFunc(slices.Clone(r.plan.Cases), isIn), slices.DeleteFunc(slices.Clone(r.plan.Added), isIn)
 		if u.Head == "" {
-			r.Added = append(r.Added, cases...)
+			r.plan.Added = append(r.plan.Added, cases...)
 		}
 	}
 }
@@ -61,9 +61,9 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 
 // buildRaced builds the cases in r.raced with the race detector before the time limit starts.
 func (r *runner) buildRaced(ctx context.Context) {
-	for _, side := range []*Side{&r.Head, &r.Base} {
-		if report := r.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
-			r.note("the race detector did not run: the tests do not build with it for %s", side.Name)
+	for _, side := range []*Side{&r.plan.Head, &r.plan.Base} {
+		if report := r.plan.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
+			r.plan.note("the race detector did not run: the tests do not build with it for %s", side.Name)
 			r.raced = nil
 		}
 	}

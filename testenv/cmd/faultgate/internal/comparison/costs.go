@@ -28,7 +28,7 @@ func (r *runner) queueCosts(explored *job) {
 	if r.suspectDir == "" || len(r.announced) > 0 {
 		return
 	}
-	r.queueOptional(&job{side: &r.Head, group: explored.group, share: 1, cases: explored.cases, screens: true})
+	r.queueOptional(&job{side: &r.plan.Head, group: explored.group, share: 1, cases: explored.cases, screens: true})
 }
 
 // queueOptional queues jobs before the other optional jobs, or last if there are none.
@@ -44,7 +44,7 @@ func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
 	r.events <- func() {
 		r.finish(j, results.NewReport(), false)
 		if err != nil {
-			r.note("the costs of episodes were not compared: %v", err)
+			r.plan.note("the costs of episodes were not compared: %v", err)
 		}
 		if !completed || len(r.announced) > 0 {
 			return
@@ -60,7 +60,7 @@ func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
 // compareCosts replays on both sides the costly episodes that the head's explorations wrote to dir. It returns jobs for
 // the episodes that remain suspect.
 func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string) ([]*job, error) {
-	for _, side := range []*Side{&r.Base, &r.Head} {
+	for _, side := range []*Side{&r.plan.Base, &r.plan.Head} {
 		suspects, err := r.suspects(dir)
 		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
 			return nil, err
@@ -70,19 +70,19 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		if err := os.Mkdir(next, 0o700); err != nil {
 			return nil, err
 		}
-		_, _ = fmt.Fprintln(r.Stderr, "comparing the failures, errors, times and requests of episodes")
+		_, _ = fmt.Fprintln(r.plan.Stderr, "comparing the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its results are not judged.
 		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		report := s.WithFinished(nil).Run(ctx, side.Set)
 		for _, e := range cases {
 			hasRecovered := func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Recovered }
 			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, hasRecovered) {
-				r.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
+				r.plan.note("the costs of episodes were not all compared: %s did not complete with %s", e.Case, side.Name)
 			}
 		}
 		for _, c := range report.Cells {
 			if n := c.Evidence["uncompared_episodes"]; n > 0 {
-				r.note("the budget ended before %d costly episodes of %s were replayed with %s", n, c.Case, side.Name)
+				r.plan.note("the budget ended before %d costly episodes of %s were replayed with %s", n, c.Case, side.Name)
 			}
 		}
 		dir = next
@@ -97,13 +97,13 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 
 // suspects returns a job on the head for each exploration that has costly episodes recorded in dir.
 func (r *runner) suspects(dir string) (jobs []*job, err error) {
-	for _, e := range r.Cases.Explorations() {
+	for _, e := range r.plan.Cases.Explorations() {
 		suspects, err := costs.Read(dir, e.Case)
 		if err != nil {
 			return nil, err
 		}
 		if trials := seq.Map(suspects, func(s costs.Suspect) string { return s.Schedule }); trials != nil {
-			jobs = append(jobs, &job{side: &r.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
+			jobs = append(jobs, &job{side: &r.plan.Head, cases: results.Catalogue{e}, sweep: suite.Sweep{Trials: trials}, times: 1})
 		}
 	}
 	return jobs, nil

@@ -47,7 +47,7 @@ func (r *runner) coverage() (all []gate.Coverage) {
 		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}, m.err
 		var left []changedcode.Function
 		if err == nil {
-			left, err = changedcode.Unexecuted(m.functions, r.Head.Coverage.Profiles())
+			left, err = changedcode.Unexecuted(m.functions, r.plan.Head.Coverage.Profiles())
 		}
 		if err != nil {
 			c.Unknown = err.Error()

@@ -36,7 +36,7 @@ func (o *round) owes(name string) bool {
 // needed returns the cases that need more runs for a decision, unless such runs are already running or queued.
 func (r *runner) needed(result *gate.Comparison) results.Catalogue {
 	n := result.Needs
-	return seq.Filter(r.Cases, func(e results.Entry) bool {
+	return seq.Filter(r.plan.Cases, func(e results.Entry) bool {
 		hasTrials := slices.ContainsFunc(n.Trials, func(t gate.TrialRuns) bool { return t.Case == e.Case })
 		wanted := hasTrials || r.needsBase(result, e) || r.needsRepeat(n, e) || r.needsSweep(n, e)
 		return wanted && !r.fruitless[e.Case] && !r.isPending(result, e)
@@ -52,18 +52,18 @@ func (r *runner) isPending(result *gate.Comparison, e results.Entry) bool {
 			return false
 		case j.isFollowUp():
 			return e.IsSweep() || j.owes(e.Case)
-		case j.side != &r.Base:
+		case j.side != &r.plan.Base:
 			return false
 		case slices.Contains(r.running, j):
 			return j.owes(e.Case) && !r.ranOnBase[e.Case]
 		}
-		return !r.FailFast || isListed
+		return !r.plan.FailFast || isListed
 	})
 }
 
 func (r *runner) needsBase(result *gate.Comparison, e results.Entry) bool {
 	return slices.Contains(result.Needs.Base, e.Case) && !r.ranOnBase[e.Case] &&
-		!slices.ContainsFunc(r.started, func(j *job) bool { return j.side == &r.Base && !j.isFollowUp() && j.cases.Named(e.Case) })
+		!slices.ContainsFunc(r.started, func(j *job) bool { return j.side == &r.plan.Base && !j.isFollowUp() && j.cases.Named(e.Case) })
 }
 
 func (r *runner) needsRepeat(n gate.Needs, e results.Entry) bool {
@@ -88,7 +88,7 @@ func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) j
 	for _, e := range cases {
 		r.ranOnBase[e.Case] = true
 	}
-	return job{side: &r.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true}
+	return job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true}
 }
 
 func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
@@ -96,8 +96,8 @@ func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 	for _, j := range o.jobs {
 		j.round, j.group = o, g
 	}
-	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.Head }) {
-		_, _ = fmt.Fprintln(r.Stderr, "repeating the cases and trials whose results differ")
+	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.plan.Head }) {
+		_, _ = fmt.Fprintln(r.plan.Stderr, "repeating the cases and trials whose results differ")
 	}
 	return slices.Clone(o.jobs)
 }
@@ -105,7 +105,7 @@ func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) []job {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsRepeat(result.Needs, e) })
 	// A confirmation takes three runs, so the second and third share a build and a cluster.
-	times := max(1, 3-r.runs())
+	times := max(1, 3-r.plan.runs())
 	// The base catches up with the head's spare runs, so that a failure of both sides has an equal chance to show.
 	behind := map[string]int{}
 	for _, e := range cases {
@@ -117,11 +117,13 @@ func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) [
 		r.repeats[e.Case]++
 	}
 	failures := seq.Filter(result.Changes, func(ch gate.Change) bool { return cases.Named(ch.Case) && ch.Kind == gate.Unconfirmed })
-	overlaps := slices.ContainsFunc(failures, func(ch gate.Change) bool { return r.FailFast || r.Within > 0 && ch.Head.ScenarioTime() >= longWait })
-	base := job{side: &r.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, times: times, urgent: len(failures) > 0}
+	overlaps := slices.ContainsFunc(failures, func(ch gate.Change) bool {
+		return r.plan.FailFast || r.plan.Within > 0 && ch.Head.ScenarioTime() >= longWait
+	})
+	base := job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, times: times, urgent: len(failures) > 0}
 	head, copies := base, 1
-	head.side = &r.Head
-	if overlaps && r.Parallel > 1 && len(cases) <= maxOverlapped {
+	head.side = &r.plan.Head
+	if overlaps && r.plan.Parallel > 1 && len(cases) <= maxOverlapped {
 		// The machine is idle while a stall uses up its time budget, so extra clusters are worth the earlier decision.
 		head.times, copies = 1, times
 	}
@@ -137,7 +139,7 @@ func (r *runner) trialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {
 	for _, e := range cases.Sweeps() {
 		if r.needsSweep(n, e) {
 			r.sweepsAgain[e.Case]++
-			jobs = append(jobs, job{side: &r.Head, cases: results.Catalogue{e}, times: 1})
+			jobs = append(jobs, job{side: &r.plan.Head, cases: results.Catalogue{e}, times: 1})
 		}
 		add := func(side *Side, trials []string) {
 			if len(trials) > 0 {
@@ -146,8 +148,8 @@ func (r *runner) trialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {
 		}
 		for _, runs := range n.Trials {
 			if runs.Case == e.Case {
-				add(&r.Base, runs.Base)
-				add(&r.Head, runs.Head)
+				add(&r.plan.Base, runs.Base)
+				add(&r.plan.Head, runs.Head)
 			}
 		}
 	}

@@ -89,14 +89,14 @@ func (j *job) hasAllResults() bool {
 func (r *runner) start(ctx context.Context, j *job) {
 	stopWindow := func() {}
 	switch {
-	case r.Within == 0 || !j.isOptional():
+	case r.plan.Within == 0 || !j.isOptional():
 	case j.explores(): // The budget limits episodes. Cutting them off would lose what they have found.
-		r.Suite = r.Suite.WithEpisodesUpTo(scale(r.window(j), episodeShare))
+		r.plan.Suite = r.plan.Suite.WithEpisodesUpTo(scale(r.window(j), episodeShare))
 	default:
 		ctx, stopWindow = context.WithTimeoutCause(ctx, r.window(j), errOutOfTime)
 	}
 	ctx, j.cancel = context.WithCancelCause(ctx)
-	j.runs = cmp.Or(j.times, r.runs())
+	j.runs = cmp.Or(j.times, r.plan.runs())
 	s := r.suiteOf(ctx, j)
 	r.started, r.running = append(r.started, j), append(r.running, j)
 	r.cpus.reset()
@@ -115,11 +115,11 @@ func (r *runner) start(ctx context.Context, j *job) {
 
 // suiteOf returns the suite that runs a job and sends its results to the loop, or nil if the plan has no suite.
 func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
-	if r.Suite == nil {
+	if r.plan.Suite == nil {
 		return nil
 	}
-	show := r.Suite.Finished
-	s := r.Suite.Sweeping(j.sweep).Only(j.cases).WithFinished(func(p results.Progress) {
+	show := r.plan.Suite.Finished
+	s := r.plan.Suite.Sweeping(j.sweep).Only(j.cases).WithFinished(func(p results.Progress) {
 		if outOfTime(ctx) {
 			return // The tests are being interrupted.
 		}
@@ -137,16 +137,16 @@ func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
 	if j.times > 0 {
 		s = s.Times(j.times)
 	}
-	if r.suspectDir != "" && j.side == &r.Head && len(j.cases.Explorations()) > 0 {
+	if r.suspectDir != "" && j.side == &r.plan.Head && len(j.cases.Explorations()) > 0 {
 		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
 	}
 	if j.race {
 		s = s.WithRace()
 	}
-	if j.paired || r.Within > 0 && j.isFollowUp() {
+	if j.paired || r.plan.Within > 0 && j.isFollowUp() {
 		s = s.BesideAnother()
 	}
-	if r.Within > 0 && len(j.cases.Sweeps()) == len(j.cases) && len(j.cases.Explorations()) == 0 {
+	if r.plan.Within > 0 && len(j.cases.Sweeps()) == len(j.cases) && len(j.cases.Explorations()) == 0 {
 		s = s.WithFewTrials()
 	}
 	return s

@@ -27,13 +27,13 @@ type tier struct {
 // limitedOrder is the order of the tiers in a comparison that has a time limit. The tiers most likely to show a
 // regression per CPU second come first.
 var limitedOrder = []tier{
-	{name: "cases listed as bad", has: (*runner).isListedForHead, alone: true},
+	{name: "cases listed as bad", has: func(r *runner, e results.Entry) bool { return r.plan.isListedForHead(e) }, alone: true},
 	{name: "features", has: func(r *runner, e results.Entry) bool { return r.isFeature(e) && !r.raced.Named(e.Case) }, onBase: always},
 	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
 	{name: "situations", has: (*runner).recordsEndings, onBase: always},
 	{name: "race detector", has: func(r *runner, e results.Entry) bool { return r.raced.Named(e.Case) }},
 	{name: "core", has: (*runner).isCore},
-	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.stallsOnBothSides(e) }, share: 0.4},
+	{name: "other cases", has: func(r *runner, e results.Entry) bool { return !e.IsSweep() && !r.plan.stallsOnBothSides(e) }, share: 0.4},
 	{name: "sweep trials", has: (*runner).sweeps, share: 0.6, afterSpareRuns: true},
 	{name: "episodes", has: (*runner).explores, share: 1, alone: true, afterSpareRuns: true},
 	{name: "cases of bugs in both versions", has: always, share: 1, afterSpareRuns: true},
@@ -42,12 +42,15 @@ var limitedOrder = []tier{
 // fullOrder is the order of the tiers in a comparison without a time limit. Explorations run only as many episodes as
 // the machine has time for, and sweeps get the most verdicts out of one broker.
 var fullOrder = []tier{
-	{name: "first suspects", has: func(r *runner, e results.Entry) bool { return r.FailFast && r.isSuspect(e) }, onBase: (*runner).needsBaseSoon, alone: true},
+	{
+		name: "first suspects", has: func(r *runner, e results.Entry) bool { return r.plan.FailFast && r.plan.isSuspect(e) },
+		onBase: (*runner).needsBaseSoon, alone: true,
+	},
 	{name: "features", has: (*runner).isFeature, onBase: always},
 	{name: "measurements", has: (*runner).measures, onBase: always, alone: true},
 	{name: "situations", has: (*runner).recordsEndings, onBase: always},
 	{name: "episodes", has: (*runner).explores, alone: true},
-	{name: "suspects", has: (*runner).isSuspect, onBase: (*runner).needsBaseSoon},
+	{name: "suspects", has: func(r *runner, e results.Entry) bool { return r.plan.isSuspect(e) }, onBase: (*runner).needsBaseSoon},
 	{name: "sweep trials", has: (*runner).sweeps},
 	{name: "other cases", has: always, onBase: (*runner).needsBaseSoon},
 }
@@ -72,7 +75,7 @@ func (*runner) explores(e results.Entry) bool       { return e.IsExploration() }
 // needsBaseSoon reports whether the base will probably have to run a case. Waiting for the head's expected failure
 // would only delay that run, and need new clusters for each small batch.
 func (r *runner) needsBaseSoon(e results.Entry) bool {
-	return !r.Quick || r.Parallel > 1 && (r.isSuspect(e) || alwaysFails(e, r.Head.asReleases()))
+	return !r.plan.Quick || r.plan.Parallel > 1 && (r.plan.isSuspect(e) || alwaysFails(e, r.plan.Head.asReleases()))
 }
 
 // isCore reports whether a case must run before a time-limited decision. If InCore accepts no selected case with a
@@ -81,12 +84,12 @@ func (r *runner) isCore(e results.Entry) bool {
 	switch {
 	case e.IsSweep():
 		return false
-	case !r.hasCore, r.hasNewBug(e):
+	case !r.hasCore, r.plan.hasNewBug(e):
 		return true
 	case e.ClaimID == settings.UpgradeClaim:
-		return !slices.Equal(r.Base.Brokers, r.Head.Brokers)
+		return !slices.Equal(r.plan.Base.Brokers, r.plan.Head.Brokers)
 	}
-	return r.InCore(e) && !r.stallsOnBothSides(e)
+	return r.plan.InCore(e) && !r.plan.stallsOnBothSides(e)
 }
 
 type group struct {
@@ -96,11 +99,11 @@ type group struct {
 
 // groups sorts the cases into the tiers of the comparison's order, and leaves out the tiers without any.
 func (r *runner) groups() (groups []*group) {
-	order, left := fullOrder, slices.Concat(r.Cases, r.Added)
-	if r.Within > 0 {
+	order, left := fullOrder, slices.Concat(r.plan.Cases, r.plan.Added)
+	if r.plan.Within > 0 {
 		order = limitedOrder
 	}
-	r.hasCore = r.InCore != nil && slices.ContainsFunc(left, func(e results.Entry) bool { return !e.IsFeature() && r.InCore(e) })
+	r.hasCore = r.plan.InCore != nil && slices.ContainsFunc(left, func(e results.Entry) bool { return !e.IsFeature() && r.plan.InCore(e) })
 	for _, t := range order {
 		g := &group{tier: t, cases: seq.Filter(left, func(e results.Entry) bool { return t.has(r, e) })}
 		left = seq.Filter(left, func(e results.Entry) bool { return !g.cases.Named(e.Case) })
@@ -112,27 +115,27 @@ func (r *runner) groups() (groups []*group) {
 }
 
 func (r *runner) firstRuns(g *group, cases results.Catalogue) []*job {
-	added := seq.Filter(cases, func(e results.Entry) bool { return r.Added.Named(e.Case) })
+	added := seq.Filter(cases, func(e results.Entry) bool { return r.plan.Added.Named(e.Case) })
 	onHead := seq.Filter(cases, func(e results.Entry) bool { return !added.Named(e.Case) })
 	onBase := seq.Filter(onHead, func(e results.Entry) bool { return g.onBase != nil && g.onBase(r, e) })
-	paired := r.Within == 0 && r.Parallel > 1 && r.Base.Cache == "" && len(onBase) == len(onHead)
+	paired := r.plan.Within == 0 && r.plan.Parallel > 1 && r.plan.Base.Cache == "" && len(onBase) == len(onHead)
 	return r.separateRaces(
-		job{side: &r.Head, group: g, share: g.share, cases: onHead, paired: paired},
-		job{side: &r.Base, group: g, share: g.share, cases: onBase, paired: paired},
-		job{side: &r.Head, group: g, share: g.share, cases: added, added: true},
+		job{side: &r.plan.Head, group: g, share: g.share, cases: onHead, paired: paired},
+		job{side: &r.plan.Base, group: g, share: g.share, cases: onBase, paired: paired},
+		job{side: &r.plan.Head, group: g, share: g.share, cases: added, added: true},
 	)
 }
 
 func (r *runner) limit() *gate.Limit {
-	if r.Within == 0 {
+	if r.plan.Within == 0 {
 		return nil
 	}
-	l := &gate.Limit{Within: r.Within}
+	l := &gate.Limit{Within: r.plan.Within}
 	for _, g := range r.planned {
 		l.Groups = append(l.Groups, gate.Group{Name: g.name, Cases: g.cases, Required: g.share == 0, BothSides: g.onBase != nil})
 	}
 	if r.suspectDir != "" {
-		l.Costs = len(r.Cases.Explorations())
+		l.Costs = len(r.plan.Cases.Explorations())
 	}
 	return l
 }

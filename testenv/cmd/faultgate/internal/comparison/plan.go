@@ -104,10 +104,10 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 }
 
 func (r *runner) useScratch(ctx context.Context, dir string) {
-	if r.Covers && !suite.MeasuresCoverage(r.Suite.Flags) {
-		r.changed = r.coverChanges(ctx, dir)
+	if r.plan.Covers && !suite.MeasuresCoverage(r.plan.Suite.Flags) {
+		r.changed = r.plan.coverChanges(ctx, dir)
 	}
-	if r.comparesCosts() {
+	if r.plan.comparesCosts() {
 		r.suspectDir = dir
 	}
 }

@@ -44,11 +44,11 @@ func scale(d time.Duration, share float64) time.Duration { return time.Duration(
 func (r *runner) loop(ctx context.Context) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if r.Within > 0 {
-		_, _ = fmt.Fprintf(r.Stderr, "%s of %v starts\n", LimitStarts, r.Within)
-		limited, cancel := context.WithTimeoutCause(ctx, r.Within, errOutOfTime)
+	if r.plan.Within > 0 {
+		_, _ = fmt.Fprintf(r.plan.Stderr, "%s of %v starts\n", LimitStarts, r.plan.Within)
+		limited, cancel := context.WithTimeoutCause(ctx, r.plan.Within, errOutOfTime)
 		defer cancel()
-		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.Within, 1-reserveShare))
+		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.plan.Within, 1-reserveShare))
 	}
 	for _, g := range r.planned {
 		r.waiting = append(r.waiting, r.firstRuns(g, g.cases)...)
@@ -95,7 +95,7 @@ func (r *runner) react(result *gate.Comparison, stop func()) {
 	if len(result.Confirmed()) == 0 {
 		return
 	}
-	if r.FailFast {
+	if r.plan.FailFast {
 		final := r.results()
 		r.stoppedAt = &final
 		stop()
@@ -110,7 +110,7 @@ func (r *runner) react(result *gate.Comparison, stop func()) {
 }
 
 // isDecided reports whether a regression has ended a time-limited comparison. Without a time limit, all tests run.
-func (r *runner) isDecided() bool { return r.Within > 0 && len(r.announced) > 0 }
+func (r *runner) isDecided() bool { return r.plan.Within > 0 && len(r.announced) > 0 }
 
 // startNext starts the most valuable job if there is room for it. It reports whether the queue has advanced.
 func (r *runner) startNext(ctx context.Context, result *gate.Comparison) bool {
@@ -146,7 +146,7 @@ func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
 	for _, g := range r.planned {
 		own := seq.Filter(needed, func(e results.Entry) bool { return g.share == 0 && g.cases.Named(e.Case) })
 		if g.alone && len(own) > 0 && len(own.Sweeps()) == 0 {
-			if slices.ContainsFunc(r.running, func(j *job) bool { return j.group == g }) && !r.inReserve() && !r.FailFast {
+			if slices.ContainsFunc(r.running, func(j *job) bool { return j.group == g }) && !r.inReserve() && !r.plan.FailFast {
 				return nil, nil
 			}
 			return own, g
@@ -154,11 +154,11 @@ func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
 		anyRequired = anyRequired || len(own) > 0
 	}
 	switch {
-	case r.Parallel == 1 && len(r.running) > 0:
+	case r.plan.Parallel == 1 && len(r.running) > 0:
 		return nil, nil
-	case r.inReserve(), (r.Within == 0 || r.FailFast) && !slices.ContainsFunc(r.running, (*job).isFollowUp):
+	case r.inReserve(), (r.plan.Within == 0 || r.plan.FailFast) && !slices.ContainsFunc(r.running, (*job).isFollowUp):
 		return needed, nil
-	case !r.FailFast && slices.ContainsFunc(r.waiting, isRequired):
+	case !r.plan.FailFast && slices.ContainsFunc(r.waiting, isRequired):
 		return nil, nil
 	case r.hasRoom(), anyRequired && seq.All(r.running, (*job).isOptional):
 		return needed, nil
@@ -166,27 +166,27 @@ func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
 	return nil, nil
 }
 
-func (r *runner) inReserve() bool { return r.Within > 0 && !time.Now().Before(r.reserveBegins) }
+func (r *runner) inReserve() bool { return r.plan.Within > 0 && !time.Now().Before(r.reserveBegins) }
 
 // hasRoom reports whether the machine can serve a further job without delaying those that are running.
 func (r *runner) hasRoom() bool {
 	n := len(r.running)
-	return n < r.width || r.Parallel > 1 && n < r.width+extraFirstRuns && r.cpus.areIdle()
+	return n < r.width || r.plan.Parallel > 1 && n < r.width+extraFirstRuns && r.cpus.areIdle()
 }
 
 // admits reports whether a job may start while the current jobs run. Optional jobs do not delay follow-ups.
 func (r *runner) admits(j *job) bool {
 	rivals := r.running
-	if j.isFollowUp() && r.Parallel > 1 {
+	if j.isFollowUp() && r.plan.Parallel > 1 {
 		rivals = seq.Filter(rivals, func(other *job) bool { return !other.isOptional() })
 	}
 	disturbs := slices.ContainsFunc(rivals, func(other *job) bool { return other.group != j.group && (other.isAlone() || j.isAlone()) })
 	switch {
-	case r.Parallel == 1:
+	case r.plan.Parallel == 1:
 		return len(rivals) == 0
 	case j.isImmediate():
 		return true
-	case j.isFollowUp() && (r.inReserve() || r.FailFast && j.group == nil):
+	case j.isFollowUp() && (r.inReserve() || r.plan.FailFast && j.group == nil):
 		return len(rivals) < r.width+extraRepeats
 	case disturbs:
 		return false
@@ -204,9 +204,9 @@ func (r *runner) admits(j *job) bool {
 func (r *runner) hasTimeFor(j *job) bool {
 	left := time.Until(r.reserveBegins)
 	if j.explores() {
-		return r.Within == 0 || len(r.started) == 0 || left >= fairWindow
+		return r.plan.Within == 0 || len(r.started) == 0 || left >= fairWindow
 	}
-	return r.Within == 0 || len(r.started) == 0 || left >= minWindow
+	return r.plan.Within == 0 || len(r.started) == 0 || left >= minWindow
 }
 
 // window returns how long an optional job may run under a time limit. It leaves time for later tiers.

@@ -14,7 +14,7 @@ import (
 
 // runner is the state of a comparison. Only the goroutine of its loop changes it.
 type runner struct {
-	*Plan
+	plan    *Plan
 	execute func(context.Context, *suite.Suite, *job) *results.Report
 	// width is how many jobs may run concurrently regardless of CPU load.
 	width int
@@ -47,7 +47,7 @@ type runner struct {
 
 func (p *Plan) newRunner(ctx context.Context) *runner {
 	r := &runner{
-		Plan: p, execute: p.runJob, cpus: newCPUGauge(ctx), events: make(chan func()),
+		plan: p, execute: p.runJob, cpus: newCPUGauge(ctx), events: make(chan func()),
 		repeats: map[string]int{}, sweepsAgain: map[string]int{},
 		ranOnBase: map[string]bool{}, fruitless: map[string]bool{}, announced: map[string]bool{},
 	}
@@ -69,7 +69,7 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
 	r.planned = r.groups()
-	r.Policy.Limit = r.limit()
+	r.plan.Policy.Limit = r.limit()
 	r.loop(ctx)
 	for _, j := range r.started {
 		if j.isFollowUp() {
@@ -92,18 +92,18 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 
 func (r *runner) conclude(all gate.Results) (*gate.Comparison, *results.Report) {
 	all.Ended = true
-	result := gate.Decide(all, r.Policy)
+	result := gate.Decide(all, r.plan.Policy)
 	r.announce(result)
 	all.Base.Add(all.Head)
 	return result, all.Base
 }
 
-func (r *runner) decide() *gate.Comparison { return gate.Decide(r.results(), r.Policy) }
+func (r *runner) decide() *gate.Comparison { return gate.Decide(r.results(), r.plan.Policy) }
 
 func (r *runner) announce(result *gate.Comparison) {
 	for _, ch := range result.Confirmed() {
-		if !r.announced[ch.Case] && r.Confirmed != nil {
-			r.Confirmed(ch)
+		if !r.announced[ch.Case] && r.plan.Confirmed != nil {
+			r.plan.Confirmed(ch)
 		}
 		r.announced[ch.Case] = true
 	}
@@ -117,7 +117,7 @@ func (r *runner) results() gate.Results {
 	}
 	for _, j := range r.started {
 		side, completed := all.Head, all.HeadCompleted
-		if j.side == &r.Base {
+		if j.side == &r.plan.Base {
 			side, completed = all.Base, all.BaseCompleted
 		}
 		report := r.judgeable(j)
@@ -133,7 +133,7 @@ func (r *runner) results() gate.Results {
 			all.BaseCompleted[e.Case] = all.BaseCompleted[e.Case] || j.added
 		}
 	}
-	for _, b := range slices.Concat(r.Base.Brokers, r.Head.Brokers) {
+	for _, b := range slices.Concat(r.plan.Base.Brokers, r.plan.Head.Brokers) {
 		all.Base.PairAcross(b.Version)
 		all.Head.PairAcross(b.Version)
 	}
@@ -154,7 +154,7 @@ func (r *runner) judgeable(j *job) *results.Report {
 			return true
 		}
 		// Each follow-up starts brokers, so trials wait for the end of their sweep, unless FailFast is set.
-		return r.FailFast && !c.Accepted() && (c.Trial() != "" || c.Crashed())
+		return r.plan.FailFast && !c.Accepted() && (c.Trial() != "" || c.Crashed())
 	})
 	return &report
 }

@@ -19,7 +19,7 @@ const (
 // repeats of the user's own cases, which use the time that a limit leaves.
 func (r *runner) queueSpareRuns(first *job) {
 	times := ownRuns - first.runs
-	if !r.Policy.Own || r.Within == 0 || first.side != &r.Head || times <= 0 || r.isDecided() {
+	if !r.plan.Policy.Own || r.plan.Within == 0 || first.side != &r.plan.Head || times <= 0 || r.isDecided() {
 		return
 	}
 	passed := seq.Filter(first.cases, func(e results.Entry) bool { return !e.IsSweep() && !e.IsFeature() && first.passes(e) })
@@ -27,7 +27,7 @@ func (r *runner) queueSpareRuns(first *job) {
 	if at < 0 {
 		at = len(r.waiting)
 	}
-	spare := job{side: &r.Head, cases: passed, added: first.added, times: times, share: spareShare, spare: true}
+	spare := job{side: &r.plan.Head, cases: passed, added: first.added, times: times, share: spareShare, spare: true}
 	r.waiting = slices.Insert(r.waiting, at, r.separateRaces(spare)...)
 	r.repeatable += len(passed)
 }
@@ -50,6 +50,6 @@ func (r *runner) spareRuns(e results.Entry) (n int) {
 
 // repeated counts the cases that have had all their spare runs.
 func (r *runner) repeated() int {
-	all := max(1, ownRuns-r.runs())
-	return seq.Count(slices.Concat(r.Cases, r.Added), func(e results.Entry) bool { return r.spareRuns(e) >= all })
+	all := max(1, ownRuns-r.plan.runs())
+	return seq.Count(slices.Concat(r.plan.Cases, r.plan.Added), func(e results.Entry) bool { return r.spareRuns(e) >= all })
 }

@@ -25,7 +25,7 @@ const (
 // the repeats of the quickest [gate.Suspect], or else the first run of failed cases on the base. It returns nil if
 // there are none.
 func (r *runner) immediateRound(result *gate.Comparison) []*job {
-	isBusy := r.Parallel == 1 && (len(r.running) > 0 || slices.ContainsFunc(r.waiting, (*job).isFollowUp))
+	isBusy := r.plan.Parallel == 1 && (len(r.running) > 0 || slices.ContainsFunc(r.waiting, (*job).isFollowUp))
 	if isBusy || seq.Count(r.running, (*job).isFollowUp) >= maxFollowUps {
 		return nil
 	}
@@ -63,21 +63,21 @@ func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
 	r.ranOnBase[s.Case] = true
 	runs := func(side *Side, n int, takes time.Duration) []job {
 		j := job{side: side, cases: one, sweep: suite.Sweep{FaultFree: true}, times: max(1, n), urgent: true}
-		overlaps := takes >= longWait || r.FailFast && side == &r.Head
-		if r.Parallel == 1 || !overlaps {
+		overlaps := takes >= longWait || r.plan.FailFast && side == &r.plan.Head
+		if r.plan.Parallel == 1 || !overlaps {
 			return []job{j}
 		}
 		// Each job has its own process and clusters, so one overloaded broker cannot fail two of these runs.
 		j.times = 1
 		return slices.Repeat([]job{j}, max(1, n))
 	}
-	jobs := slices.Concat(runs(&r.Head, s.HeadRuns, s.HeadTakes), runs(&r.Base, s.BaseRuns, s.BaseTakes))
+	jobs := slices.Concat(runs(&r.plan.Head, s.HeadRuns, s.HeadTakes), runs(&r.plan.Base, s.BaseRuns, s.BaseTakes))
 	return r.begin(&round{immediate: true, suspect: &s}, r.aloneGroupOf(one[0]), jobs...)
 }
 
 // wouldDisturb reports whether another group is running a required job that must run alone.
 func (r *runner) wouldDisturb(e results.Entry) bool {
-	if r.inReserve() || r.FailFast {
+	if r.inReserve() || r.plan.FailFast {
 		return false
 	}
 	return slices.ContainsFunc(r.running, func(j *job) bool { return j.isAlone() && !j.isOptional() && !j.group.cases.Named(e.Case) })
