@@ -107,8 +107,8 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, e
 	}
 	if o.own {
 		// Without the service's versions, the tests check their versions themselves, and report what to do.
-		if deployed, err := changes.ServiceHere(c.Context(), s, true); err == nil {
-			s.Pin(slices.Concat(deployed...))
+		if shipped, err := changes.ServiceHere(c.Context(), s, true); err == nil {
+			s.Pin(slices.Concat(shipped...))
 		}
 	}
 	return s, nil

@@ -65,11 +65,11 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return err
 	}
-	deployed, err := p.query(c, s).Deployed(c.Context(), sets[0])
+	shipped, err := p.query(c, s).ShippedClients(c.Context(), sets[0])
 	if err != nil {
 		return exitFor(c, err)
 	}
-	cases, err := p.query(c, s).Select(c.Context(), sets[0], deployed)
+	cases, err := p.query(c, s).Select(c.Context(), sets[0], shipped)
 	if err != nil {
 		return exitFor(c, err)
 	}

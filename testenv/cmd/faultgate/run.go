@@ -122,7 +122,7 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	s = s.Sweeping(r.sweep)
 	query := r.query(c, s)
-	deployed, err := query.Deployed(c.Context(), sets[0])
+	shipped, err := query.ShippedClients(c.Context(), sets[0])
 	if err != nil {
 		return exitFor(c, err)
 	}
@@ -137,15 +137,15 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 		defer remove()
 	}
 	var cases results.Catalogue
-	if picks || len(deployed) > 0 || s.NeedsListing() {
-		if cases, err = query.Select(c.Context(), sets[0], deployed); err != nil {
+	if picks || len(shipped) > 0 || s.NeedsListing() {
+		if cases, err = query.Select(c.Context(), sets[0], shipped); err != nil {
 			return orUnlisted(c, s, exitFor(c, err))
 		}
 		for i := range sets {
-			sets[i] = selection.WithService(sets[i], deployed, cases)
+			sets[i] = selection.WithService(sets[i], shipped, cases)
 		}
-		if len(deployed) > 0 {
-			selection.NoteOtherVersions(s.Stderr, sets[0], deployed, cases)
+		if len(shipped) > 0 {
+			selection.NoteOtherVersions(s.Stderr, sets[0], shipped, cases)
 		}
 		if slices.ContainsFunc(goTestFlags, isRunFlag) {
 			s = s.Among(cases)

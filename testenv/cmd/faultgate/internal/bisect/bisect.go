@@ -86,14 +86,14 @@ func (f *Search) at(version string) suite.Set {
 // SelectCase selects the one case that --case matches, and returns its name. A search of broker releases that runs in a
 // service's module uses that service's client version.
 func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, error) {
-	var deployed changes.Deployed
+	var shipped changes.ShippedClients
 	if f.Broker != "" {
 		var err error
-		if deployed, err = q.Deployed(ctx, f.fixed); err != nil {
+		if shipped, err = q.ShippedClients(ctx, f.fixed); err != nil {
 			return "", err
 		}
 	}
-	cases, err := q.Select(ctx, f.at(f.good), deployed)
+	cases, err := q.Select(ctx, f.at(f.good), shipped)
 	switch {
 	case err != nil:
 		return "", err
@@ -102,7 +102,7 @@ func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, err
 	case f.Broker != "" && !cases[0].About.Broker():
 		return "", fmt.Errorf("%s always starts the same release of its broker", cases[0].Case)
 	}
-	f.fixed, f.cases = selection.WithService(f.fixed, deployed, cases), cases
+	f.fixed, f.cases = selection.WithService(f.fixed, shipped, cases), cases
 	return cases[0].Case, nil
 }
 

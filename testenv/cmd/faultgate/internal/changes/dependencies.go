@@ -26,7 +26,7 @@ func (ch importChange) String() string {
 	return fmt.Sprintf("%s %s to %s, which %s imports", ch.head.module, versions[0].Version, versions[1].Version, strings.Join(ch.clients, " and "))
 }
 
-// service is a deployed module, as the base and the head have it.
+// service is a shipped module, as the base and the head have it.
 type service struct{ base, head *buildlist.Module }
 
 // findImports sets sc.imports to the changed modules that the clients under test import.
@@ -51,7 +51,7 @@ func (sc *Scope) findImports(ctx context.Context) error {
 	return nil
 }
 
-// services returns the modules whose versions are deployed, if both sides have them.
+// services returns the modules whose versions are shipped, if both sides have them.
 func (sc *Scope) services(ctx context.Context) ([]service, error) {
 	if sc.Base == nil || sc.Base == sc.Head {
 		return nil, nil

@@ -45,7 +45,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 		return nil, err
 	}
 	s.FollowService(shippedBy(services, former))
-	deployed, err := deployedIn(ctx, s, true, tests, services, former)
+	deployed, err := shippedIn(ctx, s, true, tests, services, former)
 	if err != nil {
 		return nil, err
 	}

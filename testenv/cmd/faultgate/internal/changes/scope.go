@@ -160,7 +160,7 @@ func (sc *Scope) builtAnyway() (clients []suite.ModuleVersion) {
 	return clients
 }
 
-// changes returns the broker clients of both sides, in the versions that are deployed.
+// changes returns the broker clients of both sides, in the versions that are shipped.
 func (sc *Scope) changes(ctx context.Context, parts gobuild.Parts) ([]clientChange, error) {
 	if sc.Head == nil {
 		return nil, nil

@@ -110,12 +110,12 @@ func indexOf(changes []clientChange, module string) int {
 	return slices.IndexFunc(changes, func(ch clientChange) bool { return ch.module() == module })
 }
 
-// Deployed has one list for each client of a service: the client module, followed by its [gobuild.Parts].
-type Deployed [][]suite.ModuleVersion
+// ShippedClients has one list for each client of a service: the client module, followed by its [gobuild.Parts].
+type ShippedClients [][]suite.ModuleVersion
 
 // ServiceHere returns the clients of the service that the command runs in. It returns nil outside a module, or if the
 // suite's go.mod is the service's. own means that the suite has the user's cases.
-func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error) {
+func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (ShippedClients, error) {
 	dir, err := workspace.Root(".")
 	if dir == "" || err != nil || !own && !s.Builtin() {
 		return nil, err
@@ -124,7 +124,7 @@ func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (Deployed, error
 }
 
 // ServiceOf is like [ServiceHere], for the module in dir. With own, it also calls [suite.Suite.FollowService].
-func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deployed, error) {
+func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (ShippedClients, error) {
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
 	if err != nil || pins.IsBrokerfault(here.Path()) {
 		return nil, err
@@ -139,7 +139,7 @@ func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (Deplo
 	if own {
 		s.FollowService(shippedBy(dirs, here))
 	}
-	return deployedIn(ctx, s, own, here, dirs, here)
+	return shippedIn(ctx, s, own, here, dirs, here)
 }
 
 // shippedBy returns a function that looks up which module versions the services in dirs use on one side.
@@ -184,10 +184,10 @@ func (sc *Scope) followHead() error {
 	return err
 }
 
-// deployedIn returns the clients of the services in dirs on one side. here is the module that the command runs in.
-func deployedIn(
+// shippedIn returns the clients of the services in dirs on one side. here is the module that the command runs in.
+func shippedIn(
 	ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module,
-) (Deployed, error) {
+) (ShippedClients, error) {
 	tested := library.Paths()
 	if own {
 		s.AllowUntidy()
@@ -197,7 +197,7 @@ func deployedIn(
 		})...)
 	}
 	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, side)
-	var builds Deployed
+	var builds ShippedClients
 	for _, ch := range changes {
 		_, known := library.Of(ch.module())
 		if slices.Contains(tested, ch.module()) && (known || !ch.head[0].IsDirectory()) {

@@ -96,7 +96,7 @@ func (f failure) count(a *results.Attempt, r *results.Report) {
 	others := seq.Filter(checks, func(check string) bool { return !slices.Contains(f.known, check) })
 	skipped := seq.Filter(r.Cells, isSkipped)
 	hasMoreSkips := len(f.checks) > 0 && len(skipped) > f.skipped
-	switch doubt := whyInconclusive(r); {
+	switch doubt := whyEnvironment(r); {
 	case slices.ContainsFunc(checks, func(check string) bool { return slices.Contains(f.checks, check) }):
 		a.Failed++
 	case len(r.Uncompiled) > 0:
@@ -116,8 +116,8 @@ func (f failure) count(a *results.Attempt, r *results.Report) {
 	}
 }
 
-// whyInconclusive returns why a run has no verdict for some of its tests, or "".
-func whyInconclusive(r *results.Report) string {
+// whyEnvironment returns why a run has no verdict for some of its tests, or "".
+func whyEnvironment(r *results.Report) string {
 	var reason string
 	broken := slices.Concat(r.Environment, r.Failures)
 	switch i := slices.IndexFunc(r.Cells, func(c results.Cell) bool { return c.Verdict == evidence.Environment }); {

@@ -105,7 +105,7 @@ func (q Query) listing() string {
 }
 
 // Select returns the cases that match the pattern and test these clients and brokers.
-func (q Query) Select(ctx context.Context, set suite.Set, deployed changes.Deployed) (results.Catalogue, error) {
+func (q Query) Select(ctx context.Context, set suite.Set, shipped changes.ShippedClients) (results.Catalogue, error) {
 	s, modules := q.Suite, set.Modules()
 	if err := s.Requires(ctx, modules...); err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (q Query) Select(ctx context.Context, set suite.Set, deployed changes.Deplo
 	var preferred []string
 	s.Want(s.Named, modules)
 	if len(modules) == 0 {
-		preferred = gobuild.Paths(slices.Concat(deployed...))
+		preferred = gobuild.Paths(slices.Concat(shipped...))
 	}
 	cases, err := q.Matching(ctx, preferred...)
 	if err != nil {
@@ -158,9 +158,9 @@ func covered(c results.Catalogue, modules []string) error {
 	return nil
 }
 
-// Deployed returns the client versions of the user's service. brokerfault's cases run with these unless --client names
+// ShippedClients returns the client versions of the user's service. brokerfault's cases run with these unless --client names
 // others.
-func (q Query) Deployed(ctx context.Context, set suite.Set) (changes.Deployed, error) {
+func (q Query) ShippedClients(ctx context.Context, set suite.Set) (changes.ShippedClients, error) {
 	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
 	if q.Own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
 		return nil, nil
@@ -182,9 +182,9 @@ func Unresolved(ctx context.Context, err error) error {
 }
 
 // WithService adds to a set the service's versions of the clients that the cases test.
-func WithService(set suite.Set, deployed changes.Deployed, cases results.Catalogue) suite.Set {
+func WithService(set suite.Set, shipped changes.ShippedClients, cases results.Catalogue) suite.Set {
 	given := set.Modules()
-	for _, b := range deployed {
+	for _, b := range shipped {
 		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
 			others := seq.Filter(b, func(c suite.ModuleVersion) bool { return !slices.Contains(given, c.Module) })
 			set.Clients = append(set.Clients, others...)
@@ -195,13 +195,13 @@ func WithService(set suite.Set, deployed changes.Deployed, cases results.Catalog
 
 // NoteOtherVersions prints the tested clients that the service does not use, and the service's clients that are not
 // tested.
-func NoteOtherVersions(w io.Writer, set suite.Set, deployed changes.Deployed, cases results.Catalogue) {
+func NoteOtherVersions(w io.Writer, set suite.Set, shipped changes.ShippedClients, cases results.Catalogue) {
 	for _, client := range cases.Clients() {
 		if !slices.Contains(set.Modules(), client) {
 			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
 		}
 	}
-	for _, b := range deployed {
+	for _, b := range shipped {
 		if c := b[0]; !slices.Contains(set.Modules(), c.Module) {
 			_, _ = fmt.Fprintf(w, "faultgate: this run does not test %[1]s; --client %[1]s=%[2]s does\n", c.Module, c.Version)
 		}

@@ -166,11 +166,11 @@ func runInModule(ctx context.Context, tests *pins.Module, commands ...string) er
 
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
 func (e Editor) pinDependencies(ctx context.Context, s *suite.Suite, tests *pins.Module) error {
-	deployed, err := changes.ServiceOf(ctx, s, true, tests.Dir)
+	clients, err := changes.ServiceOf(ctx, s, true, tests.Dir)
 	if err != nil {
 		return err
 	}
-	shipped, err := s.Module().DependenciesToPin(ctx, slices.Concat(deployed...))
+	shipped, err := s.Module().DependenciesToPin(ctx, slices.Concat(clients...))
 	if err != nil {
 		return err
 	}
