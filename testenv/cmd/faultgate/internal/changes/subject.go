@@ -30,9 +30,7 @@ func (sc *Scope) Subject() string {
 	for _, u := range sc.Brokers {
 		parts = append(parts, transition(u.Broker, u.From, u.To))
 	}
-	for _, file := range sc.codeFiles {
-		parts = append(parts, filepath.Base(file))
-	}
+	parts = append(parts, seq.Map(sc.codeFiles, filepath.Base)...)
 	if sc.code && len(sc.codeFiles) == 0 {
 		parts = append(parts, "your code")
 	}

@@ -32,11 +32,8 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 		if len(functions) > 0 {
 			changed, p.Head.Coverage = append(changed, changedModule{path: head.Module, functions: functions}), coverage
 		}
-		for _, f := range functions {
-			coverage.Packages = append(coverage.Packages, f.Package())
-		}
+		coverage.Packages = seq.Set(coverage.Packages, seq.Map(functions, changedcode.Function.Package))
 	}
-	coverage.Packages = seq.Set(coverage.Packages)
 	return changed
 }
 
@@ -52,9 +49,7 @@ func (r *runner) coverage() (all []gate.Coverage) {
 		if err != nil {
 			c.Unknown = err.Error()
 		}
-		for _, f := range left {
-			c.NotRun = append(c.NotRun, f.Name)
-		}
+		c.NotRun = seq.Map(left, func(f changedcode.Function) string { return f.Name })
 		all = append(all, c)
 	}
 	return all

@@ -42,11 +42,8 @@ func combine(total int64, suites ...junit.Testsuite) *junit.Testsuites {
 }
 
 func suites(r *results.Report) *junit.Testsuites {
-	var all []junit.Testsuite
 	apart := versionsApart(r.Cells)
-	for _, cells := range seq.Group(r.Cells, suiteName) {
-		all = append(all, suite(cells, apart))
-	}
+	all := seq.Map(seq.Group(r.Cells, suiteName), func(cells []results.Cell) junit.Testsuite { return suite(cells, apart) })
 	others := beside(r.Failures, r.Environment)
 	if r.Interrupted {
 		const interrupted = "the run was interrupted, so the results are incomplete"

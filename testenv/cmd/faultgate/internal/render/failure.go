@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Failure is an entry in the list of failures, which all formats share.
@@ -115,12 +116,7 @@ func Failures(r *results.Report) []Failure {
 
 // ChangeFailures returns the notable changes of a comparison, grouped as in [Failures].
 func ChangeFailures(c *gate.Comparison) []Failure {
-	var all []Failure
-	for _, ch := range c.Changes {
-		if ch.Notable() {
-			all = append(all, ExplainChange(ch))
-		}
-	}
+	all := seq.Map(seq.Filter(c.Changes, gate.Change.Notable), ExplainChange)
 	return groupByCause(groupTrials(all))
 }
 

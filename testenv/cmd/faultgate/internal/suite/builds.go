@@ -99,10 +99,8 @@ func (r moduleRun) binaryFlags() []string {
 	if s.kept == nil || !s.kept.binaries {
 		return nil
 	}
-	packages, named := slices.Clone(s.Packages), map[string]string{}
-	for _, e := range s.listed {
-		packages = append(packages, e.Package)
-	}
+	packages := slices.Concat(s.Packages, seq.Map(s.listed, func(e results.Entry) string { return e.Package }))
+	named := map[string]string{}
 	for _, p := range packages {
 		name := path.Base(p)
 		if strings.HasPrefix(p, "./") && len(s.Packages) == 1 && name != "..." {
