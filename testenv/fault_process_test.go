@@ -105,11 +105,13 @@ func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 
 func TestRestartThatFailsShowsTheBrokersLog(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
-	require.NoError(t, os.WriteFile(log, []byte("waiting for the controller\n"), 0o600))
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
 		b := fakeBroker(e, "kafka", lease.Plan{}, &process{fakeNode: &fakeNode{log: log}, runs: true})
-		b.nodes.Plan().Ready = NoRetry(func(context.Context) error { return errors.New("no coordinator") })
+		b.nodes.Plan().Ready = NoRetry(func(context.Context) error {
+			// Only what a node has logged since its latest start is quoted.
+			return errors.Join(os.WriteFile(log, []byte("waiting for the controller\n"), 0o600), errors.New("no coordinator"))
+		})
 		kill := b.Kill()
 		kill.Bites = succeeds
 		e.Inject(kill).Heal()
