@@ -130,6 +130,7 @@ func below(limit, took time.Duration) error {
 }
 
 func TestLinkFaultThatWasNotAppliedDoesNotBite(t *testing.T) {
+	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -166,6 +167,7 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 }
 
 func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"latency", "throttle"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -358,6 +360,7 @@ func TestSilentConnectionsStaySilentUntilTheCleanupResetsThem(t *testing.T) {
 }
 
 func TestFaultOfNobodysConnectionsProvesNothing(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(b *Broker) Fault{
 		"reset": (*Broker).ResetConnections, "closed": (*Broker).CloseConnections, "silent": (*Broker).SilenceConnections,
 	} {

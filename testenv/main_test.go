@@ -1,6 +1,7 @@
 package testenv
 
 import (
+	"flag"
 	"os"
 	"testing"
 
@@ -8,7 +9,12 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	SetParallel(6)
+	flag.Parse()
+	if testing.Short() {
+		SetParallel(32) // The unit tests start no broker, and mostly wait.
+	} else {
+		SetParallel(6)
+	}
 	os.Exit(m.Run())
 }
 

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -137,23 +138,25 @@ func TestFailureLeavesABundle(t *testing.T) {
 }
 
 func TestArtifactsAreSavedEvenIfABrokerDoesNotRespond(t *testing.T) {
-	release := make(chan struct{})
-	defer close(release)
-	n := &fakeNode{
-		log: filepath.Join(t.TempDir(), "never-started.log"), err: errors.New("it is paused"),
-		launch: func() broker.Launch { <-release; return broker.Launch{} },
-	}
-	d, dir := bundled(t, func(tb testing.TB) {
-		e := New(tb, Case{})
-		withFake(e, n)
-		e.Inject(harmless).Heal()
-		e.Recovers("it sends", short, times)
+	synctest.Test(t, func(t *testing.T) {
+		release := make(chan struct{})
+		defer close(release)
+		n := &fakeNode{
+			log: filepath.Join(t.TempDir(), "never-started.log"), err: errors.New("it is paused"),
+			launch: func() broker.Launch { <-release; return broker.Launch{} },
+		}
+		d, dir := bundled(t, func(tb testing.TB) {
+			e := New(tb, Case{})
+			withFake(e, n)
+			e.Inject(harmless).Heal()
+			e.Recovers("it sends", short, times)
+		})
+		d.requireVerdict(t, "not recovered")
+		summary := file(t, dir, "summary.txt")
+		require.Regexp(t, `threads-kafka-1\.txt .*: it is paused\n`, summary)
+		require.Regexp(t, `broker-kafka-1\.log .*: open .*: no such file or directory\n`, summary)
+		require.Regexp(t, `config-kafka-1\.txt .*: .*did not return`, summary)
 	})
-	d.requireVerdict(t, "not recovered")
-	summary := file(t, dir, "summary.txt")
-	require.Regexp(t, `threads-kafka-1\.txt .*: it is paused\n`, summary)
-	require.Regexp(t, `broker-kafka-1\.log .*: open .*: no such file or directory\n`, summary)
-	require.Regexp(t, `config-kafka-1\.txt .*: .*did not return`, summary)
 }
 
 func TestPassLeavesNoBundleWithoutBeingAsked(t *testing.T) {

@@ -26,6 +26,7 @@ import (
 )
 
 func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
+	t.Parallel()
 	shares, nothing := Case{Shares: true}, func(*Env, *Broker) {}
 	for name, test := range map[string]struct {
 		first  func(e *Env, b *Broker)
@@ -57,6 +58,7 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 		}, shares, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			rt := newEchoRuntime(t)
 			scenario(t, func(tb testing.TB) {
 				e := New(tb, shares)
@@ -78,6 +80,7 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 }
 
 func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {
+	t.Parallel()
 	const cases = 60
 	rt := newEchoRuntime(t)
 	for round := 1; round <= 2; round++ {
