@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
@@ -96,6 +97,7 @@ func (h hanging) requireReport(t *testing.T) {
 }
 
 func TestHangupEndsARunWithItsReports(t *testing.T) {
+	tier.Harness(t)
 	t.Parallel()
 	// Under nohup the command would inherit an ignored SIGHUP. Catching the signal here prevents that.
 	caught := make(chan os.Signal, 1)
@@ -107,6 +109,7 @@ func TestHangupEndsARunWithItsReports(t *testing.T) {
 }
 
 func TestHangupStaysIgnoredBelowNohup(t *testing.T) {
+	tier.Harness(t)
 	t.Parallel()
 	h := hang(t, "trap '' HUP;")
 	for _, pid := range []int{h.cmd.Process.Pid, h.goCmd, h.binary} {
@@ -129,6 +132,7 @@ func ignoresHangup(t *testing.T, pid int) bool {
 }
 
 func TestGoTestEndsWithAKilledRun(t *testing.T) {
+	tier.Harness(t)
 	t.Parallel()
 	h := hang(t, "")
 	require.NoError(t, h.cmd.Process.Kill())
@@ -139,6 +143,7 @@ func TestGoTestEndsWithAKilledRun(t *testing.T) {
 }
 
 func TestTemporaryFilesGoWithARun(t *testing.T) {
+	tier.Harness(t)
 	t.Parallel()
 	for name, end := range map[string]syscall.Signal{"killed": syscall.SIGKILL, "interrupted": syscall.SIGINT} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 // joined reassembles a value from its attributes, reading them in order.
@@ -60,6 +62,7 @@ func FuzzAttrs(f *testing.F) {
 
 // The real go test -json has to return what Attrs reports.
 func TestGoTestDeliversEachAttribute(t *testing.T) {
+	tier.Harness(t)
 	dir := t.TempDir()
 	value := strings.Repeat("a \x16 \"b\"  \x1b[31m ", 1000)
 	values, err := json.Marshal(collect(value))

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
 )
 
 // below runs go test with the script as its -exec program, which runs the program of startHelper.
@@ -57,6 +59,7 @@ func below(t *testing.T, script string) (parent int, state helperState) {
 }
 
 func TestTestBinaryEndsWithItsGoTest(t *testing.T) {
+	tier.Harness(t)
 	parent, state := below(t, "exec PROGRAM")
 	require.Equal(t, "go", programName(parent))
 	require.Len(t, alive(state.PIDs), helperSize)
@@ -66,6 +69,7 @@ func TestTestBinaryEndsWithItsGoTest(t *testing.T) {
 
 // The -exec program of go test may exit while the test is still running.
 func TestTestBinaryOutlivesAnotherParent(t *testing.T) {
+	tier.Harness(t)
 	parent, state := below(t, "PROGRAM &\nwait")
 	require.Equal(t, "program", programName(parent))
 	require.NoError(t, syscall.Kill(parent, syscall.SIGKILL))

@@ -14,6 +14,7 @@ import (
 )
 
 func TestListingRunsNoTestsOfOtherPackages(t *testing.T) {
+	tier.Harness(t)
 	dir := t.TempDir()
 	const records = "t.Attr(\"case\", \"cases/one\")\n\tt.Skip(\"only lists\")"
 	for name, text := range map[string]string{
