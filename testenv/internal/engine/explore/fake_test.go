@@ -24,7 +24,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	testenv.SetParallel(4) // The tests mostly wait.
+	testenv.SetParallel(12) // The tests mostly wait.
+	// The fake clients have few goroutines, so their profiles are cheap.
+	profiler.Pause = profilePause / 5
 	os.Exit(m.Run())
 }
 
@@ -65,7 +67,10 @@ func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 	return s, b
 }
 
-var stalling = []string{"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "two-owners", "stuck-standby", "producer-reconnects", "member-reconnects", "close-retries", "close-waits"}
+var stalling = []string{
+	"orphans", "close-hangs", "rest-hangs", "stays-broken", "leaks", "loses", "stops-reading", "never-commits", "commits-failed",
+	"two-owners", "stuck-standby", "producer-reconnects", "member-reconnects", "close-retries", "close-waits",
+}
 
 func parse(t testing.TB, text string) schedule.Schedule {
 	s, err := schedule.Parse(text)
