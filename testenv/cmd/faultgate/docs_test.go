@@ -92,6 +92,7 @@ var (
 
 func TestLinksBetweenTheDocumentsLeadSomewhere(t *testing.T) {
 	seen := 0
+	anchorsOf := map[string][]string{}
 	for _, file := range documents(t) {
 		text, err := os.ReadFile(file)
 		require.NoError(t, err)
@@ -108,7 +109,10 @@ func TestLinksBetweenTheDocumentsLeadSomewhere(t *testing.T) {
 			if _, err := os.Stat(path); err != nil {
 				t.Errorf("%s: %s: %v", file, link[0], err)
 			} else if anchor != "" {
-				assert.Contains(t, anchors(t, path), anchor, "%s: %s", file, link[0])
+				if anchorsOf[path] == nil {
+					anchorsOf[path] = anchors(t, path)
+				}
+				assert.Contains(t, anchorsOf[path], anchor, "%s: %s", file, link[0])
 			}
 		}
 	}

@@ -46,6 +46,7 @@ func TestDistributionsDoNotShareADirectory(t *testing.T) {
 }
 
 func TestDamagedCacheIsNoticedAndMadeAnew(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		damage func(t *testing.T, dir string)
 		says   string

@@ -31,6 +31,7 @@ func slowly(ctx context.Context, _ string) error {
 }
 
 func TestGoroutinesAtOnceMakeItOnce(t *testing.T) {
+	t.Parallel()
 	cache, fake, said := newCache(t)
 	fake.before = slowly
 	distribution := pulsar302
@@ -48,6 +49,7 @@ func TestGoroutinesAtOnceMakeItOnce(t *testing.T) {
 }
 
 func TestProcessesAtOnceMakeItOnce(t *testing.T) {
+	t.Parallel()
 	dir, runs := t.TempDir(), filepath.Join(t.TempDir(), "runs")
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -98,6 +100,7 @@ func TestWaitingForAnotherProcessObeysTheContext(t *testing.T) {
 }
 
 func TestMavensOfOneUserRunOneAtATime(t *testing.T) {
+	t.Parallel()
 	one, fake, _ := newCache(t)
 	other := *one
 	other.Dir = t.TempDir() // BROKERFAULT_CACHE differs, the local repository does not

@@ -3,6 +3,7 @@ package supervisor
 import (
 	"bufio"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -36,6 +37,7 @@ func TestMain(m *testing.M) {
 		help(how)
 		os.Exit(0)
 	}
+	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
 	os.Exit(m.Run())
 }
 

@@ -13,6 +13,7 @@ import (
 )
 
 func TestNothingOutlivesAProgramThatIsKilled(t *testing.T) {
+	t.Parallel()
 	cmd, state := startHelper(t, t.TempDir(), endNever)
 	require.Len(t, alive(state.PIDs), helperSize)
 	require.NoError(t, cmd.Process.Kill())
@@ -23,6 +24,7 @@ func TestNothingOutlivesAProgramThatEnds(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{endPanic, endExit, endReturn} {
 		t.Run(how, func(t *testing.T) {
+			t.Parallel()
 			_, state := startHelper(t, t.TempDir(), how)
 			requireGone(t, state)
 		})
@@ -103,6 +105,7 @@ func runs(pid int) bool {
 }
 
 func TestSweepSparesALivingSession(t *testing.T) {
+	t.Parallel()
 	root := t.TempDir()
 	_, living := startHelper(t, root, endNever)
 	_, next := startHelper(t, root, endNever)

@@ -66,6 +66,7 @@ func TestDelayActsOnOpenConnectionsUntilItIsLifted(t *testing.T) {
 }
 
 func TestFirstChunkAfterAChangeIsDelayed(t *testing.T) {
+	t.Parallel()
 	const delay = 5 * time.Millisecond
 	l := open(t, linktest.Serve(t, linktest.Echo))
 	conn := dial(t, l.Address())
@@ -78,6 +79,7 @@ func TestFirstChunkAfterAChangeIsDelayed(t *testing.T) {
 }
 
 func TestThrottleLimitsTheRate(t *testing.T) {
+	t.Parallel()
 	const size, rate = 100_000, 200_000
 	l := open(t, linktest.Serve(t, func(conn *net.TCPConn) { _, _ = conn.Write(make([]byte, size)) }))
 	l.Throttle(rate)

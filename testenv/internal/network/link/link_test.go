@@ -1,6 +1,7 @@
 package link
 
 import (
+	"flag"
 	"io"
 	"net"
 	"syscall"
@@ -16,7 +17,10 @@ import (
 // patience bounds waits for something that should happen immediately.
 const patience = 10 * time.Second
 
-func TestMain(m *testing.M) { leaktest.Main(m) }
+func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
+	leaktest.Main(m)
+}
 
 // open returns a link to target. The link is closed before the target.
 func open(t testing.TB, target string) *Link {

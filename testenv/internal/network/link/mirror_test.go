@@ -14,6 +14,7 @@ import (
 )
 
 func TestServerEndReachesTheClientAfterAllBytes(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(*Link){
 		"straight":  func(*Link) {},
 		"delayed":   func(l *Link) { l.Delay(50 * time.Millisecond) },

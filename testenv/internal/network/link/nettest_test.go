@@ -11,8 +11,10 @@ import (
 // TestLinkIsATransparentConnection tests that a connection through a link, with and without a
 // delay, behaves like any other net.Conn.
 func TestLinkIsATransparentConnection(t *testing.T) {
+	t.Parallel()
 	for name, latency := range map[string]time.Duration{"plain": 0, "delayed": time.Millisecond} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			nettest.TestConn(t, func() (client, server net.Conn, stop func(), err error) {
 				target, err := net.Listen("tcp4", "127.0.0.1:0")
 				if err != nil {

@@ -211,6 +211,7 @@ func TestResetIsOnceAndCountsWhatWasOpen(t *testing.T) {
 }
 
 func TestEchoMeasuresTheShape(t *testing.T) {
+	t.Parallel()
 	l := open(t, "") // it needs no target
 	const n = 100_000
 	require.Eventually(t, func() bool { // a busy machine can make one echo slow
@@ -231,6 +232,7 @@ func TestEchoMeasuresTheShape(t *testing.T) {
 }
 
 func TestEchoEndsWhateverTheLinkDoes(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]func(*Link){
 		"throttle": func(l *Link) { l.Throttle(1) },
 		"delay":    func(l *Link) { l.Delay(time.Hour) },

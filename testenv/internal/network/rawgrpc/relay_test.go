@@ -155,6 +155,7 @@ func TestUnmadeCallDoesNotReachTheServer(t *testing.T) {
 }
 
 func TestSwallowedAnswerLeavesTheClientToItsDeadline(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t)
 	f.limit = time.Second
 	rule := &Rule{Method: "Ask", Swallow: true}
@@ -168,6 +169,7 @@ func TestSwallowedAnswerLeavesTheClientToItsDeadline(t *testing.T) {
 }
 
 func TestDelayedAnswerComesLate(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t)
 	f.relay.Add(&Rule{Method: "Ask", Delay: 300 * time.Millisecond})
 	began := time.Now()

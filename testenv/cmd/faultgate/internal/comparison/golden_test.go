@@ -135,6 +135,7 @@ func changedDecisions(pinned, lines []string) string {
 }
 
 func TestDecisionsAreThePinnedOnes(t *testing.T) {
+	t.Parallel()
 	var lines []string
 	for seed := range seeds {
 		synctest.Test(t, func(t *testing.T) {

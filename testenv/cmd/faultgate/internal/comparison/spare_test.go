@@ -59,6 +59,7 @@ func TestLossInHalfOfTheRunsOfAnOwnCaseIsMostlyNotAllowed(t *testing.T) {
 
 // The figures are those of the table of false blocks in docs/reference/gate.md.
 func TestSpareRunsRarelyBlockOnALossThatBothSidesHave(t *testing.T) {
+	t.Parallel()
 	var blocking []script
 	oneCase := func(p *Plan) { p.Policy.Own, p.Cases = true, p.Cases.Among("p/core-a/c") }
 	for _, base := range allScripts() {

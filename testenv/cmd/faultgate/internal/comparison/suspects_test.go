@@ -51,6 +51,7 @@ func TestShortestWayToABlock(t *testing.T) {
 
 // The broker of one job on the head stalls all its cases, of which any may be listed for the head.
 func TestOneOverloadedBrokerNeverBlocks(t *testing.T) {
+	t.Parallel()
 	for seed := range 64 {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(uint64(seed), 1))

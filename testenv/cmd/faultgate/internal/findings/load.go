@@ -9,6 +9,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -41,14 +42,14 @@ type history struct {
 	Findings []*Finding
 }
 
-// Load returns the embedded database.
-func Load() (Database, error) {
+// Load returns the embedded database. Its callers share it, and must not change it.
+var Load = sync.OnceValues(func() (Database, error) {
 	cases, err := Recorded()
 	if err != nil {
 		return nil, err
 	}
 	return With(cases)
-}
+})
 
 // With is like [Load], with the given cases instead of cases.json.
 func With(cases []Case) (Database, error) {

@@ -2,6 +2,7 @@ package container
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"net"
 	"net/http"
@@ -38,6 +39,7 @@ func TestMain(m *testing.M) {
 	if _, err := supervisor.Current(); err != nil {
 		panic(err)
 	}
+	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
 	leaktest.Main(m)
 }
 
@@ -53,6 +55,7 @@ func stuck(t *testing.T) string {
 
 // testcontainers-go looks for the engine once per process, so each case runs in its own process.
 func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ host, want string }{
 		"stuck":   {stuck(t), "timed out"},
 		"absent":  {"unix:///nowhere", "no container engine responds"},
@@ -73,6 +76,7 @@ func TestAnswersSaysAtOnceWhatIsWrong(t *testing.T) {
 }
 
 func TestSlowEngineIsFound(t *testing.T) {
+	t.Parallel()
 	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/info") {
 			time.Sleep(answerLimit / 3)
@@ -97,6 +101,7 @@ func TestSocketWithoutPermissionIsNoStoppedEngine(t *testing.T) {
 }
 
 func TestNothingHangsOnAStuckEngine(t *testing.T) {
+	t.Parallel()
 	engine, err := client.New(client.WithHost(stuck(t)))
 	require.NoError(t, err)
 	n := &node{

@@ -105,6 +105,7 @@ func TestMavenGetsOnlyTheVariablesOfItsSettingsAndProxy(t *testing.T) {
 }
 
 func TestBuildSendsItsWholeContextAfterARetryAndAnEarlyResponse(t *testing.T) {
+	t.Parallel()
 	const size = 8 << 20
 	jars := dist.Jars{Dir: t.TempDir(), Names: []string{"a.jar"}}
 	require.NoError(t, os.WriteFile(filepath.Join(jars.Dir, "a.jar"), make([]byte, size), 0o600))
