@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
 )
 
@@ -25,7 +26,13 @@ import (
 // because testcontainers-go looks for an engine once per process.
 const envExamine = "DOCTOR_TEST_EXAMINE"
 
+// envImpatient shortens that program's timeouts, for the tests in which they have to expire.
+const envImpatient = "DOCTOR_TEST_IMPATIENT"
+
 func TestMain(m *testing.M) {
+	if os.Getenv(envImpatient) != "" {
+		limit, container.PingLimit = limit/5, container.PingLimit/5
+	}
 	if os.Getenv(envExamine) != "" {
 		if err := json.NewEncoder(os.Stdout).Encode(Examine(context.Background())); err != nil {
 			panic(err)
@@ -150,13 +157,14 @@ func TestAutoTakesContainersWhereAnEngineAnswers(t *testing.T) {
 
 func TestEngineThatHangsIsToldAndNotWaitedFor(t *testing.T) {
 	t.Parallel()
+	require.LessOrEqual(t, container.PingLimit, 2*limit, "a user waits for the whole timeout")
 	socket := hermetic.Socket(t)
 	l, err := net.Listen("unix", socket)
 	require.NoError(t, err)
 	defer l.Close()
 	b := newBench(t)
 	b.engine = "unix://" + socket
-	b.env = []string{"BROKERFAULT_BACKEND=container"}
+	b.env = []string{"BROKERFAULT_BACKEND=container", envImpatient + "=1"}
 	r, all := b.examine()
 	require.False(t, r.Fit)
 	require.Equal(t, Missing, all["engine"].Status)
@@ -171,6 +179,7 @@ func TestProgramsThatHangAreNotWaitedFor(t *testing.T) {
 	require.NoError(t, err)
 	b.program("java", sleep+" 15")
 	b.program("mvn", sleep+" 15")
+	b.env = []string{envImpatient + "=1"}
 	r, all := b.examine()
 	require.False(t, r.Fit)
 	require.Contains(t, all["java"].Finding, "java -version did not exit")

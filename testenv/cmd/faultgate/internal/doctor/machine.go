@@ -17,7 +17,7 @@ import (
 )
 
 // limit is the timeout of calls to other programs. The engine has separate timeouts.
-const limit = 5 * time.Second
+var limit = 5 * time.Second
 
 // program is a program in PATH, or the reason why it cannot be used.
 type program struct {

@@ -24,8 +24,8 @@ const (
 	queryLimit = 2 * time.Minute
 )
 
-// pingLimit distinguishes a slow engine from one that hangs. The first connection may have to wake the engine.
-var pingLimit = 10 * time.Second
+// PingLimit distinguishes a slow engine from one that hangs. The first connection may have to wake the engine.
+var PingLimit = 10 * time.Second
 
 // ErrNoEngine is returned if no container engine can be used.
 var ErrNoEngine = errors.New("no container engine responds")
@@ -92,7 +92,7 @@ func noEngine(where string, cause error) error {
 // ping returns a client of an engine that responds. It leaves no connection open.
 func ping(ctx context.Context, at supervisor.Engine) (client.APIClient, error) {
 	set, _ := settings.FromEnvironment() // The caller reports invalid settings.
-	return at.Ping(ctx, time.Duration(float64(pingLimit)*max(set.Scale, 1)))
+	return at.Ping(ctx, time.Duration(float64(PingLimit)*max(set.Scale, 1)))
 }
 
 // contextEngine returns the engine of the current Docker context, which testcontainers-go does not read. It returns nil

@@ -24,12 +24,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
 )
 
-// answerLimit replaces pingLimit.
+// answerLimit replaces PingLimit.
 const answerLimit = 2 * time.Second
 
 func TestMain(m *testing.M) {
 	if os.Getenv("ASK_FOR_AN_ENGINE") != "" {
-		pingLimit = answerLimit
+		PingLimit = answerLimit
 		begun := time.Now()
 		err := Answers(context.Background())
 		fmt.Println(time.Since(begun).Milliseconds(), "ms:", err)
