@@ -267,6 +267,7 @@ func withJava(t *testing.T) string {
 }
 
 func TestNeitherDockerNorJavaNamesBothWays(t *testing.T) {
+	t.Parallel()
 	out := badInput(t, 10*time.Second, nil, "BROKERFAULT_BACKEND=auto", "PATH=", noEngine(t))
 	for _, want := range []string{
 		"nowhere to run a broker; a container engine or Java 17 with Maven is needed",
@@ -278,6 +279,7 @@ func TestNeitherDockerNorJavaNamesBothWays(t *testing.T) {
 }
 
 func TestJavaWithoutMavenCannotFillAnEmptyCache(t *testing.T) {
+	t.Parallel()
 	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=auto", "BROKERFAULT_CACHE="+t.TempDir(), withJava(t), noEngine(t))
 	require.Contains(t, out, "this machine has no working Maven")
 	require.Contains(t, out, "install Maven")
@@ -300,12 +302,14 @@ func TestOldJavaIsNamed(t *testing.T) {
 }
 
 func TestColdCacheWithoutMavenSaysWhatToInstall(t *testing.T) {
+	t.Parallel()
 	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_CACHE="+t.TempDir(), withJava(t))
 	require.Contains(t, out, "this machine has no working Maven")
 	require.Contains(t, out, "install Maven 3.6.3 or newer, or let Docker run Maven with BROKERFAULT_BACKEND=container")
 }
 
 func TestCacheThatCannotBeWrittenIsNamed(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "cache")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_CACHE="+file, withJava(t))
@@ -314,6 +318,7 @@ func TestCacheThatCannotBeWrittenIsNamed(t *testing.T) {
 }
 
 func TestBadSettingIsNamedWithWhatItTakes(t *testing.T) {
+	t.Parallel()
 	for entry, want := range map[string]string{
 		"BROKERFAULT_BACKED=process": "BROKERFAULT_BACKED is not a setting; there are BROKERFAULT_BACKEND",
 		"BROKERFAULT_SCALE=fast":     `BROKERFAULT_SCALE="fast": it takes a number from 1 to 100`,

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -73,13 +72,13 @@ func withFake(e *Env, n *fakeNode) {
 	adopt(e.holder, "kafka", lease.Plan{Version: "3.5.1", Setting: "BROKERFAULT_KAFKA=3.5.1"}, n)
 }
 
-// bundled runs a scenario with BROKERFAULT_KEEP=1 and returns its bundle's directory. With -artifacts, go test provides
-// that directory.
+// bundled runs a scenario on a virtual clock with BROKERFAULT_KEEP=1, and returns its bundle's directory. With -artifacts,
+// go test provides that directory.
 func bundled(t *testing.T, run func(tb testing.TB)) (*double, string) {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
 	t.Setenv("BROKERFAULT_KEEP", "1")
-	d, _ := scenario(t, run)
+	d := timedScenario(t, run)
 	_, dir, found := strings.Cut(d.text(), "evidence: ")
 	require.True(t, found, d.text())
 	dir, _, _ = strings.Cut(dir, "\n")
@@ -138,25 +137,21 @@ func TestFailureLeavesABundle(t *testing.T) {
 }
 
 func TestArtifactsAreSavedEvenIfABrokerDoesNotRespond(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		release := make(chan struct{})
-		defer close(release)
-		n := &fakeNode{
-			log: filepath.Join(t.TempDir(), "never-started.log"), err: errors.New("it is paused"),
-			launch: func() broker.Launch { <-release; return broker.Launch{} },
-		}
-		d, dir := bundled(t, func(tb testing.TB) {
-			e := New(tb, Case{})
-			withFake(e, n)
-			e.Inject(harmless).Heal()
-			e.Recovers("it sends", short, times)
-		})
-		d.requireVerdict(t, "not recovered")
-		summary := file(t, dir, "summary.txt")
-		require.Regexp(t, `threads-kafka-1\.txt .*: it is paused\n`, summary)
-		require.Regexp(t, `broker-kafka-1\.log .*: open .*: no such file or directory\n`, summary)
-		require.Regexp(t, `config-kafka-1\.txt .*: .*did not return`, summary)
+	n := &fakeNode{
+		log: filepath.Join(t.TempDir(), "never-started.log"), err: errors.New("it is paused"),
+		launch: func() broker.Launch { sleepsLong(); return broker.Launch{} },
+	}
+	d, dir := bundled(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		withFake(e, n)
+		e.Inject(harmless).Heal()
+		e.Recovers("it sends", short, times)
 	})
+	d.requireVerdict(t, "not recovered")
+	summary := file(t, dir, "summary.txt")
+	require.Regexp(t, `threads-kafka-1\.txt .*: it is paused\n`, summary)
+	require.Regexp(t, `broker-kafka-1\.log .*: open .*: no such file or directory\n`, summary)
+	require.Regexp(t, `config-kafka-1\.txt .*: .*did not return`, summary)
 }
 
 func TestPassLeavesNoBundleWithoutBeingAsked(t *testing.T) {

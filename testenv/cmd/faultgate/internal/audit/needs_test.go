@@ -9,10 +9,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 func TestIgnoredNeedAcceptsOnlyTheBugsThatCannotOccurWithoutIt(t *testing.T) {
+	t.Parallel()
 	const franz = "franz-go=v1.20.6"
 	for _, tt := range []struct {
 		versions, need, id string
@@ -54,7 +56,8 @@ func TestBugsOfAnIgnoredNeedAreCounted(t *testing.T) {
 var ignoreFlag = regexp.MustCompile(`-ignore (\S+)`)
 
 func TestSummaryHasTheCommandThatAcceptsEachBlockWithANeed(t *testing.T) {
-	db, err := embedded()
+	t.Parallel()
+	db, err := findings.Load()
 	require.NoError(t, err)
 	for _, p := range db {
 		for _, version := range p.Tested() {
@@ -95,6 +98,7 @@ func TestCommandOfTheSummaryKeepsTheArgumentsOfTheAudit(t *testing.T) {
 }
 
 func TestBugOfAnotherBrokerNeverBlocksAndANamedKafkaExcludesIt(t *testing.T) {
+	t.Parallel()
 	for id, client := range map[string]string{
 		"kafkaconsumer/leaderless-epoch":    "franz-go=v1.20.6",
 		"franz-go/unsorted-aborts":          "franz-go=v1.21.3",

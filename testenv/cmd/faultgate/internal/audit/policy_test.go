@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -15,13 +14,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-var embedded = sync.OnceValues(findings.Load)
-
 // audited audits the embedded data for versions such as "sarama=v1.45.1 kafka=3.9.2". A client's version may also be
 // "fork-of-VERSION" or "unresolved", and a name without data stands for itself.
 func audited(t *testing.T, versions string, policy Policy) *Report {
 	t.Helper()
-	db, err := embedded()
+	db, err := findings.Load()
 	require.NoError(t, err)
 	var dependencies []Dependency
 	brokers := map[string]string{}
@@ -54,6 +51,7 @@ func findingOf(t *testing.T, r *Report, id string) Finding {
 }
 
 func TestOnlyABugThatIsWorthAnUpgradeBlocks(t *testing.T) {
+	t.Parallel()
 	const ttl, pop, share = "pulsarconsumer/reader-ttl", "rocketmqbroker/stored-during-receive", "kafkaconsumer/stale-pattern"
 	for _, tt := range []struct {
 		versions, id string
@@ -97,7 +95,8 @@ func TestIgnoringABugAlsoIgnoresTheOneThatItReplaces(t *testing.T) {
 
 // The test covers every release of a broker, and every tested release of a client.
 func TestEachOfferedReleaseFixesSomethingAndPasses(t *testing.T) {
-	db, err := embedded()
+	t.Parallel()
+	db, err := findings.Load()
 	require.NoError(t, err)
 	for _, p := range db {
 		name, versions := p.Name, p.Tested()

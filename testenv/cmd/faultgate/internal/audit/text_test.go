@@ -68,6 +68,7 @@ func TestShowFindsABugByItsReportInAnyVersion(t *testing.T) {
 }
 
 func TestShowFindsABugByAWholeNumberOrASymptom(t *testing.T) {
+	t.Parallel()
 	const clients, commit = "sarama=v1.44.0 franz-go=v1.16.0", "kafkatest/long-rebalance/franz-go"
 	for _, tt := range []struct{ versions, text, id string }{
 		{clients, "3051", "kafkaclients/admin-coordinator-moved"},
