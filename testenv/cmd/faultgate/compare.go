@@ -270,7 +270,8 @@ func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error
 	if same.IsZero() {
 		nothing = "allow: --ignore names every client that changed"
 	}
-	none := &gate.Comparison{Base: nameOf(same, p.base), Head: nameOf(same, p.head), Changes: []gate.Change{}, Other: []results.Failure{}}
+	base, head := cmp.Or(same.Label(), p.base), cmp.Or(same.Label(), p.head)
+	none := &gate.Comparison{Base: base, Head: head, Changes: []gate.Change{}, Other: []results.Failure{}}
 	all := ofComparison(none, results.NewReport(), at)
 	all.result, all.text = compared{"allow", none, at}, nothing+"\n"
 	all.markdown = func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() }
@@ -280,7 +281,7 @@ func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error
 
 func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
 	plan.Parallel, plan.InCore, plan.Covers = p.parallel, p.isRequired, true
-	plan.Base.Name, plan.Head.Name = nameOf(plan.Base.Set, p.base), nameOf(plan.Head.Set, p.head)
+	plan.Base.Name, plan.Head.Name = cmp.Or(plan.Base.Label(), p.base), cmp.Or(plan.Head.Label(), p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))
 	}
@@ -298,14 +299,6 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 // reproduces an incident.
 func (p *compare) isRequired(e results.Entry) bool {
 	return core.Has(e.Case) || p.own && e.ClaimID == ""
-}
-
-// nameOf returns a side's versions, or its command-line argument if the set is empty.
-func nameOf(set suite.Set, argument string) string {
-	if set.IsZero() {
-		return argument
-	}
-	return set.String()
 }
 
 // refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an

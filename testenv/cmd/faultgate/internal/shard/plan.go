@@ -26,8 +26,9 @@ type Job struct {
 func Plan(cases results.Catalogue, sets []suite.Set, durations results.Durations, limit int, own bool) (jobs []Job) {
 	grid := Grid{Cases: seq.Map(cases, func(e results.Entry) string { return e.Case }), Axes: axes(sets)}
 	clients := len(sets[0].Clients)
+	// Without durations, each run takes zero, so that all weigh the same.
 	weigh := func(name string, versions []string) int64 {
-		return takes(durations, name, setOf(grid.Axes, versions, clients))
+		return durations.Of(name, setOf(grid.Axes, versions, clients).Label())
 	}
 	shards := grid.Split(limit, weigh)
 	n := len(shards)
@@ -45,15 +46,6 @@ func Plan(cases results.Catalogue, sets []suite.Set, durations results.Durations
 		jobs = append(jobs, in)
 	}
 	return jobs
-}
-
-// takes returns how long a case took with a set of versions. Without durations it is zero, so that all runs weigh the
-// same.
-func takes(d results.Durations, name string, set suite.Set) int64 {
-	if set.IsZero() {
-		return d.Of(name, "")
-	}
-	return d.Of(name, set.String())
 }
 
 // axes returns the clients and the brokers of the sets, each with its distinct versions.

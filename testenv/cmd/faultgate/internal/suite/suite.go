@@ -124,8 +124,11 @@ func (s Set) modules() []ModuleVersion { return gobuild.WithDependencies(s.Clien
 // maxNamedDependencies keeps the name of a set readable.
 const maxNamedDependencies = 2
 
-// String names the versions: "github.com/twmb/franz-go v1.22.3, kafka 3.9.2".
-func (s Set) String() string {
+// String is like [Set.Label], but describes the zero value too.
+func (s Set) String() string { return cmp.Or(s.Label(), "the versions of go.mod and the settings") }
+
+// Label names the versions: "github.com/twmb/franz-go v1.22.3, kafka 3.9.2". It is empty for the zero value.
+func (s Set) Label() string {
 	var parts []string
 	add := func(name, version string) { parts = append(parts, name+" "+version) }
 	if s.Code != "" {
@@ -143,7 +146,7 @@ func (s Set) String() string {
 	for _, b := range s.Brokers {
 		add(b.Name, b.Version)
 	}
-	return cmp.Or(strings.Join(parts, ", "), "the versions of go.mod and the settings")
+	return strings.Join(parts, ", ")
 }
 
 // Module returns the suite's module, to be built with other versions.
@@ -192,19 +195,17 @@ func (s *Suite) FollowService(versions gobuild.ServiceVersions) {
 // Run runs the tests once. Errors that prevent them from running are in the report's Environment.
 func (s *Suite) Run(ctx context.Context, set Set) *results.Report {
 	one := s.in(set)
-	if s.Finished != nil && !set.IsZero() {
+	if s.Finished != nil {
 		one.Finished = func(p results.Progress) {
 			if p.Cell != nil {
-				p.Cell.With = set.String()
+				p.Cell.With = set.Label()
 			}
 			s.Finished(p)
 		}
 	}
 	report := one.runModules(ctx, set)
-	if !set.IsZero() {
-		for i := range report.Cells {
-			report.Cells[i].With = set.String()
-		}
+	for i := range report.Cells {
+		report.Cells[i].With = set.Label()
 	}
 	return report
 }
