@@ -79,10 +79,10 @@ func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, []resul
 func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue, []results.Failure, error) {
 	src, err := s.read(ctx)
 	if err != nil {
-		src = nil // the run reports what is wrong
+		src = &source{} // The run reports what is wrong.
 	}
 	packages := s.Packages
-	if src != nil && len(src.packages) > 0 { // else a case may record itself
+	if len(src.packages) > 0 { // else a case may record itself
 		packages = src.packages
 	}
 	if len(packages) > 2 {
@@ -96,7 +96,7 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	// With -short, a test may end before it reaches all of its cases.
 	later, tests := src.shortened()
 	for _, t := range r.Unlisted {
-		if src != nil && src.mayBeCase(t.Package, t.Test) {
+		if src.mayBeCase(t.Package, t.Test) {
 			name, _, _ := strings.Cut(t.Test, "/")
 			later, tests = append(later, t.Package), append(tests, regexp.QuoteMeta(name))
 		}
@@ -112,14 +112,12 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	if err != nil {
 		return nil, nil, fmt.Errorf("list the cases: %w", err)
 	}
-	if src != nil {
-		below := map[string][]string{}
-		for _, client := range c.Clients() {
-			below[client] = src.builtOn(client)
-		}
-		for i := range c {
-			c[i].BuiltOn = below[c[i].Client]
-		}
+	below := map[string][]string{}
+	for _, client := range c.Clients() {
+		below[client] = src.builtOn(client)
+	}
+	for i := range c {
+		c[i].BuiltOn = below[c[i].Client]
 	}
 	return c, r.Uncompiled, nil
 }
@@ -161,7 +159,7 @@ func (s *Suite) listing(ctx context.Context, src *source, packages []string, fla
 		}
 	}
 	for _, f := range r.Failures {
-		if !cut[f.Package] && src != nil && src.mayBeCase(f.Package, f.Test) {
+		if !cut[f.Package] && src.mayBeCase(f.Package, f.Test) {
 			errs = append(errs, fmt.Errorf("%s in %s failed before it named its case; fix it, or leave it out with -- -skip:\n%s",
 				f.Test, f.Package, f.Output))
 		}

@@ -215,20 +215,14 @@ func DeclaredNames(decl ast.Decl) []string {
 	return names
 }
 
-// mayBeCase reports whether a test, or what it calls in its package, uses testenv. It returns true if src is nil, as
-// after a parse error.
-func (src *source) mayBeCase(pkg, test string) bool {
-	return src == nil || src.mentions(pkg, test, usesTestenv)
-}
+// mayBeCase reports whether a test, or what it calls in its package, uses testenv.
+func (src *source) mayBeCase(pkg, test string) bool { return src.mentions(pkg, test, usesTestenv) }
 
 // shortened returns the tests that may be cases and that check -short, and their packages.
 func (src *source) shortened() (packages, tests []string) {
-	if src == nil {
-		return nil, nil
-	}
 	for _, pkg := range src.packages {
 		for name := range src.declared[pkg] {
-			if strings.HasPrefix(name, "Test") && src.mentions(pkg, name, usesTestenv) && src.mentions(pkg, name, "Short") {
+			if strings.HasPrefix(name, "Test") && src.mayBeCase(pkg, name) && src.mentions(pkg, name, "Short") {
 				packages, tests = append(packages, pkg), append(tests, name)
 			}
 		}
