@@ -127,8 +127,7 @@ func (sc *Scope) releaseOf(ctx context.Context, side *buildlist.Module, d depend
 		return d.Release
 	}
 	var required, dir string
-	services, _ := servicesOf(sc.Head, sc.Own)
-	for _, service := range services {
+	for _, service := range sc.serviceDirs {
 		if m, _ := side.In(ctx, side.Counterpart(sc.Head, service)); m != nil {
 			required = cmp.Or(required, m.Required(d.module))
 		}

@@ -56,11 +56,10 @@ func (sc *Scope) services(ctx context.Context) ([]service, error) {
 	if sc.Base == nil || sc.Base == sc.Head {
 		return nil, nil
 	}
-	dirs, err := servicesOf(sc.Head, sc.Own)
-	if err != nil || dirs == nil || !sc.Base.InPlace() {
-		return []service{{sc.Base, sc.Head}}, err
+	if sc.serviceDirs == nil || !sc.Base.InPlace() {
+		return []service{{sc.Base, sc.Head}}, nil
 	}
-	all, err := pairServices(ctx, dirs, sc.Base, sc.Head)
+	all, err := pairServices(ctx, sc.serviceDirs, sc.Base, sc.Head)
 	return seq.Filter(all, func(s service) bool { return s.base != nil }), err
 }
 

@@ -22,11 +22,7 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	services, err := servicesOf(sc.Head, sc.Own)
-	if err != nil {
-		return err
-	}
-	dirs := append(services, sc.Head.Dir())
+	dirs := append([]string{sc.Head.Dir()}, sc.serviceDirs...)
 	for _, file := range edited {
 		if filepath.Base(file) == "go.mod" && !slices.Contains(dirs, filepath.Dir(file)) {
 			sc.Note(file + " changed too and is another module; compare it with --head")

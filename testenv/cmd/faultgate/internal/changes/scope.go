@@ -49,6 +49,8 @@ type Scope struct {
 	// Known holds the upgrade's retractions and known bugs, which need no test.
 	Known    gate.Known
 	findings comparison.Findings
+	// serviceDirs are the directories of the services that the head tests (see [servicesOf]).
+	serviceDirs []string
 	// brokerClients are the libraries whose cases run on the brokers that change. Nil means all libraries.
 	brokerClients []string
 	// changed are the clients that need a verdict, and same those under test that did not change.
@@ -160,7 +162,7 @@ func (sc *Scope) builtAnyway() (clients []suite.ModuleVersion) {
 	return clients
 }
 
-// changes returns the broker clients of both sides, in the versions that are shipped.
+// changes sets sc.serviceDirs, and returns the broker clients of both sides, in the versions that are shipped.
 func (sc *Scope) changes(ctx context.Context, parts gobuild.Parts) ([]clientChange, error) {
 	if sc.Head == nil {
 		return nil, nil
@@ -169,6 +171,7 @@ func (sc *Scope) changes(ctx context.Context, parts gobuild.Parts) ([]clientChan
 	if err != nil {
 		return nil, err
 	}
+	sc.serviceDirs = dirs
 	if dirs == nil || !sc.Base.InPlace() { // A copy of a go.mod has no service.
 		return changesIn(ctx, sc.Own, sc.tested, parts, sc.Base, sc.Head)
 	}
