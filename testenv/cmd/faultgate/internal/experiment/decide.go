@@ -73,17 +73,11 @@ func Decide(today, client, broker, wrapper results.Attempt) Decision {
 	needed := PassesNeeded(today)
 	ofClient, ofBroker := effectOf(client, needed), effectOf(broker, needed)
 	ofWrapper := effectOf(wrapper, needed)
-	var doubts []string
-	if ofClient == unknown {
-		doubts = append(doubts, "for the client, "+obstacle(client))
-	}
-	if ofBroker == unknown {
-		doubts = append(doubts, "for the broker, "+obstacle(broker))
-	}
-	if ofWrapper == unknown {
-		doubts = append(doubts, "for the wrapper, "+obstacle(wrapper))
-	}
-	reason := seq.Join("; ", doubts...)
+	reason := seq.Join("; ",
+		seq.When(ofClient == unknown, "for the client, "+obstacle(client)),
+		seq.When(ofBroker == unknown, "for the broker, "+obstacle(broker)),
+		seq.When(ofWrapper == unknown, "for the wrapper, "+obstacle(wrapper)),
+	)
 	switch {
 	case ofClient == pending:
 		return Decision{Next: Client, Runs: needed - client.Passed}

@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -19,7 +20,7 @@ type Latest func(module string) (string, error)
 // Run performs the runs that [Decide] asks for. It returns a report with all runs and the experiment, and the upgrades
 // that fixed the failure.
 func Run(db findings.Database, latest Latest, today suite.Set, run Runner) (all *results.Report, ending []Upgrade) {
-	e := experiment{latest: latest}
+	e := experiment{latest: latest, upgrades: map[Step]Upgrade{}}
 	all = results.NewReport()
 	all.Experiment = &e.Experiment
 	for {
@@ -32,21 +33,15 @@ func Run(db findings.Database, latest Latest, today suite.Set, run Runner) (all 
 		case Today:
 			r = run(today, d.Runs, false)
 			e.countToday(db, r)
-		case Client:
-			r = run(e.client.applyTo(today), d.Runs, true)
-			e.countUpgrade(e.client, &e.Client, r)
-		case Broker:
-			r = run(e.broker.applyTo(today), d.Runs, true)
-			e.countUpgrade(e.broker, &e.Broker, r)
-		case Wrapper:
-			r = run(e.wrapper.applyTo(today), d.Runs, true)
-			e.countUpgrade(e.wrapper, &e.Wrapper, r)
+		case Client, Broker, Wrapper:
+			r = run(e.upgrades[d.Next].applyTo(today), d.Runs, true)
+			e.countUpgrade(d.Next, r)
 		case Done:
 			e.Conclusion, e.Reason = d.Conclusion, d.Reason
 			e.WrapperEndsIt = d.Conclusion != results.CannotTell && e.Wrapper.Passed > 0 &&
 				effectOf(e.Wrapper, PassesNeeded(e.Today)) == ends
 			e.tell(all)
-			return all, e.ending()
+			return all, seq.Map(e.ending(), func(side Step) Upgrade { return e.upgrades[side] })
 		}
 		all.Add(r)
 	}
@@ -56,17 +51,21 @@ type experiment struct {
 	results.Experiment
 	latest Latest
 	// These are zero until a run has failed.
-	failure                 failure
-	client, broker, wrapper Upgrade
+	failure  failure
+	upgrades map[Step]Upgrade
+}
+
+func (e *experiment) attempt(side Step) *results.Attempt {
+	return map[Step]*results.Attempt{Client: &e.Client, Broker: &e.Broker, Wrapper: &e.Wrapper}[side]
 }
 
 func (e *experiment) countToday(db findings.Database, all *results.Report) {
 	for _, r := range split(all) {
 		if f, found := failureIn(r); found && e.Today.Failed == 0 {
 			e.failure, e.Today.Versions = f, versionsOf(f.cell)
-			e.client, e.Client = clientUpgrade(db, f.cell)
-			e.broker, e.Broker = brokerUpgrade(db, f.cell)
-			e.wrapper, e.Wrapper = wrapperUpgrade(e.latest, f.cell)
+			e.upgrades[Client], e.Client = clientUpgrade(db, f.cell)
+			e.upgrades[Broker], e.Broker = brokerUpgrade(db, f.cell)
+			e.upgrades[Wrapper], e.Wrapper = wrapperUpgrade(e.latest, f.cell)
 		} else if e.Today.Versions == "" && len(r.Cells) > 0 {
 			e.Today.Versions = versionsOf(r.Cells[0])
 		}
@@ -74,7 +73,8 @@ func (e *experiment) countToday(db findings.Database, all *results.Report) {
 	}
 }
 
-func (e *experiment) countUpgrade(u Upgrade, a *results.Attempt, all *results.Report) {
+func (e *experiment) countUpgrade(side Step, all *results.Report) {
+	u, a := e.upgrades[side], e.attempt(side)
 	if a.NotTested = u.whyNotApplied(all); a.NotTested != "" {
 		return
 	}
@@ -86,12 +86,13 @@ func (e *experiment) countUpgrade(u Upgrade, a *results.Attempt, all *results.Re
 	}
 }
 
-func (e *experiment) ending() []Upgrade {
-	ending := map[results.Conclusion][]Upgrade{
-		results.ClientEndsIt: {e.client}, results.BrokerEndsIt: {e.broker}, results.EitherEndsIt: {e.client, e.broker},
+// ending returns the sides whose upgrade ends the failure.
+func (e *experiment) ending() []Step {
+	ending := map[results.Conclusion][]Step{
+		results.ClientEndsIt: {Client}, results.BrokerEndsIt: {Broker}, results.EitherEndsIt: {Client, Broker},
 	}[e.Conclusion]
 	if e.WrapperEndsIt {
-		ending = append(ending, e.wrapper)
+		ending = append(ending, Wrapper)
 	}
 	return ending
 }
@@ -100,19 +101,11 @@ func (e *experiment) ending() []Upgrade {
 func (e *experiment) tell(all *results.Report) {
 	var fixes []results.Fix
 	var remains []string
-	for _, u := range []struct {
-		side Step
-		runs results.Attempt
-		ends bool
-	}{
-		{Broker, e.Broker, e.Conclusion == results.BrokerEndsIt || e.Conclusion == results.EitherEndsIt},
-		{Client, e.Client, e.Conclusion == results.ClientEndsIt || e.Conclusion == results.EitherEndsIt},
-		{Wrapper, e.Wrapper, e.WrapperEndsIt},
-	} {
-		if u.ends {
-			fixes = append(fixes, results.Fix{Side: string(u.side), Attempts: []results.Attempt{u.runs}})
-		} else if u.runs.Failed > 0 {
-			remains = append(remains, u.runs.Versions)
+	for _, side := range []Step{Broker, Client, Wrapper} {
+		if runs := *e.attempt(side); slices.Contains(e.ending(), side) {
+			fixes = append(fixes, results.Fix{Side: string(side), Attempts: []results.Attempt{runs}})
+		} else if runs.Failed > 0 {
+			remains = append(remains, runs.Versions)
 		}
 	}
 	for i := range all.Cells {
