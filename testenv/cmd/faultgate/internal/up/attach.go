@@ -152,7 +152,7 @@ func attachCluster(h holder, s Spec) (cluster, error) {
 		return cluster{}, err
 	}
 	values := func() map[string]string { return map[string]string{"brokers": r.Endpoints()} }
-	return cluster{rocketMQ: r, version: r.Version(), values: values}, nil
+	return cluster{rocketMQ: r, version: r.Version(), whole: r.Broker, node: r.ProxyNode, values: values}, nil
 }
 
 // nodes returns the parts of the cluster that a fault can select, by name. An attached cluster may gain nodes at any time.
@@ -161,23 +161,14 @@ func (b *Broker) nodes() (names []string, parts map[string]*testenv.Broker) {
 	if !b.spec.IsAttached() {
 		return b.spec.nodes(), c.nodes
 	}
-	parts = map[string]*testenv.Broker{}
-	var node func(id int) *testenv.Broker
-	switch {
-	case c.kafka != nil:
-		parts[""], node = c.kafka.Broker, c.kafka.Node
-	case c.pulsar != nil:
-		parts[""], node = c.pulsar.Broker, c.pulsar.Node
-	default:
-		parts[""], node = c.rocketMQ.Broker, c.rocketMQ.ProxyNode
-	}
+	parts = map[string]*testenv.Broker{"": c.whole}
 	for _, id := range b.whole().Attached().IDs() {
 		name := strconv.Itoa(id)
 		if c.rocketMQ != nil {
 			name = rocketmq.ProxyName(id)
 		}
 		names = append(names, name)
-		parts[name] = node(id)
+		parts[name] = c.node(id)
 	}
 	return names, parts
 }

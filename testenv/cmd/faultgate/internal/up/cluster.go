@@ -28,6 +28,9 @@ type cluster struct {
 	rocketMQ *testenv.RocketMQ
 
 	version string
+	// whole is the entire cluster, and node returns a broker by its number, or a proxy of an attached RocketMQ.
+	whole *testenv.Broker
+	node  func(id int) *testenv.Broker
 	// nodes has the names of [Spec.nodes] as keys, and "" for the whole cluster. It is nil if the cluster is attached.
 	nodes map[string]*testenv.Broker
 	// values returns the current values of the placeholders, with the content of files.
@@ -57,10 +60,10 @@ func startCluster(ctx context.Context, h holder, s Spec) (c cluster, err error) 
 	return c, h.Leases().All()[0].Whole().ListenOnIPv6()
 }
 
-func (s Spec) numbered(whole *testenv.Broker, node func(id int) *testenv.Broker) map[string]*testenv.Broker {
-	nodes := map[string]*testenv.Broker{"": whole}
+func (s Spec) numbered(c cluster) map[string]*testenv.Broker {
+	nodes := map[string]*testenv.Broker{"": c.whole}
 	for id := 1; id <= s.Nodes; id++ {
-		nodes[strconv.Itoa(id)] = node(id)
+		nodes[strconv.Itoa(id)] = c.node(id)
 	}
 	return nodes
 }
@@ -75,13 +78,13 @@ func startKafka(h holder, s Spec) (cluster, error) {
 		return cluster{}, err
 	}
 	c := kafkaCluster(k)
-	c.nodes = s.numbered(k.Broker, k.Node)
+	c.nodes = s.numbered(c)
 	return c, nil
 }
 
 func kafkaCluster(k *testenv.Kafka) cluster {
 	return cluster{
-		kafka: k, version: k.Version(),
+		kafka: k, version: k.Version(), whole: k.Broker, node: k.Node,
 		values: func() map[string]string {
 			v := placeholders.KafkaCredentials(k)
 			v["brokers"] = strings.Join(k.Addresses(), ",")
@@ -103,7 +106,7 @@ func startPulsar(h holder, s Spec) (cluster, error) {
 	}
 	admin, err := hooks.OfBroker(p).Expose(s.pulsarTopology().BrokerName(1), pulsar.HTTPPort, s.AdminPort)
 	c := pulsarCluster(p, "http://"+admin)
-	c.nodes = s.numbered(p.Broker, p.Node)
+	c.nodes = s.numbered(c)
 	if s.Nodes > 1 {
 		c.nodes["bookie"], c.nodes["zookeeper"] = p.Bookie(1), p.MetadataStore()
 	}
@@ -112,7 +115,7 @@ func startPulsar(h holder, s Spec) (cluster, error) {
 
 func pulsarCluster(p *testenv.Pulsar, admin string) cluster {
 	return cluster{
-		pulsar: p, version: p.Version(),
+		pulsar: p, version: p.Version(), whole: p.Broker, node: p.Node,
 		values: func() map[string]string {
 			return map[string]string{"brokers": p.ServiceURL(), "admin": admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
 		},
@@ -134,7 +137,7 @@ func startRocketMQ(h holder, s Spec) (cluster, error) {
 		return cluster{}, err
 	}
 	c := cluster{
-		rocketMQ: r, version: r.Version(), nodes: s.numbered(r.Broker, r.Node),
+		rocketMQ: r, version: r.Version(), whole: r.Broker, node: r.Node,
 		values: func() map[string]string {
 			v := map[string]string{"brokers": r.Endpoints(), "nameserver": r.NameServerAddress()}
 			v["user"], v["password"] = r.Credentials()
@@ -144,6 +147,7 @@ func startRocketMQ(h holder, s Spec) (cluster, error) {
 			return r.CreateTopic(ctx, testenv.RocketMQTopic{Name: name, Queues: t.Partitions, Type: t.Type})
 		},
 	}
+	c.nodes = s.numbered(c)
 	c.nodes["nameserver"] = r.NameServer()
 	for i, name := range rocketmq.ProxyNames(s.Proxies) {
 		c.nodes[name] = r.ProxyNode(i + 1)
