@@ -96,8 +96,8 @@ func countByImpact(bugs []Finding, what string) string {
 
 // impacts counts the bugs that have each of the given impacts: "3 loss, 1 stall".
 func impacts(bugs []Finding, names ...string) string {
-	return counts(seq.Map(names, func(impact string) tally {
-		return tally{seq.Count(bugs, func(f Finding) bool { return f.Impact == impact }), impact}
+	return seq.Join(", ", seq.Map(names, func(impact string) string {
+		return tally(seq.Count(bugs, func(f Finding) bool { return f.Impact == impact }), impact)
 	})...)
 }
 

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // name returns "github.com/IBM/sarama v1.60.0" or "Kafka 3.9.2".
@@ -82,7 +83,7 @@ func (c *Client) totals() string {
 		return evidence.Plural(possible, "possible bug") + where
 	}
 	totals := fmt.Sprintf("%s%s (%s)", evidence.Plural(known, "known bug"), where,
-		counts(tally{confirmed, "reproduced"}, tally{known - confirmed, "reported"}))
+		seq.Join(", ", tally(confirmed, "reproduced"), tally(known-confirmed, "reported")))
 	switch {
 	case c.isBroker() && possible > 0:
 		totals += fmt.Sprintf(", and %d possible", possible)

@@ -111,18 +111,5 @@ func (p *printer) paragraph(label, value string) {
 	}
 }
 
-type tally struct {
-	n    int
-	what string
-}
-
-// counts returns "3 reproduced, 2 reported", without the tallies that are zero.
-func counts(tallies ...tally) string {
-	var parts []string
-	for _, t := range tallies {
-		if t.n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", t.n, t.what))
-		}
-	}
-	return strings.Join(parts, ", ")
-}
+// tally returns "3 reproduced", or "" if n is zero.
+func tally(n int, what string) string { return seq.When(n > 0, fmt.Sprint(n, " ", what)) }

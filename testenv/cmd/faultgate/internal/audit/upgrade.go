@@ -128,17 +128,10 @@ func (p *printer) nearestPassing(c Client) {
 	if u == nil {
 		return
 	}
-	p.paragraph("Nearest:", u.Version+" is the nearest release that passes"+ifUntested(c.product, u.Version, "; it has not been tested"))
+	p.paragraph("Nearest:", u.Version+" is the nearest release that passes"+seq.When(!u.Tested, "; it has not been tested"))
 	if !slices.ContainsFunc(p.offered, func(other *Upgrade) bool { return other.Version == u.Version }) {
 		p.introduced(u)
 	}
-}
-
-func ifUntested(p *findings.Product, release, text string) string {
-	if slices.Contains(p.Tested(), release) {
-		return ""
-	}
-	return text
 }
 
 func (p *printer) clientUpgrade(c Client) {
@@ -159,7 +152,7 @@ func (p *printer) clientUpgrade(c Client) {
 func (p *printer) brokerUpgrades(c Client) {
 	label, line, recommended := "Upgrade:", c.LineUpgrade, c.Upgrade
 	if line != nil && (recommended == nil || line.Version != recommended.Version) {
-		p.brokerUpgrade(label, c, line, "within your release line"+ifUntested(c.product, line.Version, " and not tested"))
+		p.brokerUpgrade(label, c, line, "within your release line"+seq.When(!line.Tested, " and not tested"))
 		if recommended != nil && c.gain(recommended.Version) <= c.gain(line.Version) {
 			return
 		}
@@ -183,7 +176,8 @@ func (p *printer) missingFixes(broker *findings.Product) {
 		return seq.Count(missing, func(f *findings.Finding) bool { return f.Affects(release) == findings.Unaffected })
 	}
 	if release, fixed := bestInLine(broker, broker.Recommended, fixes); fixed > 0 {
-		text += "; " + release + ifUntested(broker, release, ", which is not tested,") + " fixes " + portion(fixed, len(missing))
+		untested := seq.When(!slices.Contains(broker.Tested(), release), ", which is not tested,")
+		text += "; " + release + untested + " fixes " + portion(fixed, len(missing))
 	}
 	p.paragraph("", text+".")
 }

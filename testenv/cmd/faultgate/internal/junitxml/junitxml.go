@@ -53,19 +53,12 @@ func suites(r *results.Report) *junit.Testsuites {
 }
 
 func suiteName(c results.Cell) string {
-	var b strings.Builder
-	b.WriteString(path.Base(c.Package))
-	for _, part := range []struct{ before, text, after string }{
-		{": ", strings.TrimSpace(c.ClientName() + " " + c.Version()), ""},
-		{" on ", strings.TrimSpace(c.Broker + " " + c.BrokerVersion), ""},
-		{" (", c.Runtime, ")"},
-		{" [", c.With, "]"},
-	} {
-		if part.text != "" {
-			b.WriteString(part.before + part.text + part.after)
-		}
-	}
-	return b.String()
+	r := ranAsOf(c)
+	return path.Base(r.pkg) +
+		seq.When(r.client != "", ": "+r.client) +
+		seq.When(r.broker != "", " on "+r.broker) +
+		seq.When(r.runtime != "", " ("+r.runtime+")") +
+		seq.When(r.with != "", " ["+r.with+"]")
 }
 
 func suite(cells []results.Cell, apart map[ranAs]string) junit.Testsuite {

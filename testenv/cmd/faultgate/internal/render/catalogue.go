@@ -52,15 +52,7 @@ func CatalogueMarkdown(c results.Catalogue) string {
 }
 
 func joined(all []results.Combination) string {
-	words := make([]string, len(all))
-	for i, c := range all {
-		words[i] = c.String()
-		if c.Open != "" {
-			words[i] += " (open)"
-		}
-		if c.Sometimes {
-			words[i] += " (in some runs)"
-		}
-	}
-	return strings.Join(words, "; ")
+	return strings.Join(seq.Map(all, func(c results.Combination) string {
+		return c.String() + seq.When(c.Open != "", " (open)") + seq.When(c.Sometimes, " (in some runs)")
+	}), "; ")
 }

@@ -71,6 +71,7 @@ func (g ClaimGrid) texts() string {
 
 // inClaimGrid returns a cell's verdict as Markdown, with a link to the section of a failure.
 func inClaimGrid(c results.Cell, section string) string {
+	flaky := seq.When(c.Sometimes != "", fmt.Sprintf(", [flaky](#%s)", Anchor(section)))
 	switch {
 	case c.Verdict == evidence.NotRun:
 		return "– not run"
@@ -83,16 +84,9 @@ func inClaimGrid(c results.Cell, section string) string {
 	case len(c.Warnings) > 0:
 		return fmt.Sprintf("✓ [with warnings](#%s)", Anchor(section))
 	case c.RecoveryMS != nil && c.BudgetMS != nil:
-		return fmt.Sprintf("✓ %s of %s", brief(*c.RecoveryMS), brief(*c.BudgetMS)) + flakyLink(c, section)
+		return fmt.Sprintf("✓ %s of %s", brief(*c.RecoveryMS), brief(*c.BudgetMS)) + flaky
 	}
-	return "✓ " + string(c.Verdict) + flakyLink(c, section)
-}
-
-func flakyLink(c results.Cell, section string) string {
-	if c.Sometimes == "" {
-		return ""
-	}
-	return fmt.Sprintf(", [flaky](#%s)", Anchor(section))
+	return "✓ " + string(c.Verdict) + flaky
 }
 
 // failure returns the title of the section about a client's failed claim.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // run identifies a cell of a grid: a test with one set of versions on one runtime.
@@ -19,15 +20,11 @@ func runOf(c Cell) run {
 }
 
 func (r run) String() string {
-	s := r.pkg + " " + r.test
-	for _, word := range []struct{ name, value string }{
-		{"client", r.client}, {"broker", r.broker}, {"runtime", r.runtime}, {"asked for", r.with},
-	} {
-		if word.value != "" {
-			s += ", " + word.name + " " + word.value
-		}
-	}
-	return s
+	return r.pkg + " " + r.test +
+		seq.When(r.client != "", ", client "+r.client) +
+		seq.When(r.broker != "", ", broker "+r.broker) +
+		seq.When(r.runtime != "", ", runtime "+r.runtime) +
+		seq.When(r.with != "", ", asked for "+r.with)
 }
 
 // Merge joins the reports of shards. It rejects reports that share a cell, which indicates a file given twice or shards

@@ -104,18 +104,13 @@ func principalCases(cases results.Catalogue, db findings.Database) map[string]st
 // seenRed returns when a listed combination last failed in each runtime: " (open; 2026-12-17
 // process)".
 func seenRed(name string, at results.Combination, record trackrecord.Record) string {
-	var words []string
-	if at.Open != "" {
-		words = append(words, "open")
-	}
-	if at.Sometimes {
-		words = append(words, "flaky")
-	}
-	if at.Versions != "" {
-		words = append(words, "`"+at.Versions+"`")
-	}
 	days := seq.Map(record.Of(name, at.Client, at.Broker), func(s trackrecord.Sighting) string { return s.Date + " " + s.Runtime })
-	return " (" + strings.Join(append(words, cmp.Or(strings.Join(days, ", "), "not yet")), "; ") + ")"
+	return " (" + seq.Join("; ",
+		seq.When(at.Open != "", "open"),
+		seq.When(at.Sometimes, "flaky"),
+		seq.When(at.Versions != "", "`"+at.Versions+"`"),
+		cmp.Or(strings.Join(days, ", "), "not yet"),
+	) + ")"
 }
 
 // testFile returns the first test file of a package whose text matches, relative to the repository.

@@ -47,10 +47,7 @@ func pulsarCodes(command string, fromBroker bool) []string {
 }
 
 func rareMark[T comparable](swept []T, code T) string {
-	if slices.Contains(swept, code) {
-		return ""
-	}
-	return " (rare)"
+	return seq.When(!slices.Contains(swept, code), " (rare)")
 }
 
 // codeTable has one row for all requests that can get the same errors.
