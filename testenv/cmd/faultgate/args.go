@@ -114,16 +114,11 @@ func lowerBrokerNames(c *cobra.Command) {
 		if f == nil {
 			continue
 		}
-		several, takesSeveral := f.Value.(pflag.SliceValue)
-		if !takesSeveral {
-			_ = f.Value.Set(lower(f.Value.String())) // These flags take any text.
-			continue
-		}
-		if values := several.GetSlice(); len(values) > 0 {
-			for i := range values {
-				values[i] = lower(values[i])
-			}
-			_ = several.Replace(values)
+		// These flags take any text.
+		if several, takesSeveral := f.Value.(pflag.SliceValue); takesSeveral {
+			_ = several.Replace(seq.Map(several.GetSlice(), lower))
+		} else {
+			_ = f.Value.Set(lower(f.Value.String()))
 		}
 	}
 }

@@ -31,10 +31,9 @@ type extractor struct {
 	constants map[string]ast.Expr
 	imports   map[string]*ast.ImportSpec
 
-	oldPrefix, newPrefix string
-	declared             map[string]bool // in the destination package
-	reserved             []string        // imported by that package's other files
-	identifiers          map[string]bool // in the source, and new names
+	into        Standalone
+	oldPrefix   string
+	identifiers map[string]bool // in the source, and new names
 
 	renamed map[string]string // the declarations and imports in use
 	copied  map[ast.Decl]string
@@ -45,7 +44,7 @@ func (s Standalone) newExtractor(files map[string][]byte, oldPrefix string) (*ex
 	e := &extractor{
 		fset: token.NewFileSet(), files: files,
 		decls: map[string][]ast.Decl{}, constants: map[string]ast.Expr{}, imports: map[string]*ast.ImportSpec{},
-		oldPrefix: oldPrefix, newPrefix: s.Prefix, declared: s.Declared, reserved: s.Reserved, identifiers: map[string]bool{},
+		into: s, oldPrefix: oldPrefix, identifiers: map[string]bool{},
 		renamed: map[string]string{}, copied: map[ast.Decl]string{},
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -152,7 +151,7 @@ func (e *extractor) use(name string) string {
 	case e.renamed[name] != "":
 	case e.constants[name] != nil:
 		return e.extract(e.constants[name])
-	case e.imports[name] != nil && !e.declared[name]:
+	case e.imports[name] != nil && !e.into.Declared[name]:
 		e.renamed[name] = name
 	case e.imports[name] != nil || e.decls[name] != nil:
 		e.renamed[name] = e.newName(name)
@@ -167,9 +166,9 @@ func (e *extractor) use(name string) string {
 // newName returns an unused name with the new prefix.
 func (e *extractor) newName(old string) string {
 	rest := cmp.Or(strings.TrimPrefix(old, e.oldPrefix), "client")
-	base := e.newPrefix + strings.ToUpper(rest[:1]) + rest[1:]
+	base := e.into.Prefix + strings.ToUpper(rest[:1]) + rest[1:]
 	name := base
-	for i := 2; e.declared[name] || slices.Contains(e.reserved, name) || name != old && e.identifiers[name]; i++ {
+	for i := 2; e.into.Declared[name] || slices.Contains(e.into.Reserved, name) || name != old && e.identifiers[name]; i++ {
 		name = fmt.Sprint(base, i)
 	}
 	e.identifiers[name] = true

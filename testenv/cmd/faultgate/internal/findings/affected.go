@@ -158,12 +158,7 @@ func (f *Finding) knownBad() (all []results.Combination) {
 	for _, c := range f.cases {
 		all = append(all, c.KnownBad...)
 	}
-	return slices.DeleteFunc(all, func(c results.Combination) bool {
-		if f.product.Module == "" {
-			return slices.Contains(f.Unaffected, c.Broker)
-		}
-		return slices.Contains(f.Unaffected, c.Client)
-	})
+	return slices.DeleteFunc(all, func(c results.Combination) bool { return slices.Contains(f.Unaffected, f.product.versionIn(c)) })
 }
 
 // FailsFromAnotherBug reports whether the finding's case fails with a version that does not have this bug.
@@ -192,13 +187,13 @@ func (f *Finding) maskedBy(broker string) bool {
 }
 
 // VersionsIn returns the product's versions that the combinations name.
-func (p *Product) VersionsIn(all []results.Combination) (versions []string) {
-	for _, c := range all {
-		if p.Module == "" {
-			versions = append(versions, c.Broker)
-		} else {
-			versions = append(versions, c.Client)
-		}
+func (p *Product) VersionsIn(all []results.Combination) []string {
+	return seq.Filter(seq.Map(all, p.versionIn), func(v string) bool { return v != "" })
+}
+
+func (p *Product) versionIn(c results.Combination) string {
+	if p.Module == "" {
+		return c.Broker
 	}
-	return seq.Filter(versions, func(v string) bool { return v != "" })
+	return c.Client
 }
