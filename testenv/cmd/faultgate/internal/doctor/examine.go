@@ -89,19 +89,17 @@ func (m *machine) judgeGo(r *Report) {
 func (m *machine) judgeRuntime(r *Report) {
 	const remedy = "fix the container engine as its row describes, or install Java 17 or newer and Maven (Debian: " +
 		"openjdk-17-jre-headless, maven)"
-	set := m.settings.Runtime
-	if set != auto.Auto {
-		r.Runtime = set
-		r.add("runtime", OK, set+", by BROKERFAULT_BACKEND; "+m.ofAuto(), "")
-		return
-	}
 	chosen, err := m.choose()
-	r.Runtime = chosen
-	if err != nil {
+	switch set := m.settings.Runtime; {
+	case set != auto.Auto:
+		chosen = set
+		r.add("runtime", OK, set+", by BROKERFAULT_BACKEND; "+m.ofAuto(), "")
+	case err != nil:
 		r.add("runtime", Missing, m.ofAuto(), remedy)
-		return
+	default:
+		r.add("runtime", OK, m.ofAuto(), "")
 	}
-	r.add("runtime", OK, m.ofAuto(), "")
+	r.Runtime = chosen
 }
 
 // ofAuto returns a sentence that says which runtime auto selects here, and why.

@@ -33,21 +33,18 @@ func judgeMemory(r *Report, limit, engine uint64) {
 	if limit < v.Total {
 		finding = fmt.Sprintf("the cgroup's limit is %s; the machine has %s", directory.Size(limit), finding)
 	}
-	if limit < enoughMemory {
+	switch {
+	case limit < enoughMemory:
 		r.add("memory", lacking(limit < leastMemory), finding, "raise the limit of this job to "+directory.Size(int64(enoughForComparison)))
-		return
-	}
-	if engine > 0 && engine < min(v.Available, enoughForComparison) {
+	case engine > 0 && engine < min(v.Available, enoughForComparison):
 		r.add("memory", Warn, finding+", but the container engine has only "+directory.Size(engine),
 			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+" (colima start --memory 6, or Resources in Docker Desktop)")
-		return
-	}
-	if v.Available < enoughMemory {
+	case v.Available < enoughMemory:
 		r.add("memory", Warn, finding+"; a test of three brokers takes up to "+directory.Size(int64(enoughMemory)),
 			"end other programs, or set BROKERFAULT_MEMORY to what the brokers can have")
-		return
+	default:
+		r.add("memory", OK, finding, "")
 	}
-	r.add("memory", OK, finding, "")
 }
 
 func judgeCPUs(r *Report, limit float64) {
