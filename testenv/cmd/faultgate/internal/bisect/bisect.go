@@ -109,7 +109,7 @@ func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, err
 // Run returns two indices of Releases: the last release that was seen to differ from the newest, and the first that does not.
 func (f *Search) Run(ctx context.Context, s *suite.Suite) (last, first int, err error) {
 	if f.Client != "" {
-		if f.Releases, err = s.Module().Releases(ctx, f.Client, f.given, f.good, f.bad); err != nil {
+		if f.Releases, err = s.Module().Releases(ctx, f.Client, f.good, f.bad, f.given); err != nil {
 			return 0, 0, err
 		}
 	}

@@ -12,28 +12,27 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Releases returns a module's releases between the ends, inclusive, oldest first. The candidates are given, or the go
+// Releases returns a module's releases between good and bad, inclusive, oldest first. The candidates are given, or the go
 // command's list if given is empty. The arguments must have passed [CheckReleases].
-func (m Module) Releases(ctx context.Context, module string, given []string, ends ...string) ([]string, error) {
-	all := slices.Clone(given)
-	if len(all) == 0 {
+func (m Module) Releases(ctx context.Context, module, good, bad string, given []string) ([]string, error) {
+	if len(given) == 0 {
 		text, err := m.Run(ctx, "list", "-mod=readonly", "-m", "-versions", "-f", `{{join .Versions " "}}`, module)
 		if err != nil {
 			return nil, fmt.Errorf("list the releases of %s (or name them with --versions): %w", module, err)
 		}
-		all = strings.Fields(text)
+		given = seq.Filter(strings.Fields(text), func(v string) bool { return semver.Prerelease(v) == "" && isBetween(v, good, bad) })
 	}
-	all = append(all, ends...)
+	all := append([]string{good, bad}, given...)
 	semver.Sort(all)
-	all = slices.Compact(all)
-	slices.SortFunc(ends, semver.Compare)
-	low, high := ends[0], ends[len(ends)-1]
-	return slices.DeleteFunc(all, func(v string) bool {
-		between := semver.Compare(v, low) >= 0 && semver.Compare(v, high) <= 0
-		return !between || semver.Prerelease(v) != "" && !slices.Contains(ends, v) && !slices.Contains(given, v)
-	}), nil
+	return slices.Compact(all), nil
+}
+
+// isBetween reports whether a version lies between two others, inclusive, whichever of them is older.
+func isBetween(version, a, b string) bool {
+	return semver.Compare(version, a)*semver.Compare(version, b) <= 0
 }
 
 // Latest returns a module's latest release.
@@ -127,7 +126,7 @@ func CheckReleases(good, bad string, among []string) error {
 		return fmt.Errorf("--good %s and --bad %s are the same release: bisect needs two different ones", good, bad)
 	}
 	for _, v := range among {
-		if semver.Compare(v, good)*semver.Compare(v, bad) > 0 {
+		if !isBetween(v, good, bad) {
 			return fmt.Errorf("--versions %s is not between --good %s and --bad %s", v, good, bad)
 		}
 	}
