@@ -53,11 +53,7 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 	if found.AtFault != evidence.Broker && evidence.IsOfHarness(err) {
 		return found, "", evidence.Environmentf(evidence.HarnessFailed, "%s: %v%s", claim, err, harnessAdvice(err))
 	}
-	reason += found.Suffix
-	for name, n := range j.record.Counters() {
-		reason += fmt.Sprintf("; %s: %d", name, n)
-	}
-	return found, reason, nil
+	return found, reason + found.Suffix + j.record.DescribeCounters(), nil
 }
 
 // askAbout asks a witness, which may be nil, whether it can do what has failed. The reference client can only show that

@@ -91,12 +91,10 @@ func (t ToDo) Error() string { return "to do: " + string(t) }
 
 // Interrupted returns the kind of event that ended the whole test during a wait, or "". err is the wait's error.
 func (j *Judge) Interrupted(err error) evidence.ReasonKind {
-	var died *lease.ExitError
-	var late *scope.OutOfTime
 	switch cause := context.Cause(j.scope.Context()); {
-	case errors.As(err, &died), errors.As(cause, &died):
+	case errors.As(err, new(*lease.ExitError)), errors.As(cause, new(*lease.ExitError)):
 		return evidence.BrokerExited
-	case errors.As(cause, &late):
+	case errors.As(cause, new(*scope.OutOfTime)):
 		return evidence.OutOfTime
 	}
 	return ""

@@ -60,10 +60,7 @@ func (j *Judge) appliesToBroker(c evidence.Combination) bool {
 
 // fixedIn returns the first release of the client that is known to fix a listed bug on this broker, or "".
 func (j *Judge) fixedIn(bug evidence.Combination) string {
-	onBroker := func(all []evidence.Combination) []evidence.Combination {
-		return slices.DeleteFunc(slices.Clone(all), func(c evidence.Combination) bool { return !j.appliesToBroker(c) })
-	}
-	return bug.FixedIn(j.c.Client.Version(), onBroker(j.c.KnownBad), onBroker(j.c.KnownGood))
+	return bug.FixedIn(j.c.Client.Version(), seq.Filter(j.c.KnownBad, j.appliesToBroker), seq.Filter(j.c.KnownGood, j.appliesToBroker))
 }
 
 // IsListed reports whether a check is known to fail with the versions of this run. The limit of such a check is not
@@ -83,16 +80,6 @@ func (j *Judge) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
 		}
 	}
 	return j.libraryBug(f)
-}
-
-// listedElsewhere returns an entry that lists the failure, for any version.
-func (j *Judge) listedElsewhere(f failure) (evidence.Combination, bool) {
-	for _, bad := range j.c.KnownBad {
-		if bad.NamesCheck() && bad.Describes(f.FailedCheck) {
-			return bad, true
-		}
-	}
-	return evidence.Combination{}, false
 }
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance suite. A suite's
@@ -153,10 +140,11 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 		q.NothingBlocked = late.Took < time.Duration(late.Probes)*longProbe
 	}
 	// If a case specifies how its bug fails, no other failure matches by its name or its issue.
-	_, isListed := j.listedElsewhere(f)
+	specified := seq.Filter(j.c.KnownBad, evidence.Combination.NamesCheck)
+	failsAsSpecified := slices.ContainsFunc(specified, func(bad evidence.Combination) bool { return bad.Describes(f.FailedCheck) })
 	if j.c.OfSuite {
 		q.SuiteClaim, _ = subject.SplitName(j.c.Name)
-	} else if isListed || !slices.ContainsFunc(j.c.KnownBad, evidence.Combination.NamesCheck) {
+	} else if len(specified) == 0 || failsAsSpecified {
 		q.Case, q.Issue = j.c.Name, j.c.Issue
 	}
 	q.Faults = seq.Map(j.record.Timeline().Details().Faults, func(s evidence.Span) string { return s.Name })

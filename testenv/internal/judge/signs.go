@@ -74,16 +74,13 @@ func (c circumstances) signsOfSetting(f failure) (s verdict.Signs) {
 }
 
 // signsOfDebt returns the evidence about a group whose commits are overdue, in a case without a numbered topic.
-func signsOfDebt(streams []tally.Stream) (s verdict.Signs) {
-	if !mixesFetches(streams) {
-		s.Omission = commits.Omission
-	}
-	return s
+func signsOfDebt(streams []tally.Stream) verdict.Signs {
+	return verdict.Signs{Omission: seq.When(!mixesFetches(streams), commits.Omission)}
 }
 
 // mixesFetches reports whether several Kafka groups have committed. A fetch does not name its group.
 func mixesFetches(streams []tally.Stream) bool {
-	return len(seq.Filter(streams, func(s tally.Stream) bool { return s.Topic == "" })) > 1
+	return seq.Count(streams, func(s tally.Stream) bool { return s.Topic == "" }) > 1
 }
 
 func (c circumstances) signs(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {

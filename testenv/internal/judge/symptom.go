@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,10 +117,7 @@ func (j *Judge) asIncompatibility(err error) error {
 }
 
 func (j *Judge) pair(l *lease.Lease) string {
-	release := l.Upgraded().Release
-	if release == "" {
-		release = l.Plan().Release()
-	}
+	release := cmp.Or(l.Upgraded().Release, l.Plan().Release())
 	module, version := j.c.Library()
 	return fmt.Sprintf("%s %s does not work with %s %s", evidence.LibraryName(module), version, l.Plan().Name, release)
 }

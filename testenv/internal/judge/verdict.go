@@ -10,14 +10,13 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 func (j *Judge) facts() verdict.Facts {
 	f := verdict.Facts{Ending: j.ending, Faults: j.faults.Proven(), NoFault: j.c.NoFault, Waited: j.faults.Waited()}
-	for _, failed := range j.failures.all {
-		f.Failures = append(f.Failures, failed.Failure)
-	}
+	f.Failures = seq.Map(j.failures.all, func(f failure) verdict.Failure { return f.Failure })
 	return f
 }
 

@@ -81,10 +81,7 @@ func (c *Check) begin(probe poll.Probe, since time.Time) {
 }
 
 func (c Check) idFor(claim string) string {
-	if c.ID == "" {
-		return evidence.CheckID(claim)
-	}
-	return c.ID
+	return cmp.Or(c.ID, evidence.CheckID(claim))
 }
 
 func (c Check) component() string {

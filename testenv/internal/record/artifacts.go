@@ -22,6 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -200,10 +201,7 @@ func writeErrors(w io.Writer, log string, from, faultAt int64) error {
 		return err
 	}
 	for _, c := range all {
-		known := ""
-		if c.Before > 0 {
-			known = fmt.Sprintf(" (and %dx before the fault)", c.Before)
-		}
+		known := seq.When(c.Before > 0, fmt.Sprintf(" (and %dx before the fault)", c.Before))
 		if _, err := fmt.Fprintf(w, "%dx%s:\n%s\n\n", c.Count, known, c.Text); err != nil {
 			return err
 		}
@@ -256,12 +254,8 @@ func (r *Record) bundleHead(o Outcome) string {
 	}
 	for _, l := range r.leases.All() {
 		line("broker", "%s %s", l.Plan().Name, l.Plan().Release())
-		var seen []string
-		for _, n := range l.Whole().Processes() {
-			if where := n.Where(); !slices.Contains(seen, where) {
-				seen = append(seen, where)
-				line("runs on", "%s: %s", cmp.Or(r.leases.Runtime(), attached.Version), where)
-			}
+		for _, where := range seq.Distinct(seq.Map(l.Whole().Processes(), runtime.Node.Where)) {
+			line("runs on", "%s: %s", cmp.Or(r.leases.Runtime(), attached.Version), where)
 		}
 	}
 	line("go", "%s %s/%s", goruntime.Version(), goruntime.GOOS, goruntime.GOARCH)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"iter"
 	"maps"
 	"os"
 	"slices"
@@ -102,21 +101,18 @@ func (r *Record) Count(name string, n int) {
 // CountLater registers a count that is taken when a check fails, and when the test ends.
 func (r *Record) CountLater(name string, count func() int) { r.counters[name] = count }
 
-// Counters returns the current values of the CountLater counts, sorted by name.
-func (r *Record) Counters() iter.Seq2[string, int] {
-	return func(yield func(string, int) bool) {
-		for _, name := range slices.Sorted(maps.Keys(r.counters)) {
-			if !yield(name, r.counters[name]()) {
-				return
-			}
-		}
+// DescribeCounters returns the current values of the CountLater counts, sorted by name, each after a semicolon.
+func (r *Record) DescribeCounters() (text string) {
+	for _, name := range slices.Sorted(maps.Keys(r.counters)) {
+		text += fmt.Sprintf("; %s: %d", name, r.counters[name]())
 	}
+	return text
 }
 
 // ReportEvidence records what explains the verdict. faultsEnded is how often the client has had to recover.
 func (r *Record) ReportEvidence(failed, warnings []evidence.FailedCheck, faultsEnded int) {
 	r.t.Helper()
-	for _, name := range slices.Sorted(maps.Keys(r.counters)) { // The body of a loop over Counters would be no test helper.
+	for _, name := range slices.Sorted(maps.Keys(r.counters)) {
 		r.Count(name, r.counters[name]())
 	}
 	for name, n := range r.counts {

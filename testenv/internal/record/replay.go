@@ -4,12 +4,11 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -45,7 +44,7 @@ func (r *Record) replay(assignments []string) string {
 
 func (r *Record) replayOf(assignments []string) evidence.Replay {
 	replay := evidence.Replay{
-		Package: r.testPackage(), Test: r.t.Name(), Case: r.c.Name, Settings: assignments, Tags: buildTags(),
+		Package: r.testPackage(), Test: r.t.Name(), Case: r.c.Name, Settings: assignments, Tags: built.Tags(),
 		Dependencies: evidence.ChosenDependencies(), Revision: os.Getenv(evidence.RevisionSetting),
 	}
 	clients := r.c.ChosenClients()
@@ -68,18 +67,6 @@ func (r *Record) replayOf(assignments []string) evidence.Replay {
 	}
 	return replay
 }
-
-// buildTags returns the value of -tags with which this binary was built. A test may be skipped or missing without it.
-var buildTags = sync.OnceValue(func() string {
-	if info, found := debug.ReadBuildInfo(); found {
-		for _, s := range info.Settings {
-			if s.Key == "-tags" {
-				return s.Value
-			}
-		}
-	}
-	return ""
-})
 
 func (r *Record) replaySettings() (all []string) {
 	var named []string

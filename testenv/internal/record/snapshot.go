@@ -89,12 +89,10 @@ func (r *Record) dumpGoroutines() []byte {
 
 // OwnGoroutines returns the goroutine profile of the stacks with the test's label.
 func (r *Record) OwnGoroutines() []byte {
-	var dump bytes.Buffer
-	_ = pprof.Lookup("goroutine").WriteTo(&dump, 1) // A buffer never fails.
 	var own []byte
-	label := fmt.Appendf(nil, "%q:%q", panicking.TestLabel, r.t.Name())
-	for stack := range bytes.SplitAfterSeq(dump.Bytes(), []byte("\n\n")) {
-		if bytes.Contains(stack, label) {
+	label := fmt.Sprintf("%q:%q", panicking.TestLabel, r.t.Name())
+	for stack := range strings.SplitAfterSeq(monitor.Profile(), "\n\n") {
+		if strings.Contains(stack, label) {
 			own = append(own, stack...)
 		}
 	}

@@ -105,7 +105,7 @@ func (c Client) cachedVersion() string {
 
 // Under returns the client modules for a broker that the wrapper c imports, directly or not. An empty broker means any.
 func (c Client) Under(broker string) []pins.Dependency {
-	if _, isLibrary := library.Of(c.Path); c.Path == "" || isLibrary {
+	if c.Path == "" || isSupported(c.Path) {
 		return nil
 	}
 	g, _ := load()
@@ -117,20 +117,21 @@ func (c Client) Under(broker string) []pins.Dependency {
 	for _, packages := range starts {
 		var found []pins.Dependency
 		for _, m := range g.reach(packages) {
-			_, isLibrary := library.Of(m)
-			if m != own && speaksTo(m, broker) && (isLibrary || g.sources[m].Dir == "") {
+			if m != own && speaksTo(m, broker) && (isSupported(m) || g.sources[m].Dir == "") {
 				found = append(found, pins.Dependency{Module: m, Source: g.sources[m]})
 			}
 		}
 		if len(found) > 0 {
-			return slices.DeleteFunc(slices.Clone(found), func(d pins.Dependency) bool {
-				_, isLibrary := library.Of(d.Module)
-				return !isLibrary && slices.ContainsFunc(found, func(o pins.Dependency) bool { return o != d && pins.Within(d.Module, o.Module) })
+			return seq.Filter(found, func(d pins.Dependency) bool {
+				isParent := func(o pins.Dependency) bool { return o != d && pins.Within(d.Module, o.Module) }
+				return isSupported(d.Module) || !slices.ContainsFunc(found, isParent)
 			})
 		}
 	}
 	return nil
 }
+
+func isSupported(module string) bool { return slices.Contains(library.Paths(), module) }
 
 func speaksTo(module, broker string) bool {
 	return slices.ContainsFunc(library.All, func(l library.Library) bool { return evidence.SpeaksTo(module, cmp.Or(broker, l.Broker)) })
@@ -165,10 +166,7 @@ func (c Client) Library(broker string) pins.Dependency {
 // withoutHelpers returns the supported libraries among modules, or all modules if none is supported. This removes
 // helpers such as otelsarama, whose names also contain the name of a library.
 func withoutHelpers(modules []pins.Dependency) []pins.Dependency {
-	libraries := slices.DeleteFunc(slices.Clone(modules), func(d pins.Dependency) bool {
-		_, supported := library.Of(d.Module)
-		return !supported
-	})
+	libraries := seq.Filter(modules, func(d pins.Dependency) bool { return isSupported(d.Module) })
 	if len(libraries) == 0 {
 		return modules
 	}

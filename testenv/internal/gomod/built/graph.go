@@ -17,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Dir is the directory of the test's package. Like the environment, it is read before a test can change it.
@@ -35,16 +36,21 @@ type graph struct {
 	replaced map[string]string
 }
 
+// Tags returns the value of -tags with which this binary was built. A test may be skipped or missing without it.
+func Tags() string {
+	info, found := debug.ReadBuildInfo()
+	if !found {
+		return ""
+	}
+	return seq.Find(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-tags" }).Value
+}
+
 const listTimeout = 2 * time.Minute
 
 var load = sync.OnceValues(func() (graph, error) {
 	args := []string{"list", "-e", "-deps", "-test", "-buildvcs=false", "-json=ImportPath,Imports,Module,DepOnly"}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			if s.Key == "-tags" {
-				args = append(args, "-tags="+s.Value)
-			}
-		}
+	if tags := Tags(); tags != "" {
+		args = append(args, "-tags="+tags)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()

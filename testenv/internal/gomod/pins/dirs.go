@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Services returns the services that a tests module belongs to:
@@ -66,9 +67,8 @@ func (m *Module) localModules() ([]*Module, error) {
 	for _, r := range m.file.Replace {
 		paths = append(paths, r.Old.Path)
 	}
-	slices.Sort(paths)
 	var found []*Module
-	for _, path := range slices.Compact(paths) {
+	for _, path := range seq.Set(paths) {
 		dir := m.replacement(path, m.required(path)).Dir
 		if dir == "" || Within(dir, m.Dir) || !canBeService(path) || !exists(dir, "go.mod") {
 			continue
