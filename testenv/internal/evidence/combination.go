@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs/versionrange"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Combination is an entry of a case's KnownBad or KnownGood. testenv.Combination documents the fields and converts to
@@ -28,17 +30,8 @@ type Combination struct {
 
 // String returns "client v0.17.0 on broker 3.0.2".
 func (c Combination) String() string {
-	var words []string
-	if c.Client != "" {
-		words = append(words, "client "+c.Client)
-	}
-	if c.Broker != "" {
-		words = append(words, "broker "+c.Broker)
-	}
-	if len(words) == 0 {
-		return "any client on any broker"
-	}
-	return strings.Join(words, " on ")
+	versions := seq.Join(" on ", seq.When(c.Client != "", "client "+c.Client), seq.When(c.Broker != "", "broker "+c.Broker))
+	return cmp.Or(versions, "any client on any broker")
 }
 
 // Validate returns an error if a field is invalid or contradicts another.
@@ -89,11 +82,8 @@ func (c Combination) Describes(f FailedCheck) bool {
 // FixedIn returns the first release after the version client that is known to be free of this entry's bug, or "". bad
 // and good are the case's KnownBad and KnownGood entries for the broker.
 func (c Combination) FixedIn(client string, bad, good []Combination) string {
-	same := slices.DeleteFunc(slices.Clone(bad), func(other Combination) bool { return other.Check != c.Check || other.Fails != c.Fails })
-	var releases []string
-	for _, entry := range good {
-		releases = append(releases, entry.Client)
-	}
+	same := seq.Filter(bad, func(other Combination) bool { return other.Check == c.Check && other.Fails == c.Fails })
+	releases := seq.Map(good, func(entry Combination) string { return entry.Client })
 	for _, entry := range same {
 		affected, _ := versionrange.Parse(entry.Versions) // Validate reports an invalid range.
 		for _, interval := range affected {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Details explain a verdict to a reader; no decision depends on them. A test reports them as JSON in
@@ -34,10 +36,8 @@ type Span struct {
 // cut to its last entries.
 func (d Details) FaultNames() string {
 	const maxEntries = 8
-	var names, entries []string
-	for _, f := range d.Faults {
-		names = append(names, f.Name)
-	}
+	names := seq.Map(d.Faults, func(f Span) string { return f.Name })
+	var entries []string
 	var faults []int // in each entry
 	for len(names) > 0 {
 		length, times := repetition(names)

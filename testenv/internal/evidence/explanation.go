@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Explanation describes a failure to a reader: what happened, then labelled lines. go test and all
@@ -144,10 +146,7 @@ func (r Result) Explain() Explanation {
 }
 
 func (f FailedCheck) tag() string {
-	if f.Check == ScenarioCheck {
-		return ""
-	}
-	return " [check " + f.Check + "]"
+	return seq.When(f.Check != ScenarioCheck, " [check "+f.Check+"]")
 }
 
 func (f FailedCheck) qualified() string {

@@ -21,9 +21,6 @@ var majorVersion = regexp.MustCompile(`^v\d+$`)
 // LibraryName returns a module's common name: "sarama", or "rocketmq-clients" for
 // github.com/apache/rocketmq-clients/golang/v5.
 func LibraryName(module string) string {
-	if module == "" {
-		return ""
-	}
 	dir, name := path.Split(module)
 	if majorVersion.MatchString(name) {
 		dir, name = path.Split(path.Clean(dir))

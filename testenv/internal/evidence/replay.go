@@ -144,17 +144,13 @@ func (r Replay) withFaultgate(flags ...string) string {
 func (r Replay) assignments() (words []string) {
 	_, _, isTrial := sweep.SplitCase(r.Case)
 	for _, s := range r.Settings {
-		selectsTrials := strings.HasPrefix(s, "BROKERFAULT_TRIALS=") || strings.HasPrefix(s, "BROKERFAULT_SWEEP_")
-		if !selectsTrials && (!isTrial || !strings.HasPrefix(s, "BROKERFAULT_EXPLORE_")) {
-			words = append(words, quotedSetting(s))
+		name, value, _ := strings.Cut(s, "=")
+		selectsTrials := name == "BROKERFAULT_TRIALS" || strings.HasPrefix(name, "BROKERFAULT_SWEEP_")
+		if !selectsTrials && (!isTrial || !strings.HasPrefix(name, "BROKERFAULT_EXPLORE_")) {
+			words = append(words, name+"="+shellescape.Quote(value))
 		}
 	}
 	return words
-}
-
-func quotedSetting(s string) string {
-	name, value, _ := strings.Cut(s, "=")
-	return name + "=" + shellescape.Quote(value)
 }
 
 // ServiceCommand is the environment variable in which faultgate service tells its tests the command that repeats

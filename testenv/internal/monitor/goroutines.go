@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Owner is the key of a pprof label. Goroutines inherit labels, so it marks all goroutines that one claim's clients
@@ -130,10 +131,8 @@ func (s Stack) location() string {
 // RunningIn maps the entry function of each of the owner's running goroutines to where it was interrupted.
 func (o Owner) RunningIn(profile string) map[string]string {
 	running := map[string]string{}
-	for _, s := range o.Stacks(profile) {
-		if s.runs() {
-			running[s.Function] = s.location()
-		}
+	for _, s := range seq.Filter(o.Stacks(profile), Stack.runs) {
+		running[s.Function] = s.location()
 	}
 	return running
 }
@@ -141,10 +140,8 @@ func (o Owner) RunningIn(profile string) map[string]string {
 // RunningInstances returns one stack in text form for each producer or consumer with a running goroutine.
 func (o Owner) RunningInstances(profile string) map[string]string {
 	running := map[string]string{}
-	for _, s := range o.Stacks(profile) {
-		if s.runs() {
-			running[fmt.Sprint(s.instance)] = s.text
-		}
+	for _, s := range seq.Filter(o.Stacks(profile), Stack.runs) {
+		running[fmt.Sprint(s.instance)] = s.text
 	}
 	return running
 }

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Suspect is the client of a case. Unlike the clients of a claim it has no [Owner], because the case creates it. Its
@@ -26,16 +28,13 @@ type Suspect struct {
 // ones, whose stacks do not show whether the client loops or the case keeps calling it.
 func (s Suspect) RunningIn(profile string) (own, called map[string]string) {
 	own, called = map[string]string{}, map[string]string{}
-	for _, stack := range StacksOfTest(profile, s.Test) {
-		if !stack.runs() {
-			continue
-		}
+	for _, stack := range seq.Filter(StacksOfTest(profile, s.Test), Stack.runs) {
 		frames := s.framesOf(stack)
-		known := slices.DeleteFunc(slices.Clone(frames), func(f frame) bool { return !f.isOfCase && !s.owns(f) })
+		known := seq.Filter(frames, func(f frame) bool { return f.isOfCase || s.owns(f) })
 		if len(known) == 0 || known[0].isOfCase {
 			continue
 		}
-		inside := slices.DeleteFunc(slices.Clone(known), func(f frame) bool { return f.isOfCase })
+		inside := seq.Filter(known, func(f frame) bool { return !f.isOfCase })
 		function, location := path.Base(inside[len(inside)-1].function), known[0].String()
 		// A closure of an inlined function is named after the caller's package, so only its file shows whose it is.
 		entry := frames[len(frames)-1]

@@ -1,6 +1,7 @@
 package pulsar
 
 import (
+	"cmp"
 	"maps"
 	"net"
 	"path"
@@ -8,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ioThreads is how many threads of the broker handle connections.
@@ -91,12 +93,8 @@ func loopback(bind string) string {
 }
 
 func nameOfLoopback(all []net.Interface) string {
-	for _, i := range all {
-		if i.Flags&net.FlagLoopback != 0 {
-			return i.Name
-		}
-	}
-	return "lo"
+	found := seq.Find(all, func(i net.Interface) bool { return i.Flags&net.FlagLoopback != 0 })
+	return cmp.Or(found.Name, "lo")
 }
 
 // brokerDefaults returns settings for tests: one copy of everything, small caches, and short intervals,

@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Label is the key of the pprof label with which a client's goroutines name their schedule.
@@ -103,40 +105,35 @@ func (s Step) Target() string {
 func (s Step) Actor() string { return [...]string{"", "a", "b", "c"}[s.Who] }
 
 func (s Step) String() string {
-	hit := "hit"
-	if s.Request != "" {
-		hit += "-" + s.Request + "-"
-	}
-	parts := []string{[...]string{"start", millis(s.At), hit + millis(s.At)}[s.From], s.Action}
-	if s.Who > 0 {
-		parts = append(parts, s.Actor())
-	}
-	if s.Times > 0 {
-		parts = append(parts, fmt.Sprint("x", s.Times))
-	}
-	if s.For > 0 {
-		parts = append(parts, millis(s.For))
-	}
-	return strings.Join(parts, ".")
+	hit := "hit" + seq.When(s.Request != "", "-"+s.Request+"-")
+	times, duration := seq.When(s.Times > 0, fmt.Sprint("x", s.Times)), seq.When(s.For > 0, millis(s.For))
+	return seq.Join(".", s.when(hit)+"."+s.Action, s.Actor(), times, duration)
+}
+
+// when returns the time of the step. hit is the prefix of a time that counts from [Hit].
+func (s Step) when(hit string) string {
+	return [...]string{Start: "start", Ready: millis(s.At), Hit: hit + millis(s.At)}[s.From]
 }
 
 func millis(d time.Duration) string { return fmt.Sprint(d.Milliseconds(), "ms") }
 
 func (s Schedule) String() string {
-	parts := []string{string(s.Kind)}
-	if s.Defaults {
-		parts = append(parts, "defaults")
-	}
-	for _, set := range s.Settings {
-		parts = append(parts, set.Name+"="+set.Value)
-	}
-	for _, step := range s.Steps {
-		parts = append(parts, step.String())
-	}
+	parts := slices.Concat([]string{string(s.Kind)}, s.settingTexts("defaults"), seq.Map(s.Steps, Step.String))
 	if s.Bound.Cost != "" {
 		parts = append(parts, fmt.Sprintf("max.%s.%d", s.Bound.Cost, s.Bound.Max))
 	}
 	return strings.Join(parts, "_")
+}
+
+// settingTexts returns each setting as NAME=VALUE, after the text defaults if the schedule keeps the defaults.
+func (s Schedule) settingTexts(defaults string) (texts []string) {
+	if s.Defaults {
+		texts = append(texts, defaults)
+	}
+	for _, set := range s.Settings {
+		texts = append(texts, set.Name+"="+set.Value)
+	}
+	return texts
 }
 
 // Sort orders the steps by time, and the settings by name.
@@ -157,27 +154,14 @@ func (s Schedule) Has(action string) bool {
 
 // Lines formats the schedule for display: the settings, a line for each step, and the bound.
 func (s Schedule) Lines() []string {
-	var settings []string
-	if s.Defaults {
-		settings = append(settings, "the library's defaults")
-	}
-	for _, set := range s.Settings {
-		settings = append(settings, set.Name+"="+set.Value)
-	}
+	settings := s.settingTexts("the library's defaults")
 	lines := []string{fmt.Sprintf("%-12s%s", "settings", cmp.Or(strings.Join(settings, ", "), "as usual"))}
 	for _, step := range s.Steps {
-		text := strings.Replace(step.Action, ".", ": ", 1)
-		if step.Who > 0 {
-			text = "(" + step.Actor() + ") " + text
-		}
-		if step.Times > 1 {
-			text += fmt.Sprintf(", %d times", step.Times)
-		}
-		if step.For > 0 {
-			text += fmt.Sprint(", for ", step.For)
-		}
+		action := seq.When(step.Who > 0, "("+step.Actor()+") ") + strings.Replace(step.Action, ".", ": ", 1)
+		times := seq.When(step.Times > 1, fmt.Sprintf(", %d times", step.Times))
+		duration := seq.When(step.For > 0, fmt.Sprint(", for ", step.For))
 		hit := strings.TrimSpace(step.Request + " hit+")
-		lines = append(lines, fmt.Sprintf("%-11s %s", [...]string{"start", millis(step.At), hit + millis(step.At)}[step.From], text))
+		lines = append(lines, fmt.Sprintf("%-11s %s", step.when(hit), action+times+duration))
 	}
 	if s.Bound.Cost != "" {
 		lines = append(lines, fmt.Sprintf("%-12s%d %s", "at most", s.Bound.Max, s.Bound.Cost))

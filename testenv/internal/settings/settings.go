@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Prefix is the beginning of every setting's name.
@@ -159,7 +161,8 @@ func Parse(environment []string) (Settings, error) {
 		}
 		i := slices.IndexFunc(Table, func(t Setting) bool { return t.Name == name })
 		if i < 0 {
-			wrong = append(wrong, fmt.Errorf("%s is not a setting; there are %s", name, strings.Join(names(), ", ")))
+			names := seq.Map(Table, func(t Setting) string { return t.Name })
+			wrong = append(wrong, fmt.Errorf("%s is not a setting; there are %s", name, strings.Join(names, ", ")))
 			continue
 		}
 		if value != "" && !Table[i].set(&s, value) {
@@ -193,14 +196,6 @@ func InForce(environment []string) []string {
 		}
 	}
 	slices.Sort(all)
-	return all
-}
-
-func names() []string {
-	all := make([]string, len(Table))
-	for i, t := range Table {
-		all[i] = t.Name
-	}
 	return all
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -126,11 +127,8 @@ func (c *Case) BaseRelease() string { return built.BaseOf(c.Client.Built().Libra
 
 // BuiltOn returns the underlying libraries of a wrapper, each as "MODULE VERSION", separated by commas.
 func (c *Case) BuiltOn() string {
-	var all []string
-	for _, d := range c.Client.Built().Under(c.broker()) {
-		all = append(all, d.Module+" "+versionOf(d.Source))
-	}
-	return strings.Join(all, ", ")
+	under := c.Client.Built().Under(c.broker())
+	return strings.Join(seq.Map(under, func(d pins.Dependency) string { return d.Module + " " + versionOf(d.Source) }), ", ")
 }
 
 // ChosenClients returns what faultgate chose to build, by module, for the case's client, its underlying libraries, and

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -78,11 +79,7 @@ type Trial []Step
 const MaxSteps = 3
 
 func (t Trial) String() string {
-	names := make([]string, len(t))
-	for i, s := range t {
-		names[i] = s.String()
-	}
-	return strings.Join(names, "_")
+	return strings.Join(seq.Map(t, Step.String), "_")
 }
 
 var stepForm = regexp.MustCompile(`^([a-z]+)\.([a-z0-9-]{1,60})\.([a-z0-9-]{1,60})\.([a-z-]+)$`)

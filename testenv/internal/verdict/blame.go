@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Outcome is the result of running a witness, the fresh client that helps to assign blame.
@@ -102,9 +103,6 @@ func (q FailedWait) rules() []rule {
 	w := q.Witness
 	failure := fmt.Sprintf("(expected: %s; observed: %v)", w.Claim, w.Err)
 	failsToo := "a fresh client fails too " + failure + ", but it may use the same library, so client and broker cannot be told apart"
-	if w.Upgrade != "" {
-		failsToo = w.Upgrade + ": " + failsToo
-	}
 	isListed := q.Listed != ""
 	return []rule{
 		{q.ClientPanicked, client, "the panic came from a call into it"},
@@ -119,7 +117,7 @@ func (q FailedWait) rules() []rule {
 		{q.Omission != "", client, q.Omission},
 		{w.Outcome == Succeeded, client, sameBroker + w.Claim},
 		{q.Listed == client, client, knownBug},
-		{w.Outcome == FailedToo, nobody, failsToo},
+		{w.Outcome == FailedToo, nobody, seq.Join(": ", w.Upgrade, failsToo)},
 		{w.Outcome == Unfinished, nobody, fmt.Sprintf("the witness did not finish (%v)", w.Err)},
 		{q.Hung != "", client, "the call " + q.Hung + " hangs, which no fault excuses"},
 		{q.ProbePanicked, nobody, "the probe panicked; see its stack in the log"},

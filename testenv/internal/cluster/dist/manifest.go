@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -32,10 +33,7 @@ type manifestJar struct {
 var errAbsent = errors.New("it does not exist")
 
 func (m manifest) names() []string {
-	names := make([]string, 0, len(m.Jars))
-	for _, jar := range m.Jars {
-		names = append(names, jar.Name)
-	}
+	names := seq.Map(m.Jars, func(jar manifestJar) string { return jar.Name })
 	slices.Sort(names)
 	return names
 }

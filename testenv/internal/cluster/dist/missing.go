@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ErrNotThere matches the error of a version that Maven's repositories lack, wholly or in part, so a retry is useless.
@@ -50,10 +52,7 @@ func missingError(b Distribution, out []byte) error {
 	if slices.ContainsFunc(missing, func(c Coordinate) bool { return !slices.Contains(b.Fallback.Without, c) }) {
 		advice = "ask for another version, or check the mirrors in Maven's settings.xml"
 	}
-	names := make([]string, len(missing))
-	for i, c := range missing {
-		names[i] = c.String()
-	}
+	names := seq.Map(missing, Coordinate.String)
 	return notThereError(fmt.Sprintf("a part of this version is missing from Maven's repositories (%s): %s",
 		shorten(strings.Join(names, ", ")), advice))
 }
@@ -75,13 +74,9 @@ func missingArtifacts(failure string) (missing []Coordinate) {
 		return nil
 	}
 	for _, statement := range append(unresolved.FindAllString(failure, -1), statements...) {
-		for _, match := range anyArtifact.FindAllStringSubmatch(statement, -1) {
-			if c := coordinateOf(match); !slices.Contains(missing, c) {
-				missing = append(missing, c)
-			}
-		}
+		missing = append(missing, seq.Map(anyArtifact.FindAllStringSubmatch(statement, -1), coordinateOf)...)
 	}
-	return missing
+	return seq.Distinct(missing)
 }
 
 // coordinateOf returns the coordinate in a match, which must begin with the capture groups of artifactName.

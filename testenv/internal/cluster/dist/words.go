@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -42,11 +44,7 @@ func errorLines(out []byte) string {
 			lines = append(lines, text)
 		}
 	}
-	lines = lines[:min(len(lines), maxLines)]
-	for i := range lines {
-		lines[i] = shorten(lines[i])
-	}
-	return strings.Join(lines, " | ")
+	return strings.Join(seq.Map(lines[:min(len(lines), maxLines)], shorten), " | ")
 }
 
 func isNoise(text string) bool {

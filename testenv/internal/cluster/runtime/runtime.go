@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Runtime is a place where brokers run.
@@ -125,13 +126,7 @@ func Fits(now, next broker.Node) error {
 }
 
 func portNames(n broker.Node) []string {
-	names := make([]string, len(n.Ports))
-	for i, p := range n.Ports {
-		names[i] = p.Name
-		if p.Client {
-			names[i] += " (client)"
-		}
-	}
+	names := seq.Map(n.Ports, func(p broker.Port) string { return p.Name + seq.When(p.Client, " (client)") })
 	slices.Sort(names)
 	return names
 }

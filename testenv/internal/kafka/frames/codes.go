@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ConsumerGroupHeartbeat is the request of KIP-848, which older versions of kmsg lack.
@@ -81,22 +83,16 @@ type Failure struct {
 
 // AllFailures returns all transient errors that a broker can send for a request.
 func AllFailures(key kmsg.Key) []Failure {
-	all := Failures(key)
-	for _, code := range rare[key] {
-		all = append(all, Failure{key, code, false})
-	}
-	return all
+	return append(Failures(key), failuresOf(key, rare[key], false)...)
 }
 
 // Failures is like [AllFailures], but omits the rare errors.
-func Failures(key kmsg.Key) (all []Failure) {
-	for _, code := range codes[key].rejected {
-		all = append(all, Failure{key, code, false})
-	}
-	for _, code := range codes[key].applied {
-		all = append(all, Failure{key, code, true})
-	}
-	return all
+func Failures(key kmsg.Key) []Failure {
+	return append(failuresOf(key, codes[key].rejected, false), failuresOf(key, codes[key].applied, true)...)
+}
+
+func failuresOf(key kmsg.Key, codes []int16, applied bool) []Failure {
+	return seq.Map(codes, func(code int16) Failure { return Failure{key, code, applied} })
 }
 
 // Name returns the name of the code in Kafka's documentation.
@@ -240,9 +236,6 @@ func (f Failure) Denies() bool {
 }
 
 // FatalFailures returns the errors for a request after which a client may give up. They do not pass [Failure.Check].
-func FatalFailures(key kmsg.Key) (all []Failure) {
-	for _, code := range fatal[key] {
-		all = append(all, Failure{key, code, false})
-	}
-	return all
+func FatalFailures(key kmsg.Key) []Failure {
+	return failuresOf(key, fatal[key], false)
 }

@@ -25,11 +25,7 @@ func (g generation) String() string { return fmt.Sprint(g.member, " ", g.number)
 func generationOf(message any) (g generation) {
 	fields := fieldsOf(message)
 	g.member = textOf(fieldOf(fields, "MemberID"))
-	for _, name := range []string{"Generation", "MemberEpoch"} {
-		if number := fields.FieldByName(name); number.IsValid() {
-			g.number = number.Int()
-		}
-	}
+	g.number, _ = numberIn(fields, "MemberEpoch", "Generation")
 	return g
 }
 

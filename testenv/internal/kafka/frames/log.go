@@ -171,13 +171,10 @@ func optionsOf(request kmsg.Request, p part) string {
 func acknowledgeTypesIn(fields reflect.Value) string {
 	partitions := append(children("Partitions", children("Topics", fields)...), fields)
 	types := children("AcknowledgeTypes", children("AcknowledgementBatches", partitions...)...)
-	var names []string
-	for number, name := range []string{2: "release", 3: "reject", 4: "renew"} {
-		if slices.ContainsFunc(types, func(t reflect.Value) bool { return t.Int() == int64(number) }) {
-			names = append(names, name)
-		}
+	has := func(number int64) bool {
+		return slices.ContainsFunc(types, func(t reflect.Value) bool { return t.Int() == number })
 	}
-	return seq.Join(", ", names...)
+	return seq.Join(", ", seq.When(has(2), "release"), seq.When(has(3), "reject"), seq.When(has(4), "renew"))
 }
 
 // indexParts returns a function with the indexes of the parts that a part of the response may cover. Without it, a fetch

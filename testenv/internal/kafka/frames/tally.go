@@ -144,7 +144,7 @@ func noteResponse(c *tally.Conn, key kmsg.Key, response kmsg.Response, isStale b
 	kind, top, partitions := kindOf(key), fieldsOf(response), partitionsOf(response)
 	parts := slices.Concat([]reflect.Value{top}, children("Groups", top), children("Coordinators", top),
 		Topic{}.partsOf(response), partitions)
-	for _, number := range errorsOf("ErrorCode", parts) {
+	for _, number := range errorsOf(parts) {
 		code := codeOf(key, number, isStale)
 		c.Fail(kind, code)
 		codes = append(codes, code)
@@ -196,9 +196,9 @@ func errorOf(field string, part reflect.Value) int16 {
 	return 0
 }
 
-func errorsOf(field string, parts []reflect.Value) (codes []int16) {
+func errorsOf(parts []reflect.Value) (codes []int16) {
 	for _, part := range parts {
-		if code := errorOf(field, part); code != 0 && !slices.Contains(codes, code) {
+		if code := errorOf("ErrorCode", part); code != 0 && !slices.Contains(codes, code) {
 			codes = append(codes, code)
 		}
 	}

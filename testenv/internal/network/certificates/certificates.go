@@ -3,6 +3,7 @@
 package certificates
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -117,10 +118,7 @@ func (a *Authority) pair(template *x509.Certificate, key crypto.Signer) Pair {
 func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey) *x509.Certificate {
 	template.NotBefore = time.Now().Add(-time.Hour)
 	template.NotAfter = template.NotBefore.Add(lifetime)
-	parent := a.certificate
-	if parent == nil {
-		parent = template
-	}
+	parent := cmp.Or(a.certificate, template)
 	signed, err := x509.CreateCertificate(rand.Reader, template, parent, key, a.key)
 	must("sign a certificate", err)
 	certificate, err := x509.ParseCertificate(signed)

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -46,10 +47,7 @@ func Kafka(w *Wire, frame []byte) {
 	case *kmsg.ListOffsetsRequest:
 		w.enum("ListOffsets isolation_level", int64(r.IsolationLevel), readUncommitted, "read_committed")
 	case *kmsg.JoinGroupRequest:
-		var protocols []string
-		for _, p := range r.Protocols {
-			protocols = append(protocols, p.Name)
-		}
+		protocols := seq.Map(r.Protocols, func(p kmsg.JoinGroupRequestProtocol) string { return p.Name })
 		w.note("JoinGroup protocols", 0, strings.Join(protocols, ", "))
 		w.millis("JoinGroup session_timeout_ms", int64(r.SessionTimeoutMillis))
 		w.millis("JoinGroup rebalance_timeout_ms", int64(r.RebalanceTimeoutMillis))

@@ -250,10 +250,7 @@ func (v view) describe(r *row) string {
 
 // phrase returns the position after some words, or "" if there is none.
 func (p Position) phrase(words string) string {
-	if !p.isSet {
-		return ""
-	}
-	return words + p.String()
+	return seq.When(p.isSet, words+p.String())
 }
 
 // recent returns the count since the fault, or the whole count if there is no fault.

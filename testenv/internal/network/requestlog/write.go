@@ -96,24 +96,16 @@ func (run *line) text(origin time.Time) string {
 	if run.highest != run.lowest {
 		position += ".." + run.highest.String()
 	}
-	outcome := []string{cmp.Or(r.Error, "ok")}
-	if r.IsOneWay && r.Error == "" {
-		outcome[0] = "sent"
-	}
-	if run.key.isPoll() && r.Error == "" {
-		outcome = append(outcome, fmt.Sprintf("%d with messages", run.withData))
-	}
-	if run.redeliveries > 0 {
-		outcome = append(outcome, fmt.Sprintf("%d marked as redelivered", run.redeliveries))
-	}
-	if r.Throttle > 0 {
-		outcome = append(outcome, fmt.Sprint("throttled for up to ", r.Throttle))
-	}
-	if outcome = append(outcome, printable(r.Values)); run.key.isOfWitness {
-		outcome = append(outcome, "by the witness")
-	}
+	outcome := seq.Join(", ",
+		cmp.Or(r.Error, seq.When(r.IsOneWay, "sent"), "ok"),
+		seq.When(run.key.isPoll() && r.Error == "", fmt.Sprintf("%d with messages", run.withData)),
+		seq.When(run.redeliveries > 0, fmt.Sprintf("%d marked as redelivered", run.redeliveries)),
+		seq.When(r.Throttle > 0, fmt.Sprint("throttled for up to ", r.Throttle)),
+		printable(r.Values),
+		seq.When(run.key.isOfWitness, "by the witness"),
+	)
 	return fmt.Sprintf(lineFormat, seconds(run.first, origin), last, strconv.FormatInt(run.count, 10), conn, dash(run.key.node),
-		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), seq.Join(", ", outcome...))
+		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), outcome)
 }
 
 // isPoll reports whether the responses may deliver messages.
@@ -122,10 +114,7 @@ func (s Subject) isPoll() bool { return s.Class == Receives && s.Options != From
 // label returns the request with its topic, partition and options, such as "Fetch orders/0 (read_committed)".
 func (s Subject) label() string {
 	text := seq.Join(" ", printable(s.Request), seq.Join("/", printable(s.Topic), printable(s.Partition)))
-	if s.Options != "" {
-		text += " (" + printable(s.Options) + ")"
-	}
-	return text
+	return text + seq.When(s.Options != "", " ("+printable(s.Options)+")")
 }
 
 func seconds(at, origin time.Time) string { return fmt.Sprintf("%.3fs", at.Sub(origin).Seconds()) }

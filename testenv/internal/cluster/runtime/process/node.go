@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/ports"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
@@ -132,11 +133,7 @@ func (n *node) writeFile(name string, content []byte) error {
 }
 
 func (n *node) classPath() []string {
-	paths := make([]string, len(n.jars.Names))
-	for i, name := range n.jars.Names {
-		paths[i] = filepath.Join(n.jars.Dir, name)
-	}
-	return paths
+	return seq.Map(n.jars.Names, func(name string) string { return filepath.Join(n.jars.Dir, name) })
 }
 
 // scratch returns the node's directory for temporary files, which is removed with the node. A killed JVM leaves the
