@@ -69,7 +69,7 @@ func TestCIStepKeepsPassingAsItsModuleAges(t *testing.T) {
 	newer := f.commit(t)
 	f.run(t, "git push -q origin HEAD:next; git checkout -q "+older)
 	// The command finds its clone by the file names of one package, so the others need not be compiled there.
-	install(t, "-gcflags="+pins.Harness+`/testenv/cmd/faultgate/internal/repo="-trimpath=`+root+"=>"+f.clone+`"`)
+	installForFork(t, "-gcflags="+pins.Harness+`/testenv/cmd/faultgate/internal/repo="-trimpath=`+root+"=>"+f.clone+`"`)
 
 	service{client: franz, version: "v1.22.4"}.create(t)
 	shell(t, 0, "go work init .; git init -q")
@@ -117,7 +117,7 @@ func TestCIStepKeepsPassingAsItsModuleAges(t *testing.T) {
 // enters a service whose tests module takes brokerfault from the clone.
 func enterSmallFork(t *testing.T) fork {
 	t.Helper()
-	install(t)
+	installForFork(t)
 	f := serveFork(t)
 	f.run(t, `mkdir -p testenv/tool/faultgate
 		printf 'module `+pins.Harness+`\ngo 1.26\nrequire `+lowered+`\n' > go.mod

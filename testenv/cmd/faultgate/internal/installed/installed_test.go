@@ -31,14 +31,19 @@ func build(t *testing.T, flags ...string) string {
 }
 
 // install puts the command on PATH, and gives the go command its default settings.
-func install(t *testing.T, flags ...string) {
+func install(t *testing.T) {
+	t.Helper()
+	installForFork(t)
+	// The tests module must take this checkout, wherever its commit has been pushed.
+	for remote := range strings.FieldsSeq(shell(t, 0, "git remote 2>/dev/null || true")) {
+		configureGit(t, "remote."+remote+".url", os.DevNull)
+	}
+}
+
+// installForFork is like [install], but hides no remote, because that would hide the fork's remote of the same name too.
+func installForFork(t *testing.T, flags ...string) {
 	t.Helper()
 	t.Setenv("PATH", filepath.Dir(build(t, flags...))+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	if len(flags) == 0 { // The tests module must take this checkout, wherever its commit has been pushed.
-		for remote := range strings.FieldsSeq(shell(t, 0, "git remote 2>/dev/null || true")) {
-			configureGit(t, "remote."+remote+".url", os.DevNull)
-		}
-	}
 	t.Setenv("GOWORK", "")
 	t.Setenv("GOFLAGS", "")
 }
