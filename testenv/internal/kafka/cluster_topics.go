@@ -112,6 +112,7 @@ func (c *Cluster) DeleteTopic(ctx context.Context, topic string) error {
 // Removal says how the harness has removed records of a topic.
 type Removal int
 
+// The kinds of removal.
 const (
 	Expired   Removal = iota // by [Cluster.ExpireRecords]
 	Discarded                // by [Cluster.DeleteTopic] or [Cluster.ElectUnclean]

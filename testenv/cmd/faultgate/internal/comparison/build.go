@@ -40,7 +40,8 @@ func (r *runner) setAside(onBase, onHead []results.Failure) {
 		cases := seq.Filter(slices.Concat(r.plan.Cases, r.plan.Added), isIn)
 		u.Required = r.plan.requires(u, cases)
 		r.plan.Policy.Uncompiled = append(r.plan.Policy.Uncompiled, u)
-		r.plan.Cases, r.plan.Added = slices.DeleteFunc(slices.Clone(r.plan.Cases), isIn), slices.DeleteFunc(slices.Clone(r.plan.Added), isIn)
+		r.plan.Cases = slices.DeleteFunc(slices.Clone(r.plan.Cases), isIn)
+		r.plan.Added = slices.DeleteFunc(slices.Clone(r.plan.Added), isIn)
 		if u.Head == "" {
 			r.plan.Added = append(r.plan.Added, cases...)
 		}
