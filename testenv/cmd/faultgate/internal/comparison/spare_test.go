@@ -106,7 +106,7 @@ func TestOnlyPassingOwnCasesWithAFaultGetSpareRuns(t *testing.T) {
 		},
 		"a regression": {&machine{flags: ownCodeChanged, scripts: onHead("core-b")}, "core-a", [2]int{0, 1}, "block"},
 
-		"not applicable":       {ownCase("n", "n"), "core-a", [2]int{0, 1}, "allow"},
+		"not applicable":       {ownCase("n", "n"), "core-a", [2]int{1, 1}, "allow"},
 		"fails on both sides":  {ownCase("l", "l"), "core-a", [2]int{1, 1}, "allow"},
 		"flaky on both sides":  {ownCase("l", "..l"), "core-a", [2]int{1, 3}, "allow"},
 		"one late loss":        {ownCase(".", "..l."), "core-a", [2]int{5, 5}, "allow"},
@@ -137,4 +137,17 @@ func TestSpareRunsThatRunOutOfTimeAreNamedAndDoNotAffectTheDecision(t *testing.T
 	result := compared(t, &machine{flags: ownCodeChanged, takes: durations{"core-b": 100 * time.Second}})
 	assert.Equal(t, "allow", result.Decision())
 	assert.Contains(t, result.Limit.String(), "repeats of passing cases (3 of 5); left out: episodes, repeats of passing cases (2)")
+}
+
+func TestOwnCaseThatOnlyTheHeadSkipsIsNotAllowedInAnyMode(t *testing.T) {
+	for mode, flags := range map[string]func(*Plan){
+		"every run": func(p *Plan) { p.Within = 0 },
+		"-quick":    func(p *Plan) { p.Within, p.Quick = 0, true },
+		"-within":   func(*Plan) {},
+	} {
+		for s, want := range map[script]string{{".", "n"}: "undecided", {"l", "n"}: "undecided", {"n", "n"}: "allow", {"n", "."}: "allow"} {
+			m := &machine{flags: func(p *Plan) { ownCodeChanged(p); flags(p) }, scripts: map[string]script{"core-a": s}}
+			assert.Equal(t, want, compared(t, m).Decision(), "%s: %+v", mode, s)
+		}
+	}
 }

@@ -61,7 +61,7 @@ type Policy struct {
 
 // Needs lists the runs that are still required for a decision.
 type Needs struct {
-	// Base has the cases that fail on the head, and have not run on the base.
+	// Base has the cases that have not run on the base, and that the head fails or, if they are the user's, skips.
 	Base []string
 	// Repeats has the cases that need one more run on both sides.
 	Repeats []string
@@ -118,7 +118,7 @@ func (c *Comparison) needs(r Results, p Policy) Needs {
 		switch {
 		case cell.Accepted() && p.ListedForBoth[cell.SweepCase()]:
 			excused[cell.Case] = true
-		case cell.Trial() == "" && cell.NeedsBase() && !onBase[cell.Case]:
+		case cell.Trial() == "" && (cell.NeedsBase() || p.Own && cell.IsNotRun()) && !onBase[cell.Case]:
 			n.Base = append(n.Base, cell.Case)
 		}
 		if cell.Trial() != "" && !slices.Contains(sweeps, cell.SweepCase()) {
