@@ -127,7 +127,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	var at about
 	sc := &changes.Scope{
 		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
-		Quick: p.quick, FailFast: p.failFast, Within: p.within, SelectsCases: p.pattern != "",
+		Quick: p.quick, FailFast: p.failFast, Within: p.within, Pattern: p.named,
 		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },

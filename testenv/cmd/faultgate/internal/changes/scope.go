@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -37,10 +38,10 @@ type Scope struct {
 	// Quick, FailFast and Within are copied to the [comparison.Plan].
 	Quick, FailFast bool
 	Within          time.Duration
-	// List returns the selected cases. It may keep only those of the preferred clients, if they have any. SelectsCases
-	// reports whether --case is set.
-	List         func(preferred []string) (results.Catalogue, error)
-	SelectsCases bool
+	// List returns the selected cases. It may keep only those of the preferred clients, if they have any. Pattern is
+	// the value of --case.
+	List    func(preferred []string) (results.Catalogue, error)
+	Pattern *regexp.Regexp
 	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.
 	Announce func(gate.Known)
 	// Note is copied to the [comparison.Plan].
@@ -123,7 +124,7 @@ func (sc *Scope) listCases(context.Context) (err error) {
 		s.Want(s.Named, libraries)
 		s.ListWith(sc.builtAnyway())
 		sc.cases, err = sc.List(nil)
-	case sc.SelectsCases && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
+	case sc.Pattern.String() != "" && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
 		_, err = sc.List(pathsOf(sc.same))
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Plan selects the cases, and exports the directories of git revisions so that they can be built. It moves the clients
@@ -86,6 +87,9 @@ func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (cases res
 	}
 	base.Dir, base.Code = dir, sc.Base.Label()
 	cases, base.Unlisted, err = sc.Suite.ListIn(ctx, base.Set)
+	for _, e := range seq.Filter(cases.Matching(sc.Pattern), func(e results.Entry) bool { return !sc.cases.Named(e.Case) }) {
+		sc.Note(e.Case + " is not run, because only the base lists it")
+	}
 	return cases, err
 }
 
