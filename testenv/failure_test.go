@@ -197,7 +197,6 @@ func TestKnownBugGetsNoAdviceAboutSettings(t *testing.T) {
 
 // This depends on package testing itself, so it runs in a subprocess and without the double.
 func TestCleanUpSkipsAKnownFailureAndContainsALaterPanic(t *testing.T) {
-	t.Parallel()
 	const itself = "TESTENV_AFTER_FAILURE"
 	if os.Getenv(itself) == "1" {
 		for _, name := range []string{"panics", "returns"} {

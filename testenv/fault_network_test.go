@@ -130,7 +130,6 @@ func below(limit, took time.Duration) error {
 }
 
 func TestLinkFaultThatWasNotAppliedDoesNotBite(t *testing.T) {
-	t.Parallel()
 	for name, fault := range linkFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -167,7 +166,6 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 }
 
 func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
-	t.Parallel()
 	for _, name := range []string{"latency", "throttle"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

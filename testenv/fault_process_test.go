@@ -351,7 +351,6 @@ func TestFullDiskBitesAndHeals(t *testing.T) {
 }
 
 func TestDiskThatHasRoomDoesNotBite(t *testing.T) {
-	t.Parallel()
 	for name, spoil := range map[string]func(f *Fault, d *fakeDisk){
 		"not applied": func(f *Fault, _ *fakeDisk) { f.Apply = succeeds },
 		"never full":  func(_ *Fault, d *fakeDisk) { d.leaks = true },

@@ -24,7 +24,6 @@ import (
 )
 
 func TestProofThatFailsItselfIsNotCalledAFaultWithoutEffect(t *testing.T) {
-	t.Parallel()
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "not authorized", http.StatusUnauthorized)
 	}))

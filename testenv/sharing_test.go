@@ -80,7 +80,6 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 }
 
 func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {
-	t.Parallel()
 	const cases = 60
 	rt := newEchoRuntime(t)
 	for round := 1; round <= 2; round++ {

@@ -87,7 +87,6 @@ func TestInARowFailsAtTheFirstFailure(t *testing.T) {
 
 // The skeleton of a new case has these phases. Implementing one phase reveals the next ToDo.
 func TestEachPhaseThatIsToDoEndsTheTestAtOnce(t *testing.T) {
-	t.Parallel()
 	written := map[string]bool{}
 	probe := func(phase string) Probe {
 		if written[phase] {
