@@ -151,3 +151,22 @@ func TestOwnCaseThatOnlyTheHeadSkipsIsNotAllowedInAnyMode(t *testing.T) {
 		}
 	}
 }
+
+func TestRequiredOwnCaseThatTheHeadSkipsIsUndecidedIfTheBaseRunsOutOfTime(t *testing.T) {
+	for name, test := range map[string]struct {
+		flags           func(*Plan)
+		claim, decision string
+	}{
+		"a required case":    {ownCodeChanged, "core-a", "undecided"},
+		"an optional case":   {ownCodeChanged, "rare-a", "allow"},
+		"a new case":         {ownCodeChanged, "core-added", "allow"},
+		"brokerfault's case": {nil, "core-a", "allow"},
+	} {
+		result := compared(t, &machine{
+			flags: test.flags, more: []string{"core-added"},
+			scripts: map[string]script{test.claim: {".", "n"}}, takes: durations{"base " + test.claim: time.Hour},
+		})
+		assert.Equal(t, test.decision, result.Decision(), "%s: %s", name, result.Closing())
+		assert.Equal(t, test.decision == "undecided", result.Limit.Missed(), "%s: %s", name, result.Closing())
+	}
+}

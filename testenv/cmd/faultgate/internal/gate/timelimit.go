@@ -85,10 +85,11 @@ func (c *Comparison) endAtLimit(l Limit) {
 	})
 	for i := range c.Changes {
 		ch := &c.Changes[i]
+		skipsRequired := c.own && ch.Head.IsNotRun() && !l.isOptional(*ch)
 		switch {
 		case ch.Base == nil && ch.Head.Accepted() && !ch.forked:
 			ch.Kind = KnownFailure
-		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
+		case ch.Base == nil && (ch.Head.NeedsBase() || skipsRequired), ch.Kind == Environment && ch.unsettled():
 			ch.Kind = Unconfirmed
 		}
 		// A base that has no result by now probably stalls too, and a head that has passed since is flaky.
