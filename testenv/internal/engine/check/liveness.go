@@ -16,6 +16,9 @@ const (
 	LingerLimit = 75 * time.Second
 )
 
+// BeforeFault ends the texts of the checks of a client's start. A claim without a fault leaves it out.
+const BeforeFault = " before the fault"
+
 // Shared values of Check.Act.
 const (
 	hangs     = "the call hangs, which no fault excuses"
@@ -28,7 +31,7 @@ const (
 // The checks of the producer's calls.
 var (
 	ProducerStarts = define(Check{
-		ID: "producer/starts", Text: "every caller's records are acknowledged before the fault", Limit: ProducerLimit,
+		ID: "producer/starts", Text: "every caller's records are acknowledged" + BeforeFault, Limit: ProducerLimit,
 		Doc: "`Produce` returns a producer, and every caller gets an acknowledgement. Before the first fault, a failure has the verdict *environment*.",
 	})
 	ProducerResumes = define(Check{
@@ -91,7 +94,7 @@ var (
 // The checks of the consumer's progress and life cycle.
 var (
 	ConsumerStarts = define(Check{
-		ID: "consumer/starts", Text: "every partition is consumed before the fault", Limit: ConsumerLimit,
+		ID: "consumer/starts", Text: "every partition is consumed" + BeforeFault, Limit: ConsumerLimit,
 		Doc: "The consumer joins the group that it was given, and handles a record of every partition. Before the first fault, a failure has the verdict *environment*.",
 	})
 	ConsumerResumes = define(Check{

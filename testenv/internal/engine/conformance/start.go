@@ -81,7 +81,7 @@ func startSupportedProducer(r *Run) {
 
 func (r *Run) initial(c check.Check) check.Check {
 	if r.noFault {
-		return c.Saying(strings.TrimSuffix(c.Text, " before the fault"))
+		return c.Saying(strings.TrimSuffix(c.Text, check.BeforeFault))
 	}
 	return c
 }
