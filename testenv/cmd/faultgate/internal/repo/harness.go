@@ -105,8 +105,7 @@ func cachedModule(ctx context.Context, dir string) (string, error) {
 	return gomodule.UnescapePath(escaped)
 }
 
-// pseudoVersion returns a version that names the current commit, or "" if dir is not the top of a
-// repository.
+// pseudoVersion returns a version that names the current commit, or "" if dir is not the top of a repository.
 func pseudoVersion(ctx context.Context, dir string) string {
 	if prefix, err := git(ctx, dir, "rev-parse", "--show-prefix"); err != nil || prefix != "" {
 		return ""

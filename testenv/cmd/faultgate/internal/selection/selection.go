@@ -97,12 +97,7 @@ func (q Query) matching(ctx context.Context) (results.Catalogue, error) {
 	return q.matching(ctx)
 }
 
-func (q Query) listing() string {
-	if q.Own {
-		return "faultgate list --own"
-	}
-	return "faultgate list"
-}
+func (q Query) listing() string { return "faultgate list" + seq.When(q.Own, " --own") }
 
 // Select returns the cases that match the pattern and test these clients and brokers.
 func (q Query) Select(ctx context.Context, set suite.Set, shipped changes.ShippedClients) (results.Catalogue, error) {

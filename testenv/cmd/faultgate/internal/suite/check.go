@@ -126,7 +126,7 @@ func refused(ctx context.Context, dir string, flags ...string) (reason string) {
 	if !is {
 		return "" // it was asked for its usage
 	}
-	return reason[strings.LastIndex(reason, "\n")+1:]
+	return gocmd.LastLine(reason)
 }
 
 // CheckDirectories checks that the tests can write to their working directories and run programs from them. It runs

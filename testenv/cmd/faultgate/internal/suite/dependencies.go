@@ -81,8 +81,8 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 	})
 }
 
-// Download gets the Go modules that the tests need with these clients, and builds the
-// tests, so that a later run with them needs no network.
+// Download gets the Go modules that the tests need with these clients, and builds the tests, so that a later run with
+// them needs no network.
 func (s *Suite) Download(ctx context.Context, clients []ModuleVersion) error {
 	some := *s
 	some.Libraries = gobuild.Paths(clients)

@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Suite is a module with cases, and how its tests are run. Once it is created, only its methods change its fields.
@@ -112,7 +113,7 @@ func (s Set) IsZero() bool {
 }
 
 func (s Set) where(keep func(ModuleVersion) bool) Set {
-	s.Clients = slices.DeleteFunc(slices.Clone(s.Clients), func(c ModuleVersion) bool { return !keep(c) })
+	s.Clients = seq.Filter(s.Clients, keep)
 	return s
 }
 
