@@ -21,13 +21,13 @@ func (p privateEnv) Conclude(c judge.Check, claim string, err error) bool {
 	return e.passed(e.judge.Report(c, claim, err))
 }
 
-func (p privateEnv) RecordFaults(name string, unproven error) {
+func (p privateEnv) RecordFaults(name string, noEffect error) {
 	e := p.e
 	e.t.Helper()
 	wait := evidence.Begun(name, 0)
 	e.record.BeginFault(wait, e.faults.Latest() == nil, "injected by the workload")
-	if unproven != nil {
-		e.endIf(e.judge.NotProven(name, unproven))
+	if noEffect != nil {
+		e.endIf(e.judge.NotProven(name, noEffect))
 	}
 	e.record.SayWait(wait.After(0), "fault", "%s: took effect", name)
 	e.faults.NoteProven(nil)

@@ -51,8 +51,8 @@ type found struct {
 	Heals bool `json:"heals"`
 	// Releases are the releases that were searched, oldest first.
 	Releases []string `json:"releases"`
-	// Untold are the releases between Last and First that could not be run.
-	Untold []string `json:"untold,omitempty"`
+	// Untested are the releases between Last and First that could not be run.
+	Untested []string `json:"untold,omitempty"`
 }
 
 func (f found) String() string {
@@ -62,8 +62,8 @@ func (f found) String() string {
 	}
 	text := fmt.Sprintf("%s: %s %s is the first release that %s it, of %s; %s still %s\n",
 		f.Case, f.Client+f.Broker, f.First, word, strings.Join(f.Releases, ", "), f.Last, last)
-	if len(f.Untold) > 0 {
-		text += fmt.Sprintf("these releases could not be tested: %s\n", strings.Join(f.Untold, ", "))
+	if len(f.Untested) > 0 {
+		text += fmt.Sprintf("these releases could not be tested: %s\n", strings.Join(f.Untested, ", "))
 	}
 	return text
 }
@@ -90,6 +90,6 @@ func (b *bisectCommand) run(c *cobra.Command, goTestFlags []string) error {
 	}
 	all := search.Releases
 	result := found{Case: name, Client: search.Client, Broker: search.Broker, First: all[first], Last: all[last], Heals: all[0] == b.bad,
-		Releases: all, Untold: all[last+1 : first]}
+		Releases: all, Untested: all[last+1 : first]}
 	return b.print(c, shown{result: result, text: result.String()}, results.ExitOK)
 }

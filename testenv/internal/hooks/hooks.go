@@ -40,8 +40,8 @@ type Env interface {
 	// Conclude records a check that needs no wait, and reports whether it passed. A failure acts like a failed wait.
 	Conclude(c judge.Check, claim string, err error) bool
 	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
-	// unproven is not nil, they have not taken effect, and the test ends.
-	RecordFaults(name string, unproven error)
+	// noEffect is not nil, they have not taken effect, and the test ends.
+	RecordFaults(name string, noEffect error)
 	// Reject ends the test with the verdict environment, because the case has made a mistake.
 	Reject(format string, args ...any)
 	// EndIf ends the test if reason is not nil.

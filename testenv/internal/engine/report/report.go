@@ -86,10 +86,10 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 }
 
 // Faults records, under one name, the faults that a workload has injected and healed itself. Later checks count as
-// after a fault. If the faults had no effect, unproven says why, and the test ends with the verdict environment.
-func (r Reporter) Faults(name string, unproven error) {
+// after a fault. If the faults had no effect, noEffect says why, and the test ends with the verdict environment.
+func (r Reporter) Faults(name string, noEffect error) {
 	r.T.Helper()
-	hooks.Of(r.Env).RecordFaults(name, unproven)
+	hooks.Of(r.Env).RecordFaults(name, noEffect)
 }
 
 func (r Reporter) claim(c check.Check) string {

@@ -163,11 +163,11 @@ func firstChange(ctx context.Context, releases []string, good string, recovers f
 			return 0, 0, fmt.Errorf("%s was given as %s", releases[end], given[want])
 		}
 	}
-	heals, untold := releases[high] == good, map[int]bool{}
+	heals, untested := releases[high] == good, map[int]bool{}
 	for {
 		var left []int
 		for i := low + 1; i < high; i++ {
-			if !untold[i] {
+			if !untested[i] {
 				left = append(left, i)
 			}
 		}
@@ -179,7 +179,7 @@ func firstChange(ctx context.Context, releases []string, good string, recovers f
 		case ctx.Err() != nil:
 			return 0, 0, fmt.Errorf("interrupted between %s and %s", releases[low], releases[high])
 		case err != nil:
-			untold[middle] = true // the run has already printed the error
+			untested[middle] = true // the run has already printed the error
 		case got == heals:
 			high = middle
 		default:

@@ -45,7 +45,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 		return nil, err
 	}
 	s.FollowService(shippedBy(services, former))
-	deployed, err := shippedIn(ctx, s, true, tests, services, former)
+	shipped, err := shippedIn(ctx, s, true, tests, services, former)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
-	s.PinRevision(former.Commit[:12], slices.Concat(deployed...))
+	s.PinRevision(former.Commit[:12], slices.Concat(shipped...))
 	for i := range sets {
 		sets[i].Dir, sets[i].Code = filepath.Join(copied, below), former.Label()
 	}

@@ -47,7 +47,7 @@ func (c *Control) Judge(r *Report) {
 	})
 	listed := slices.IndexFunc(cells, c.shows)
 	broke := slices.IndexFunc(cells, func(cell Cell) bool { return cell.Verdict == evidence.Recovered && !cell.Holds() })
-	untold := slices.IndexFunc(cells, func(cell Cell) bool { return !cell.HasVerdict() })
+	noVerdict := slices.IndexFunc(cells, func(cell Cell) bool { return !cell.HasVerdict() })
 	switch {
 	case len(cells) == 0:
 		c.Outcome, c.Reason = Environment, "no test of the case ran with these versions"
@@ -62,8 +62,8 @@ func (c *Control) Judge(r *Report) {
 		c.Outcome, c.Reason = NotAsListed, "listed as holding, but: "+cells[bad].Reason
 	case broke >= 0:
 		c.Outcome, c.Reason = NotAsListed, "the claim held, but the test failed: "+cells[broke].Reason
-	case untold >= 0:
-		c.Outcome, c.Reason = Environment, cells[untold].Reason
+	case noVerdict >= 0:
+		c.Outcome, c.Reason = Environment, cells[noVerdict].Reason
 	case c.Bad && c.At.Sometimes:
 		c.Outcome = AsListed // but not seen to fail
 	case c.Bad:
