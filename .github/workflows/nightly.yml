@@ -96,6 +96,10 @@ jobs:
         env:
           BROKERFAULT_PROFILE: full
           BROKERFAULT_BACKEND: ${{ matrix.runtime }}
+      - run: go test -tags harness -count=1 -run TestExamplePasses ./testenv/servicetest
+        env:
+          BROKERFAULT_PROFILE: full
+          BROKERFAULT_BACKEND: ${{ matrix.runtime }}
 
   # The manual's steps in a service with the oldest and with the newest release of each client.
   services:
