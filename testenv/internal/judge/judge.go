@@ -44,7 +44,7 @@ type Judge struct {
 
 	failures  failures
 	warnings  []evidence.FailedCheck
-	unchecked []string
+	omissions omissions
 	witness   *Witness
 	// ending is why the test has ended early, if no check is the reason.
 	ending verdict.Result

@@ -39,6 +39,7 @@ func (j *Judge) Conclude() (end error) {
 	j.t.Helper()
 	j.decide()
 	j.record.ReportEvidence(j.failures.checks(), j.warnings, j.control.faultsEnded)
+	j.reportOmissions()
 	j.reportResult(j.result)
 	if j.t.Failed() {
 		j.record.Attr("replay", j.record.Replay())
@@ -46,7 +47,7 @@ func (j *Judge) Conclude() (end error) {
 			j.record.Say("failed", "%s", j.explanation())
 		}
 	}
-	o := record.Outcome{Result: j.result, Summary: j.summary(), HasFailures: j.HasFailures()}
+	o := record.Outcome{Result: j.result, Summary: j.summary(), HasFailures: j.HasFailures(), Omissions: j.Omissions()}
 	for _, w := range j.warnings {
 		o.Warnings = append(o.Warnings, explainWarning(w).String())
 	}

@@ -159,15 +159,6 @@ func (j *Judge) ListsClaim(text string) bool {
 	return slices.ContainsFunc(j.c.KnownBad, func(bad evidence.Combination) bool { return bad.Fails == text })
 }
 
-// NotChecked says that a check is skipped, and why.
-func (j *Judge) NotChecked(id, why string) {
-	j.t.Helper()
-	if text := id + " is not checked: " + why; !slices.Contains(j.unchecked, text) {
-		j.unchecked = append(j.unchecked, text)
-		j.record.Note("%s", text)
-	}
-}
-
 // budget returns how long a wait may take. A wait that is listed as failing is not scaled for a slow machine, because
 // the bug's effect might end in the extra time.
 func (j *Judge) budget(c Check, claim string, d time.Duration) time.Duration {

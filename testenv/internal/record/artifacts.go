@@ -44,6 +44,8 @@ type Outcome struct {
 	Summary string
 	// Warnings explains each warning.
 	Warnings []string
+	// Omissions are the skipped checks and the excused messages.
+	Omissions evidence.Omissions
 	// HasFailures says that a check has failed, even if the test does not.
 	HasFailures bool
 }
@@ -243,6 +245,7 @@ func (r *Record) bundleHead(o Outcome) string {
 	for _, w := range o.Warnings {
 		line("warning", "%s", w)
 	}
+	line("left out", "%v", o.Omissions)
 	line("test", "%s in %s", r.t.Name(), r.testPackage())
 	line("client", "%s", strings.TrimSpace(r.c.Client.Module+" "+r.c.Client.Version()))
 	line("built on", "%s", r.c.BuiltOn())
