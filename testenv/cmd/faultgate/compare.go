@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/htmlreport"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/junitxml"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
@@ -79,7 +80,8 @@ func newCompare() *cobra.Command {
 	f.BoolVar(&p.strict, "strict", false, "also block on changes, and on failures that were seen once")
 	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
 	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
-	f.StringSliceVar(&p.ignored, "ignore", nil, "accept changes of these modules without a verdict: path prefixes or patterns, as in GOPRIVATE")
+	f.StringSliceVar(&p.ignored, "ignore", nil,
+		"accept known bugs by ID or need, and changes of MODULE@VERSION, or of every version of MODULE, without a verdict")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
 	return c
 }
@@ -126,7 +128,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	defer remove()
 	var at about
 	sc := &changes.Scope{
-		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Ignored: p.ignored,
+		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Known: gate.Known{Ignored: ignore.New(p.ignored...)},
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, Pattern: p.named,
 		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
@@ -271,11 +273,14 @@ func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error
 		nothing = "allow: --ignore names every client that changed"
 	}
 	base, head := cmp.Or(same.Label(), p.base), cmp.Or(same.Label(), p.head)
-	none := &gate.Comparison{Base: base, Head: head, Changes: []gate.Change{}, Other: []results.Failure{}}
+	none := &gate.Comparison{Base: base, Head: head, Changes: []gate.Change{}, Other: []results.Failure{}, Known: sc.Known}
 	all := ofComparison(none, results.NewReport(), at)
-	all.result, all.text = compared{"allow", none, at}, nothing+"\n"
-	all.markdown = func() string { return "### " + escape.Markdown(nothing) + "\n" + at.markdown() }
-	all.page = &htmlreport.Page{Title: nothing, Lead: at.lead("no case had to run"), Report: results.NewReport()}
+	all.result, all.text = compared{"allow", none, at}, render.IgnoredText(sc.Known.Ignored)+nothing+"\n"
+	all.markdown = func() string {
+		return "### " + escape.Markdown(nothing) + "\n" + render.IgnoredMarkdown(sc.Known.Ignored) + at.markdown()
+	}
+	lead := strings.Join(append([]string{"no case had to run"}, render.IgnoredLines(sc.Known.Ignored)...), "; ")
+	all.page = &htmlreport.Page{Title: nothing, Lead: at.lead(lead), Report: results.NewReport()}
 	return p.print(c, all, results.ExitOK)
 }
 

@@ -158,6 +158,9 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 		require.Contains(t, result, added+" is not compared (none, v1.0.0)")
 		require.Contains(t, result, companion+" is not compared")
 	}
+	for _, result := range []string{out, files["out.html"]} {
+		require.Contains(t, result, "-ignore "+added+": the untested change of "+added+" none to v1.0.0")
+	}
 	require.NotContains(t, words, "building the tests")
 
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
@@ -166,6 +169,11 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1,
 		"where nothing else is compared")
 	require.Len(t, decision(t, results.ExitOK, "-base", "only-before.mod", "-head", "only-after.mod", ignore).Notes, 1)
+	only := []string{"compare", "-base", "only-before.mod", "-head", "only-after.mod", "-ignore"}
+	says(t, results.ExitOK, append(only, other+"@v1.1.0")...)
+	out, _ = says(t, results.ExitEnvironment, append(only, other+"@v1.0.0")...)
+	require.Contains(t, out, "accept the change with -ignore "+other+"@v1.1.0")
+	require.Contains(t, out, "-ignore "+other+"@v1.0.0: nothing")
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "old.mod", "-head", "before.mod").Untested, 1,
 		"beside a client that passes")
 	_, words = says(t, results.ExitNothingRan, "compare", "-base", "before.mod", "-head", "after.mod", ignore, "-case", "cases/nosuch")

@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -43,6 +44,14 @@ func (b build) clients() []suite.ModuleVersion {
 	})
 }
 
+// version returns the client's release, fork or directory. It is empty if b is.
+func (b build) version() string {
+	if len(b) == 0 {
+		return ""
+	}
+	return b.clients()[0].Version
+}
+
 // clientChange pairs a client's build on the base with its build on the head. They may be equal.
 type clientChange struct{ base, head build }
 
@@ -69,6 +78,15 @@ func (ch clientChange) untested(reason string) gate.Untested {
 func (ch clientChange) note(reason string) string {
 	u := ch.untested(reason)
 	return fmt.Sprintf("%s is not compared (%s, %s): %s", u.Module, u.Base, u.Head, reason)
+}
+
+// ignoreFlag returns the flag that accepts the head's version of the client, and no later one.
+func (ch clientChange) ignoreFlag() string {
+	return ignore.Flag(ignore.At(ch.module(), ch.head.version()))
+}
+
+func (ch clientChange) oneAtATime() string {
+	return "compare one at a time, and leave this one out with " + ch.ignoreFlag()
 }
 
 // family returns a client's current module path without its major version.

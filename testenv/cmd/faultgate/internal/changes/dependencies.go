@@ -40,7 +40,13 @@ func (sc *Scope) findImports(ctx context.Context) error {
 		for _, ch := range slices.Concat(sc.changed, sc.same) {
 			_, known := library.Of(ch.module())
 			used := s.head.Required(ch.module()) != "" || s.head.Path() == ch.module()
-			if !used || ch.base == nil || ch.head.err() != nil || sc.ignores(ch.module()) || !known && ch.head[0].IsDirectory() {
+			if !used || ch.base == nil || ch.head.err() != nil || !known && ch.head[0].IsDirectory() {
+				continue
+			}
+			if value := sc.ignoredBy(ch.module()); value != "" {
+				if len(candidates) > 0 {
+					sc.Known.Ignored.Hide(value, "any change of a module that "+ch.module()+" imports")
+				}
 				continue
 			}
 			if err := sc.addImports(ctx, s, ch, candidates); err != nil {
@@ -90,9 +96,11 @@ func (sc *Scope) addImports(ctx context.Context, s service, client clientChange,
 		is, onHead := after[module]
 		ch := importChange{dependency{module, was}, dependency{module, is}, []string{client.module()}}
 		untracked := is.IsDirectory() && was.Source == is.Source && was.Instead == ""
+		ignoredBy := sc.Known.Ignored.Module(module, build{ch.head}.version())
 		switch i := slices.IndexFunc(sc.imports, func(other importChange) bool { return other.head.module == module }); {
 		case !onBase, !onHead, was.Same(is), untracked:
-		case sc.ignores(module):
+		case ignoredBy != "":
+			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+ch.String())
 			sc.Note(fmt.Sprintf("not tested: %v: --ignore names it", ch))
 		case was.Err != nil || is.Err != nil:
 			return cmp.Or(was.Err, is.Err)

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	gomodule "golang.org/x/mod/module"
-
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 )
@@ -41,11 +39,16 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 			root, _, found := strings.Cut(file, "/vendor/"+module+"/")
 			return found && slices.ContainsFunc(dirs, func(dir string) bool { return pins.Within(dir, root) }) && !isOfAddOn(file, root, module, sc.Head)
 		}
-		switch {
-		case sc.ignores(module):
-		case slices.ContainsFunc(edited, vendored):
+		isEdited := slices.ContainsFunc(edited, vendored)
+		isOverridden := work != "" && sc.Base.Required(module) != sc.Head.Required(module)
+		switch ignoredBy := sc.ignoredBy(module); {
+		case ignoredBy != "" && isEdited:
+			sc.Known.Ignored.Hide(ignoredBy, "the untested edits of the vendored files of "+module)
+		case ignoredBy != "" && isOverridden:
+			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+module+" in go.mod")
+		case isEdited:
 			sc.untested = append(sc.untested, ch.untested("its vendored files were edited, and only modules can be tested: keep the patch in a directory that a replace directive names"))
-		case work != "" && sc.Base.Required(module) != sc.Head.Required(module):
+		case isOverridden:
 			sc.untested = append(sc.untested, ch.untested("go.mod changes its version, but the untracked "+work+" overrides it: compare with GOWORK=off"))
 		}
 	}
@@ -59,6 +62,5 @@ func isOfAddOn(file, root, client string, m *buildlist.Module) bool {
 	})
 }
 
-func (sc *Scope) ignores(module string) bool {
-	return gomodule.MatchPrefixPatterns(strings.Join(sc.Ignored, ","), module)
-}
+// ignoredBy returns the value of --ignore that names all versions of a module, or "".
+func (sc *Scope) ignoredBy(module string) string { return sc.Known.Ignored.Module(module, "") }

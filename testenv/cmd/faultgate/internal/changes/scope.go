@@ -33,8 +33,6 @@ type Scope struct {
 	Brokers upgrade.Upgrades
 	// Own runs the user's cases, and OwnCode also compares their source.
 	Own, OwnCode bool
-	// Ignored has the patterns of modules whose changes need no verdict.
-	Ignored []string
 	// Quick, FailFast and Within are copied to the [comparison.Plan].
 	Quick, FailFast bool
 	Within          time.Duration
@@ -47,7 +45,7 @@ type Scope struct {
 	// Note is copied to the [comparison.Plan].
 	Note func(string)
 
-	// Known holds the upgrade's retractions and known bugs, which need no test.
+	// Known holds the upgrade's retractions and known bugs, which need no test. The caller sets Known.Ignored.
 	Known    gate.Known
 	findings comparison.Findings
 	// serviceDirs are the directories of the services that the head tests (see [servicesOf]).
@@ -200,11 +198,13 @@ func (sc *Scope) classify(changes []clientChange) error {
 		_, known := library.Of(module)
 		tested := slices.Contains(sc.tested, module)
 		unknown := cmp.Or(ch.head.err(), ch.base.err())
+		ignoredBy := sc.Known.Ignored.Module(module, ch.head.version())
 		sibling := func(other clientChange) bool { return library.Current(other.module()) == library.Current(module) }
 		switch {
 		case sc.Own && tested && ch.head != nil && ch.head[0].IsDirectory() && (module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)):
 			// The user's own code is compared by its files.
-		case !ch.differs() && sc.upgrades(module) && tested && !sc.Own && sc.ignores(module):
+		case !ch.differs() && sc.upgrades(module) && tested && !sc.Own && ignoredBy != "":
+			sc.Known.Ignored.Hide(ignoredBy, "the tests of "+module+" on the new broker")
 			sc.Note(module + " is not tested on the new broker: --ignore names it")
 		case !ch.differs() && sc.upgrades(module) && tested && unknown != nil:
 			return unknown
@@ -214,8 +214,9 @@ func (sc *Scope) classify(changes []clientChange) error {
 			if sc.upgrades(module) && !sc.Own && ownerOf(module, library.Paths()) == "" {
 				sc.Note(module + " has no cases, so it is not tested on the new broker; compare --own runs your tests of it")
 			}
-		case sc.ignores(module):
+		case ignoredBy != "":
 			sc.hasIgnored = true
+			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+ch.untested("").String())
 			sc.Note(ch.note("--ignore names it"))
 		case ch.head == nil:
 			sc.Note(ch.note("the head does not have it"))
@@ -228,9 +229,9 @@ func (sc *Scope) classify(changes []clientChange) error {
 				sc.Note(ch.note("it is local code; compare --own runs your tests of it"))
 			}
 		case !tested:
-			sc.untested = append(sc.untested, ch.untested(sc.noCase(module)))
+			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
 		case !sc.Own && slices.ContainsFunc(sc.changed, sibling):
-			sc.untested = append(sc.untested, ch.untested("the library changed under both of its module paths; compare one at a time, with --ignore for the other"))
+			sc.untested = append(sc.untested, ch.untested("the library changed under both of its module paths; "+ch.oneAtATime()))
 		default:
 			sc.changed = append(sc.changed, ch)
 		}
@@ -251,17 +252,17 @@ func (sc *Scope) setSecondPathsAside() {
 			taken = append(taken, module)
 			return false
 		}
-		sc.untested = append(sc.untested, ch.untested("the service has the library under both of its module paths; compare one at a time, with --ignore for the other"))
+		sc.untested = append(sc.untested, ch.untested("the service has the library under both of its module paths; "+ch.oneAtATime()))
 		return true
 	})
 }
 
-func (sc *Scope) noCase(module string) string {
+func (sc *Scope) noCase(ch clientChange) string {
 	remedy := "write a test of it (docs/conformance.md) and run compare --own"
-	if _, known := library.Of(module); known {
+	if _, known := library.Of(ch.module()); known {
 		remedy = "compare without --own, --case and --packages"
 	}
-	return fmt.Sprintf("no selected case tests it: %s, or accept the change with --ignore %s", remedy, module)
+	return fmt.Sprintf("no selected case tests it: %s, or accept the change with %s", remedy, ch.ignoreFlag())
 }
 
 // findChangedCode sets sc.code if the source of the user's own cases differs between the sides.

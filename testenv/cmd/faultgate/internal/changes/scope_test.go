@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 )
 
@@ -13,7 +14,8 @@ func TestBrokerUpgradeIsUndecidedForTheSecondPathOfALibrary(t *testing.T) {
 	const current, former = "github.com/IBM/sarama", "github.com/Shopify/sarama"
 	classified := func(broker string, ignored ...string) *Scope {
 		sc := &Scope{tested: []string{current, former}}
-		sc.Brokers, sc.Ignored, sc.Note = upgrade.Upgrades{{Broker: broker}}, ignored, func(string) {}
+		sc.Brokers, sc.Note = upgrade.Upgrades{{Broker: broker}}, func(string) {}
+		sc.Known.Ignored = ignore.New(ignored...)
 		var changes []clientChange
 		for _, module := range sc.tested {
 			b := build{{module, buildlist.Version{Release: "v1.33.0"}}}
@@ -30,6 +32,10 @@ func TestBrokerUpgradeIsUndecidedForTheSecondPathOfALibrary(t *testing.T) {
 	one := classified("kafka", current)
 	require.Equal(t, []string{former}, pathsOf(one.same))
 	require.Empty(t, one.untested)
+	require.Equal(t, []string{"the tests of " + current + " on the new broker"}, one.Known.Ignored[0].Hidden)
+	require.Contains(t, both.untested[0].Reason, "-ignore "+former+"@v1.33.0")
+	require.Empty(t, classified("kafka", former+"@v1.33.0").untested)
+	require.Len(t, classified("kafka", former+"@v1.32.0").untested, 1)
 	require.Empty(t, classified("pulsar").untested)
 }
 

@@ -39,7 +39,7 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 				t.Base.Clients, t.Head.Clients = append(t.Base.Clients, after...), append(t.Head.Clients, after...)
 			}
 		case len(sc.cases.Of(ch.module())) == 0:
-			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch.module())))
+			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
 		case ch.differs() && slices.Equal(before, after):
 			sc.untested = append(sc.untested, ch.untested("this repository does not track the directory, so its state at the base is unknown; faultgate run tests its current state"))
 		default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 )
@@ -17,6 +18,8 @@ type Known struct {
 	// Adds are the listed bugs that only head has, and Fixes those that only base has. They do not affect the decision.
 	Adds  []KnownBug `json:"adds_known_bugs,omitempty"`
 	Fixes []KnownBug `json:"fixes_known_bugs,omitempty"`
+	// Ignored has the values of --ignore, and what each has hidden.
+	Ignored ignore.List `json:"ignored,omitempty"`
 }
 
 // Retraction is a retract directive that covers a version.

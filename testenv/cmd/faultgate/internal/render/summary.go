@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -33,7 +34,25 @@ func knownSections(k gate.Known) []Section {
 		{"retracted by the author", seq.Map(k.Retracted, gate.Retraction.String), len(k.Retracted)},
 		{"known bugs that this adds", seq.Map(k.Adds, gate.KnownBug.String), 4},
 		{"known bugs that this fixes", seq.Map(k.Fixes, gate.KnownBug.String), 2},
+		ignoredSection(k.Ignored),
 	}, func(s Section) bool { return len(s.Lines) == 0 })
+}
+
+// IgnoredLines returns a line for each value of --ignore, with what it has hidden.
+func IgnoredLines(l ignore.List) []string { return seq.Map(l, ignore.Value.String) }
+
+func ignoredSection(l ignore.List) Section {
+	return Section{"what each -ignore has hidden", IgnoredLines(l), len(l)}
+}
+
+// IgnoredText lists what each value of --ignore has hidden, for a result without any case. It returns "" if l is empty.
+func IgnoredText(l ignore.List) string {
+	return seq.When(len(l) > 0, sectionsText([]Section{ignoredSection(l)}))
+}
+
+// IgnoredMarkdown is like [IgnoredText], in Markdown.
+func IgnoredMarkdown(l ignore.List) string {
+	return seq.When(len(l) > 0, "\n"+sectionsMarkdown([]Section{ignoredSection(l)}))
 }
 
 func changeSections(c *gate.Comparison) []Section {

@@ -1,0 +1,105 @@
+// Package ignore reads the values of --ignore, which audit and compare share, and records what each value has hidden.
+//
+// A value is a bug's ID, a need, a pattern of module paths as in GOPRIVATE, a broker's name, MODULE@VERSION,
+// BROKER@VERSION, or the name of one of the user's cases. The methods that match return the first value that applies,
+// or "" if none does.
+package ignore
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"al.essio.dev/pkg/shellescape"
+	"golang.org/x/mod/modfile"
+	gomodule "golang.org/x/mod/module"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// Value is one value of --ignore.
+type Value struct {
+	Text string `json:"value"`
+	// Hidden names what the value has kept from affecting the result.
+	Hidden []string `json:"hidden,omitempty"`
+}
+
+// Flag returns the flag that passes a value, for a shell.
+func Flag(value string) string { return "-ignore " + shellescape.Quote(value) }
+
+// String returns the flag and what it has hidden.
+func (v Value) String() string {
+	if len(v.Hidden) == 0 {
+		return Flag(v.Text) + ": nothing"
+	}
+	return Flag(v.Text) + ": " + strings.Join(v.Hidden, "; ")
+}
+
+// List has the values of one command line. A copy of a List is independent of the original.
+type List []Value
+
+// New returns the list of the distinct values that are not empty.
+func New(values ...string) (l List) {
+	for _, text := range seq.Distinct(seq.Map(values, strings.TrimSpace)) {
+		if text != "" {
+			l = append(l, Value{Text: text})
+		}
+	}
+	return l
+}
+
+// Hide records that a value has hidden something, such as "the deletion of brokertests/pause". It does nothing if the
+// list lacks the value.
+func (l *List) Hide(value, what string) {
+	i := slices.IndexFunc(*l, func(v Value) bool { return v.Text == value })
+	if i < 0 || slices.Contains((*l)[i].Hidden, what) {
+		return
+	}
+	changed := slices.Clone(*l)
+	changed[i].Hidden = append(slices.Clip(changed[i].Hidden), what)
+	*l = changed
+}
+
+func (l List) find(matches func(value string) bool) string {
+	return seq.Find(l, func(v Value) bool { return matches(v.Text) }).Text
+}
+
+// Case returns the value that is the whole name of a case. A pattern never matches a case, so that a value that was
+// written for modules cannot remove a test.
+func (l List) Case(name string) string {
+	return l.find(func(value string) bool { return value == name })
+}
+
+// localVersion stands for every directory in MODULE@VERSION, because a path depends on where the command runs.
+const localVersion = "local"
+
+// At returns the value that matches only one version of a module or broker. The version may be a release, FORK@VERSION
+// or a directory.
+func At(name, version string) string {
+	if filepath.IsAbs(version) || modfile.IsDirectoryPath(version) {
+		version = localVersion
+	}
+	return name + "@" + version
+}
+
+// Module returns the value that names a module in a version (see [At]). With an empty version, it returns only a value
+// that names all versions.
+func (l List) Module(path, version string) string {
+	return l.find(func(value string) bool {
+		return gomodule.MatchPrefixPatterns(value, path) || version != "" && value == At(path, version)
+	})
+}
+
+// Broker returns the value that names a broker, such as kafka, in a version.
+func (l List) Broker(name, version string) string {
+	return l.find(func(value string) bool { return value == name || value == At(name, version) })
+}
+
+// Bug returns the value that names a bug by a present or former ID, by the ID of the bug that replaces it, or by a need.
+func (l List) Bug(bug *findings.Finding) string {
+	replacement := seq.Find(bug.Product().Findings, func(f *findings.Finding) bool { return f.ID() == bug.ReplacedBy })
+	return l.find(func(value string) bool {
+		return bug.HasID(value) || replacement != nil && replacement.HasID(value) || bug.HasNeed(value)
+	})
+}
