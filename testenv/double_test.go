@@ -24,6 +24,9 @@ type double struct {
 	failed, skipped bool
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*double) ExpectsWarnings() {}
+
 // scenario calls run with a double, and then runs the cleanups. If the
 // scenario panics, it returns the panic value.
 func scenario(t testing.TB, run func(tb testing.TB)) (d *double, panicked any) {

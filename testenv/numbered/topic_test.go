@@ -32,6 +32,9 @@ type attributes struct {
 	values map[string]string
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (attributes) ExpectsWarnings() {}
+
 func (a attributes) Attr(key, value string) { a.values[key] = value }
 
 // expectation names the check that a case must fail, with the client at fault. The zero value expects a pass.

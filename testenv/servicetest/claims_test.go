@@ -62,6 +62,9 @@ type recorder struct {
 	logs   sync.Mutex
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*recorder) ExpectsWarnings() {}
+
 func (r *recorder) Fail()                             { r.failed = true }
 func (r *recorder) Failed() bool                      { return r.failed }
 func (r *recorder) FailNow()                          { r.Fail(); r.SkipNow() }

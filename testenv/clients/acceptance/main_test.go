@@ -36,6 +36,9 @@ type outcome struct {
 	cleanups []func()
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*outcome) ExpectsWarnings() {}
+
 func runCase(t testing.TB, client any, steps func(*testenv.Env), c ...testenv.Case) *outcome {
 	o := &outcome{TB: t, attrs: map[string]string{}}
 	var done sync.WaitGroup

@@ -170,6 +170,9 @@ type result struct {
 	log strings.Builder
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*result) ExpectsWarnings() {}
+
 func (r *result) Attr(key, value string)            { r.attributes[key] = value }
 func (r *result) Error(args ...any)                 { r.Log(args...) }
 func (r *result) Fatal(args ...any)                 { r.Log(args...); r.SkipNow() }

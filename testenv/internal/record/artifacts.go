@@ -245,7 +245,7 @@ func (r *Record) bundleHead(o Outcome) string {
 	for _, w := range o.Warnings {
 		line("warning", "%s", w)
 	}
-	line("left out", "%v", o.Omissions)
+	line("unchecked", "%v", o.Omissions)
 	line("test", "%s in %s", r.t.Name(), r.testPackage())
 	line("client", "%s", strings.TrimSpace(r.c.Client.Module+" "+r.c.Client.Version()))
 	line("built on", "%s", r.c.BuiltOn())

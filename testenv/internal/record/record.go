@@ -83,9 +83,13 @@ func (r *Record) Note(format string, args ...any) {
 	r.Say("note", format, args...)
 }
 
+// double is a test that stands in for a real one, and whose warnings are expected. This repository's tests have several.
+type double interface{ ExpectsWarnings() }
+
 // ShowWarning prints a warning directly unless -v is set. Without -v, go test hides the log of a passing test.
 func (r *Record) ShowWarning(text string) {
-	if !testing.Verbose() {
+	_, isDouble := r.t.(double)
+	if !isDouble && !testing.Verbose() {
 		printPastGoTest(fmt.Sprintf("warning: %s: %s\n", r.t.Name(), text))
 	}
 }

@@ -40,6 +40,9 @@ type outcome struct {
 	artifacts string
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*outcome) ExpectsWarnings() {}
+
 // simulate runs a scenario against a broker in memory, on a fake clock. Its failure does not fail t.
 func simulate(t *testing.T, c testenv.Case, scenario func(testing.TB, *testenv.Env, *memory.Broker)) *outcome {
 	t.Helper()

@@ -27,6 +27,9 @@ type recordedTest struct {
 	failed bool
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*recordedTest) ExpectsWarnings() {}
+
 func (r *recordedTest) Attr(key, value string) { r.attrs[key] = value }
 func (r *recordedTest) Failed() bool           { return r.failed }
 

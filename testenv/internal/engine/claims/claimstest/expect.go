@@ -114,6 +114,9 @@ type expecting struct {
 	checks   []string
 }
 
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (expecting) ExpectsWarnings() {}
+
 // Shortens tells the conformance engine to wait less for a check that is expected to fail.
 func (e expecting) Shortens(check string) bool { return !full() && slices.Contains(e.checks, check) }
 
@@ -145,5 +148,8 @@ type recorder struct {
 	testing.TB
 	reported map[string]string
 }
+
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (recorder) ExpectsWarnings() {}
 
 func (r recorder) Attr(key, value string) { r.reported[key] = value }
