@@ -62,5 +62,5 @@ func (j *Judge) reportOmissions() {
 		return
 	}
 	j.record.AttrJSON(evidence.OmissionsAttr, all)
-	j.record.Say("left out", "%v", all)
+	j.record.Say("unchecked", "%v", all)
 }

@@ -130,6 +130,7 @@ func viewOf(p Page, dir string) view {
 	addEvidence(detailed, dir, evidenceBudget)
 	v.Cases = sections(detailed)
 	v.Cards, v.MoreCards = failuresOf(p, v.Cases)
+	v.Sections = render.OmissionSections(r)
 	if p.Comparison != nil {
 		v.addComparison(p.Comparison)
 	}

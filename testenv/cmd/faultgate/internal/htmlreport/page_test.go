@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 func TestWhatTheRunSaidIsShownAsText(t *testing.T) {
@@ -170,4 +171,12 @@ func BenchmarkReport(b *testing.B) {
 	for b.Loop() {
 		require.NoError(b, Write(io.Discard, Page{Report: r}))
 	}
+}
+
+func TestPageSaysWhatAPassLeftOut(t *testing.T) {
+	r := results.NewReport()
+	skipped := evidence.Omissions{{Check: "consumer/order", Reason: "it is <b>Shared</b>"}}
+	r.Cells = []results.Cell{{Case: "orders", Verdict: evidence.Recovered, Omissions: skipped}}
+	text, _ := rendered(t, Page{Report: r})
+	assert.Contains(t, text, "orders: skipped consumer/order (it is <b>Shared</b>)")
 }

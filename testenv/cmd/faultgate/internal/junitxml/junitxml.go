@@ -120,7 +120,8 @@ func details(c results.Cell) string {
 		fmt.Fprintf(&b, "evidence %s: %d\n", name, c.Evidence[name])
 	}
 	b.WriteString(render.Labelled("%s: %s\n", [][2]string{
-		{"failed checks", c.CheckLabels()}, {"known-bad", c.KnownBad}, {"issue", c.Issue}, {"artifacts", c.Artifacts},
+		{"failed checks", c.CheckLabels()}, {"not checked", c.Omissions.String()},
+		{"known-bad", c.KnownBad}, {"issue", c.Issue}, {"artifacts", c.Artifacts},
 	}))
 	return b.String()
 }

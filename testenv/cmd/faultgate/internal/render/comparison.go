@@ -25,6 +25,7 @@ func ComparisonText(c *gate.Comparison) string {
 	}
 	b.WriteString(failuresText(explained))
 	b.WriteString(sectionsText(changeSections(c)))
+	b.WriteString(sectionsText(headOmissionSections(c)))
 	for _, note := range notes {
 		b.WriteString(line("%s", note))
 	}
@@ -46,7 +47,7 @@ func ComparisonMarkdown(c *gate.Comparison) string {
 	explained, notes := digest(c)
 	b.WriteString(sectionsMarkdown(knownSections(c.Known)))
 	b.WriteString(failuresMarkdown(explained))
-	b.WriteString(sectionsMarkdown(append(changeSections(c), coverageSections(c)...)))
+	b.WriteString(sectionsMarkdown(slices.Concat(changeSections(c), headOmissionSections(c), coverageSections(c))))
 	if t := comparisonTable(c, escape.Markdown); len(t.Rows) > 0 && !isLarge(c) {
 		b.WriteString(t.Markdown() + "\n")
 	} else if len(notes) > 0 && len(Sections(c))+len(explained) > 0 {

@@ -24,6 +24,7 @@ func ReportText(r *results.Report) string {
 		b.WriteString(t.Text() + "\n")
 	}
 	b.WriteString(failuresText(Failures(r)))
+	b.WriteString(sectionsText(OmissionSections(r)))
 	b.WriteString(list("failed", r.Failures))
 	b.WriteString(list("environment", r.Environment))
 	for _, text := range Overview(r) {
@@ -56,6 +57,7 @@ func ReportMarkdown(r *results.Report) string {
 		b.WriteString(t.Markdown() + "\n")
 	}
 	b.WriteString(failuresMarkdown(Failures(&others)))
+	b.WriteString(sectionsMarkdown(OmissionSections(r)))
 	notes := sweepCounts(r)
 	for _, f := range r.Failures {
 		notes = append(notes, heading(f, "failed")+"\n"+f.Output)

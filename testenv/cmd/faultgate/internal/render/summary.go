@@ -26,7 +26,7 @@ const ChangesHeading = "what changes for you"
 // Sections returns a comparison's non-empty lists: retractions and known bugs, behavior changes, and changed functions
 // that no test is known to have run.
 func Sections(c *gate.Comparison) []Section {
-	return slices.Concat(knownSections(c.Known), changeSections(c), coverageSections(c))
+	return slices.Concat(knownSections(c.Known), changeSections(c), headOmissionSections(c), coverageSections(c))
 }
 
 func knownSections(k gate.Known) []Section {

@@ -69,6 +69,8 @@ type Cell struct {
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
 	// Warnings are the advisory checks that failed.
 	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
+	// Omissions are the checks that the run has skipped, and the messages that it has excused.
+	Omissions evidence.Omissions `json:"omissions,omitempty"`
 	// Traits are the observed behaviors of the client, for a comparison.
 	Traits []evidence.Trait `json:"traits,omitempty"`
 	// Details explain the verdict.

@@ -141,6 +141,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	}
 	decode("failed_checks", &cell.FailedChecks)
 	decode("warnings", &cell.Warnings)
+	decode(evidence.OmissionsAttr, &cell.Omissions)
 	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
 	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
