@@ -152,16 +152,6 @@ func (e *Env) passed(passed bool, end error) bool {
 	return passed
 }
 
-// ForbidBusyLoops fails the case at its end if a goroutine has kept running in the client's code for about eight seconds,
-// with little traffic. Without this call, that is the warning goroutines/no-busy-loop.
-//
-// The warning covers the client's own goroutines and the calls of [Env.Busy]. The failure also covers the calls that the
-// case makes itself, so the case's loops must pause after an error.
-func (e *Env) ForbidBusyLoops() {
-	e.t.Helper()
-	e.endIf(e.judge.ForbidBusyLoops())
-}
-
 // RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does. Call it after you
 // have waited for the recovery yourself. It checks nothing.
 func (e *Env) RecordRecovery(claim string, budget time.Duration) {
@@ -189,12 +179,13 @@ func (e *Env) Named(id string, needs ...string) NamedCheck {
 	e.t.Helper()
 	c := judge.Check{ID: id, Needs: needs}
 	e.endIf(c.Validate())
+	e.judge.Declare(id)
 	return NamedCheck{e, c}
 }
 
 // Advisory returns a copy of the check whose failure is a warning: the wait returns false, and the test continues and
-// can pass. faultgate shows warnings, and compare treats a new one as a regression. A panic, and a failure that
-// KnownBad lists, remain failures.
+// can pass. faultgate shows warnings, and compare treats a new one as a regression. A panic, a failure that
+// KnownBad lists, and a check that [Env.Strict] covers remain failures.
 func (c NamedCheck) Advisory() NamedCheck {
 	c.check.Advisory = true
 	return c

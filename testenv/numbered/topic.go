@@ -126,6 +126,9 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	case t.form.Value(t.form.Stored("17")) != "17":
 		owners.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
 	}
+	for _, c := range check.All() {
+		owners.Judge.Declare(c.ID)
+	}
 	t.form.Decode = t.decode
 	var err error
 	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {

@@ -133,7 +133,8 @@ func (r Result) Explain() Explanation {
 		case f.Follows != "" && f.Check != ScenarioCheck:
 			consequences = append(consequences, f.Check)
 		default:
-			x.Add("also", fmt.Sprintf("%s: %s%s", f.qualified(), cmp.Or(f.Observed, f.Reason), f.tag()))
+			facts := seq.Join("; ", cmp.Or(f.Observed, f.Reason), seq.When(f.Warning, f.Hint))
+			x.Add("also", fmt.Sprintf("%s: %s%s", f.qualified(), facts, f.tag()))
 		}
 		seen[f.String()] = true
 	}
@@ -238,5 +239,6 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	DiskFull:      {"the test environment: a disk is full", ""},
 	OutOfTime:     {"the time limit of go test", "raise -timeout"},
 
+	CheckSkipped:    {"the case: it requires a check that could not run", "remove that reason, or pass Strict only the checks that it needs"},
 	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }

@@ -27,17 +27,7 @@ const (
 type busyLoops struct {
 	own, called monitor.BusyLoops
 	// meter is nil until the profiles begin.
-	meter        atomic.Pointer[lease.Meter]
-	areForbidden bool
-}
-
-// ForbidBusyLoops makes a busy loop a failure, also in a call that the case makes itself.
-func (j *Judge) ForbidBusyLoops() (end error) {
-	if !j.hasClientCode() {
-		return evidence.Environmentf(evidence.BadScenario, "ForbidBusyLoops needs a Case.Client that is a Go library or a wrapper")
-	}
-	j.loops.areForbidden = true
-	return nil
+	meter atomic.Pointer[lease.Meter]
 }
 
 func (j *Judge) hasClientCode() bool { return j.c.Client.IsLibrary() && j.c.Client.Module != "" }
@@ -76,32 +66,42 @@ func (j *Judge) judgeBusyLoops() (end error) {
 		return nil
 	}
 	loops := &j.loops
-	isDecided := func() bool { return loops.own.Decided() && (!loops.areForbidden || loops.called.Decided()) }
+	areForbidden := j.strictness.covers(evidence.BusyLoopCheck)
+	isDecided := func() bool { return loops.own.Decided() && (!areForbidden || loops.called.Decided()) }
 	if !isDecided() {
 		defer j.record.Announce(noBusyLoopClaim)()
 		// A goroutine that is still undecided at the limit has been parked too often for a busy loop.
 		_, _ = poll.Until(j.scope.Context(), poll.Options{Budget: suspicionLimit}, poll.That("a goroutine keeps running", isDecided))
 	}
 	own, called := loops.own.Found(), loops.called.Found()
-	var signs verdict.Signs
-	if len(own) > 0 {
-		signs.ClientAct = "the goroutine is its own"
-	}
-	if !loops.areForbidden && len(called) > 0 {
+	if !areForbidden && len(called) > 0 {
 		j.NotChecked(evidence.BusyLoopCheck, fmt.Sprintf("%s keeps running, but the loop may be the case's; Env.ForbidBusyLoops counts it",
 			strings.Join(called, " and ")))
 		called = nil
 	}
+	err := busyLoopError(own, called)
+	if err == nil {
+		return nil
+	}
+	if !areForbidden {
+		err = &evidence.HintedError{Err: err, Hint: "to make this a failure, call Env.ForbidBusyLoops"}
+	}
+	defer j.WithWitness("", nil)() // No witness says anything about a goroutine.
+	_, end = j.Report(Check{ID: evidence.BusyLoopCheck, Advisory: true}, noBusyLoopClaim, err)
+	return end
+}
+
+// busyLoopError describes the client's own goroutines and the case's calls that keep running. It returns nil if there
+// are none.
+func busyLoopError(own, called []string) error {
 	found := slices.Concat(own, called)
 	if len(found) == 0 {
 		return nil
 	}
-	err := fmt.Errorf("goroutines that keep running without work: %s", strings.Join(found, ", "))
-	if !loops.areForbidden {
-		err = &evidence.HintedError{Err: err, Hint: "to make this a failure, call Env.ForbidBusyLoops"}
+	var signs verdict.Signs
+	if len(own) > 0 {
+		signs.ClientAct = "the goroutine is its own"
 	}
-	defer j.WithWitness("", nil)() // No witness says anything about a goroutine.
-	check := Check{ID: evidence.BusyLoopCheck, Advisory: !loops.areForbidden}
-	_, end = j.Report(check, noBusyLoopClaim, WithSigns(signs, WithSymptom(evidence.Violation, err)))
-	return end
+	err := fmt.Errorf("goroutines that keep running without work: %s", strings.Join(found, ", "))
+	return WithSigns(signs, WithSymptom(evidence.Violation, err))
 }

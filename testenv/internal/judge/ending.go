@@ -43,6 +43,7 @@ func (j *Judge) End(why error) (message string, fails bool) {
 		}
 		j.failScenario(evidence.Violation, "the remaining checks did not run: "+reason)
 	}
+	j.warnBesideFailure()
 	j.failures.stopped = true
 	return j.explanation(), j.Outcome().Fails
 }

@@ -29,7 +29,8 @@ func (j *Judge) explanation() string {
 
 func (j *Judge) explainable() evidence.Result {
 	o := j.Outcome()
-	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason, Checks: j.failures.checks()}
+	r := evidence.Result{Verdict: o.Verdict, Kind: o.Kind, AtFault: o.AtFault, Reason: o.Reason}
+	r.Checks = slices.Concat(j.failures.checks(), j.warnings)
 	r.NoFault = j.c.NoFault
 	if o.Known == nil && o.Verdict == evidence.NotRecovered {
 		r.Next = j.record.TryUpgrades()

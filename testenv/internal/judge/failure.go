@@ -73,6 +73,7 @@ const MaxFailures = 25
 // allowed for a recovery, or zero for other waits.
 func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (end error) {
 	j.t.Helper()
+	c.Advisory = c.Advisory && !j.strictness.covers(c.ID)
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
 		return end
 	}
@@ -200,43 +201,4 @@ func (j *Judge) failScenario(s evidence.Symptom, reason string) {
 	var f failure
 	f.Check, f.Symptom, f.Reason, f.Follows = evidence.ScenarioCheck, s, reason, j.failures.all[0].Check
 	j.add(f)
-}
-
-// warn records the failed wait of an advisory check as a warning, and reports whether it did.
-func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) {
-	j.t.Helper()
-	if !c.Advisory || j.Interrupted(err) != "" || evidence.IsOfHarness(err) {
-		return false, nil
-	}
-	found, end := j.classify(c, claim, err)
-	staysFailure := func(f failure) bool { return f.Symptom == evidence.Panic || f.Listed && f.Entry.NamesCheck() }
-	if end != nil || slices.ContainsFunc(found, staysFailure) {
-		return false, end
-	}
-	j.faults.NoteWait()
-	j.record.PreserveGoroutines()
-	blamed := verdict.Attribution{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
-	if j.witness == nil || !j.witness.Closing {
-		if blamed, _, end = j.blame(found[0], ""); end != nil {
-			return false, end
-		}
-	}
-	for _, f := range found {
-		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
-		f.Hint, f.Candidates = j.hint(f), j.candidates(f)
-		j.addWarning(f.FailedCheck)
-	}
-	return true, nil
-}
-
-func (j *Judge) addWarning(f evidence.FailedCheck) {
-	j.t.Helper()
-	text := explainWarning(f)
-	j.warnings = append(j.warnings, f)
-	j.record.Say("warning", "%v", text)
-	j.record.ShowWarning(text.String())
-}
-
-func explainWarning(f evidence.FailedCheck) evidence.Explanation {
-	return evidence.Result{Verdict: evidence.Recovered, Checks: []evidence.FailedCheck{f}}.Explain()
 }

@@ -42,10 +42,11 @@ type Judge struct {
 	faults   *lifecycle.Faults
 	record   *record.Record
 
-	failures  failures
-	warnings  []evidence.FailedCheck
-	omissions omissions
-	witness   *Witness
+	failures   failures
+	warnings   []evidence.FailedCheck
+	omissions  omissions
+	strictness strictness
+	witness    *Witness
 	// ending is why the test has ended early, if no check is the reason.
 	ending verdict.Result
 	// result is the verdict, which is set during the clean-up.
@@ -132,6 +133,8 @@ func (j *Judge) Finish() {
 	}
 	j.judgeMeetings()
 	j.warnOfSilence()
+	j.warnBesideFailure()
+	j.judgeStrictness()
 	j.endControl()
 }
 

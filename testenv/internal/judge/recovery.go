@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -245,8 +244,7 @@ func (j *Judge) warnOfSilence() {
 	if missing == nil && hasRecovered {
 		missing, hint = j.unseenRecovery(), "check the messages with a numbered topic"
 	}
-	missedFault := slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool { return w.Check == evidence.FaultMetCheck })
-	if missing == nil || missedFault {
+	if missing == nil || j.hasWarned(evidence.FaultMetCheck) {
 		return
 	}
 	const claim = "the client works with the broker again"

@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 const (
@@ -59,9 +58,7 @@ func (j *Judge) Requests() (tally.Reading, tally.Window) { return j.leases.Tally
 // failing or a commit is due, and fails the case when the budget expires.
 func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end error) {
 	j.t.Helper()
-	hasWarned := slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool {
-		return w.Check == evidence.RequestsCheck || w.Check == commits.ID
-	})
+	hasWarned := j.hasWarned(evidence.RequestsCheck) || j.hasWarned(commits.ID)
 	switch {
 	case j.faults.Clock.Start.IsZero(), !j.JudgesClient(), !j.IsPassing(), hasWarned:
 		return nil
@@ -133,24 +130,6 @@ func (j *Judge) failRequests(broken tally.Errors, warns bool) (end error) {
 		defer j.WithWitness("", nil)()
 	}
 	_, end = j.Report(Check{ID: evidence.RequestsCheck, Advisory: warns}, requestsClaim, WithSymptom(evidence.Stall, err))
-	return end
-}
-
-// warnOfZombie warns of a member that has kept working with a rejected generation, even if it has rejoined since.
-func (j *Judge) warnOfZombie() (end error) {
-	j.t.Helper()
-	use := j.leases.Tally().Read().Stale
-	if !j.JudgesClient() || !j.IsPassing() || !use.IsPersistent() {
-		return nil
-	}
-	const format = "the member has sent %s %d times in %v with a generation that the broker had rejected"
-	err := &evidence.HintedError{
-		Err:  fmt.Errorf(format, use.Request, use.Count, use.For.Round(time.Second)),
-		Hint: "another member may handle the same messages meanwhile, so stop handling the buffered ones when the session ends",
-	}
-	defer j.WithWitness("", nil)()
-	signs := verdict.Signs{ClientAct: "it has kept a generation that the broker had rejected"}
-	_, end = j.Report(Check{ID: evidence.RejoinsCheck, Advisory: true}, "a rejected member rejoins its group", WithSigns(signs, err))
 	return end
 }
 

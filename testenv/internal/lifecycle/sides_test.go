@@ -313,9 +313,12 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 			says("the reference client appends 3 messages", "the reference client appends a message to each partition"),
 			says("commits is not checked: the group")},
 		row{"a quiet consumer has not committed", topicIsQuiet(false), "", says("commits is not checked: the group"), nil},
-		row{"a member keeps its rejected generation", keepsGenerationFor(10 * time.Second), "",
+		row{"a member keeps its rejected generation", zombieMember{keeps: 10 * time.Second}.run, "",
 			says(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`), nil},
-		row{"a member drops its rejected generation soon", keepsGenerationFor(time.Second), "", nil, says(zombie)},
+		row{"a member drops its rejected generation soon", zombieMember{keeps: time.Second}.run, "", nil, says(zombie)},
+		row{"a strict case forbids that", zombieMember{keeps: 10 * time.Second, isStrict: true}.run, "client", says(zombie), says(`\(warning\)`)},
+		row{"the warning stays beside a failure", zombieMember{keeps: 10 * time.Second, fails: true}.run, "unknown",
+			says(`also: +zombie member \(warning\).*stop handling the buffered ones`), nil},
 	)
 }
 
@@ -338,33 +341,42 @@ func topicIsQuiet(commits bool) func(testing.TB) {
 	}
 }
 
-// keepsGenerationFor has a member that commits with its first generation for some time after its eviction.
-func keepsGenerationFor(d time.Duration) func(testing.TB) {
-	return func(t testing.TB) {
-		env := testenv.Incident(t, "", kgo.NewClient, concurrent)
-		k := env.StartKafka(testenv.KafkaSpec{})
-		orders := numbered.NewTopic(env, k, numbered.Spec{Repeats: true})
-		var first int32
-		var rejoined time.Time
-		ctx := kgo.PreCommitFnContext(env.Context(), func(r *kmsg.OffsetCommitRequest) error {
-			if first <= 0 {
-				first = r.Generation
-			}
-			if r.Generation > first && rejoined.IsZero() {
-				rejoined = time.Now()
-			}
-			if time.Since(rejoined) < d {
-				r.Generation = first
-			}
-			return nil
-		})
-		consume(t, env, k, func(client *kgo.Client, r *kgo.Record) {
-			orders.Handled(r.Value)
-			_ = client.CommitRecords(ctx, r) // It fails with the first generation.
-		}, kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.DisableAutoCommit())
-		orders.Feed()
-		env.Inject(k.EvictMembers(orders.Group))
-		orders.RequireHandled(45 * time.Second)
+// zombieMember is a case whose member commits with its first generation for some time after its eviction.
+type zombieMember struct {
+	keeps           time.Duration
+	isStrict, fails bool
+}
+
+func (z zombieMember) run(t testing.TB) {
+	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
+	if z.isStrict {
+		env.Strict("consumer/rejoins")
+	}
+	k := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Repeats: true})
+	var first int32
+	var rejoined time.Time
+	ctx := kgo.PreCommitFnContext(env.Context(), func(r *kmsg.OffsetCommitRequest) error {
+		if first <= 0 {
+			first = r.Generation
+		}
+		if r.Generation > first && rejoined.IsZero() {
+			rejoined = time.Now()
+		}
+		if time.Since(rejoined) < z.keeps {
+			r.Generation = first
+		}
+		return nil
+	})
+	consume(t, env, k, func(client *kgo.Client, r *kgo.Record) {
+		orders.Handled(r.Value)
+		_ = client.CommitRecords(ctx, r) // It fails with the first generation.
+	}, kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.DisableAutoCommit())
+	orders.Feed()
+	env.Inject(k.EvictMembers(orders.Group))
+	orders.RequireHandled(45 * time.Second)
+	if z.fails {
+		env.Check("the invoices add up", func(context.Context) error { return errors.New("one is missing") })
 	}
 }
 

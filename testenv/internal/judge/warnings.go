@@ -1,0 +1,72 @@
+package judge
+
+import (
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// warn records the failed wait of an advisory check as a warning, and reports whether it did.
+func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) {
+	j.t.Helper()
+	if !c.Advisory || j.Interrupted(err) != "" || evidence.IsOfHarness(err) {
+		return false, nil
+	}
+	found, end := j.classify(c, claim, err)
+	staysFailure := func(f failure) bool { return f.Symptom == evidence.Panic || f.Listed && f.Entry.NamesCheck() }
+	if end != nil || slices.ContainsFunc(found, staysFailure) {
+		return false, end
+	}
+	j.faults.NoteWait()
+	j.record.PreserveGoroutines()
+	blamed := verdict.Attribution{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
+	if j.witness == nil || !j.witness.Closing {
+		if blamed, _, end = j.blame(found[0], ""); end != nil {
+			return false, end
+		}
+	}
+	for _, f := range found {
+		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
+		f.Hint, f.Candidates = j.hint(f), j.candidates(f)
+		j.addWarning(f.FailedCheck)
+	}
+	return true, nil
+}
+
+func (j *Judge) addWarning(f evidence.FailedCheck) {
+	j.t.Helper()
+	text := explainWarning(f)
+	j.warnings = append(j.warnings, f)
+	j.record.Say("warning", "%v", text)
+	if !j.Outcome().Fails { // go test shows the log of a test that fails.
+		j.record.ShowWarning(text.String())
+	}
+}
+
+func explainWarning(f evidence.FailedCheck) evidence.Explanation {
+	return evidence.Result{Verdict: evidence.Recovered, Checks: []evidence.FailedCheck{f}}.Explain()
+}
+
+func (j *Judge) hasWarned(id string) bool {
+	return slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool { return w.Check == id })
+}
+
+// warnBesideFailure adds the warnings that the final checks would have given, as far as they need no wait. The failure
+// has prevented those checks, but such a warning often names its cause.
+func (j *Judge) warnBesideFailure() {
+	j.t.Helper()
+	if !j.HasFailures() || !j.judging() {
+		return
+	}
+	defer j.WithWitness("", nil)() // No witness says anything about these checks.
+	warn := func(id, claim string, err error) {
+		j.t.Helper()
+		hasFailed := slices.ContainsFunc(j.failures.all, func(f failure) bool { return f.Check == id })
+		if err != nil && !hasFailed && !j.hasWarned(id) {
+			_, _ = j.warn(Check{ID: id, Advisory: true, Once: true}, claim, err) // The test is ending already.
+		}
+	}
+	warn(evidence.RejoinsCheck, rejoinsClaim, j.zombie())
+	warn(evidence.BusyLoopCheck, noBusyLoopClaim, busyLoopError(j.loops.own.Found(), nil))
+}
