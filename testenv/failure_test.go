@@ -163,6 +163,44 @@ func TestUnlistedFailureContinuesOnlyUnderTheGate(t *testing.T) {
 	}
 }
 
+func TestRepeatEndsOnlyAtTheFailureThatItHasToConfirm(t *testing.T) {
+	t.Setenv(evidence.KeepGoing, "1")
+	all := []string{"stall in it-reads", "loss in all-is-stored", "violation in it-closes"}
+	for endAt, failures := range map[string]int{
+		"": 3, "it-reads:stall": 1, "all-is-stored:loss": 2, "it-reads:loss": 3, "it-starts:stall": 3,
+	} {
+		t.Setenv(evidence.EndAt, endAt)
+		d, labels := afterFault(t, Case{}, func(e *Env) {
+			e.Check("it starts", succeeds)
+			e.Recovers("it reads", time.Minute, times)
+			e.Check("all is stored", func(context.Context) error { return WithSymptom(Loss, errTimeout) })
+			e.Named("it-closes").Check("it closes", func(context.Context) error {
+				return WithSymptom(Violation, judge.SeparateError{Err: errTimeout})
+			})
+		})
+		require.Equal(t, all[:failures], labels, endAt)
+		require.True(t, d.Failed(), endAt)
+		require.Equal(t, failures < len(all), d.attrs[evidence.ShortenedAttr] == "true", endAt)
+	}
+}
+
+func TestGateLearnsOfAFailureWhileTheCaseRunsOn(t *testing.T) {
+	t.Setenv(evidence.KeepGoing, "1")
+	for accepted, c := range map[bool]Case{false: {}, true: {KnownBad: []Combination{knownStall}}} {
+		var reported string
+		afterFault(t, c, func(e *Env) {
+			stallConsumer(e)
+			reported = e.t.(*double).attrs[evidence.SoFarAttr]
+		})
+		var soFar evidence.SoFar
+		require.NoError(t, json.Unmarshal([]byte(reported), &soFar))
+		require.Len(t, soFar.Failures, 1)
+		require.Equal(t, "consumer/resumes:stall", soFar.Failures[0].Key())
+		require.Equal(t, accepted, soFar.Accepted)
+		require.Positive(t, soFar.ScenarioMS)
+	}
+}
+
 func TestVersionInARangeMayFailOrHold(t *testing.T) {
 	bad := knownStall
 	bad.Client, bad.Versions = "v1.0.0", ">=v1.0.0 <v2.0.0"

@@ -7,6 +7,10 @@ import "encoding/json"
 // settings that they do not know.
 const KeepGoing = "FAULTGATE_KEEP_GOING"
 
+// EndAt is the environment variable with the [FailedCheck.Key] of a failure that ends a case despite [KeepGoing]. A
+// comparison sets it for the repeats that have to confirm that failure. Older versions of testenv ignore it.
+const EndAt = "FAULTGATE_END_AT"
+
 // Overtime is the environment variable with a duration for which a stalled wait is watched after it
 // has failed, to distinguish a late recovery from none. The check fails either way.
 const Overtime = "FAULTGATE_OVERTIME"

@@ -74,6 +74,7 @@ const MaxFailures = 25
 func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (end error) {
 	j.t.Helper()
 	c.Advisory = c.Advisory && !j.strictness.covers(c.ID)
+	defer j.reportSoFar()
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
 		return end
 	}
@@ -107,7 +108,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 		}
 		continues = j.mayContinue(c, f) && continues
 	}
-	if !continues || !j.judging() || isIncompatibility(err) {
+	if !continues || !j.judging() || isIncompatibility(err) || j.endsRepeat() {
 		return ErrStop
 	}
 	if len(j.failures.all) >= MaxFailures {

@@ -45,15 +45,29 @@ func (r *Record) AttrJSON(key string, value any) {
 
 // AttrChecks records failed checks, with each text on one line.
 func (r *Record) AttrChecks(key string, checks []evidence.FailedCheck) {
+	if len(checks) > 0 {
+		joinLines(checks)
+		r.AttrJSON(key, checks)
+	}
+}
+
+func joinLines(checks []evidence.FailedCheck) {
 	for i := range checks {
 		f := &checks[i]
 		for _, text := range []*string{&f.Claim, &f.Reason, &f.Fault, &f.Expected, &f.Observed, &f.Responsible, &f.Hint} {
 			*text = evidence.OneLine(*text)
 		}
 	}
-	if len(checks) > 0 {
-		r.AttrJSON(key, checks)
-	}
+}
+
+// ReportSoFar records the failures of a case that runs on, and for how long it has run.
+func (r *Record) ReportSoFar(soFar evidence.SoFar) {
+	joinLines(soFar.Failures)
+	joinLines(soFar.Warnings)
+	soFar.Reason = evidence.OneLine(soFar.Reason)
+	start := r.leases.Spent()
+	soFar.ScenarioMS = max(0, time.Since(r.began)-start.Preparing-start.Queueing-start.Starting).Milliseconds()
+	r.AttrJSON(evidence.SoFarAttr, soFar)
 }
 
 // ReportCase records the attributes that identify the case.

@@ -88,7 +88,7 @@ func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) j
 	for _, e := range cases {
 		r.ranOnBase[e.Case] = true
 	}
-	return job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true}
+	return job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true, firstOnBase: true}
 }
 
 func (r *runner) begin(o *round, g *group, jobs ...job) []*job {

@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -34,6 +35,10 @@ type job struct {
 	// alone.
 	urgent bool
 	race   bool
+	// firstOnBase marks the follow-up that gives its cases their first run on the base.
+	firstOnBase bool
+	// endAt is the [evidence.FailedCheck.Key] of the failure at which the job's runs end. If it is empty, they run all checks.
+	endAt string
 	// spare means that the job repeats cases that have passed, as [runner.queueSpareRuns] describes.
 	spare bool
 	// screens means that the job compares the costs of episodes, and reports no results.
@@ -45,6 +50,8 @@ type job struct {
 	// ended holds the results so far. report replaces them when the job ends, and is nil until then.
 	ended  []results.Cell
 	report *results.Report
+	// unfinished holds the first runs that have failed a check, and are running their remaining checks.
+	unfinished []results.Cell
 	// cut reports whether the job ran out of time.
 	cut bool
 }
@@ -128,7 +135,7 @@ func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
 		}
 		if p.Cell != nil && j.cases.Named(p.Cell.SweepCase()) {
 			cell := *p.Cell
-			r.events <- func() { j.ended = append(j.ended, cell) }
+			r.events <- func() { j.note(cell) }
 		}
 	})
 	if j.screens {
@@ -139,6 +146,9 @@ func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
 	}
 	if r.suspectDir != "" && j.side == &r.plan.Head && len(j.cases.Explorations()) > 0 {
 		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
+	}
+	if j.endAt != "" {
+		s = s.WithEnv(evidence.EndAt + "=" + j.endAt)
 	}
 	if j.race {
 		s = s.WithRace()
@@ -157,6 +167,8 @@ func (r *runner) finish(j *job, report *results.Report, cut bool) {
 	j.report, j.cut = report, cut
 	if cut {
 		j.report = j.cutShort()
+	} else {
+		j.unfinished = nil // The report has the end of these runs.
 	}
 	switch {
 	case j.isFollowUp():

@@ -35,6 +35,10 @@ type script struct{ base, head string }
 type machine struct {
 	// takes has the durations of claims, or of a "SIDE CLAIM". The default is a second.
 	takes map[string]time.Duration
+	// lingers has how long the remaining checks of a claim take after its first failure. The default is no time.
+	lingers map[string]time.Duration
+	// oldHarness names the sides whose tests report only their end, and ignore [evidence.EndAt].
+	oldHarness []string
 	// load has the CPUs that a claim keeps busy while it runs. The default is all of them.
 	load map[string]float64
 	// scripts has the claims that do not always pass.
@@ -128,7 +132,7 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.
 	report := results.NewReport()
 	for _, e := range slices.Repeat(j.cases, s.Runs()) {
 		for _, name := range namesOf(e, j.sweep) {
-			cell := m.run(ctx, j, e, name)
+			cell := m.run(ctx, s, j, e, name)
 			report.Cells = append(report.Cells, cell)
 			s.Finished(results.Progress{Cell: &cell})
 			if ctx.Err() == nil {
@@ -157,7 +161,7 @@ func namesOf(e results.Entry, w suite.Sweep) (names []string) {
 	return []string{e.Case}
 }
 
-func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string) results.Cell {
+func (m *machine) run(ctx context.Context, s *suite.Suite, j *job, e results.Entry, name string) results.Cell {
 	defer m.begin(j.side.Name + " " + e.ClaimID)()
 	m.mu.Lock()
 	n := m.played[j.side.Name+name]
@@ -169,11 +173,7 @@ func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string)
 		Case: name, Test: "T/" + name, ClaimID: e.ClaimID, Client: module, Broker: "kafka",
 		Verdict: evidence.Recovered, ElapsedMS: took.Milliseconds(),
 	}
-	select {
-	case <-time.After(took):
-	case <-ctx.Done():
-		time.Sleep(grace)
-		cell.Verdict, cell.Reason = evidence.NotRecovered, "interrupted"
+	if !spend(ctx, &cell, took) {
 		return cell
 	}
 	letters := m.scripts[e.ClaimID].head
@@ -190,7 +190,40 @@ func (m *machine) run(ctx context.Context, j *job, e results.Entry, name string)
 	}
 	letters = cmp.Or(letters, ".")
 	m.outcome(&cell, letters[min(n, len(letters)-1)])
+	if len(cell.FailedChecks) > 0 && m.lingers[e.ClaimID] > 0 {
+		return m.linger(ctx, s, j, cell)
+	}
 	return cell
+}
+
+// spend lets a run take its time, and reports whether it was not interrupted.
+func spend(ctx context.Context, cell *results.Cell, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		time.Sleep(grace)
+		cell.Verdict, cell.Reason = evidence.NotRecovered, "interrupted"
+		return false
+	}
+}
+
+// linger runs the checks that follow the first failure of a run. Their failures show only at its end.
+func (m *machine) linger(ctx context.Context, s *suite.Suite, j *job, whole results.Cell) results.Cell {
+	soFar := whole
+	soFar.FailedChecks = whole.FailedChecks[:1]
+	switch {
+	case slices.Contains(m.oldHarness, j.side.Name):
+	case slices.Contains(s.Env, evidence.EndAt+"="+soFar.FailedChecks[0].Key()):
+		soFar.Partial = results.Shortened
+		return soFar
+	default:
+		soFar.Partial = results.Unfinished
+		s.Finished(results.Progress{Cell: &soFar})
+	}
+	whole.ElapsedMS += m.lingers[whole.ClaimID].Milliseconds()
+	spend(ctx, &whole, m.lingers[whole.ClaimID])
+	return whole
 }
 
 // begin records the start of a run, and returns the function that records its end.
@@ -235,6 +268,8 @@ func (m *machine) outcome(c *results.Cell, letter byte) {
 		c.FailedChecks = []evidence.FailedCheck{stall}
 	case 'c':
 		c.FailedChecks = []evidence.FailedCheck{stall, {Check: "consumer/commits", Symptom: evidence.Stall, Follows: stall.Check}}
+	case 'x':
+		c.FailedChecks = []evidence.FailedCheck{stall, {Check: "topic/no-loss", Symptom: evidence.Loss}}
 	case 'w':
 		c.Warnings = []evidence.FailedCheck{{Check: "producer/closes", Symptom: evidence.Stall, Warning: true}}
 	case 'b':

@@ -156,5 +156,6 @@ func (r *runner) judgeable(j *job) *results.Report {
 		// Each follow-up starts brokers, so trials wait for the end of their sweep, unless FailFast is set.
 		return r.plan.FailFast && !c.Accepted() && (c.Trial() != "" || c.Crashed())
 	})
+	report.Cells = append(report.Cells, j.unfinished...)
 	return &report
 }

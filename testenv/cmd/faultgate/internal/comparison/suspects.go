@@ -57,12 +57,16 @@ func (r *runner) isCheapest(s gate.Suspect) bool {
 	})
 }
 
-// confirmingRound returns the jobs that can confirm a suspect as a regression. They run no other case.
+// confirmingRound returns the jobs that can confirm a suspect as a regression. They run no other case, and end at the
+// suspect's failure, unless one of them is the first run of the base.
 func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
 	r.repeats[s.Case]++
 	r.ranOnBase[s.Case] = true
 	runs := func(side *Side, n int, takes time.Duration) []job {
 		j := job{side: side, cases: one, sweep: suite.Sweep{FaultFree: true}, times: max(1, n), urgent: true}
+		if side == &r.plan.Head || s.BaseHasRun {
+			j.endAt = s.Failure
+		}
 		overlaps := takes >= longWait || r.plan.FailFast && side == &r.plan.Head
 		if r.plan.Parallel == 1 || !overlaps {
 			return []job{j}

@@ -13,7 +13,8 @@ import (
 type CheckCount struct {
 	Check   string           `json:"check"`
 	Symptom evidence.Symptom `json:"symptom,omitempty"`
-	// Base and Head count the runs with this failure, BaseRuns and HeadRuns all runs with a verdict.
+	// Base and Head count the runs with this failure, BaseRuns and HeadRuns all runs with a verdict, except for the
+	// partial runs that lack the failure.
 	Base     int `json:"base"`
 	BaseRuns int `json:"base_runs"`
 	Head     int `json:"head"`
@@ -25,6 +26,8 @@ type CheckCount struct {
 	// baseAsBad counts the base runs that have this failure or a worse one in the same check. It also counts the base
 	// runs that ended with another failure after fewer replays of a schedule than the head needed to show this one.
 	baseAsBad int
+	// baseUnchecked and headUnchecked count those partial runs.
+	baseUnchecked, headUnchecked int
 	// sometimes reports whether the base is known to fail this check intermittently.
 	sometimes bool
 	// predicted reports whether the failure is known-bad only for the head, and occurs in every head run.
@@ -80,12 +83,16 @@ func countChecks(base, head []*results.Cell) []CheckCount {
 			return g.Check == f.Check && !f.Symptom.Conclusive() && (g.Symptom.Conclusive() || f.Follows != "")
 		}
 		needed := fewestReplays(head, same)
+		asBad := func(c *results.Cell) bool {
+			return same(c) || c.Has(worse) || len(c.Checks()) > 0 && c.Replays() < needed
+		}
+		baseUnchecked := seq.Count(base, func(c *results.Cell) bool { return c.IsPartial() && !asBad(c) })
+		headUnchecked := seq.Count(head, func(c *results.Cell) bool { return c.IsPartial() && !same(c) })
 		counts = append(counts, CheckCount{
 			Check: f.Check, Symptom: f.Symptom, example: f,
-			Base: seq.Count(base, same), BaseRuns: len(base), Head: seq.Count(head, same), HeadRuns: len(head),
-			baseAsBad: seq.Count(base, func(c *results.Cell) bool {
-				return same(c) || c.Has(worse) || len(c.Checks()) > 0 && c.Replays() < needed
-			}),
+			Base: seq.Count(base, same), BaseRuns: len(base) - baseUnchecked, baseUnchecked: baseUnchecked,
+			Head: seq.Count(head, same), HeadRuns: len(head) - headUnchecked, headUnchecked: headUnchecked,
+			baseAsBad:     seq.Count(base, asBad),
 			followsShared: followsShared(f, base, head),
 			sometimes:     slices.ContainsFunc(base, func(c *results.Cell) bool { return listsSometimes(c, f) }),
 		})

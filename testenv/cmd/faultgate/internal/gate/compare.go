@@ -162,6 +162,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	put(h.Cells, func(ch *Change, cell *results.Cell) { ch.HeadRuns.cells = append(ch.HeadRuns.cells, cell) })
 	for _, ch := range order {
 		ch.discardOverloaded()
+		ch.awaitBase()
 		ch.failBlockingTraits()
 		ch.failNewHangs()
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
@@ -247,7 +248,7 @@ func (ch *Change) kindOfNewFailure() Kind {
 		return Environment
 	case n.weight() == confirmed:
 		return Regressed
-	case ch.runsLeft() > 0:
+	case ch.runsLeftFor(n) > 0:
 		return Unconfirmed
 	case n.Head == n.HeadRuns && min(n.HeadRuns, n.BaseRuns) >= confirmations:
 		return Regressed

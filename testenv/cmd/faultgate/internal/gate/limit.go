@@ -30,12 +30,12 @@ func (l Limit) isOptional(ch Change) bool {
 	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(ch.cell().SweepCase()) })
 }
 
-// Lacking returns the cases of a group in which some test has no result.
+// Lacking returns the cases of a group in which some test has no result of all its checks.
 func (r Results) Lacking(g Group) results.Catalogue {
 	has := func(report *results.Report, completed map[string]bool, e results.Entry) bool {
 		tests := map[string]bool{}
 		for _, c := range report.Cells {
-			if c.Case == e.Case {
+			if c.Case == e.Case && !c.IsPartial() {
 				tests[c.Test] = true
 			}
 		}

@@ -36,7 +36,8 @@ func (r Runs) needsRetry() bool {
 // way, the client is the cause, and the verdicts are kept.
 func (ch *Change) discardOverloaded() {
 	fastest := map[string]time.Duration{}
-	for _, c := range slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()) {
+	// A partial run may have ended a fault early.
+	for _, c := range seq.Filter(slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()), isWhole) {
 		for name, took := range faultTimes(c) {
 			if least, seen := fastest[name]; !seen || took < least {
 				fastest[name] = took
@@ -76,7 +77,7 @@ func overlongFault(c *results.Cell, fastest map[string]time.Duration) string {
 	}
 	times := faultTimes(c)
 	for _, f := range c.Details.Faults {
-		if times[f.Name] > overlongFactor*fastest[f.Name]+overlongSlack {
+		if least, seen := fastest[f.Name]; seen && times[f.Name] > overlongFactor*least+overlongSlack {
 			return fmt.Sprintf("the machine was overloaded: the fault %q took %v, and %v in another run",
 				f.Name, times[f.Name], fastest[f.Name])
 		}

@@ -31,10 +31,10 @@ func (c *Comparison) unsettled() []string {
 func (ch Change) runsLeft() int { return maxRuns - max(ch.BaseRuns.All, ch.HeadRuns.All) }
 
 func (ch Change) unsettled() bool {
-	left := ch.runsLeft()
 	switch {
-	case left <= 0, ch.Trial() != "", ch.Kind == NotTested, ch.heaviest().weight() == confirmed:
+	case ch.Trial() != "", ch.Kind == NotTested, ch.heaviest().weight() == confirmed:
 		return false
+	case ch.runsLeft() <= 0: // Only a failure that partial runs have not checked can have runs left.
 	case !ch.hasEnoughEarlyFailures() && ch.neverReachesFault():
 		return true
 	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
@@ -42,7 +42,8 @@ func (ch Change) unsettled() bool {
 	}
 	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool {
 		isSharedBug := ch.listedForBoth && n.sometimes && n.example.Listed
-		return !isSharedBug && n.mayCount(left)
+		left := ch.runsLeftFor(n)
+		return !isSharedBug && left > 0 && n.mayCount(left)
 	})
 }
 

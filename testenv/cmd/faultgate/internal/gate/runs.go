@@ -52,6 +52,7 @@ func (r *Runs) summarize() *results.Cell {
 	}
 	worst := slices.MaxFunc(cells, func(a, b *results.Cell) int {
 		return cmp.Or(cmp.Compare(severity(a), severity(b)), cmp.Compare(provenBugs(a), provenBugs(b)),
+			cmp.Compare(completeness(a), completeness(b)),
 			cmp.Compare(len(a.Warnings), len(b.Warnings)), cmp.Compare(len(a.Omissions), len(b.Omissions)),
 			cmp.Compare(*cmp.Or(a.RecoveryMS, new(int64)), *cmp.Or(b.RecoveryMS, new(int64))))
 	})

@@ -12,6 +12,10 @@ type Suspect struct {
 	// BaseRuns and HeadRuns are the numbers of additional runs after which the case can block. Both are zero if one
 	// base run should come first, because most failures turn out to occur in both versions.
 	BaseRuns, HeadRuns int
+	// Failure is the [evidence.FailedCheck.Key] of the failure that those runs have to confirm.
+	Failure string
+	// BaseHasRun reports whether the base has had its first run, which needs all checks.
+	BaseHasRun bool
 	// BaseTakes and HeadTakes are the durations of a run. Zero means unknown.
 	BaseTakes, HeadTakes time.Duration
 }
@@ -29,11 +33,13 @@ func (c *Comparison) suspects() (all []Suspect) {
 		s, n := Suspect{Case: ch.Case, HeadTakes: ch.Head.ScenarioTime()}, ch.heaviest()
 		if ch.Base != nil {
 			s.BaseTakes = ch.Base.ScenarioTime()
+			s.BaseHasRun = slices.ContainsFunc(ch.BaseRuns.verdicts(), isWhole)
 		}
 		onlyOnHead := ch.Kind == Unconfirmed && n.Head == n.HeadRuns && n.baseAsBad == 0
 		expected := ch.Base == nil && n.predicted
 		switch {
 		case !isDecided && (onlyOnHead || expected):
+			s.Failure = n.example.Key()
 			s.BaseRuns = max(0, n.runsToConfirm()-n.BaseRuns)
 			s.HeadRuns = max(0, n.runsToConfirm()-n.HeadRuns)
 		case ch.Base != nil:

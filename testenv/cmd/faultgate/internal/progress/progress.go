@@ -149,6 +149,8 @@ func (d *Display) Report(p results.Progress) {
 	test := p.Package + " " + p.Test
 	d.waits = slices.DeleteFunc(d.waits, func(w wait) bool { return w.test == test })
 	switch {
+	case p.Cell != nil && p.Cell.Partial == results.Unfinished:
+		return
 	case p.Trials > 0:
 		d.trials.total += p.Trials
 		return

@@ -67,6 +67,8 @@ type Cell struct {
 	FailedWait string              `json:"failed_wait,omitempty"`
 	// FailedChecks are all failures of the run, in order. Reports of earlier versions have none.
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
+	// Partial is empty unless a comparison has ended the run after a failure, before its remaining checks.
+	Partial Partial `json:"partial,omitempty"`
 	// Warnings are the advisory checks that failed.
 	Warnings []evidence.FailedCheck `json:"warnings,omitempty"`
 	// Omissions are the checks that the run has skipped, and the messages that it has excused.

@@ -51,8 +51,8 @@ type test struct {
 // Collector parses a go test -json stream. The zero value is ready to use. Write and Report must not be called
 // concurrently.
 type Collector struct {
-	// Finished, if set, is called for each test that ends, each package that does not build, and each test that waits
-	// for other tests to start their brokers.
+	// Finished, if set, is called for each test that ends, each package that does not build, each test that waits
+	// for other tests to start their brokers, and each case that runs on after a failed check.
 	Finished func(Progress)
 	// Echo, if set, receives the output of the tests.
 	Echo func(line string)
@@ -87,7 +87,7 @@ type Progress struct {
 	WaitsFor, Case string
 	// Trials is set if the test is a sweep that is about to run this many more trials.
 	Trials int
-	// Cell is nil if the test is not a case.
+	// Cell is nil if the test is not a case. If it is [Unfinished], the case is still running, and will be reported again.
 	Cell *Cell
 	// BuiltOn has the versions of the clients that a wrapper is built on: "sarama v1.61.1".
 	BuiltOn string
@@ -156,6 +156,9 @@ func (c *Collector) event(t *test, e Event) {
 		t.setAttr(e.Key, e.Value)
 		if e.Key == "waits_for" && c.Finished != nil {
 			c.Finished(Progress{Package: t.pkg, Test: t.name, Case: t.attrs["case"], WaitsFor: e.Value})
+		}
+		if of, _, _ := evidence.Continues(e.Key, e.Value); of == evidence.SoFarAttr {
+			c.reportSoFar(t)
 		}
 		if e.Key == "trials" && c.Finished != nil {
 			if n, _ := strconv.Atoi(e.Value); n > 0 {

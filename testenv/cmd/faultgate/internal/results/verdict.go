@@ -131,6 +131,9 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		listing:          listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"], evidence.About(t.attrs["about"])},
 		BrokerUpgradedTo: t.attrs["broker_upgraded_to"], ProxyVersion: t.attrs["proxy_version"],
 	}
+	if t.attrs[evidence.ShortenedAttr] == "true" {
+		cell.Partial = Shortened
+	}
 	var bad []Failure
 	decode := func(name string, into any) {
 		if v := t.attrs[name]; v != "" {

@@ -46,12 +46,12 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 	return report
 }
 
-// keep stores a report for later runs, unless a case has no verdict in it.
+// keep stores a report for later runs, unless a case has no verdict in it, or lacks some of its checks.
 func keep(cache string, s *Suite, set Set, report *results.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
-	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment }) {
+	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment || c.IsPartial() }) {
 		return nil
 	}
 	path, err := cacheFile(cache, s, set)

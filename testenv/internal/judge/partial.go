@@ -1,0 +1,34 @@
+package judge
+
+import (
+	"os"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/record"
+)
+
+// reportSoFar tells a comparison which checks have failed, because the remaining checks of a stalled case can take minutes.
+func (j *Judge) reportSoFar() {
+	if !record.KeepsGoing() || !j.HasFailures() {
+		return
+	}
+	outcome := j.Outcome()
+	j.record.ReportSoFar(evidence.SoFar{
+		Failures: j.failures.checks(), Warnings: slices.Clone(j.warnings),
+		AtFault: outcome.AtFault, Reason: outcome.Reason, Accepted: !outcome.Fails,
+	})
+}
+
+// endsRepeat reports whether the case has had the failure that a comparison repeats it for, and records that it ends there.
+// A check that passes ends nothing, because a scenario may run the same check again.
+func (j *Judge) endsRepeat() bool {
+	j.t.Helper()
+	wanted := os.Getenv(evidence.EndAt)
+	if !slices.ContainsFunc(j.failures.all, func(f failure) bool { return f.Key() == wanted }) {
+		return false
+	}
+	j.record.Note("the remaining checks do not run, because this repeat only had to confirm the failure")
+	j.record.Attr(evidence.ShortenedAttr, "true")
+	return true
+}
