@@ -19,6 +19,8 @@ import (
 type leaks struct {
 	// unclosed says that a producer or consumer did not close, which explains any leak.
 	unclosed bool
+	// sending says that a producer was left open because a call of it did not return.
+	sending bool
 	// firstUse is the number of the last producer or consumer created before warmUp, or zero.
 	firstUse int64
 	// connections is the number of open connections that proves a leak at the end. Zero means unknown.
@@ -148,7 +150,11 @@ func release(r *Run) {
 		defer close(done)
 		r.shared.NoteFatal(traffic.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }), true)
 	})
-	r.leaks.unclosed = !r.Await(check.ClientCloses, workload.Closed(done, "it is still closing"))
+	closes := check.ClientCloses
+	if r.leaks.sending { // The client waits for that producer, so its whole limit would only repeat the producer's stall.
+		closes.Needs = []string{"producer"}
+	}
+	r.leaks.unclosed = !r.Await(closes, workload.Closed(done, "it is still closing"))
 }
 
 func verifyReleased(r *Run) {

@@ -31,9 +31,11 @@ func closeProducer(r *Run) {
 // stopProducer closes the producer after its pending calls have returned.
 func stopProducer(r *Run) {
 	r.producer.Drain()
-	if r.Await(check.ProducerReturns, r.callsReturn()) {
-		closeProducer(r)
+	if !r.Await(check.ProducerReturns, r.callsReturn()) {
+		r.leaks.sending = true
+		return
 	}
+	closeProducer(r)
 }
 
 // ReplaceProducer starts a new producer after a shutdown during an outage. Unless the client is Strict, the reference
