@@ -9,7 +9,7 @@ import (
 func TestPairsOfASetAreReadFromTheData(t *testing.T) {
 	pairs, err := readPairs("../../../../../../", "unseen")
 	require.NoError(t, err)
-	require.Len(t, pairs, 8)
+	require.Len(t, pairs, 13)
 	pairs, err = readPairs("../../../../../../", "tuned")
 	require.NoError(t, err)
 	require.Contains(t, pairs, pair{Module: "github.com/twmb/franz-go", Base: "6d06afae", Head: "90bcc2bb", Broker: "kafka=4.4.0"})
