@@ -18,7 +18,7 @@ import (
 var bothSides = []string{"base", "head"}
 
 // stalling returns a machine on which the first check of a claim ends after 50 s, and the others after a failure take
-// further time. The claim begins after 40 s.
+// further time. The claim begins after the fault-free claims.
 func stalling(claim string, s script, lingers time.Duration) *machine {
 	return &machine{
 		scripts: map[string]script{claim: s}, lingers: durations{claim: lingers},
@@ -51,11 +51,11 @@ func TestStallIsDecidedWithinTheLimit(t *testing.T) {
 		for _, oldHarness := range [][]string{nil, bothSides} {
 			t.Run(fmt.Sprint(name, oldHarness), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					m := stalling("core-a", test.script, test.lingers)
+					m := stalling("core-b", test.script, test.lingers)
 					m.oldHarness = oldHarness
 					if test.script.base == "." {
-						m.takes["core-a"], m.takes["head core-a"] = 10*s, 30*s
-						m.lingers["core-a"] += 20 * s
+						m.takes["core-b"], m.takes["head core-b"] = 10*s, 30*s
+						m.lingers["core-b"] += 20 * s
 					}
 					want := test.decision
 					if oldHarness != nil {
@@ -112,7 +112,9 @@ func TestBlockShowsARunThatHasEnded(t *testing.T) {
 // With claims that always end alike, and time for everything, it does not matter which side has an older harness.
 func TestEarlyResultsChangeNoDecision(t *testing.T) {
 	t.Parallel()
-	steady := []script{{".", "s"}, {".", "x"}, {"s", "s"}, {"s", "c"}, {"c", "s"}, {"s", "x"}, {"x", "s"}, {"x", "x"}, {"s", "l"}, {"s", "."}}
+	steady := []script{
+		{".", "s"}, {".", "x"}, {"s", "s"}, {"s", "c"}, {"c", "s"}, {"s", "x"}, {"x", "s"}, {"x", "x"}, {"s", "l"}, {"s", "."},
+	}
 	for seed := range 256 {
 		var decisions []string
 		for _, oldHarness := range [][]string{bothSides, {"base"}, {"head"}, nil} {
