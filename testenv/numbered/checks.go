@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
@@ -34,7 +33,8 @@ const (
 // stored, in order, and no more often than the [Spec] allows. Without ExactlyOnce, a duplicate is only a warning on
 // Pulsar and RocketMQ, where a retry may store a message twice. Before the read, a producer that is still sending must
 // get a new acknowledgement within 45 seconds. A message that is stored up to ten seconds after its acknowledgement
-// causes a warning. To find the end of the topic, each read appends a message to each partition.
+// causes a warning, unless [Spec.OnlyQueues] is set.
+// To find the end of the topic, each read appends a message to each partition.
 //
 // On a compacted Kafka topic, a message may be missing if only later messages with its key remain.
 func (t *Topic) RequireStored() {
@@ -61,10 +61,11 @@ func (t *Topic) RequireStored() {
 	defer t.takeWitness()()
 	topic, late := t.awaitLateMessages(topic)
 	t.rejectUnknownStored(topic)
-	if t.judgeLoss(topic) && len(late) > 0 {
+	if t.judgeLoss(topic, acknowledged) && len(late) > 0 && !t.spec.OnlyQueues {
 		early := check.TopicNoLoss.At(check.Advisory).Saying("a message is stored before it is acknowledged")
 		early.Symptom = evidence.Violation
-		early.Hint = "if the producer only queues a message, use Next in place of Send, and call done with the broker's result"
+		early.Hint = "if the producer only queues a message, use Next in place of Send, and call done with the broker's result; " +
+			"if it reports no result, set OnlyQueues in the topic's Spec"
 		t.report.Conclude(early, check.Listing("acknowledged early, and stored only later", late))
 	}
 	t.judgeWith(topic, t.noDuplicates(), t.signsOfRepeatedSends)
@@ -119,7 +120,7 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 		return first, nil
 	}
 	latest, excused := first, 0
-	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(lingerLimit))
+	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(t.lingerLimit()))
 	for {
 		excused += t.excuseUnstored(latest)
 		if len(latest.Evaluate(check.TopicNoLoss).Violations) == 0 || time.Now().After(deadline) {
@@ -136,7 +137,7 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 }
 
 // judgeLoss checks that the acknowledged messages are stored, and reports whether they are.
-func (t *Topic) judgeLoss(topic *check.Topic) bool {
+func (t *Topic) judgeLoss(topic *check.Topic, acknowledged int) bool {
 	t.report.T.Helper()
 	result := topic.Evaluate(check.TopicNoLoss)
 	err := t.report.Describe(result)
@@ -144,7 +145,7 @@ func (t *Topic) judgeLoss(topic *check.Topic) bool {
 		err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
 	}
 	if err != nil {
-		err = judge.WithSigns(t.signsOfLostSends(), err)
+		err = judge.WithSigns(t.signsOfLostSends(acknowledged, len(result.Violations)), err)
 	}
 	return t.report.ConcludeAt(check.TopicNoLoss, &result, err)
 }
@@ -200,6 +201,7 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		t.judgeOrder(topic, check.ConsumerOrder, "if the consumer is a worker pool, set Keys or AnyOrder in the topic's Spec")
 	}
 	t.requireCommits(met, owners.Settings.Scaled(budget))
+	t.judgeAcknowledgements(topic, owners.Settings.Scaled(budget))
 }
 
 // readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
@@ -362,10 +364,6 @@ func (t *Topic) prepareForFault() {
 	t.env.Note("the fault waits for the consumer to commit what it has handled")
 	t.awaitCommits(floor)
 	t.positionAtFault = t.group.Position()
-	if !t.feeding && !t.backend.hidesDelivered() && !slices.ContainsFunc(t.positionAtFault, func(offset int64) bool { return offset > 0 }) {
-		const why = "the group has committed nothing before the first fault; Feed gives a consumer further messages to commit"
-		hooks.Of(t.env).Judge.NotChecked(commits.ID, why)
-	}
 	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 }
 

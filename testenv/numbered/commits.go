@@ -3,7 +3,7 @@ package numbered
 import (
 	"context"
 	"errors"
-	"fmt"
+	"maps"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -16,10 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // group is what a topic has observed of its consumer group.
@@ -38,10 +36,43 @@ type group struct {
 	// judgedFaults and judgedRepeats count the faults and redeliveries that have been checked.
 	judgedFaults  int
 	judgedRepeats int64
+	// warnedSetbacks counts the small setbacks that have been reported, and hasGap says that unacknowledged messages have.
+	warnedSetbacks int
+	hasGap         bool
+	// excused has the numbers of the messages that the result counts as excused.
+	excused map[int]bool
 
 	mu sync.Mutex
-	// unconfirmed is [commits.Observation.Unconfirmed].
-	unconfirmed []time.Time
+	// unconfirmed and unread are the fields of [commits.Observation].
+	unconfirmed, unread []time.Time
+	// restarted has the messages with which a run of redeliveries began.
+	restarted map[history.ID][]restart
+}
+
+// restart has the group's position at the time when a run of redeliveries began.
+type restart struct {
+	at       time.Time
+	position []int64
+}
+
+// noteRestart records that a run of redeliveries begins with a message. isRead says that the position was just read.
+func (g *group) noteRestart(id history.ID, isRead bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !isRead {
+		g.unread = append(g.unread, time.Now())
+		return
+	}
+	if g.restarted == nil {
+		g.restarted = map[history.ID][]restart{}
+	}
+	g.restarted[id] = append(g.restarted[id], restart{at: time.Now(), position: g.Position()})
+}
+
+func (g *group) restarts() map[history.ID][]restart {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return maps.Clone(g.restarted)
 }
 
 // noteRedeliveries records the time at which redeliveries begin, if the client's latest commit has no successful
@@ -60,7 +91,7 @@ func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
 		return offsets, err
 	}
 	for p, former := range t.group.Position() {
-		if offsets[p] <= 0 { // A subscription is not listed while its topic loads.
+		if offsets[p] < 0 { // A subscription is not listed while its topic loads.
 			offsets[p] = former
 		}
 	}
@@ -90,13 +121,16 @@ func (t *Topic) beforeHandled(id history.ID) {
 	if earlier > 0 {
 		g.noteRedeliveries(hooks.Of(t.env).Leases.Tally().Read())
 	}
-	if g.unresponsive.Load() {
-		return
-	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), time.Second)
 	defer cancel()
-	g.unresponsive.Store(g.Update(ctx) != nil)
-	t.countMembers(ctx)
+	isRead := !g.unresponsive.Load() && g.Update(ctx) == nil
+	g.unresponsive.Store(!isRead)
+	if earlier > 0 {
+		g.noteRestart(id, isRead)
+	}
+	if isRead {
+		t.countMembers(ctx)
+	}
 }
 
 func (t *Topic) countMembers(ctx context.Context) {
@@ -118,9 +152,10 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 		debug.FreeOSMemory()
 	}
 	g := &t.group
-	o := commits.Observation{Began: g.began, Faults: g.Faults(), Partitions: make([][]commits.Message, t.messages.Partitions())}
+	o := commits.Observation{Began: g.began, Faults: slices.Clone(g.Faults()), Partitions: make([][]commits.Message, t.messages.Partitions())}
 	g.mu.Lock()
 	o.Unconfirmed = slices.Clone(g.unconfirmed)
+	o.Unread = slices.Clone(g.unread)
 	g.mu.Unlock()
 	isPool := t.spec.AnyOrder || t.spec.Keys > 0
 	o.Sequential = t.backend.kind == onKafka && !g.shared.Load() && !isPool && !t.backend.hidesDelivered()
@@ -164,9 +199,12 @@ func (t *Topic) judgeAtEnd() {
 			t.requireCommits(g.Of.Clock.Start, owners.Judge.Budget())
 		}
 		if topic, err := t.readWithoutAppending(lookLimit); err != nil {
-			t.skipChecksOfPosition(err.Error(), true)
+			for _, c := range []check.Check{check.ConsumerNoStaleCommit, check.ConsumerNoRewind, check.ConsumerNoReplay} {
+				owners.Judge.NotChecked(c.ID, err.Error())
+			}
 		} else {
 			t.judgeDuplicates(topic)
+			t.judgeAcknowledgements(topic, owners.Judge.Budget())
 		}
 	}
 	if t.used.Load() && !t.checked && !owners.Judge.HasFailures() {
@@ -191,33 +229,44 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 		owners.Judge.NotChecked(commits.ID, err.Error())
 		return
 	}
-	ctx, stopFeeding := context.WithCancel(t.env.Context())
-	defer stopFeeding()
-	if !t.feeding {
-		t.env.Go(func(context.Context) { // The consumer may commit only after a number of messages.
-			if poll.Sleep(ctx, time.Second) {
-				owners.Record.Timeline().Add("note", "the reference client feeds %q until the group has committed", t.Name)
-				t.feed(ctx)
-			}
-		})
-	}
+	defer t.feedUntilCommitted()()
 	if !t.backend.hidesDelivered() { // Otherwise only the links show the acknowledgements.
-		if debt, isOverdue := owners.Judge.AwaitCommits(since, budget, func() []commits.Debt { return t.debts(since) }); isOverdue {
+		var latest commits.Observation
+		debt, isOverdue := owners.Judge.AwaitCommits(since, budget, func() []commits.Debt {
+			latest = t.observeCommits()
+			return latest.Debts(since)
+		})
+		if isOverdue {
 			c := check.ConsumerCommits.Saying(commits.Claim)
 			c.Symptom = evidence.Stall
 			t.report.Conclude(c, judge.WithSigns(t.signsOfDebt(debt), errors.New(debt.String())))
+		} else if latest.IsUnproven(since) {
+			owners.Judge.NotChecked(commits.ID, "the group had no pattern of commits before the fault, and has committed no new message")
 		}
 	}
 	owners.EndIf(owners.Judge.RequireRequests(since, budget))
 }
 
-// debts returns the outstanding commits: one for each partition that has shown a commit pattern, but in which no message
-// first handled after since is committed. It returns nil if the broker cannot be read.
-func (t *Topic) debts(since time.Time) []commits.Debt {
+// feedUntilCommitted feeds the topic until stop is called, because a consumer may commit only after a number of messages.
+func (t *Topic) feedUntilCommitted() (stop func()) {
+	ctx, stop := context.WithCancel(t.env.Context())
+	if !t.feeding {
+		t.env.Go(func(context.Context) {
+			if poll.Sleep(ctx, time.Second) {
+				hooks.Of(t.env).Record.Timeline().Add("note", "the reference client feeds %q until the group has committed", t.Name)
+				t.feed(ctx)
+			}
+		})
+	}
+	return stop
+}
+
+// observeCommits returns an observation whose last reading is new. It is zero if the broker cannot be read.
+func (t *Topic) observeCommits() commits.Observation {
 	t.report.T.Helper()
 	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })
 	if topic == nil {
-		return nil
+		return commits.Observation{}
 	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()
@@ -228,11 +277,11 @@ func (t *Topic) debts(since time.Time) []commits.Debt {
 	offsets, err := read(ctx, t.messages.Partitions())
 	if err != nil {
 		hooks.Of(t.env).Judge.NotChecked(commits.ID, err.Error())
-		return nil
+		return commits.Observation{}
 	}
 	o := t.observe(topic)
 	o.Readings = append(o.Readings, commits.Reading{At: time.Now(), Offsets: offsets})
-	return o.Debts(since)
+	return o
 }
 
 // hasReconnected reports whether the latest fault has closed the client's connections. The broker then redelivers every
@@ -290,118 +339,4 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) error {
 		return errors.New("redeliveries of unacknowledged messages are still due; shorten their invisible time")
 	}
 	return nil
-}
-
-// judgePosition checks that neither the group's position nor the consumer has gone back behind a commit.
-func (t *Topic) judgePosition(topic *check.Topic) bool {
-	t.report.T.Helper()
-	if err := t.group.Err(); err != nil {
-		hooks.Of(t.env).Judge.NotChecked(check.ConsumerNoStaleCommit.ID, err.Error())
-	}
-	o := t.observe(topic)
-	owners, stale, replay := hooks.Of(t.env), check.ConsumerNoStaleCommit.At(check.Required), check.ConsumerNoReplay
-	requests, window := owners.Judge.Requests()
-	setbacks, hasSought := o.Setbacks(), requests.HasSought(window)
-	// A Kafka client's commits show whether it has asked for an earlier position. So does a Pulsar client's seek.
-	isUnasked := len(setbacks) > 0 && t.backend.kind != onRocketMQ && !requests.Unreadable &&
-		(requests.Rewound.IsZero() || requests.Rewound.After(setbacks[0].At))
-	switch excuse := t.excuseOfSetbacks(setbacks, isUnasked); {
-	case excuse == "":
-	case hasSought: // No fault excuses a rewind after the client's own seek.
-		setbacks = slices.DeleteFunc(setbacks, func(s commits.Setback) bool { return s.At.Before(requests.Sought) })
-	default:
-		t.skipChecksOfPosition(excuse, !t.spec.ExactlyOnce)
-		return true
-	}
-	position := t.history.Promises().Position
-	wentBack := check.Listing("the group's committed position went back", seq.Map(setbacks, func(s commits.Setback) string {
-		return fmt.Sprintf("partition %d from %s to %s", s.Partition, position(s.From), position(s.To))
-	}))
-	// A share group's position waits for its acknowledgements, but that of a group on RocketMQ runs ahead of them.
-	if t.backend.hidesDelivered() && t.backend.kind == onRocketMQ && wentBack == nil {
-		const why = "the group's position does not follow its acknowledgements"
-		if owners.Judge.NotChecked(stale.ID, why); !t.spec.ExactlyOnce {
-			owners.Judge.NotChecked(replay.ID, why)
-		}
-		return t.judgeRewind(topic)
-	}
-	if !owners.Judge.ListsClaim(stale.Text) { // KnownBad entries may name the text of the claims.
-		stale = stale.Saying("the group's committed position never goes back")
-	}
-	if wentBack != nil {
-		wentBack = judge.WithSigns(t.withHandled(t.facts(nil).ofSetback(setbacks[0])), wentBack)
-	}
-	if !t.report.Conclude(stale, wentBack) || !t.judgeRewind(topic) {
-		return false
-	}
-	if t.spec.ExactlyOnce { // ExactlyOnce has a stricter check.
-		return true
-	}
-	replay = replay.Saying("a message below a confirmed commit is not handled again")
-	repeated := o.Repeated()
-	const what = "messages came again although the broker had confirmed their commit"
-	err := check.Listing(what, seq.Map(repeated, func(m commits.Message) string {
-		return fmt.Sprintf("%d (partition %d, %s)", m.Number, m.Partition, position(m.Offset))
-	}))
-	if err != nil {
-		err = judge.WithSigns(t.signsOfRepeat(topic, history.ID(repeated[0].Number)), err)
-	}
-	return t.report.Conclude(replay, err)
-}
-
-// excuseOfSetbacks explains how the faults could have moved the committed position back, or returns "". isUnasked says
-// that the client did not request the move.
-func (t *Topic) excuseOfSetbacks(setbacks []commits.Setback, isUnasked bool) string {
-	faults := hooks.Of(t.env).Faults
-	delays := func(i *lifecycle.Injection) bool { return i.OfLinks || i.Freezes }
-	switch {
-	case !t.backend.keepsCommits && faults.MayForget():
-		return "the fault may have made the broker forget acknowledgements"
-	case isUnasked && t.backend.keepsCommits && faults.Any(delays):
-		return "a commit that the fault has delayed may have overwritten a later one"
-	case slices.ContainsFunc(setbacks, func(s commits.Setback) bool { return s.ByFault }):
-		return "the fault may have undone commits"
-	}
-	return ""
-}
-
-// skipChecksOfPosition lists the checks of judgePosition as not checked. ExactlyOnce has its own check of replays.
-func (t *Topic) skipChecksOfPosition(why string, skipsReplays bool) {
-	t.report.T.Helper()
-	j := hooks.Of(t.env).Judge
-	j.NotChecked(check.ConsumerNoStaleCommit.ID, why)
-	j.NotChecked(check.ConsumerNoRewind.ID, why)
-	if skipsReplays {
-		j.NotChecked(check.ConsumerNoReplay.ID, why)
-	}
-}
-
-// judgeRewind checks that messages handled well before the first fault were not redelivered.
-func (t *Topic) judgeRewind(topic *check.Topic) bool {
-	t.report.T.Helper()
-	c := check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again")
-	c.Heading = "handled again"
-	result := topic.Evaluate(c)
-	err := t.report.Describe(result)
-	isViolation := func(p check.Placed) bool {
-		return slices.ContainsFunc(result.Violations, func(v check.Violation) bool { return v.ID == p.ID })
-	}
-	wasCommitted := func(v *check.View) bool {
-		return len(v.Where(func(p check.Placed) bool { return p.Below(t.positionAtFault) && isViolation(p) })) > 0
-	}
-	if err != nil && !check.Query(topic, wasCommitted) {
-		// A consumer with a long commit interval or large batches commits them eventually.
-		floor := history.Query(t.history, func(s *history.State) []int64 { return s.Floor.Offsets })
-		left := commits.LongestInterval - time.Since(t.group.Faults()[0].Began)
-		t.await(max(time.Second, left), func() bool { return t.group.Reaches(floor) })
-		if t.group.Reaches(floor) {
-			return true
-		}
-		c.ID = check.ConsumerDeliversOnce.ID
-		err = fmt.Errorf("%w; the committed position of %q never advanced past them", err, t.Group)
-	}
-	if err != nil {
-		err = judge.WithSigns(t.signsOfRepeat(topic, result.Violations[0].ID), err)
-	}
-	return t.report.ConcludeAt(c, &result, err)
 }

@@ -31,7 +31,7 @@ func (t *Topic) facts(topic *check.Topic) facts {
 		p := &f.partitions[n]
 		p.demand = counted.Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(n)})
 		if f.kind == onPulsar {
-			p.source = tally.Source{Group: t.Group, Topic: t.backend.pulsar.Partition(n)}
+			p.source = t.sourceOf(n)
 		}
 		if len(records) > 0 {
 			p.start = records[0].Offset
@@ -124,10 +124,10 @@ func (t *Topic) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs 
 	return *found.Load()
 }
 
-func (t *Topic) signsOfLostSends() verdict.Signs {
+func (t *Topic) signsOfLostSends(checked, missing int) verdict.Signs {
 	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
 		reported := t.sends.read().acknowledged // The links count a confirmation before the client receives it.
-		return facts{requests: counted.Read()}.ofLostSends(reported)
+		return facts{requests: counted.Read(), onlyQueues: t.spec.OnlyQueues}.ofLostSends(reported, int64(checked), int64(missing))
 	})
 }
 

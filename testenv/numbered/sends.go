@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
 // loopSends is how many background sends identify a producer loop.
@@ -59,6 +62,20 @@ func (s sends) stall(since, now time.Time, before int64) error {
 	return nil
 }
 
+func (s sends) failures() int64 { return s.results - s.acknowledged }
+
+// excuseOfFailures returns why [sends.stall] has accepted the sends that failed during the check, or "" if
+// the producer has recovered from them.
+func (s sends) excuseOfFailures(since time.Time, before int64) string {
+	switch {
+	case s.lastAcknowledged <= before:
+		return "a call of Send has succeeded since the fault, and the case may then have closed the producer"
+	case s.failsAnyway || since.IsZero():
+		return "sends have also failed without a fault"
+	}
+	return ""
+}
+
 // sendLog is safe for concurrent use.
 type sendLog struct {
 	mu sync.Mutex
@@ -101,20 +118,57 @@ func isInBackground() bool {
 	return !strings.Contains(stack, "testing.tRunner") && !strings.Contains(stack, "testenv/internal/poll.")
 }
 
-// prepareProducer waits for the first result of a producer under Env.Busy, whose calls may succeed before it has
-// connected. It does not wait otherwise, because the case then wants the fault to hit its queued messages.
+// prepareProducer waits until a producer under Env.Busy has stored a message or failed, since its calls may succeed
+// before it has connected. It does not wait otherwise, because the case then wants the fault to hit its queued
+// messages.
 func (t *Topic) prepareProducer() {
 	if owners := hooks.Of(t.env); len(owners.Busy.All()) > 0 && t.sends.read().queued > 0 {
 		t.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
+		t.awaitFirstStored()
 	}
 	t.sends.update(func(s *sends) { s.failsAnyway = s.err != nil })
+}
+
+// awaitFirstStored waits until the topic has a message of a producer that has reported one as sent. The case ends if a
+// producer that only queues has stored none, because nothing then shows that it works before the fault.
+func (t *Topic) awaitFirstStored() {
+	t.report.T.Helper()
+	owners := hooks.Of(t.env)
+	if t.sends.read().acknowledged == 0 {
+		return
+	}
+	isOwn := func(r history.Stored) bool {
+		return r.ID == 0 || history.Query(t.history, func(s *history.State) bool { return s.Record(r.ID).Caller != history.Reference })
+	}
+	hasOwn := func(records []history.Stored) bool { return slices.ContainsFunc(records, isOwn) }
+	limit := owners.Settings.Scaled(t.lingerLimit())
+	for began := time.Now(); time.Since(began) < limit; {
+		topic, err := t.readWithoutAppending(lookLimit)
+		if err != nil || slices.ContainsFunc(topic.Read.Partitions, hasOwn) || !poll.Sleep(t.env.Context(), time.Second) {
+			return // RequireStored reports a broker that cannot be read.
+		}
+	}
+	const format = "the producer's calls succeed, but it has stored no message in %q within %v, before any fault"
+	if t.spec.OnlyQueues {
+		owners.Reject(format, t.Name, limit)
+	}
+	t.env.Note(format, t.Name, limit)
+}
+
+// lingerLimit returns how long the producer gets to store a message that it has reported as sent.
+func (t *Topic) lingerLimit() time.Duration {
+	if t.spec.OnlyQueues {
+		return check.ProducerLimit
+	}
+	return lingerLimit
 }
 
 // requireNewAcknowledgement checks that the producer does not hang, give up or keep failing.
 func (t *Topic) requireNewAcknowledgement() {
 	t.report.T.Helper()
 	owners := hooks.Of(t.env)
-	before, since := t.sends.read().queued, owners.Faults.Clock.Start
+	atStart := t.sends.read()
+	before, since := atStart.queued, owners.Faults.Clock.Start
 	// A case sees the failures of Send itself, and may have listed them under another check.
 	isReported := owners.Judge.HasFailures() && t.callers.wereUsed()
 	if before == 0 || isReported {
@@ -128,6 +182,9 @@ func (t *Topic) requireNewAcknowledgement() {
 	t.await(settleFor, isAtWork)
 	if s := t.sends.read(); !isAtWork() && !t.callers.hasCallUpTo(before) && !s.isStuck(since) {
 		if !s.hasGivenUp(since) {
+			if owners.Judge.JudgesClient() && s.acknowledgedAt.Before(since) {
+				owners.Judge.NotChecked(check.ProducerResumes.ID, "no message was acknowledged since the fault, and the case sends no more")
+			}
 			return
 		}
 		if t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork); !isAtWork() { // It may be in a long back-off.
@@ -138,10 +195,14 @@ func (t *Topic) requireNewAcknowledgement() {
 	defer t.takeWitness()()
 	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
 	signs := t.watchProducer()
-	t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
+	passed := t.report.Within(resumes, check.ProducerLimit, nil, func(context.Context) error {
 		if t.callers.hasCallUpTo(before) {
 			return judge.WithSigns(signs(), errors.New("a call of Send has not returned"))
 		}
 		return judge.WithSigns(signs(), t.sends.read().stall(since, time.Now(), before))
 	})
+	s := t.sends.read()
+	if why := s.excuseOfFailures(since, before); passed && why != "" {
+		owners.Judge.Excused(resumes.ID, int(s.failures()-atStart.failures()), why)
+	}
 }

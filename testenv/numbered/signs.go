@@ -32,6 +32,8 @@ type facts struct {
 	isUndisturbed bool
 	// awaitsReceipt says that a send on an open connection has no response, although later ones may have.
 	awaitsReceipt bool
+	// onlyQueues is [Spec.OnlyQueues].
+	onlyQueues bool
 	// members is the number of consumers that the broker reports, or zero.
 	members int
 	// firstGone is the oldest message that has left the topic, or zero. A later message may reuse its offset.
@@ -93,6 +95,18 @@ func (f facts) ofLoss(missing []check.Placed) (s verdict.Signs) {
 		}
 	}
 	return s
+}
+
+// hasConsumed reports whether the consumer has got each of the missing messages. Where the links cannot tell, the group's
+// position has to cover the message.
+func (f facts) hasConsumed(missing []check.Placed, position []int64) bool {
+	return len(missing) > 0 && seq.All(missing, func(m check.Placed) bool {
+		isTracked := len(f.dispatched) > 0 || len(f.partitions[m.Partition].demand.Runs) > 0
+		if isTracked && !f.requests.Unreadable && !f.requests.Forgets {
+			return f.trail(m).IsHeld
+		}
+		return !f.hides && m.Below(position)
+	})
 }
 
 // isDiscarded reports whether the client has lost one of a partition's missing messages by replacing its Pulsar
@@ -204,11 +218,18 @@ func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 	return verdict.Signs{}
 }
 
-// ofLostSends returns the evidence about a producer that has reported that many messages as sent.
-func (f facts) ofLostSends(reported int64) verdict.Signs {
+// ofLostSends returns the evidence about a producer that has reported that many messages as sent by now. The check has
+// covered the first of them, and found some missing.
+func (f facts) ofLostSends(reported, checked, missing int64) verdict.Signs {
 	r := f.requests
-	if r.Unreadable || r.MiscountsSends || r.Confirmed == 0 || reported <= r.Confirmed {
+	unconfirmed := reported - r.Confirmed
+	switch {
+	case r.Unreadable, r.MiscountsSends, r.Confirmed == 0, unconfirmed <= 0:
 		return verdict.Signs{}
+	case f.onlyQueues && unconfirmed < missing: // Its queue always has some messages.
+		return verdict.Signs{}
+	case reported > checked: // The counts of a producer that is still sending would not agree with those of the check.
+		return act("it has reported more messages as sent than the broker has confirmed")
 	}
 	return act("it has reported %d messages as sent, and the broker has confirmed only %d", reported, r.Confirmed)
 }

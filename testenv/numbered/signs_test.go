@@ -138,6 +138,26 @@ func TestLossIsTheClientsIfItHasReceivedOrSkippedTheMessage(t *testing.T) {
 	}.run(t, func(f facts) verdict.Signs { return f.ofLoss(placed(5)) })
 }
 
+func TestMissingMessagesAreConsumedOnlyIfTheBrokerHasDeliveredThem(t *testing.T) {
+	for name, tt := range map[string]struct {
+		facts    facts
+		position int64
+		want     bool
+	}{
+		"fetched and committed":             {factsOf(onKafka, fetched(0, 9)), 9, true},
+		"fetched, and not committed yet":    {factsOf(onKafka, fetched(0, 9)), 0, true},
+		"the broker has skipped them":       {factsOf(onKafka, fetched(0, 5), fetched(7, 9)), 9, false},
+		"the broker withholds one":          {factsOf(onKafka, fetched(0, 6)), 6, false},
+		"committed, and hidden by TLS":      {factsOf(onKafka, unreadable), 9, true},
+		"not committed, and hidden by TLS":  {factsOf(onKafka, unreadable), 6, false},
+		"a pop has passed over them":        {factsOf(onRocketMQ, got(7, tally.Message{Acknowledged: at(30)})), 9, false},
+		"the position of a pop runs ahead":  {factsOf(onRocketMQ, unreadable), 9, false},
+		"Pulsar has dispatched a later one": {factsOf(onPulsar, got(7, tally.Message{Delivered: at(30)})), 9, false},
+	} {
+		assert.Equal(t, tt.want, tt.facts.hasConsumed(placed(5, 6), []int64{tt.position}), name)
+	}
+}
+
 func TestStallIsTheClientsIfNothingKeepsItFromAsking(t *testing.T) {
 	consumers := func(group string, n int) change {
 		return func(f *facts) { f.requests.Consumers, f.requests.Resumed = map[string]int{group: n}, at(5) }
@@ -254,7 +274,15 @@ func TestProducerIsAccusedByItsOwnCounts(t *testing.T) {
 		"all are confirmed":      {factsOf(onKafka, confirmed(10)), ""},
 		"it awaits no responses": {factsOf(onKafka), ""},
 		"a batch counts as one":  {factsOf(onRocketMQ, confirmed(8), func(f *facts) { f.requests.MiscountsSends = true }), ""},
-	}.run(t, func(f facts) verdict.Signs { return f.ofLostSends(10) })
+	}.run(t, func(f facts) verdict.Signs { return f.ofLostSends(10, 10, 2) })
+
+	const withoutCounts = "it has reported more messages as sent than the broker has confirmed"
+	queues := func(f *facts) { f.onlyQueues = true }
+	accusations{
+		"it is still sending":          {factsOf(onKafka, confirmed(19)), withoutCounts},
+		"its queue is short":           {factsOf(onKafka, confirmed(19), queues), ""},
+		"its queue has lost that many": {factsOf(onKafka, confirmed(15), queues), withoutCounts},
+	}.run(t, func(f facts) verdict.Signs { return f.ofLostSends(20, 10, 5) })
 
 	accusations{
 		"it sends more": {

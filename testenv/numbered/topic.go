@@ -41,8 +41,11 @@ type Spec struct {
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if it was not committed, or if the fault has undone its commit.
 	Repeats bool
-	// ExactlyOnce allows no duplicates.
+	// ExactlyOnce allows no duplicates, and no handled message that stays unacknowledged while later ones are acknowledged.
 	ExactlyOnce bool
+	// OnlyQueues says that the function given to [Topic.Send] returns once the producer has queued the message. The message
+	// must still be stored, but [Topic.RequireStored] waits up to 45 seconds for that, and gives no warning.
+	OnlyQueues bool
 	// Encode converts a message's number to its value, and Decode converts it back. If both are nil, the value is the
 	// number as text.
 	Encode func(number string) []byte
@@ -201,7 +204,7 @@ func (t *Topic) Handled(value []byte) int {
 
 // Send calls send with the value of a new message, and returns its error. If the error is nil, the message must be
 // stored; otherwise it may or may not be. The messages of calls that do not overlap must be stored in order. If send
-// only queues the message, use [Topic.Next].
+// only queues the message, use [Topic.Next], or set [Spec.OnlyQueues] if the producer reports no result.
 func (t *Topic) Send(send func(value []byte) error) error {
 	n := t.sends.begin()
 	caller := t.callers.take(n)

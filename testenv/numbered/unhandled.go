@@ -31,6 +31,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	defer func() { // The line has the age of the last message, and the questions to the broker take seconds.
 		explained = judge.WithSigns(verdict.Signs{Handled: t.describeHandled(t.stillMissing(passed.topic, asOf, missing))}, explained)
 	}()
+	err = t.considerHandler(passed, missing, err)
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {
@@ -45,6 +46,31 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 		return c, t.explainStall(passed, err)
 	}
 	return c, judge.WithSigns(t.facts(passed.topic).ofLoss(passed.messages), err)
+}
+
+// considerHandler clears the broker in a case without a client under test, if the case's consumer has got all missing
+// messages and its handler has not reported them. It ends the case if the handler has never reported any message.
+func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err error) error {
+	t.report.T.Helper()
+	owners := hooks.Of(t.env)
+	// A broker may have changed a value.
+	if owners.Judge.JudgesClient() || p.topic == nil || history.Query(t.history, hasUnknownValues) {
+		return err
+	}
+	for id := range missing {
+		if p.topic.Copies(id) == 0 {
+			return err
+		}
+	}
+	if !t.facts(p.topic).hasConsumed(p.messages, t.group.Position()) {
+		return err
+	}
+	if !history.Query(t.history, hasDeliveries) {
+		owners.Reject("the group %q has consumed the messages of %q, but Handled was never called: call it in the consumer's handler",
+			t.Group, t.Name)
+	}
+	const why = "the group has consumed the missing messages, and the case's handler has not passed them to Handled"
+	return judge.WithSigns(verdict.Signs{CaseOmission: why}, err)
 }
 
 // explainStall adds the evidence about a consumer that is behind.

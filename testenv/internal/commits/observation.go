@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
 // Observation is all that the rules know about a group and its topic.
@@ -18,6 +19,25 @@ type Observation struct {
 	Sequential bool
 	// Unconfirmed has the times at which redeliveries began while the client had no successful response to its latest commit.
 	Unconfirmed []time.Time
+	// Unread has the times at which redeliveries began while the position could not be read.
+	Unread []time.Time
+	// Moves has what the client was seen to do with the position of each partition. It may be nil.
+	Moves []tally.Moves
+	// IsUnreadable says that the links cannot read every connection, so that Moves may be incomplete.
+	IsUnreadable bool
+	// CommitsOffsets says that a commit sets the position, as in a Kafka consumer group.
+	CommitsOffsets bool
+	// HidesResets says that the position advances with each delivery, so that a reading need not show a reset.
+	HidesResets bool
+	// HasRemovals says that the case has truncated or deleted the topic, and that a handled message is gone.
+	HasRemovals bool
+}
+
+func (o Observation) movesOf(partition int) tally.Moves {
+	if partition < len(o.Moves) {
+		return o.Moves[partition]
+	}
+	return tally.Moves{}
 }
 
 // Message is a stored message that was handled at least once.
@@ -26,6 +46,8 @@ type Message struct {
 	Offset            int64
 	Sent              time.Time
 	Handled           []time.Time
+	// IsRedelivered says that the broker has delivered it after its acknowledgement, unasked, and as often as it was handled.
+	IsRedelivered bool
 }
 
 // Fault is one injection.
@@ -35,6 +57,9 @@ type Fault struct {
 	// MayReset says that the fault may move the group's position, as an operator's reset does. MayTruncate says that it
 	// may remove records, which forces the consumer to rewind.
 	MayReset, MayTruncate bool
+	// MayForget says that a broker may lose the commits that it had only in memory, and MayDelay that a commit may reach the
+	// broker after a later one.
+	MayForget, MayDelay bool
 }
 
 // Timeline has the times of a test's faults. It is for the test's goroutine.
@@ -64,6 +89,8 @@ func (t *Timeline) Faults() []Fault {
 	}
 	latest.MayReset = i.IsOpaque()
 	latest.MayTruncate = i.IsOpaque() && i.OfBroker
+	latest.MayForget = i.MayForget
+	latest.MayDelay = i.OfLinks || i.Freezes
 	return t.faults
 }
 

@@ -3,78 +3,159 @@ package commits
 import (
 	"slices"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-const (
-	// ownCommit is how long before a handler's return an auto-commit may have covered its message. With a slower
-	// handler, commitsAhead detects the early commits.
-	ownCommit = time.Second
-	// resetDelay is how long after a fault a reading may be the first to show its effect.
-	resetDelay = time.Second
-)
+// ownCommit is how long before a handler's return an auto-commit may have covered its message. With a slower handler,
+// commitsAhead detects the early commits.
+const ownCommit = time.Second
 
-// Setback is a position that went back.
-type Setback struct {
-	Partition int
-	From, To  int64
-	// At is when it was seen.
-	At time.Time
-	// ByFault says that a fault explains it.
-	ByFault bool
+// Repeat is a message that was handled again after its commit.
+type Repeat struct {
+	Message
+	// Excuse is [None] if one of its repeats has no excuse.
+	Excuse Excuse
 }
 
-// Setbacks returns each backward move of the committed position. A missing offset counts only if a fault explains it.
-func (o Observation) Setbacks() (found []Setback) {
-	latest := map[int]int64{}
-	for _, r := range o.Readings {
-		byFault := slices.ContainsFunc(o.Faults, func(f Fault) bool {
-			isDuring := f.Ended.IsZero() || r.After.Before(f.Ended.Add(resetDelay))
-			return r.At.After(f.Began) && (f.MayTruncate || f.MayReset && isDuring)
-		})
-		for p, offset := range r.Offsets {
-			if offset < 0 && !byFault {
-				continue
+// Repeats returns the messages that were redelivered although the broker had confirmed a commit beyond them. Only
+// handler completions are observed, and a message may have arrived much earlier. So the commit must normally precede
+// the fault that caused the redelivery. For a sequential consumer that commits after handling, any commit counts, but
+// only for the message to which the consumer rewinds.
+func (o Observation) Repeats() (found []Repeat) {
+	rules := repeatRules{Observation: o, resets: o.Resets()}
+	rules.anyCommitCounts = o.Sequential && !o.IsUnreadable && !o.commitsAhead()
+	var doubtful []int
+	for _, messages := range o.Partitions {
+		for i, m := range messages {
+			var excuses []Excuse
+			for k := 1; k < len(m.Handled); k++ {
+				excuse, evidence := rules.judge(messages, i, k)
+				if evidence == ofTimer {
+					doubtful = append(doubtful, len(found))
+				}
+				if evidence != ofNoCommit {
+					excuses = append(excuses, excuse)
+				}
 			}
-			if max(0, offset) < latest[p] {
-				found = append(found, Setback{Partition: p, From: latest[p], To: offset, At: r.At, ByFault: byFault})
+			if len(excuses) > 0 {
+				found = append(found, Repeat{Message: m, Excuse: slices.Min(excuses)})
 			}
-			latest[p] = offset
+		}
+	}
+	if len(doubtful) > 1 { // A timer does not hit that moment twice.
+		for _, i := range doubtful {
+			found[i].Excuse = None
 		}
 	}
 	return found
 }
 
-// Repeated returns the messages that were redelivered although the broker had confirmed a commit beyond them. Only
-// handler completions are observed, and a message may have arrived much earlier. So the commit must normally precede
-// the fault that caused the redelivery. For a sequential consumer that commits after handling, any commit counts, but
-// only for the message to which the consumer rewinds.
-func (o Observation) Repeated() []Message {
-	anyCommitCounts := o.Sequential && !o.commitsAhead()
-	var certain, doubtful []Message
+// Undone returns, by their numbers, the messages whose first repeat since the first fault follows from a fault that has
+// undone their commit.
+func (o Observation) Undone() map[int]Excuse {
+	rules := repeatRules{Observation: o, resets: o.Resets()}
+	found := map[int]Excuse{}
+	followsFault := func(t time.Time) bool { return len(o.Faults) > 0 && t.After(o.Faults[0].Began) }
 	for _, messages := range o.Partitions {
-		for i, m := range messages {
-			for k, again := range m.Handled[1:] {
-				confirmed, position := o.confirmation(m, again)
-				isBetween := func(t time.Time) bool { return t.After(m.Handled[k]) && t.Before(again) }
-				followsPredecessor := i > 0 && slices.ContainsFunc(messages[i-1].Handled, isBetween)
-				switch {
-				case confirmed.IsZero() || len(o.Faults) > 0 && again.Before(o.Faults[0].Began):
-				case o.wasSettledBeforeFault(m, confirmed, isBetween):
-					certain = append(certain, m)
-				case !anyCommitCounts || followsPredecessor:
-				case slices.ContainsFunc(o.Unconfirmed, isBetween): // The client cannot know that the broker has stored the commit.
-				case position > m.Offset+1 || again.Sub(confirmed) > ownCommit:
-					certain = append(certain, m)
-				default:
-					doubtful = append(doubtful, m)
-				}
+		for _, m := range messages {
+			k := slices.IndexFunc(m.Handled[1:], followsFault) + 1
+			if k == 0 {
+				continue
+			}
+			if excuse := rules.undoing(m, k); excuse != None {
+				found[m.Number] = excuse
 			}
 		}
 	}
-	if len(doubtful) > 1 { // A timer does not hit that moment twice.
-		certain = append(certain, doubtful...)
+	return found
+}
+
+type repeatRules struct {
+	Observation
+	resets          []Setback
+	anyCommitCounts bool
+}
+
+// commitEvidence says what is known about the commit of a message that came again.
+type commitEvidence int
+
+const (
+	ofCommit commitEvidence = iota
+	ofNoCommit
+	// ofTimer means a commit that a timer may have sent while the handler had the message for the second time.
+	ofTimer
+)
+
+// judge returns the excuse for m.Handled[k], where m is the i-th of a partition's messages and k is at least 1.
+func (o repeatRules) judge(messages []Message, i, k int) (Excuse, commitEvidence) {
+	m := messages[i]
+	again := m.Handled[k]
+	if excuse := o.undoing(m, k); excuse != None {
+		return excuse, ofCommit
 	}
-	return slices.CompactFunc(certain, func(a, b Message) bool { return a.Number == b.Number })
+	confirmed, position := o.confirmation(m, again)
+	isBetween := func(t time.Time) bool { return t.After(m.Handled[k-1]) && t.Before(again) }
+	followsPredecessor := i > 0 && slices.ContainsFunc(messages[i-1].Handled, isBetween)
+	switch {
+	case confirmed.IsZero():
+		return None, ofNoCommit
+	case o.isResumed(m, k, confirmed):
+		return Resumed, ofCommit
+	case len(o.Faults) > 0 && again.Before(o.Faults[0].Began):
+		return BeforeFault, ofCommit
+	case o.wasSettledBeforeFault(m, confirmed, isBetween):
+		return None, ofCommit
+	case !o.anyCommitCounts || followsPredecessor:
+		return InFlight, ofCommit
+	case slices.ContainsFunc(o.Unconfirmed, isBetween): // The client cannot know that the broker has stored the commit.
+		return Unconfirmed, ofCommit
+	case position > m.Offset+1 || again.Sub(confirmed) > ownCommit:
+		return None, ofCommit
+	}
+	return InFlight, ofTimer
+}
+
+// undoing returns how a fault has undone the commit of a message before m.Handled[k], or [None]. A reset explains one
+// repeat of each message that it has uncommitted.
+func (o repeatRules) undoing(m Message, k int) Excuse {
+	again := m.Handled[k]
+	for _, s := range o.resets {
+		isFirst := k == 1 || m.Handled[k-1].Before(s.At)
+		// The consumer may have committed its first repeats by the time of the reading.
+		isUncommitted := m.Offset >= s.To-1 || again.Before(s.At)
+		if s.Partition == m.Partition && m.Offset < s.From && isUncommitted && isFirst && again.After(s.After) {
+			return s.Excuse
+		}
+	}
+	mayForget := func(f Fault) bool { return f.MayForget || f.MayReset && o.HidesResets }
+	hidesReset := func(t time.Time) bool {
+		return t.After(m.Handled[k-1]) && t.Before(again) && o.follows(t, func(f Fault) bool { return f.MayForget || f.MayReset })
+	}
+	switch {
+	case o.wasTruncated(m.Partition, again):
+		return Truncated
+	case m.IsRedelivered && o.follows(again, mayForget):
+		return Forgotten
+	case slices.ContainsFunc(o.Unread, hidesReset), o.HidesResets && o.IsUnreadable && o.follows(again, mayForget):
+		return Unseen
+	}
+	return None
+}
+
+// isResumed reports whether the consumer had got a position below a message before the commit was confirmed, and has
+// fetched the message again for that reason. Each such position explains one repeat.
+func (o Observation) isResumed(m Message, k int, confirmed time.Time) bool {
+	resumptions := seq.Filter(o.movesOf(m.Partition).Resumptions, func(r tally.Resumption) bool {
+		return r.From <= m.Offset && m.Offset < r.To && r.At.Before(confirmed)
+	})
+	for i, r := range resumptions {
+		if repeats := seq.Count(m.Handled[1:k+1], r.At.Before); repeats <= len(resumptions)-i {
+			return true
+		}
+	}
+	return false
 }
 
 // confirmation returns the position at a time, and since when it has covered m. since is zero if m is not covered.

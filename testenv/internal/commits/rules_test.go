@@ -14,31 +14,60 @@ import (
 
 var epoch = time.Unix(0, 0)
 
-// observe builds an observation of one partition from a script. The steps are 10 ms apart: "h3" handles offset 3, "c4"
-// reads committed offset 4, "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful
-// response, and "fault", "reset" and "truncation" are faults that end immediately.
+// observe builds an observation of one partition from a script. The steps are 10 ms apart:
+//
+//   - "h3" handles offset 3, and "n3" handles a new message that has replaced those from offset 3 on.
+//   - "c4" reads committed offset 4, and "b4" is the client's commit of offset 4 below an earlier one.
+//   - "o4" is a commit of offset 4 that a later one overtakes.
+//   - "p4" tells the consumer that its position is 4, from which it fetches again all that it has handled.
+//   - "a3" says that the broker has delivered offset 3 again after its acknowledgement.
+//   - "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful response, "unread" that a
+//     handler could not read the position, and "tls" that the links cannot read the client.
+//   - "fault", "reset", "truncation", "kill" and "delay" are faults that end immediately.
 func observe(script string) Observation {
-	o, now := Observation{Began: epoch, Partitions: make([][]Message, 1)}, epoch
+	o := Observation{Began: epoch, Partitions: make([][]Message, 1), Moves: make([]tally.Moves, 1), CommitsOffsets: true}
+	moves := &o.Moves[0]
+	now := epoch
 	for step := range strings.FieldsSeq(script) {
 		now = now.Add(10 * time.Millisecond)
-		n, _ := strconv.Atoi(step[1:])
-		switch step[0] {
-		case 'h':
-			if n == len(o.Partitions[0]) {
-				o.Partitions[0] = append(o.Partitions[0], Message{Number: n, Offset: int64(n), Sent: now})
+		kind := strings.TrimRight(step, "-0123456789")
+		n, _ := strconv.Atoi(step[len(kind):])
+		switch kind {
+		case "h", "n":
+			if kind == "n" || n == len(o.Partitions[0]) {
+				o.Partitions[0] = append(o.Partitions[0][:n], Message{Number: n, Offset: int64(n), Sent: now})
 			}
 			o.Partitions[0][n].Handled = append(o.Partitions[0][n].Handled, now)
-		case 'c':
-			o.Readings = append(o.Readings, Reading{After: now.Add(-Interval), At: now, Offsets: []int64{int64(n)}})
-		case 'u':
+		case "c":
+			o.Readings = append(o.Readings, Reading{After: now.Add(-15 * time.Millisecond), At: now, Offsets: []int64{int64(n)}})
+		case "b":
+			moves.Rewinds = append(moves.Rewinds, tally.Move{Offset: int64(n), At: now})
+		case "o":
+			moves.Overtaken = append(moves.Overtaken, tally.Move{Offset: int64(n), At: now})
+		case "p":
+			moves.Resumptions = append(moves.Resumptions, tally.Resumption{From: int64(n), To: int64(len(o.Partitions[0])), At: now})
+		case "a":
+			o.Partitions[0][n].IsRedelivered = true
+		case "unconfirmed":
 			o.Unconfirmed = append(o.Unconfirmed, now)
-		case 'w':
+		case "unread":
+			o.Unread = append(o.Unread, now)
+		case "tls":
+			o.IsUnreadable = true
+		case "wait":
 			now = now.Add(5 * time.Second)
 		default:
-			o.Faults = append(o.Faults, Fault{Began: now, Ended: now, MayReset: step == "reset", MayTruncate: step == "truncation"})
+			o.Faults = append(o.Faults, Fault{
+				Began: now, Ended: now, MayReset: kind == "reset" || kind == "truncation", MayTruncate: kind == "truncation",
+				MayForget: kind == "kill", MayDelay: kind == "delay",
+			})
 		}
 	}
 	return o
+}
+
+func hasReplay(o Observation) bool {
+	return slices.ContainsFunc(o.Repeats(), func(r Repeat) bool { return r.Excuse == None })
 }
 
 func TestMessageBelowAConfirmedCommitMustNotArriveAgain(t *testing.T) {
@@ -64,30 +93,97 @@ func TestMessageBelowAConfirmedCommitMustNotArriveAgain(t *testing.T) {
 		"before any fault":                {"h0 h1 c2 h0 fault", false, false},
 	} {
 		o := observe(tt.script)
-		assert.Equal(t, tt.concurrent, len(o.Repeated()) > 0, "%s, concurrent", name)
+		assert.Equal(t, tt.concurrent, hasReplay(o), "%s, concurrent", name)
 		o.Sequential = true
-		assert.Equal(t, tt.sequential, len(o.Repeated()) > 0, "%s, sequential", name)
+		assert.Equal(t, tt.sequential, hasReplay(o), "%s, sequential", name)
+	}
+}
+
+func TestRepeatIsExcusedOnlyByEvidenceAboutItsMessage(t *testing.T) {
+	const committed = "h0 h1 h2 h3 c4 "
+	for name, tt := range map[string]struct {
+		script string
+		want   map[int]Excuse
+	}{
+		"a reset":                         {"reset c2 h2 h3", map[int]Excuse{2: Undone, 3: Undone}},
+		"a deleted group":                 {"reset c-1 h0", map[int]Excuse{0: Undone}},
+		"a reset that only the links saw": {"reset p2 h2 h3", map[int]Excuse{2: Undone, 3: Undone}},
+		"a replay under a fault":          {"reset h0 b1 c1", map[int]Excuse{0: None}},
+		"a replay beyond the reset":       {"reset c3 h0", map[int]Excuse{0: None}},
+		"a second replay after a reset":   {"reset c2 h2 h3 c4 h2", map[int]Excuse{2: None, 3: Undone}},
+		"a kill that undoes commits":      {"kill c2 h2", map[int]Excuse{2: Undone}},
+		"a kill that undoes nothing":      {"kill h2", map[int]Excuse{2: None}},
+		"a kill and a redelivery":         {"kill a2 h2 h3", map[int]Excuse{2: Forgotten, 3: None}},
+		"a redelivery without a kill":     {"reset a2 h2", map[int]Excuse{2: None}},
+		"an unknown position":             {"kill unread h2", map[int]Excuse{2: Unseen}},
+		"an unknown position and a cut":   {"fault unread h2", map[int]Excuse{2: None}},
+		"a truncation":                    {"truncation n3 h0", map[int]Excuse{0: Truncated}},
+		"no truncation":                   {"truncation h4 h0", map[int]Excuse{0: None}},
+		"the position is fetched first":   {"fault h4 h5 p4 c6 h4 h5", map[int]Excuse{4: Resumed, 5: Resumed}},
+		"two positions are fetched first": {"fault h4 h5 p4 p4 c6 h4 h4", map[int]Excuse{4: Resumed}},
+		"one position and two repeats":    {"fault h4 h5 p4 c6 h4 h4", map[int]Excuse{4: None}},
+		"a replay below that position":    {"fault h4 h5 p5 c6 h4", map[int]Excuse{4: None}},
+		"a replay of later messages":      {"fault h4 p4 h5 h6 c7 h5", map[int]Excuse{5: None}},
+		"the broker has lost the commit":  {"fault p2 h2", map[int]Excuse{2: None}},
+		"the links cannot tell":           {"tls fault h4 h5 c6 h4", map[int]Excuse{4: InFlight}},
+		"a replay under TLS":              {"tls fault h0", map[int]Excuse{0: None}},
+	} {
+		o := observe(committed + tt.script)
+		o.Sequential = true
+		got := map[int]Excuse{}
+		for _, r := range o.Repeats() {
+			got[r.Number] = r.Excuse
+		}
+		assert.Equal(t, tt.want, got, name)
 	}
 }
 
 func TestSetbackIsTheClientsUnlessAFaultExplainsIt(t *testing.T) {
 	for script, want := range map[string][]Setback{
-		"c-1 c0 c5 fault c6":    nil,
-		"c5 fault c-1 c5":       nil,
-		"c-1 reset c-1":         nil,
-		"c5 fault c0":           {{From: 5}},
-		"c5 fault c-1 c3":       {{From: 5, To: 3}},
-		"c5 c3 reset":           {{From: 5, To: 3}},
-		"c5 reset wait c3":      {{From: 5, To: 3}},
-		"c5 reset c3":           {{From: 5, To: 3, ByFault: true}},
-		"c5 reset c-1 wait c1":  {{From: 5, To: -1, ByFault: true}},
-		"c5 truncation wait c3": {{From: 5, To: 3, ByFault: true}},
+		"c-1 c0 c5 fault c6":           nil,
+		"c5 fault c-1 c5":              nil,
+		"c-1 reset c-1":                nil,
+		"c5 fault c0":                  {{From: 5}},
+		"c5 fault c-1 c3":              {{From: 5, To: 3}},
+		"c5 c3 reset":                  {{From: 5, To: 3}},
+		"c5 reset wait c3":             {{From: 5, To: 3}},
+		"c5 reset c3":                  {{From: 5, To: 3, Excuse: Undone}},
+		"c5 reset b1 c3":               {{From: 5, To: 3}},
+		"b1 wait c5 reset c3":          {{From: 5, To: 3, Excuse: Undone}},
+		"c5 reset c3 b1 c1":            {{From: 5, To: 3, Excuse: Undone}, {From: 3, To: 1}},
+		"c5 reset c-1 wait c1":         {{From: 5, To: -1, Excuse: Undone}},
+		"c5 truncation wait c3":        {{From: 5, To: 3, Excuse: Undone}},
+		"c5 truncation wait b3 c3":     {{From: 5, To: 3}},
+		"h0 c5 truncation n1 b2 c2":    {{From: 5, To: 2, Excuse: Truncated}},
+		"c5 kill wait c3":              {{From: 5, To: 3, Excuse: Undone}},
+		"c5 kill b0 c3":                {{From: 5, To: 3}},
+		"c5 delay o6 c9 c6":            {{From: 9, To: 6, Excuse: Overwritten}},
+		"c5 delay o7 c9 c6":            {{From: 9, To: 6}},
+		"c5 fault c9 b6 c6":            {{From: 9, To: 6, IsSmall: true}},
+		"c5 fault c9 b4 c4":            {{From: 9, To: 4}},
+		"c5 fault c9 c6":               {{From: 9, To: 6}},
+		"tls c5 fault c9 c6":           {{From: 9, To: 6, IsSmall: true}},
+		"c5 c9 b6 c6 fault":            {{From: 9, To: 6}},
+		"c5 fault c9 fault b6 c6":      {{From: 9, To: 6}},
+		"h0 h1 h2 c1 p1 c3 b2 c2 wait": {{From: 3, To: 2, IsSmall: true}},
 	} {
 		got := observe(script).Setbacks()
 		for i := range got {
-			got[i].At = time.Time{}
+			got[i].After, got[i].At = time.Time{}, time.Time{}
 		}
 		assert.Equal(t, want, got, script)
+	}
+}
+
+func TestGroupWithoutAPatternOfCommitsProvesNothingUntilItCommits(t *testing.T) {
+	for script, want := range map[string]bool{
+		"c-1 h0 fault h1":    true,
+		"c-1 h0 fault h1 c1": true,
+		"c-1 h0 fault h1 c2": false,
+		"h0 c1 fault h1":     false,
+	} {
+		o := observe(script)
+		assert.Equal(t, want, o.IsUnproven(o.Faults[0].Ended), script)
 	}
 }
 

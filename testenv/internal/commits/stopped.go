@@ -134,6 +134,21 @@ func (o Observation) Debts(since time.Time) (debts []Debt) {
 	return debts
 }
 
+// IsUnproven reports whether a partition has messages that were first handled after since, none of which is committed,
+// and is not among the debts because it has shown no commit pattern.
+func (o Observation) IsUnproven(since time.Time) bool {
+	debts := o.Debts(since)
+	isNew := func(m Message) bool { return m.Handled[0].After(since) }
+	for p, messages := range o.Partitions {
+		committed := messages[:below(messages, o.Readings[len(o.Readings)-1].Offsets[p])]
+		isDebt := slices.ContainsFunc(debts, func(d Debt) bool { return d.Partition == p })
+		if !isDebt && slices.ContainsFunc(messages, isNew) && !slices.ContainsFunc(committed, isNew) {
+			return true
+		}
+	}
+	return false
+}
+
 // advancesSince returns how often the position was seen to cover more messages after a time, and how many more in all.
 func (o Observation) advancesSince(since time.Time, count func(Reading) int64) (times int, messages int64) {
 	var covered int64

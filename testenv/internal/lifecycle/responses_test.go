@@ -89,7 +89,7 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
 		row{"workers commit out of order", workersCommit, "client",
 			says("position set back: ", "it has sent a commit of an offset below an earlier one"), says("Repeats", "evicted")},
-		row{"a held commit arrives late", commitIsHeld, "", says("no-stale-commit is not checked"), nil},
+		row{"a held commit arrives late", commitIsHeld, "", says("no-stale-commit excuses .* has overwritten a later one"), nil},
 		row{"a queueing producer is rejected for good", sendsAreRejected, "unknown",
 			says(`\[check requests/work-again\]`, `producer +Produce .* \d+ got NOT_ENOUGH_REPLICAS, the last \ds ago`,
 				"next: .* -try-upgrades"), nil},

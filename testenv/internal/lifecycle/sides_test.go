@@ -43,7 +43,7 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
 		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ again`), nil},
 		row{"a producer hides rejections", hidesRejections, "client",
-			says(`it has reported \d+ messages as sent, and the broker has confirmed only \d+`), nil},
+			says(`it has reported \w+ messages as sent(, and| than) the broker has confirmed`), nil},
 		row{"a call fails during the fault", failsDuringFault, "unknown", says(`\[check client/never-fails\]`), nil},
 		row{"the case's witness reads what the consumer does not", stopsPolling(true), "client", says("a fresh consumer reads"), nil},
 	)

@@ -47,6 +47,8 @@ type Signs struct {
 	// Unexplained is a condition that affected the client but would not affect a witness, such as a rejection of its
 	// requests.
 	Unexplained string
+	// CaseOmission is an omission of the case's own code, which counts in a case without a client under test.
+	CaseOmission string
 	// Handled is [evidence.FailedCheck.Handled]. It names no side.
 	Handled string
 }
@@ -56,7 +58,7 @@ func (s Signs) Or(other Signs) Signs {
 	return Signs{
 		ClientAct: cmp.Or(s.ClientAct, other.ClientAct), BrokerAct: cmp.Or(s.BrokerAct, other.BrokerAct),
 		Omission: cmp.Or(s.Omission, other.Omission), Unexplained: cmp.Or(s.Unexplained, other.Unexplained),
-		Handled: cmp.Or(s.Handled, other.Handled),
+		CaseOmission: cmp.Or(s.CaseOmission, other.CaseOmission), Handled: cmp.Or(s.Handled, other.Handled),
 	}
 }
 
@@ -107,6 +109,7 @@ func (q FailedWait) rules() []rule {
 	return []rule{
 		{q.ClientPanicked, client, "the panic came from a call into it"},
 		{q.Incompatible, client, "this broker does not support its requests; upgrade the client, or choose another release of the broker"},
+		{q.Suspect == "" && q.CaseOmission != "" && !isListed, nobody, q.CaseOmission},
 		{q.Suspect == "", broker, "no client under test takes part"},
 		{q.Listed == broker, broker, knownBug},
 		{q.Obstacle != "" && !isListed, nobody, q.Obstacle},

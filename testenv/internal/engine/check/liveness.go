@@ -153,6 +153,13 @@ var (
 		ID: "consumer/commits-at-close", Level: Advisory, Text: "a closed consumer has committed what it has handled", Symptom: evidence.Duplicates, Needs: []string{"consumer/closes"},
 		Doc: "A consumer that is closed commits what it has handled, in at least two of four stops (in `repeated-restarts`).",
 	})
+	// The broker delivers such a message again, which at-least-once delivery allows.
+	ConsumerAcknowledges = define(Check{
+		ID: "consumer/acknowledges", Level: Advisory, Text: "a handled message is acknowledged if later ones are", Symptom: evidence.Violation,
+		Hint: "acknowledge the message on every path of the handler",
+		Doc: "No handled message stays unacknowledged while later ones are acknowledged (in a case with a numbered topic, on Pulsar, " +
+			"in a share group and with RocketMQ's proxy). With `Spec.ExactlyOnce` it fails the case.",
+	})
 	// Some libraries leave it to the caller to drop the records of a lost partition.
 	ConsumerNoStaleCommit = define(Check{
 		ID: "consumer/no-stale-commit", Level: Advisory, Text: "an evicted member does not take back its successor's commit", Symptom: evidence.Duplicates,

@@ -106,6 +106,7 @@ func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([
 		}
 		cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
 		if !ok {
+			offsets[p] = -1 // Zero is the start of the broker's first ledger.
 			continue
 		}
 		position := cursor.MarkDeletePosition

@@ -3,6 +3,7 @@ package frames
 import (
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -205,24 +206,14 @@ func errorsOf(parts []reflect.Value) (codes []int16) {
 	return codes
 }
 
-// partitionsByName returns a message's partitions, keyed by topic name or ID and partition number.
-func partitionsByName(message any) map[string]reflect.Value {
-	named := map[string]reflect.Value{}
-	for _, topic := range children("Topics", fieldsOf(message)) {
-		for _, p := range children("Partitions", topic) {
-			named[fmt.Sprint(topic.FieldByName("Topic"), topic.FieldByName("TopicID"), numberOf(p))] = p
-		}
-	}
-	return named
-}
-
 func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response)) {
 	source, confirmations := tally.Source{Group: fieldsOf(request).FieldByName("Group").String()}, map[tally.Partition][]func(){}
+	isOfMember := generationOf(request).number > 0
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
 		offset := p.FieldByName("Offset").Int()
 		confirmations[at] = []func(){c.Commit(source, fmt.Sprint(at), offset)}
 		// A transaction may yet be aborted.
-		if settle := c.CommitOffset(source.Group, at, offset); request.Key() == int16(kmsg.OffsetCommit) {
+		if settle := c.CommitOffset(source.Group, at, offset, isOfMember); request.Key() == int16(kmsg.OffsetCommit) {
 			confirmations[at] = append(confirmations[at], settle)
 		}
 	}
@@ -243,12 +234,19 @@ const maxAcquired = 10_000
 // noteShareRequest reads a ShareAcknowledge, or a ShareFetch, which can carry acknowledgements too (KIP-932).
 func noteShareRequest(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response)) {
 	group := textOf(fieldOf(fieldsOf(request), "GroupID"))
-	asked, acknowledge := partitionsByName(request), kindOf(shareAcknowledge)
+	acknowledge := kindOf(shareAcknowledge)
+	asked := maps.Collect(partitionsIn(c, fieldsOf(request)))
+	for at, p := range asked {
+		for _, batch := range children("AcknowledgementBatches", p) {
+			first, last := offsetsOf(batch)
+			c.TryToAcknowledge(at.Source(group), first, last)
+		}
+	}
 	isFetch := request.Key() == int16(shareFetch)
 	return func(response kmsg.Response) {
 		lock := fieldsOf(response).FieldByName("AcquisitionLockTimeoutMillis")
-		for name, p := range partitionsByName(response) {
-			source, batches := tally.Source{Group: group, Topic: name}, children("AcknowledgementBatches", asked[name])
+		for at, p := range partitionsIn(c, fieldsOf(response)) {
+			source, batches := at.Source(group), children("AcknowledgementBatches", asked[at])
 			code := errorOf("ErrorCode", p)
 			if isFetch {
 				code = errorOf("AcknowledgeErrorCode", p)

@@ -27,6 +27,8 @@ type partitions struct {
 
 type partitionLog struct {
 	runs []Run
+	// end follows the highest offset that was delivered.
+	end int64
 	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
 	asked   time.Time
 	fetcher *Conn
@@ -44,9 +46,6 @@ type Run struct {
 	// IsAsked says that a fetch has named From.
 	IsAsked bool
 }
-
-// position has a group's latest successful commit, and the highest one that it has asked for.
-type position struct{ confirmed, highest int64 }
 
 // updateLog changes the log of a partition, unless the tally is full.
 func (c *Conn) updateLog(p Partition, change func(*Tally, *partitionLog)) {
@@ -106,6 +105,9 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 		l.isMixed = l.isMixed || hasRival
 		l.asked, l.fetcher = time.Now(), c
 		t.kafka.fetchers[c] = true
+		for _, at := range l.groups {
+			at.noteFetch(offset, l.end)
+		}
 		if r := l.latest(); r == nil || r.To != offset {
 			l.runs = append(l.runs, Run{offset, offset, l.asked, true})
 		}
@@ -120,6 +122,7 @@ func (c *Conn) DeliverRange(p Partition, first, last int64) {
 			l.runs = append(l.runs, Run{first, first, time.Now(), false})
 		}
 		l.latest().To = max(l.latest().To, last+1)
+		l.end = max(l.end, last+1)
 	})
 }
 
@@ -131,18 +134,23 @@ func (c *Conn) EndLog(p Partition, offset int64) {
 	})
 }
 
-// CommitOffset notes a request to commit an offset. Call confirm once the commit is final.
-func (c *Conn) CommitOffset(group string, p Partition, offset int64) (confirm func()) {
-	c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).highest = max(l.position(group).highest, offset) })
+// CommitOffset notes a request to commit an offset. isOfMember says that it names a generation of the group. Call confirm
+// once the commit is final.
+func (c *Conn) CommitOffset(group string, p Partition, offset int64, isOfMember bool) (confirm func()) {
+	commit := &Move{Offset: offset, At: time.Now()}
+	c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteCommit(commit, isOfMember) })
 	return func() {
-		c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).confirmed = offset })
+		c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteSuccess(commit) })
 	}
 }
 
 // ReturnOffset notes the committed offset that the broker has returned, which is negative if there is none.
 func (c *Conn) ReturnOffset(group string, p Partition, offset int64) {
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
-		switch at := l.position(group); {
+		at := l.position(group)
+		at.latest = offset
+		at.returned = &Move{Offset: offset, At: time.Now()}
+		switch {
 		case len(l.runs) == 0:
 			at.confirmed = offset
 		case offset != at.confirmed && (offset != at.highest || offset == 0):

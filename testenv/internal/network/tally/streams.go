@@ -52,8 +52,9 @@ type stream struct {
 	Stream
 	// open and acknowledged map IDs to messages.
 	open, acknowledged map[int64]Message
-	// owed has the IDs of the messages with [Message.IsOwed].
-	owed map[int64]bool
+	debts
+	// seeks has the requests to move or delete a Pulsar subscription.
+	seeks []Move
 	// asked and committed hold each partition's highest requested and confirmed commit offset.
 	asked, committed map[string]int64
 	highest          int64
@@ -69,7 +70,6 @@ func (t *Tally) stream(source Source) *stream {
 		t.streams[source] = &stream{
 			Stream: Stream{Source: source},
 			open:   map[int64]Message{}, acknowledged: map[int64]Message{}, asked: map[string]int64{}, committed: map[string]int64{},
-			owed: map[int64]bool{},
 		}
 	}
 	return t.streams[source]
@@ -107,7 +107,7 @@ func (t *Tally) Messages(group string) (all []Message) {
 		}
 		for _, messages := range []map[int64]Message{s.open, s.acknowledged} {
 			for id, m := range messages {
-				m.IsOwed = s.owed[id]
+				m.IsOwed = s.owes(id)
 				all = append(all, m)
 			}
 		}
@@ -154,7 +154,8 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			t.noteReplay(earlier, now)
 			earlier.Deliveries++
 			earlier.IsRepeatedUnasked = true
-			s.acknowledged[id], s.owed[id] = earlier, true
+			s.acknowledged[id] = earlier
+			s.owe(c, id)
 			return
 		}
 		earlier, again := s.open[id]
@@ -172,9 +173,10 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 		if hidden > 0 {
 			m.Due, isDue = now.Add(hidden), earlier.Due.Sub(now) < settleFor
 		}
-		isUnsettled := s.owed[id] || earlier.IsInDoubt
+		isUnsettled := s.owes(id) || earlier.IsInDoubt
 		m.IsRepeatedUnasked = earlier.IsRepeatedUnasked || again && (!isDue || !isUnsettled)
-		s.open[id], s.owed[id] = m, true
+		s.open[id] = m
+		s.owe(c, id)
 	})
 }
 
@@ -197,9 +199,9 @@ func (c *Conn) Acknowledge(source Source, first, last int64) {
 		s := t.stream(source)
 		s.catchUp(now)
 		ids := slices.Values([]int64{first})
-		if delete(s.owed, first); first < last {
+		s.pay(first, last)
+		if first < last {
 			ids = maps.Keys(s.open)
-			maps.DeleteFunc(s.owed, func(id int64, _ bool) bool { return first <= id && id <= last })
 		}
 		for id := range ids {
 			if m, open := s.open[id]; open && first <= id && id <= last {
@@ -217,8 +219,8 @@ func (c *Conn) FailToAcknowledge(source Source, id int64) {
 		if m, open := t.stream(source).open[id]; open {
 			m.IsInDoubt = true
 			t.stream(source).open[id] = m
-			delete(t.stream(source).owed, id)
 		}
+		t.stream(source).pay(id, id)
 	})
 }
 

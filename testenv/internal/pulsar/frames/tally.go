@@ -83,9 +83,9 @@ func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
 	case "PRODUCER":
 		c.producers[command.Uint(wire.ProducerID)] = command.Text(wire.Topic)
 	case "SEEK":
-		c.MovePosition()
+		c.noteSeek(command)
 	case "UNSUBSCRIBE":
-		c.MovePosition()
+		c.noteSeek(command)
 		id := command.Uint(wire.Handle)
 		if s, isKnown := c.consumers[id]; isKnown {
 			confirm = func() { c.Unsubscribe(id, s.Source) }
@@ -114,6 +114,13 @@ func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
 	} else if name == "ACK" {
 		c.Tell(kind)
 		confirm()
+	}
+}
+
+func (c counter) noteSeek(command wire.Command) {
+	c.MovePosition()
+	if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
+		c.Seek(s.Source)
 	}
 }
 
@@ -186,6 +193,7 @@ func (c counter) acknowledgement(command wire.Command) (confirm func()) {
 			first = math.MinInt64
 		}
 		ranges = append(ranges, [2]int64{first, last})
+		c.TryToAcknowledge(s.Source, first, last)
 	}
 	return func() {
 		for _, r := range ranges {

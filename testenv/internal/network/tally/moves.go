@@ -1,0 +1,109 @@
+package tally
+
+import (
+	"slices"
+	"time"
+)
+
+// maxMoves bounds each list of [Moves]. The oldest entries are dropped.
+const maxMoves = 1000
+
+// Move is an offset of a request, and the time of that request.
+type Move struct {
+	Offset int64
+	At     time.Time
+}
+
+// Resumption says that a consumer has asked for its group's position, and has then fetched the offsets From to To
+// (exclusive) again, because From was that position. At is the time of the broker's response.
+type Resumption struct {
+	From, To int64
+	At       time.Time
+}
+
+// Moves has what the links have seen of a group's position in one partition, apart from its steady advance.
+type Moves struct {
+	// Rewinds has the requests with which the client has taken the position back: a member's commits below the position
+	// that the links had last seen, and Pulsar's seeks, whose offset is zero. A commit without a member may be an
+	// operator's, and is left out.
+	Rewinds []Move
+	// Overtaken has the commits that had not succeeded when the next one was sent.
+	Overtaken   []Move
+	Resumptions []Resumption
+}
+
+// position is what a group has asked and been told about a Kafka partition.
+type position struct {
+	// confirmed is the latest successful commit, and highest is the highest one that the group has asked for.
+	confirmed, highest int64
+	// latest is the offset of the latest commit or OffsetFetch response.
+	latest int64
+	// pending is the latest commit until it succeeds, and returned is the latest OffsetFetch response until a fetch uses it.
+	pending, returned *Move
+	Moves
+}
+
+func appendBounded[T any](list []T, item T) []T {
+	return append(list[max(0, len(list)-maxMoves+1):], item)
+}
+
+func (p *position) noteCommit(commit *Move, isOfMember bool) {
+	if p.pending != nil {
+		p.Overtaken = appendBounded(p.Overtaken, *p.pending)
+	}
+	if isOfMember && commit.Offset < p.latest {
+		p.Rewinds = appendBounded(p.Rewinds, *commit)
+	}
+	p.pending = commit
+	p.latest = commit.Offset
+	p.highest = max(p.highest, commit.Offset)
+}
+
+func (p *position) noteSuccess(commit *Move) {
+	p.confirmed = commit.Offset
+	if p.pending == commit {
+		p.pending = nil
+	}
+}
+
+// noteFetch notes a fetch of a partition whose offsets were delivered up to end. A group without a position may begin
+// anywhere.
+func (p *position) noteFetch(offset, end int64) {
+	if p.returned == nil || p.returned.Offset >= 0 && p.returned.Offset != offset {
+		return
+	}
+	if offset < end {
+		p.Resumptions = appendBounded(p.Resumptions, Resumption{From: offset, To: end, At: p.returned.At})
+	}
+	p.returned = nil
+}
+
+// Moves returns the moves of a Kafka group in a partition.
+func (t *Tally) Moves(group string, p Partition) Moves {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	l := t.kafka.logs[p]
+	if l == nil || l.groups[group] == nil {
+		return Moves{}
+	}
+	m := l.groups[group].Moves
+	return Moves{Rewinds: slices.Clone(m.Rewinds), Overtaken: slices.Clone(m.Overtaken), Resumptions: slices.Clone(m.Resumptions)}
+}
+
+// Seek notes that a Pulsar consumer has asked to move or delete its subscription.
+func (c *Conn) Seek(source Source) {
+	c.update(func(t *Tally, now time.Time) {
+		s := t.stream(source)
+		s.seeks = appendBounded(s.seeks, Move{At: now})
+	})
+}
+
+// Seeks returns the moves of a Pulsar subscription in a partition.
+func (t *Tally) Seeks(source Source) Moves {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s := t.streams[source]; s != nil {
+		return Moves{Rewinds: slices.Clone(s.seeks)}
+	}
+	return Moves{}
+}

@@ -1,0 +1,229 @@
+package numbered
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// judgePosition checks that neither the group's position nor the consumer has gone back behind a commit.
+func (t *Topic) judgePosition(topic *check.Topic) bool {
+	t.report.T.Helper()
+	o := t.observe(topic)
+	t.addMoves(&o, topic)
+	if !t.judgeSetbacks(o) || !t.judgeRewind(topic, o) {
+		return false
+	}
+	if !t.spec.ExactlyOnce && !t.judgeReplays(topic, o) { // ExactlyOnce has a stricter check.
+		return false
+	}
+	for _, s := range o.Resets() {
+		t.excuse(check.ConsumerNoStaleCommit, s.Excuse.String(), seq.Map(o.Uncommitted(s), numberOf))
+	}
+	return true
+}
+
+func numberOf(m commits.Message) int { return m.Number }
+
+// hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's proxy.
+// That of a share group waits for them.
+func (t *Topic) hidesAcknowledgements() bool {
+	return t.backend.kind == onRocketMQ && t.backend.hidesDelivered()
+}
+
+// addMoves adds the evidence about who has moved the group's position.
+func (t *Topic) addMoves(o *commits.Observation, topic *check.Topic) {
+	counted := hooks.Of(t.env).Leases.Tally()
+	o.IsUnreadable = counted.Read().Unreadable
+	o.HidesResets = t.hidesAcknowledgements()
+	o.CommitsOffsets = t.backend.kind != onPulsar && !t.backend.hidesDelivered()
+	o.HasRemovals = t.removals.askedUpTo.Load() > 0 && check.Query(topic, lacksHandled)
+	for i := range o.Faults {
+		o.Faults[i].MayForget = o.Faults[i].MayForget && !t.backend.keepsCommits
+	}
+	var dispatched map[int64]tally.Message
+	if t.backend.kind != onKafka {
+		dispatched = t.dispatched()
+	}
+	restarts := t.group.restarts()
+	o.Moves = make([]tally.Moves, len(o.Partitions))
+	for p, messages := range o.Partitions {
+		moves := &o.Moves[p]
+		switch t.backend.kind {
+		case onKafka:
+			*moves = counted.Moves(t.Group, tally.Partition{Topic: t.Name, Number: int64(p)})
+		case onPulsar:
+			*moves = counted.Seeks(t.sourceOf(p))
+		case onRocketMQ:
+		}
+		for i, m := range messages {
+			got := dispatched[t.dispatchID(m)]
+			isUnasked := got.IsRepeatedUnasked && !got.Acknowledged.IsZero() && len(moves.Rewinds) == 0
+			messages[i].IsRedelivered = isUnasked && got.Deliveries >= len(m.Handled)
+			// A consumer that goes back while the position stays takes the position back with its next commit. That shows
+			// without the links, and for a consumer that is no member.
+			for _, r := range restarts[history.ID(m.Number)] {
+				if o.CommitsOffsets && m.Offset < r.position[p] {
+					moves.Rewinds = append(moves.Rewinds, tally.Move{Offset: m.Offset + 1, At: r.at})
+				}
+			}
+		}
+	}
+}
+
+// lacksHandled reports whether a message that was handled has left the topic.
+func lacksHandled(v *check.View) bool {
+	for id := range v.All().IDs() {
+		if r := v.Record(id); r.Handled > 0 && v.IsDue(id) && v.Copies(id) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// judgeSetbacks checks that the position has gone back only because of a fault. A small setback is a warning, as in the
+// claims.
+func (t *Topic) judgeSetbacks(o commits.Observation) bool {
+	t.report.T.Helper()
+	j := hooks.Of(t.env).Judge
+	c := check.ConsumerNoStaleCommit
+	if err := t.group.Err(); err != nil {
+		j.NotChecked(c.ID, err.Error())
+		return true
+	}
+	if !j.ListsClaim(c.Text) { // KnownBad entries may name the text of the claims.
+		c = c.Saying("the group's committed position never goes back")
+	}
+	setbacks := seq.Filter(o.Setbacks(), func(s commits.Setback) bool { return s.Excuse == commits.None })
+	large := seq.Filter(setbacks, func(s commits.Setback) bool { return !s.IsSmall })
+	if len(setbacks) == 0 || len(large) > 0 {
+		return t.report.Conclude(c.At(check.Required), t.describeSetbacks(large))
+	}
+	if fresh := setbacks[min(t.group.warnedSetbacks, len(setbacks)):]; len(fresh) > 0 {
+		t.group.warnedSetbacks = len(setbacks)
+		const hint = "a consumer does this if it commits messages that it had received before a rebalance; " +
+			"if it is meant to, set Repeats in the topic's Spec"
+		t.report.Conclude(withHint(c.At(check.Advisory), hint), t.describeSetbacks(fresh))
+	}
+	return true
+}
+
+// describeSetbacks returns the error of the check, which is nil without a setback.
+func (t *Topic) describeSetbacks(setbacks []commits.Setback) error {
+	if len(setbacks) == 0 {
+		return nil
+	}
+	position := t.history.Promises().Position
+	err := check.Listing("the group's committed position went back", seq.Map(setbacks, func(s commits.Setback) string {
+		return fmt.Sprintf("partition %d from %s to %s", s.Partition, position(s.From), position(s.To))
+	}))
+	return judge.WithSigns(t.withHandled(t.facts(nil).ofSetback(setbacks[0])), err)
+}
+
+// judgeRewind checks that messages handled well before the first fault were not redelivered.
+func (t *Topic) judgeRewind(topic *check.Topic, o commits.Observation) bool {
+	t.report.T.Helper()
+	c := check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again")
+	c.Heading = "handled again"
+	result := topic.Evaluate(c)
+	undone := o.Undone()
+	excused := map[commits.Excuse][]int{}
+	violations := map[history.ID]bool{}
+	for _, v := range result.Violations {
+		if excuse := undone[int(v.ID)]; excuse != commits.None {
+			excused[excuse] = append(excused[excuse], int(v.ID))
+		} else {
+			violations[v.ID] = true
+		}
+	}
+	t.excuseAll(c, excused)
+	if len(excused) > 0 && len(violations) == 0 {
+		return true
+	}
+	result.Violations = slices.DeleteFunc(result.Violations, func(v check.Violation) bool { return !violations[v.ID] })
+	err := t.report.Describe(result)
+	wasCommitted := func(p check.Placed) bool { return violations[p.ID] && p.Below(t.positionAtFault) }
+	if err != nil && countStored(topic, wasCommitted) == 0 {
+		// A consumer with a long commit interval or large batches commits them eventually.
+		floor := history.Query(t.history, func(s *history.State) []int64 { return s.Floor.Offsets })
+		left := commits.LongestInterval - time.Since(t.group.Faults()[0].Began)
+		t.await(max(time.Second, left), func() bool { return t.group.Reaches(floor) })
+		if t.group.Reaches(floor) {
+			numbers := seq.Map(result.Violations, func(v check.Violation) int { return int(v.ID) })
+			t.excuse(c, "the group had not committed them when the fault began, and has done so since", numbers)
+			return true
+		}
+		c.ID = check.ConsumerDeliversOnce.ID
+		err = fmt.Errorf("%w; the committed position of %q never advanced past them", err, t.Group)
+	}
+	if err != nil {
+		err = judge.WithSigns(t.signsOfRepeat(topic, result.Violations[0].ID), err)
+	}
+	return t.report.ConcludeAt(c, &result, err)
+}
+
+// judgeReplays checks that no message came again after the broker had confirmed its commit.
+func (t *Topic) judgeReplays(topic *check.Topic, o commits.Observation) bool {
+	t.report.T.Helper()
+	c := check.ConsumerNoReplay.Saying("a message below a confirmed commit is not handled again")
+	if err := t.group.Err(); err != nil && t.group.repeats.Load() > 0 {
+		hooks.Of(t.env).Judge.NotChecked(c.ID, err.Error())
+		return true
+	}
+	repeats := o.Repeats()
+	if t.hidesAcknowledgements() {
+		numbers := seq.Map(repeats, func(r commits.Repeat) int { return r.Number })
+		t.excuse(c, "the position of a group of RocketMQ's proxy does not show whether they were acknowledged", numbers)
+		return true
+	}
+	replayed := seq.Filter(repeats, func(r commits.Repeat) bool { return r.Excuse == commits.None })
+	if len(replayed) == 0 {
+		excused := map[commits.Excuse][]int{}
+		for _, r := range repeats {
+			excused[r.Excuse] = append(excused[r.Excuse], r.Number)
+		}
+		t.excuseAll(c, excused)
+		return t.report.Conclude(c, nil)
+	}
+	position := t.history.Promises().Position
+	const what = "messages came again although the broker had confirmed their commit"
+	err := check.Listing(what, seq.Map(replayed, func(r commits.Repeat) string {
+		return fmt.Sprintf("%d (partition %d, %s)", r.Number, r.Partition, position(r.Offset))
+	}))
+	return t.report.Conclude(c, judge.WithSigns(t.signsOfRepeat(topic, history.ID(replayed[0].Number)), err))
+}
+
+// excuseAll records the numbers of the messages that each excuse covers. Without evidence, the check is not checked.
+func (t *Topic) excuseAll(c check.Check, excused map[commits.Excuse][]int) {
+	t.report.T.Helper()
+	for _, excuse := range slices.Sorted(maps.Keys(excused)) {
+		if excuse == commits.Unseen {
+			hooks.Of(t.env).Judge.NotChecked(c.ID, excuse.String())
+		} else {
+			t.excuse(c, excuse.String(), excused[excuse])
+		}
+	}
+}
+
+// excuse counts in the result those of the messages that no check of the group's position has excused yet.
+func (t *Topic) excuse(c check.Check, why string, numbers []int) {
+	t.report.T.Helper()
+	g := &t.group
+	if g.excused == nil {
+		g.excused = map[int]bool{}
+	}
+	before := len(g.excused)
+	for _, n := range numbers {
+		g.excused[n] = true
+	}
+	hooks.Of(t.env).Judge.Excused(c.ID, len(g.excused)-before, why)
+}
