@@ -126,7 +126,8 @@ func (k *Kafka) MoveCoordinator(group string) Fault {
 
 // Rebalance returns the fault of a second member that joins a consumer group, and takes its share of the partitions of
 // the group's first topic. That member reads and commits nothing. The fault takes effect when the rebalance is over,
-// or has lasted ten seconds. Healing removes the member, so the group rebalances again.
+// or has lasted ten seconds, even if the client has left the group by then. Healing removes the member, so the group
+// rebalances again.
 //
 // In a group of KIP-848, only a member that loses a partition rebalances. There, the topic needs more partitions than
 // the group has members, and the fault takes effect only once a member has been told to give one up.

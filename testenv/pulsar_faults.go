@@ -13,8 +13,8 @@ import (
 )
 
 // Unload returns a one-shot fault: the broker closes a non-partitioned topic and disconnects its clients, as in load
-// balancing. It takes effect once a client has made the broker load the topic again, so a topic that no client uses is
-// rejected.
+// balancing. It takes effect once the broker has loaded the topic again, which the proof's own request makes it do, so
+// no client has to come back.
 func (p *Pulsar) Unload(topic string) Fault {
 	p.requireOwn("Unload")
 	return Fault{Name: topic + " is unloaded" + p.nodes.Suffix(), causesErrors: !p.opaque()}.with(p.control().Unload(topic))

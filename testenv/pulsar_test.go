@@ -27,7 +27,7 @@ func TestUnloadedTopicIsOpenedAgain(t *testing.T) {
 	topic := e.UniqueName("orders") // the short name, as clients take it
 	asks := func(ctx context.Context) error { return p.CreateSubscription(ctx, topic, e.UniqueName("reader")) }
 	require.NoError(t, asks(e.Context()))
-	e.Inject(p.Unload(topic).Then(asks))
+	e.Inject(p.Unload(topic)) // The proof must not need a client that comes back.
 	e.Recovers("it takes a subscription", 10*time.Second, asks)
 }
 

@@ -55,7 +55,9 @@ func (c *Cluster) AddMember(group string, restarts bool, mayBeOfClient func() bo
 				return fmt.Errorf("group %q belongs to Kafka Streams, whose assignor fails on a foreign member: use EvictMembers", group)
 			}
 			m.Stalls = restarts
-			m.seen = rebalancing{restarts: restarts, hadMembers: len(g.Members) > 0, group: g, changed: time.Now()}
+			m.seen = rebalancing{
+				restarts: restarts, hadMembers: len(g.Members) > 0, sawClient: g.Clients > 0, group: g, changed: time.Now(),
+			}
 			added.Store(m)
 			if len(g.Members) == 0 {
 				err = m.Join(ctx) // The first member is the group leader.
@@ -172,7 +174,9 @@ const (
 type rebalancing struct {
 	// restarts means that the member keeps the group rebalancing. hadMembers means that it was not the first member.
 	restarts, hadMembers bool
-	group                reference.Group
+	// sawClient means that the group had a client as a member when the member was added, or at any time since.
+	sawClient bool
+	group     reference.Group
 	// settled means that the member's latest rebalance has finished.
 	settled bool
 	// changed is when the member was added, or when the clients of a KIP-848 group last got a new assignment.
@@ -190,10 +194,13 @@ func (r rebalancing) hitClient() bool {
 // proof returns nil once the fault has taken effect. now is the latest description of the group. overdue means that a
 // rebalance has lasted for rebalanceLimit.
 func (r rebalancing) proof(now reference.Group, overdue bool) error {
+	isLeftAlone := r.sawClient && now.Clients == 0 && len(now.Members) > 0
 	switch {
 	case r.movesNothing:
 		return poll.Stop(errors.New("the broker has moved no partition to the added member, so no client of this KIP-848 group " +
 			"has rebalanced: give the topic more partitions than the group has members, or use EvictMembers"))
+	case isLeftAlone && overdue: // The rebalance has ended the client, which is for the checks to report.
+		return nil
 	case len(now.Members) < 2:
 		return errors.New("the group has no second member")
 	case now.ServerSide && r.revocations == 0:
@@ -271,6 +278,7 @@ func (m *addedMember) note(g reference.Group, settled bool) {
 	if len(g.Members) > 0 {
 		r.group = g
 	}
+	r.sawClient = r.sawClient || g.Clients > 0
 	r.settled = settled
 	isEmptyHanded := settled && len(m.partitions) == 0 && slices.Contains(g.Topics, m.Topic)
 	if g.ServerSide && isEmptyHanded && r.revocations == 0 {

@@ -15,7 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
-// Unload makes the broker close a topic. The fault counts as effective once a client has reopened the topic.
+// Unload makes the broker close a topic. The fault has taken effect once the topic is open again. That needs no client,
+// because the request for its statistics loads it.
 func (c Cluster) Unload(topic string) fault.Steps {
 	var before string
 	return fault.Steps{
