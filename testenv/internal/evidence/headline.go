@@ -14,13 +14,18 @@ type headline struct {
 	checks, word, meaning string
 }
 
+// EarlyCommit is the [FailedCheck.Cause] of messages that are lost because they were committed before they were handled.
+const EarlyCommit = "early commit"
+
+var earlyCommit = headline{"", "*/no-early-commit", EarlyCommit, "messages were skipped, or committed before they were handled"}
+
 // The first match counts.
 var headlines = []headline{
 	{Panic, "", "panic", "the code under test panicked"},
 	{Incompatible, "", "incompatible", "this client does not work with this broker"},
 	{"", "*/no-data-race", "data race", "two goroutines accessed a variable without synchronization"},
 	{"", "unchanged/*", "differs", "something that users rely on is not as with the base"},
-	{"", "*/no-early-commit", "early commit", "messages were skipped, or committed before they were handled"},
+	earlyCommit,
 	{Loss, "consumer/*", "lost", "stored messages were never handled"},
 	{Loss, "", "lost", "acknowledged messages are missing"},
 	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
@@ -41,6 +46,7 @@ var headlines = []headline{
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
 	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
+	{Violation, "service/keeps-running", "stopped", "the service returned before its context ended"},
 	{Stall, "", "stalled", ""},
 	{Violation, "", "check failed", ""},
 }
@@ -48,6 +54,9 @@ var headlines = []headline{
 func (f FailedCheck) headline() headline {
 	if f.Late {
 		return headline{word: "late", meaning: "it recovered, but after the time limit"}
+	}
+	if f.Check == "consumer/complete" && f.Cause == EarlyCommit {
+		return earlyCommit
 	}
 	for _, h := range headlines {
 		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {

@@ -13,7 +13,7 @@ var kinds = map[string]Kind{
 	"send": {Name: "Produce", Role: Send}, "fetch": {Name: "Fetch", Role: Receive},
 	"beat": {Name: "Heartbeat", Role: Heartbeat}, "newbeat": {Name: "ConsumerGroupHeartbeat", Role: Heartbeat},
 	"join": {Name: "JoinGroup", Waits: true}, "find": {Name: "FindCoordinator"},
-	"pop": {Name: "ReceiveMessage", Role: Receive, Dispatched: true},
+	"pop": {Name: "ReceiveMessage", Role: Receive, Dispatched: true}, "leave": {Name: "LeaveGroup"},
 }
 
 func at(second int) time.Time { return time.Unix(1000+int64(second), 0) }

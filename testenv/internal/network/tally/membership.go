@@ -1,0 +1,26 @@
+package tally
+
+import (
+	"slices"
+	"time"
+)
+
+// starting has the requests with which a consumer or a producer begins on a connection that is already open.
+var starting = []string{"JoinGroup", "OffsetFetch", "SUBSCRIBE", "PRODUCER"}
+
+// HasStartedSince reports whether a client has joined a group, subscribed or created a producer after a time.
+func (r Reading) HasStartedSince(t time.Time) bool {
+	return slices.ContainsFunc(starting, func(name string) bool { return r.named(name).Asked.After(t) })
+}
+
+// Departure returns when the member of a classic Kafka group has left it since the first fault, if it has not tried to join
+// again although nothing keeps it from that. Otherwise it returns zero. inRebalance says that the broker had just asked the
+// member to rejoin. The requests of several groups cannot be told apart.
+func (r Reading) Departure(w Window) (at time.Time, inRebalance bool) {
+	leave, joined := r.named("LeaveGroup"), r.named("JoinGroup").Asked
+	if len(r.Groups) > 1 || !leave.Asked.After(Later(w.Began, joined)) || !r.hasStoppedAfter(leave, w) {
+		return time.Time{}, false
+	}
+	askedToRejoin := func(e Errors) bool { return e.Code.Name == "REBALANCE_IN_PROGRESS" && e.Latest().At.After(joined) }
+	return leave.Asked, slices.ContainsFunc(r.Errors, askedToRejoin)
+}
