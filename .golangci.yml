@@ -56,7 +56,7 @@ linters:
           files:
             - "**/testenv/internal/**"
             - "!**/testenv/internal/{engine,hooks}/**"
-            - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,subject}/**"
+            - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,service,subject}/**"
             - "!**/testenv/internal/**/{framingtest,leaktest,linktest,tmpfs}/**"
             - "!$test"
           deny:
@@ -67,6 +67,7 @@ linters:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/lifecycle, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/record, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/scope, desc: *owners}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/service, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/subject, desc: *owners}
             - {pkg: testing$, desc: return an error and let Env end the test}
         ground:

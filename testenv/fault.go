@@ -52,6 +52,8 @@ type Fault struct {
 	ofBroker bool
 	// ofLinks says that the fault hits only connections or frames, and so moves no leader.
 	ofLinks bool
+	// ofClient says that the fault hits only the service or its handler, and leaves the broker and the network alone.
+	ofClient bool
 	// followUps are the functions passed to Then. If tests share a fault that only one of them applies, the others
 	// still call theirs.
 	followUps []func(ctx context.Context) error
@@ -122,7 +124,8 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
 		ApplyLimit: h.Settings.Scaled(f.budget()), ProofLimit: h.Settings.Scaled(f.budget()), HealLimit: h.Settings.Scaled(lease.HealLimit),
 		Traits: lifecycle.Traits{
-			OfBroker: f.ofBroker, OfLinks: f.ofLinks, MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
+			OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient,
+			MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
 			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits.nodes != f.hits.nodes.Whole(),
 			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,
 			StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,

@@ -82,7 +82,9 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	if f.harms {
 		e.leases.MarkHarmed()
 	}
-	if err := i.apply(f); err != nil {
+	err := i.apply(f)
+	serviceHangs := e.judge.IsServiceHang(err)
+	if err != nil && !serviceHangs {
 		e.endIf(e.judge.FaultFailed("inject", f.Name, err))
 	}
 	e.record.SayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
@@ -90,6 +92,9 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 		e.Note("%s", why)
 	}
 	e.faults.NoteProven(i.life)
+	if serviceHangs {
+		e.endIf(e.judge.FailServiceHang(err))
+	}
 	return i
 }
 

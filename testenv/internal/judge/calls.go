@@ -38,16 +38,20 @@ const (
 	ofProbe role = iota
 	ofBusyClient
 	ofClose
+	ofService
 	ofEnvGo
 	ofNothing
 )
 
-var roleNames = []string{"a probe", "a call of the busy client", "the closing of a client", "a goroutine of env.Go", "a goroutine"}
+var roleNames = []string{
+	"a probe", "a call of the busy client", "the closing of a client", "the service", "a goroutine of env.Go", "a goroutine",
+}
 
 // roleMarks has the functions whose frames show a role.
 var roleMarks = map[string]role{
 	panicking.FunctionName(runProbe): ofProbe, panicking.FunctionName(RunCall): ofBusyClient,
 	panicking.FunctionName(scope.RunClose): ofClose, panicking.FunctionName(RunGoroutine): ofEnvGo,
+	panicking.FunctionName(RunService): ofService,
 }
 
 // call is where a goroutine has left the user's code.
@@ -217,7 +221,7 @@ func (j *Judge) look(wait Check, err error) sight {
 // describeLeftovers returns the calls that keep a step of the clean-up from returning, each after a semicolon.
 func (j *Judge) describeLeftovers() (text string) {
 	for _, a := range j.sampleCalls() {
-		if a.role == ofClose || a.role == ofEnvGo {
+		if a.role == ofClose || a.role == ofService || a.role == ofEnvGo {
 			text += "; " + a.String()
 		}
 	}

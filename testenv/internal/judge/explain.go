@@ -144,7 +144,9 @@ func (j *Judge) attribute(f *failure) {
 
 func (j *Judge) observedCause(f failure) observed.Cause {
 	// The remaining faults of a suite move leaders, but those of a program hit the program.
-	movesLeaders := func(i *lifecycle.Injection) bool { return i.OfBroker || (!i.OfLinks && !j.c.Client.IsProgram) }
+	movesLeaders := func(i *lifecycle.Injection) bool {
+		return i.OfBroker || (!i.OfLinks && !i.OfClient && !j.c.Client.IsProgram)
+	}
 	failover := slices.ContainsFunc(j.leases.All(), hasFollowers) && j.faults.Any(movesLeaders)
 	return j.leases.Observed().Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover})
 }

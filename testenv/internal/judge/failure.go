@@ -73,6 +73,9 @@ const MaxFailures = 25
 // allowed for a recovery, or zero for other waits.
 func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (end error) {
 	j.t.Helper()
+	if j.followsServiceExit(err) {
+		return j.RequireRunningService()
+	}
 	c.Advisory = c.Advisory && !j.strictness.covers(c.ID)
 	defer j.reportSoFar()
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
@@ -130,7 +133,8 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	if end := j.watchOvertime(c, &f); end != nil {
 		return end
 	}
-	f.explainsAll = f.byTextOnly() && !record.KeepsGoing() || j.witness != nil && j.witness.closed
+	clientIsGone := f.Check == serviceRunsCheck || j.witness != nil && j.witness.closed
+	f.explainsAll = f.byTextOnly() && !record.KeepsGoing() || clientIsGone
 	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
 	j.add(f)
 	j.failures.stalled = j.failures.stalled || f.Symptom == evidence.Stall

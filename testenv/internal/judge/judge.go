@@ -61,6 +61,8 @@ type Judge struct {
 	probeBegan             atomic.Pointer[time.Time]
 	atDeadline             atomic.Pointer[[][]runtime.Frame]
 	activity               atomic.Int64
+	// serviceExit is why the function of Env.RunService has ended too early, until a check reports that.
+	serviceExit atomic.Pointer[error]
 }
 
 // New returns a judge that reads the leases and faults of a test, and writes to its record.

@@ -207,6 +207,9 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		if isTooLate = isTooLate || isCutShort(); isTooLate && err != nil && former != nil {
 			err = former
 		}
+		if err != nil && j.followsServiceExit(err) {
+			err = poll.Stop(err)
+		}
 		former = err
 		kind := "succeeds"
 		if err != nil {

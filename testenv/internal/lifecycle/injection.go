@@ -31,6 +31,8 @@ type Traits struct {
 	// OfBroker says that the fault affects all clients of the broker, and OfLinks that it affects only connections or
 	// frames.
 	OfBroker, OfLinks bool
+	// OfClient says that it affects only the service or its handler, and leaves the broker and the network alone.
+	OfClient bool
 	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
 	HitsNodes, SparesNodes bool
 	// Freezes says that those nodes stop responding, and Slows that they respond slowly.
@@ -118,7 +120,7 @@ func (i *Injection) NoteEnd() {
 // IsOpaque reports whether the harness does not know what the fault does. Such a fault is the case's own, or changes what a
 // cluster stores.
 func (i *Injection) IsOpaque() bool {
-	return !i.OfLinks && !i.HitsNodes && !i.CausesErrors && i.Effect == nil
+	return !i.OfLinks && !i.OfClient && !i.HitsNodes && !i.CausesErrors && i.Effect == nil
 }
 
 // IsActive reports whether the fault still has to be healed.

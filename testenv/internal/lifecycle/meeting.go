@@ -46,6 +46,9 @@ func (o Observation) effects() (texts []string) {
 		}
 	}
 	add(o.Effect != "", o.Effect)
+	if o.OfClient { // Such a fault causes none of the other effects.
+		return texts
+	}
 	hit, all := o.Now.Hit.Since(o.Start.Hit), o.Now.All.Since(o.Start.All)
 	add(hit.Lost > 0, "lost "+evidence.Plural(hit.Lost, "connection"))
 	add(hit.FailedDials > 0, "had "+evidence.Plural(hit.FailedDials, "failed dial"))
@@ -92,10 +95,14 @@ func (o Observation) mayHaveDialed() bool {
 
 func (o Observation) isIdle() bool { return o.Now.All.Sent == o.Start.All.Sent }
 
-func (o Observation) isVisible() bool { return o.HitsNodes || o.CausesErrors || o.isIdle() }
+func (o Observation) isVisible() bool {
+	return o.HitsNodes || o.CausesErrors || o.OfClient || o.isIdle()
+}
 
 func (o Observation) advice() string {
 	switch busy := o.Now.BusyClients > 0; {
+	case o.OfClient:
+		return "the links saw no new client after the restart, so open and close the client inside the function of RunService"
 	case o.isIdle() && busy:
 		return "its calls send nothing through the links, so give it the broker's client addresses, and a call that reaches the broker"
 	case !o.isVisible():

@@ -1,0 +1,68 @@
+package testenv
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
+)
+
+// usualDowntime is long enough for the Feed of a numbered topic to append messages that no instance is there to get.
+const usualDowntime = time.Second
+
+// Service is the service under test, which runs in the test's process. [Env.RunService] returns one.
+type Service struct{ runner *service.Runner }
+
+// RunService calls run on a goroutine, and calls it again after each [Service.Redeploy]. Like a main function, run opens
+// the clients, works until its context is canceled, closes the clients and returns. The context is also canceled when
+// the test ends, and before the witness of [Env.WitnessAfterClose].
+//
+// If run panics, or returns before its context is canceled, the check service/keeps-running fails, in place of the next
+// wait that does not succeed. If a supervisor restarts your service after an error, put that loop into run. An error that
+// run returns after the cancellation is only noted in the timeline.
+func (e *Env) RunService(run func(ctx context.Context) error) *Service {
+	e.t.Helper()
+	if run == nil {
+		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
+	}
+	requireRunning := func() {
+		e.t.Helper()
+		e.endIf(e.judge.RequireRunningService())
+	}
+	e.judge.BeforeEachFault(requireRunning)
+	e.judge.AtEnd(requireRunning)
+	return &Service{service.Start(e.scope, e.leases, e.record, e.judge, run)}
+}
+
+// Redeploy returns the fault of a graceful restart. It cancels the context of the running instance, and takes effect once
+// that instance has returned. A second later, a new instance starts, and [Env.Inject] returns. [Fault.For] changes that
+// downtime. With For(0), the service stays down until [Injected.Heal].
+//
+// An instance that has not returned within [Fault.BitesWithin], by default 30 s, fails the check service/closes.
+//
+// The client has met the fault once it opens a connection, joins its group or subscribes after the restart. The fault
+// leaves the broker alone, so it excuses no loss, replay or reordering, and a [Case.Concurrent] case can inject it.
+func (s *Service) Redeploy() Fault {
+	return Fault{Name: "the service is redeployed", ofClient: true, duration: usualDowntime}.with(s.runner.Redeploy())
+}
+
+// Dependency stands for something that a handler needs, such as a database. [Env.Dependency] returns one.
+type Dependency struct{ state *service.Dependency }
+
+// Dependency returns a dependency that is up. name is for messages, such as "the database".
+func (e *Env) Dependency(name string) *Dependency {
+	return &Dependency{&service.Dependency{Name: cmp.Or(name, "the dependency")}}
+}
+
+// Call returns an error while the dependency is down, and nil otherwise. Call it where the handler would use the real
+// dependency, and treat the error as the service would. Any goroutine may call it.
+func (d *Dependency) Call() error { return d.state.Call() }
+
+// Down returns the fault of an outage of the dependency, which lasts until it is healed. It takes effect, and the client
+// has met it, once [Dependency.Call] has returned the error. The fault leaves the broker alone, so it excuses no loss,
+// replay or reordering, and a [Case.Concurrent] case can inject it.
+func (d *Dependency) Down() Fault {
+	return Fault{Name: d.state.Name + " is down", ofClient: true}.with(d.state.Down())
+}
