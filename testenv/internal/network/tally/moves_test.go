@@ -1,0 +1,103 @@
+package tally_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+var orders = tally.Partition{Topic: "orders"}
+
+// groupFrames returns the requests and responses of a script about one partition: "m5" is a member's commit of offset 5,
+// "x5" one that is rejected, and "o5" an operator's. "p5" returns the position 5, and "f5" fetches the offsets 5 to 9.
+func groupFrames(script string) (frames [][]byte) {
+	for step := range strings.FieldsSeq(script) {
+		offset, _ := strconv.ParseInt(step[1:], 10, 64)
+		request, response := groupExchange(step[0], offset)
+		frames = append(frames, kafkaRequest(request), kafkaResponse(response))
+	}
+	return frames
+}
+
+func groupExchange(kind byte, offset int64) (kmsg.Request, kmsg.Response) {
+	switch kind {
+	case 'p':
+		got := kmsg.OffsetFetchResponseTopic{Topic: orders.Topic, Partitions: []kmsg.OffsetFetchResponseTopicPartition{{Offset: offset}}}
+		return &kmsg.OffsetFetchRequest{Group: "billing"}, &kmsg.OffsetFetchResponse{Topics: []kmsg.OffsetFetchResponseTopic{got}}
+	case 'f':
+		const emptyBatchLength = 49
+		batch := (&kmsg.RecordBatch{FirstOffset: offset, Length: emptyBatchLength, Magic: 2, LastOffsetDelta: 4}).AppendTo(nil)
+		asked := kmsg.FetchRequestTopic{Topic: orders.Topic, Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset}}}
+		got := kmsg.FetchResponseTopic{Topic: orders.Topic, Partitions: []kmsg.FetchResponseTopicPartition{{RecordBatches: batch}}}
+		return &kmsg.FetchRequest{Topics: []kmsg.FetchRequestTopic{asked}}, &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{got}}
+	}
+	asked := kmsg.OffsetCommitRequestTopic{Topic: orders.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset}}}
+	got := kmsg.OffsetCommitResponseTopic{Topic: orders.Topic, Partitions: make([]kmsg.OffsetCommitResponseTopicPartition, 1)}
+	request := &kmsg.OffsetCommitRequest{Version: 2, Group: "billing", Generation: 1, Topics: []kmsg.OffsetCommitRequestTopic{asked}}
+	switch kind {
+	case 'o':
+		request.Generation = -1
+	case 'x':
+		got.Partitions[0].ErrorCode = 15
+	}
+	return request, &kmsg.OffsetCommitResponse{Version: 2, Topics: []kmsg.OffsetCommitResponseTopic{got}}
+}
+
+func TestMovesShowWhoHasTakenAPositionBack(t *testing.T) {
+	for script, want := range map[string]struct {
+		rewinds, overtaken []int64
+		resumptions        []tally.Resumption
+	}{
+		"p-1 f0 m3 f5 m9":  {},
+		"m9 m3":            {rewinds: []int64{3}},
+		"m9 p9 m1 m2":      {rewinds: []int64{1}},
+		"m9 p0 m1":         {},
+		"m9 o0 m1":         {},
+		"x3 m5":            {overtaken: []int64{3}},
+		"f0 p2 m5 f2":      {resumptions: []tally.Resumption{{From: 2, To: 5}}},
+		"f0 p2 f2 f2":      {resumptions: []tally.Resumption{{From: 2, To: 5}}},
+		"f0 p-1 f0":        {resumptions: []tally.Resumption{{From: 0, To: 5}}},
+		"f0 p2 f0":         {},
+		"f0 p5 f5 f10 f5":  {},
+		"p0 f0 f5 m10 f0 ": {},
+	} {
+		got := exchange(t, kafkaframes.Tally, groupFrames(script)...).Moves("billing", orders)
+		for i := range got.Resumptions {
+			got.Resumptions[i].At = time.Time{}
+		}
+		offsetOf := func(m tally.Move) int64 { return m.Offset }
+		assert.Equal(t, want.rewinds, seq.Map(got.Rewinds, offsetOf), script)
+		assert.Equal(t, want.overtaken, seq.Map(got.Overtaken, offsetOf), script)
+		assert.Equal(t, want.resumptions, got.Resumptions, script)
+	}
+}
+
+func TestRecordIsPassedOverIfOnlyALaterOneIsAcknowledged(t *testing.T) {
+	fetch := func(offsets ...int64) []byte {
+		var p kmsg.ShareFetchRequestTopicPartition
+		for _, offset := range offsets {
+			batch := kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{FirstOffset: offset, LastOffset: offset}
+			batch.AcknowledgeTypes = []int8{1}
+			p.AcknowledgementBatches = append(p.AcknowledgementBatches, batch)
+		}
+		topics := []kmsg.ShareFetchRequestTopic{{Partitions: []kmsg.ShareFetchRequestTopicPartition{p}}}
+		return kafkaRequest(&kmsg.ShareFetchRequest{Version: 1, GroupID: new("billing"), Topics: topics})
+	}
+	p := kmsg.ShareFetchResponseTopicPartition{AcquiredRecords: []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{{LastOffset: 2}}}
+	topics := []kmsg.ShareFetchResponseTopic{{Partitions: []kmsg.ShareFetchResponseTopicPartition{p}}}
+	acquired := kafkaResponse(&kmsg.ShareFetchResponse{Version: 1, Topics: topics})
+	named := &kmsg.MetadataResponse{Version: 10, Topics: []kmsg.MetadataResponseTopic{{Topic: new(orders.Topic)}}}
+
+	// The acknowledgement has no response, and counts as an attempt.
+	counted := exchange(t, kafkaframes.Tally,
+		kafkaRequest(&kmsg.MetadataRequest{Version: 10}), kafkaResponse(named), fetch(), acquired, fetch(1))
+	assert.ElementsMatch(t, []tally.Owed{{ID: 0, IsPassedOver: true}, {ID: 2}}, counted.Owed(orders.Source("billing")))
+}
