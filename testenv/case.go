@@ -132,7 +132,8 @@ type Client struct {
 // Program returns the [Client] for a test of an external program, which is identified only by its name.
 func Program(name string) Client { return Client{Module: name, program: true} }
 
-// NoClient is for a test that speaks the broker's protocol itself, so every failed claim is blamed on the broker.
+// NoClient is for a test that speaks the broker's protocol itself, so a failed claim is blamed on the broker. That
+// excludes numbered messages that the test's consumer has received and has not reported as handled.
 var NoClient = Client{none: true}
 
 // Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module
