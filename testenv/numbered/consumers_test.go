@@ -253,7 +253,9 @@ func TestOrderFollowsPulsarsSubscriptionTypeUnderTLS(t *testing.T) {
 func TestSlowPulsarConsumerHasToAcknowledgeAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	for name, want := range map[string]expectation{"healthy": {}, "acknowledgements are dropped": {}, "stops": stopsCommitting} {
+	// The client groups its acknowledgements, so one from before the fault may still advance the position.
+	stops := expectation{"consumer/commits", testenv.Stall, "covers none"}
+	for name, want := range map[string]expectation{"healthy": {}, "acknowledgements are dropped": {}, "stops": stops} {
 		want.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
 			broker := env.StartPulsar(testenv.PulsarSpec{})
 			orders := numbered.NewTopic(env, broker, numbered.Spec{Partitions: 2})
