@@ -15,9 +15,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// fakeMaven goes first in PATH, along with a fake java. It records each run and writes one jar,
+// fakeMaven goes first in PATH, along with a fake java. It records each download and writes one jar,
 // an empty zip file. It fails for version 3.9.9.
 const fakeMaven = `#!/bin/sh
+case $* in *validate)
+	echo 'Reading global settings from /absent/conf/settings.xml'
+	echo 'Repositories (dependencies): [central (https://example.com, default, releases)]'
+	exit
+esac
 echo run >>"$MAVEN_RUNS"
 if grep -q 3.9.9 pom.xml; then
 	echo '[ERROR] Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.9.9'
@@ -108,16 +113,16 @@ func TestPrefetchGetsWhatTheSettingsAndTheCasesName(t *testing.T) {
 	require.Len(t, items, 4)
 }
 
-func TestPrefetchGoesOnAfterAFailureAndGivesMavensWords(t *testing.T) {
+func TestPrefetchGoesOnAfterAFailureAndNamesTheMissingModule(t *testing.T) {
 	cases(t)
 	fakeTools(t)
 	items, _ := fetched(t, results.ExitEnvironment, "-broker", "pulsar=3.9.9", "-broker", "rocketmq=5.5.1")
-	require.Contains(t, items["jars of pulsar 3.9.9"].Error, "Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.9.9")
+	require.Contains(t, items["jars of pulsar 3.9.9"].Error, "org.apache.pulsar:pulsar-broker:3.9.9")
 	require.Empty(t, items["jars of rocketmq 5.5.1"].Error)
 
 	var out, progress bytes.Buffer
 	require.Equal(t, results.ExitEnvironment, Main([]string{"prefetch", "-runtime", "process", "-broker", "pulsar=3.9.9"}, &out, &progress))
-	require.Regexp(t, "jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: .*maven: .*Could not find artifact", out.String())
+	require.Regexp(t, "(?s)jars of pulsar 3.9.9: get the jars of pulsar 3.9.9: .*pulsar-broker:3.9.9", out.String())
 	require.Contains(t, out.String(), "1 of 2 are ready")
 	require.Equal(t, exitUsage, Main([]string{"prefetch", "-broker", "redis=7"}, &out, &progress))
 	t.Setenv("BROKERFAULT_SCALE", "fast")

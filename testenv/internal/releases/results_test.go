@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	resultsFile = "testdata/results.tsv"
+	resultsFile = "tested/results.tsv"
 	manualPage  = "../../../docs/reference/brokers.md"
 
 	resultsHeader = "# Written by TestClientsSurviveAKillOnEachRelease with -update; see doc.go.\n# broker\trelease\tran on\tresult\n"

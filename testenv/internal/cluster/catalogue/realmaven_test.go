@@ -112,7 +112,7 @@ func TestRealMavenSaysWhichVersionIsNotThere(t *testing.T) {
 		_, err = cache.Jars(t.Context(), distribution)
 		require.Error(t, err)
 		t.Log(err)
-		require.Regexp(t, `org\.apache\.(kafka:kafka_2\.13:jar|pulsar:pulsar:pom):9\.9\.9`, err.Error())
+		require.Regexp(t, `org\.apache\.(kafka:kafka_2\.13|pulsar:pulsar):9\.9\.9`, err.Error())
 		require.ErrorContains(t, err, "this version does not exist")
 	}
 }

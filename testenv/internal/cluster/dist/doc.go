@@ -12,6 +12,8 @@
 // For containers, the same jars become the context of an image build ([Jars.BuildContext]). On a
 // machine with Docker but without a working Maven, Maven runs in a container ([Cache.WithIsolatedMaven]).
 //
+// Maven downloads only from the user's repositories, and never from one that a POM declares (repositories.go).
+//
 // # Layout of the cache
 //
 //	DIR/jars/KEY/*.jar           the jars; any other file is ignored

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// fakeMaven replaces mvn. Each run appends a line to the runs file and writes three jars.
+// fakeMaven replaces mvn. Each download appends a line to the runs file and writes three jars.
 type fakeMaven struct {
 	// runs is a file, so that runs of other processes are counted too.
 	runs string
@@ -27,9 +27,19 @@ type fakeMaven struct {
 	says func(args []string) string
 }
 
+const defaultConfiguration = `[DEBUG] Reading global settings from /absent/conf/settings.xml
+[DEBUG] Repositories (dependencies): [central (https://example.com/maven2, default, releases)]
+`
+
 var fakeJars = []string{"a-1.jar", "b-1.jar", "c-1.jar"}
 
-func (f *fakeMaven) run(ctx context.Context, args []string, _, log string) error {
+func (f *fakeMaven) run(ctx context.Context, args []string, project, log string) error {
+	if args[len(args)-1] == InspectionGoal {
+		return os.WriteFile(log, []byte(defaultConfiguration), 0o644)
+	}
+	if args[0] == "sh" {
+		return nil // The container's Maven has no settings.
+	}
 	runs, err := os.OpenFile(f.runs, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -43,9 +53,9 @@ func (f *fakeMaven) run(ctx context.Context, args []string, _, log string) error
 			return err
 		}
 	}
-	dir := ""
+	dir := project
 	for _, arg := range args {
-		if value, ok := strings.CutPrefix(arg, "-DoutputDirectory="); ok {
+		if value, ok := strings.CutPrefix(arg, "-DoutputDirectory="); ok && value != "." {
 			dir = value
 		}
 	}

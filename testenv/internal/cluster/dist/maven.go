@@ -32,6 +32,25 @@ func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 	if err := writeProject(dir, b); err != nil {
 		return c.writing(err)
 	}
+	defer os.Remove(filepath.Join(dir, settingsFile))
+	err = c.download(ctx, b, mvn, dir)
+	isExplained := err == nil || errors.Is(err, errThrottled) || errors.Is(err, ErrNotThere)
+	if isExplained || ctx.Err() != nil || c.isolated() {
+		return err
+	}
+	// The check costs the start of a JVM, so only a failure pays for it.
+	if _, broken := CheckMaven(ctx, mvn); errors.Is(broken, ErrNoMaven) {
+		return fmt.Errorf("get the jars of %s: %w: fix Maven, %s", b, broken, useDocker)
+	}
+	return err
+}
+
+// download runs Maven on the project in dir, and repeats it after a failure that another run may avoid or explain.
+func (c *Cache) download(ctx context.Context, b Distribution, mvn, dir string) error {
+	configured, err := c.restrictRepositories(ctx, b, mvn, dir)
+	if err != nil {
+		return err
+	}
 	unlock, err := c.lock(ctx, c.lockOfMaven(), "Maven, which runs for other jars")
 	if err != nil {
 		return err
@@ -42,9 +61,10 @@ func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 	if c.isolated() || strings.Contains(dir, "${") {
 		out = "." // Maven runs in dir, and would expand ${...}
 	}
-	args := append(append([]string{mvn}, goal...), "-DoutputDirectory="+out)
+	args := slices.Concat([]string{mvn}, useSettingsFile, goal, []string{"-DoutputDirectory=" + out})
 	said, err := c.runPatiently(ctx, b, args, dir)
-	if err != nil && ctx.Err() == nil && cachedFailure(said) {
+	mayBeCached := cachedFailure(said) || skippedRepository(said, configured.repositories[0].id)
+	if err != nil && ctx.Err() == nil && mayBeCached && !errors.Is(err, errThrottled) {
 		// Maven caches for a day that a repository did not have a file. The repository may have
 		// it by now.
 		c.progress("Maven has cached an earlier failure; requesting the jars again")
@@ -59,12 +79,6 @@ func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 	}
 	if lacksChecksum(said) {
 		return c.runWithoutSomeChecksums(ctx, b, args, dir)
-	}
-	// The check costs the start of a JVM, so only a failure pays for it.
-	if !c.isolated() {
-		if _, broken := CheckMaven(ctx, mvn); errors.Is(broken, ErrNoMaven) {
-			return fmt.Errorf("get the jars of %s: %w: fix Maven, %s", b, broken, useDocker)
-		}
 	}
 	return err
 }

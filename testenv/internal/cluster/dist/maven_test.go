@@ -21,10 +21,10 @@ func fails(context.Context, string) error { return errExit }
 
 func TestMavensOwnWordsAreInTheError(t *testing.T) {
 	for name, test := range map[string]struct{ log, words, advice string }{
-		"a missing artifact": {
-			"[INFO] BUILD FAILURE\n[ERROR] Failed to execute goal on project jars: Could not find artifact g:a:jar:9.9.9 in central -> [Help 1]\n" +
+		"a conflict": {
+			"[INFO] BUILD FAILURE\n[ERROR] Failed to execute goal on project jars: Could not resolve version conflict -> [Help 1]\n" +
 				"[ERROR] \n[ERROR] To see the full stack trace of the errors, re-run Maven with the -e switch.\n[ERROR] [Help 1] x\n",
-			"Failed to execute goal on project jars: Could not find artifact g:a:jar:9.9.9 in central; ", "ask for another version",
+			"Failed to execute goal on project jars: Could not resolve version conflict; ", "see the log",
 		},
 		"nobody answers": {"[ERROR] Could not transfer artifact g:a:pom:1: Connection refused\n", "Connection refused", "check the network"},
 		"full disk":      {"[ERROR] write: No space left on device\n", "No space left", "BROKERFAULT_CACHE"},
@@ -87,15 +87,15 @@ func TestRememberedFailureIsAskedAgain(t *testing.T) {
 
 func TestWhatIsNotThereIsAskedForOnce(t *testing.T) {
 	for words, runs := range map[string]int{
-		"Could not find artifact g:a:jar:9.9.9 in central": 1,
-		"Could not transfer artifact: Connection refused":  2,
+		"Could not find artifact g:a:jar:9.9.9 in central":          1,
+		"Could not transfer artifact g:a:jar:1: Connection refused": 2,
 	} {
 		cache, fake, _ := newCache(t)
 		cache.Refused = &sync.Map{}
 		fake.before, fake.says = fails, func([]string) string { return "[ERROR] " + words + "\n" }
 		for range 2 {
 			_, err := cache.WithProgress(nil).Jars(t.Context(), pulsar302)
-			require.ErrorContains(t, err, words)
+			require.ErrorContains(t, err, "g:a:")
 		}
 		require.Equal(t, runs, fake.count(t), words)
 	}
@@ -158,7 +158,9 @@ func TestMavenThatDoesNotRunCountsAsMissing(t *testing.T) {
 
 func TestMavenThatCopiesNothingIsAnError(t *testing.T) {
 	cache, _, _ := newCache(t)
-	cache.Run = func(context.Context, []string, string, string) error { return nil }
+	cache.Run = func(_ context.Context, _ []string, _, log string) error {
+		return os.WriteFile(log, []byte(defaultConfiguration), 0o644)
+	}
 	_, err := cache.Jars(t.Context(), pulsar302)
 	require.ErrorContains(t, err, "copied no jar")
 	cache.Run = nil
@@ -192,6 +194,9 @@ func TestMavenPutsNoValueIntoTheNameOfTheCache(t *testing.T) {
 	cache, fake, _ := newCache(t)
 	cache.Dir = filepath.Join(t.TempDir(), "a ${user.home}")
 	cache.Run = func(ctx context.Context, args []string, dir, log string) error {
+		if slices.Contains(args, InspectionGoal) {
+			return fake.run(ctx, args, dir, log)
+		}
 		// Parse the arguments as Maven does.
 		args = slices.Clone(args)
 		last := &args[len(args)-1]

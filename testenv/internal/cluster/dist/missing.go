@@ -2,12 +2,14 @@ package dist
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/releases/tested"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -20,6 +22,9 @@ func (e notThereError) Error() string { return string(e) }
 
 func (notThereError) Is(target error) bool { return target == ErrNotThere }
 
+// maxMissing is the number of missing artifacts that an error names.
+const maxMissing = 5
+
 // artifactName is Maven's GROUP:ARTIFACT:TYPE[:CLASSIFIER]:VERSION.
 const artifactName = `([\w.-]+):([\w.-]+):[\w.-]+(?::[\w.-]+)?:(\d[\w.+-]*)`
 
@@ -31,30 +36,45 @@ var (
 	unresolved = regexp.MustCompile(`The following artifacts could not be resolved: .*?: `)
 	// notTransferred captures the artifact, and then the ID of a repository that failed to respond with it.
 	notTransferred = regexp.MustCompile(`Could not transfer artifact ` + artifactName + ` from/to (\S+) `)
+	// requested captures the ID of a repository and the address of a file.
+	requested = regexp.MustCompile(`Downloading from (\S+): (\S+)`)
 )
 
 // missingError returns what Maven's output says is missing from its repositories, or nil if it failed for another reason.
+// Its lines end with punctuation, because reports join them.
 func missingError(b Distribution, out []byte) error {
 	failure := errorText(out)
-	if failed := notTransferred.FindStringSubmatch(failure); failed != nil {
-		return missingFromFirstRepository(out, coordinateOf(failed), failed[4])
-	}
 	missing := missingArtifacts(failure)
+	if failed, found := findFailedTransfer(out); found {
+		if failed.first == "" || failed.first == failed.from {
+			return nil
+		}
+		// Maven's default settings block a POM's repository with http, and report that as a failure. Any other
+		// repository is the user's, and may have the artifact.
+		if !strings.Contains(failure, "Blocked mirror for repositories") {
+			return fmt.Errorf("the repository %q does not have\n%s;\nthe download from the next one, %q, failed;\n"+
+				"ask for another version, or check the network and the mirrors in Maven's settings.xml", failed.first, failed.artifact, failed.from)
+		}
+		missing = []Coordinate{failed.artifact}
+	}
 	if len(missing) == 0 {
 		return nil
 	}
 	// A release is identified by its parent POM if that is imported, and otherwise by the broker's own artifact.
 	if named := slices.Concat(b.Imports, b.Artifacts); len(named) > 0 && slices.Contains(missing, named[0]) {
-		return notThereError(fmt.Sprintf("this version does not exist in Maven's repositories, which have no %s: "+
+		return notThereError(fmt.Sprintf("this version does not exist in Maven's repositories, which have no\n%s;\n"+
 			"check the version, and the mirrors in Maven's settings.xml", named[0]))
 	}
 	advice := b.Fallback.Advice
 	if slices.ContainsFunc(missing, func(c Coordinate) bool { return !slices.Contains(b.Fallback.Without, c) }) {
 		advice = "ask for another version, or check the mirrors in Maven's settings.xml"
 	}
-	names := seq.Map(missing, Coordinate.String)
-	return notThereError(fmt.Sprintf("a part of this version is missing from Maven's repositories (%s): %s",
-		shorten(strings.Join(names, ", ")), advice))
+	names := seq.Map(missing[:min(len(missing), maxMissing)], Coordinate.String)
+	if len(missing) > maxMissing {
+		names = append(names, fmt.Sprintf("and %d more", len(missing)-maxMissing))
+	}
+	return notThereError(fmt.Sprintf("a part of this version is missing from Maven's repositories:\n%s;\n%s",
+		strings.Join(names, ",\n"), advice))
 }
 
 func errorText(out []byte) string {
@@ -84,15 +104,54 @@ func coordinateOf(match []string) Coordinate {
 	return Coordinate{Group: match[1], Artifact: match[2], Version: match[3]}
 }
 
-// missingFromFirstRepository explains a failed download from a repository that Maven asked only because the first one did
-// not have the artifact. Pulsar's POMs name such further repositories. It returns nil if the first repository has failed.
-// The error does not match ErrNotThere, because the other repository may have the artifact.
-func missingFromFirstRepository(out []byte, c Coordinate, failed string) error {
-	request := regexp.MustCompile(`Downloading from (\S+): \S*` + regexp.QuoteMeta("/"+c.Artifact+"/"+c.Version+"/"))
-	first := request.FindSubmatch(out)
-	if first == nil || string(first[1]) == failed {
-		return nil
+// failedTransfer is a download that has failed for another reason than a missing file.
+type failedTransfer struct {
+	artifact Coordinate
+	// from is the ID of the repository, and first that of the first one that was asked, or empty.
+	from, first string
+}
+
+func findFailedTransfer(out []byte) (t failedTransfer, found bool) {
+	match := notTransferred.FindStringSubmatch(errorText(out))
+	if match == nil {
+		return t, false
 	}
-	return fmt.Errorf("the repository %q does not have %s, and the download from the next one, %q, failed: "+
-		"ask for another version, or check the network and the mirrors in Maven's settings.xml", first[1], c, failed)
+	t = failedTransfer{artifact: coordinateOf(match), from: match[4]}
+	directory := "/" + t.artifact.Artifact + "/" + t.artifact.Version + "/"
+	for _, request := range requested.FindAllSubmatch(out, -1) {
+		if id := string(request[1]); id != nowhere && bytes.Contains(request[2], []byte(directory)) {
+			t.first = id
+			break
+		}
+	}
+	return t, true
+}
+
+// skippedRepository reports whether a download has failed without a request to the user's first repository. Maven does
+// not mention that it has cached a missing file if a later repository fails.
+func skippedRepository(out []byte, first string) bool {
+	failed, found := findFailedTransfer(out)
+	return found && failed.first == failed.from && failed.from != first
+}
+
+// nearestTested returns a line with the tested releases before and after that of a distribution, or "" if there are none.
+func nearestTested(b Distribution) string {
+	asked, _ := parseRelease(Upstream(b.Version))
+	var older, newer string
+	for _, version := range tested.Releases(b.Broker) {
+		release, _ := parseRelease(version)
+		switch order := slices.Compare(release, asked); {
+		case order < 0:
+			older = version
+		case order > 0 && newer == "":
+			newer = version
+		}
+	}
+	switch {
+	case older != "" && newer != "":
+		return fmt.Sprintf("the nearest tested releases are %s and %s;\n", older, newer)
+	case older != "" || newer != "":
+		return fmt.Sprintf("the nearest tested release is %s;\n", cmp.Or(older, newer))
+	}
+	return ""
 }

@@ -2,6 +2,7 @@ package dist
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,8 +31,8 @@ func unresolvedModules(state string, modules ...string) string {
 		": Could not find artifact " + modules[0] + " in central (https://example.com/maven2) -> [Help 1]\n"
 }
 
-// failedTransfer returns Maven's output for a POM that it requested from these repositories, of which the last has failed.
-func failedTransfer(repositories ...string) (out string) {
+// outputOfFailedTransfer returns Maven's output for a POM that it requested from these repositories, of which the last has failed.
+func outputOfFailedTransfer(repositories ...string) (out string) {
 	for _, id := range repositories {
 		out += "[INFO] Downloading from " + id + ": https://example.com/org/apache/pulsar/managed-ledger/3.0.2/managed-ledger-3.0.2.pom\n"
 	}
@@ -50,7 +51,7 @@ var failuresOfMaven = map[string]struct {
 }{
 	"no broker": {
 		kafka440, "[ERROR] Could not find artifact org.apache.kafka:kafka_2.13:jar:4.4.0 in central\n",
-		[]string{doesNotExist, "no org.apache.kafka:kafka_2.13:4.4.0: "}, true,
+		[]string{doesNotExist, "no\norg.apache.kafka:kafka_2.13:4.4.0;", "tested release is 4.3.2;"}, true,
 	},
 	"no broker, cached": {
 		kafka440, "[ERROR] org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in https://example.com during a previous attempt\n",
@@ -63,27 +64,40 @@ var failuresOfMaven = map[string]struct {
 	"no module at all": {rocketMQ531, unresolvedModules("", "namesrv", "broker", "proxy"), []string{doesNotExist}, true},
 	"only the parent POM": {
 		pulsar302, "[ERROR] Could not find artifact org.apache.pulsar:pulsar-broker:jar:3.0.2 in central\n",
-		[]string{isIncomplete, "(org.apache.pulsar:pulsar-broker:3.0.2): ask for another version"}, true,
+		[]string{isIncomplete, "pulsar-broker:3.0.2;\nask for another version", "tested releases are 2.11.0 and 3.1.0;"}, true,
 	},
 	"no native library": {
 		kafka440, "[WARNING] The POM for org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in x\n" +
 			"[ERROR] Could not find artifact io.netty:epoll:jar:linux-x86_64:4.1.9.Final in central\n",
-		[]string{isIncomplete, "(io.netty:epoll:4.1.9.Final)"}, true,
+		[]string{isIncomplete, "\nio.netty:epoll:4.1.9.Final;"}, true,
 	},
 	"no proxy": {
 		rocketMQ531, unresolvedModules("", "namesrv", "proxy"),
-		[]string{isIncomplete, "rocketmq-namesrv:5.3.1, org.apache.rocketmq:rocketmq-proxy:5.3.1): take another proxy"}, true,
+		[]string{isIncomplete, "rocketmq-namesrv:5.3.1,\norg.apache.rocketmq:rocketmq-proxy:5.3.1;\ntake another proxy"}, true,
 	},
 	"no proxy, Maven 3.9": {
-		rocketMQ531, unresolvedModules(" (absent)", "namesrv", "proxy"), []string{"proxy:5.3.1): take another proxy"}, true,
+		rocketMQ531, unresolvedModules(" (absent)", "namesrv", "proxy"), []string{"proxy:5.3.1;\ntake another proxy"}, true,
 	},
 	"no proxy and no store": {
-		rocketMQ531, unresolvedModules("", "proxy", "store"), []string{isIncomplete, "store:5.3.1): ask for another version"}, true,
+		rocketMQ531, unresolvedModules("", "proxy", "store"), []string{isIncomplete, "store:5.3.1;\nask for another version"}, true,
 	},
-	"the first repository is unreachable": {pulsar302, failedTransfer("central"), []string{"check the network, and proxy"}, false},
+	"the first repository is unreachable": {pulsar302, outputOfFailedTransfer("central"), []string{"check the network, and proxy"}, false},
 	"a further repository is unreachable": {
-		pulsar302, failedTransfer("central", "other"),
-		[]string{`"central" does not have org.apache.pulsar:managed-ledger:3.0.2`, `"other", failed`}, false,
+		pulsar302, outputOfFailedTransfer("central", "other"),
+		[]string{`"central" does not have`, "\norg.apache.pulsar:managed-ledger:3.0.2;", `"other", failed`}, false,
+	},
+	"the first repository is unreachable, after a foreign one": {
+		pulsar302, outputOfFailedTransfer(nowhere, "central"), []string{"check the network, and proxy"}, false,
+	},
+	"a foreign repository is blocked": {
+		pulsar302, outputOfFailedTransfer("central", "blocker") + "[ERROR] Blocked mirror for repositories: [restlet]\n",
+		[]string{isIncomplete, "managed-ledger:3.0.2;"}, true,
+	},
+	"the user's repository is blocked": {
+		pulsar302, outputOfFailedTransfer("blocker") + "[ERROR] Blocked mirror for repositories: [company]\n", []string{"Blocked mirror"}, false,
+	},
+	"many modules": {
+		rocketMQ531, unresolvedModules("", "a", "b", "c", "d", "e", "f", "g"), []string{"rocketmq-e:5.3.1,\nand 2 more;"}, true,
 	},
 }
 
@@ -101,6 +115,19 @@ func TestErrorSaysWhetherAVersionIsMissingIncompleteOrUnreachable(t *testing.T) 
 	}
 }
 
+func TestMissingModuleIsNamedAlthoughMavenHasCachedThatItIsMissing(t *testing.T) {
+	cache, fake, _ := newCache(t)
+	fake.before = fails
+	fake.says = func(args []string) string {
+		if slices.Contains(args, "-U") {
+			return outputOfFailedTransfer("central", "other")
+		}
+		return outputOfFailedTransfer("other")
+	}
+	_, err := cache.Jars(t.Context(), pulsar302)
+	require.ErrorContains(t, err, `"central" does not have`)
+}
+
 func FuzzMissingError(f *testing.F) {
 	for _, tt := range failuresOfMaven {
 		f.Add([]byte(tt.log))
@@ -108,7 +135,7 @@ func FuzzMissingError(f *testing.F) {
 	f.Fuzz(func(t *testing.T, out []byte) {
 		if err := missingError(rocketMQ531, out); err != nil {
 			require.Contains(t, string(out), "[ERROR]")
-			require.NotContains(t, err.Error(), "\n")
+			require.LessOrEqual(t, strings.Count(err.Error(), "\n"), maxMissing+2)
 		}
 	})
 }

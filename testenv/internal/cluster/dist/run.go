@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"sync"
@@ -50,8 +51,12 @@ func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) er
 	if tooManyRequests.Match(out) {
 		return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, errThrottled, log)
 	}
-	if missing := missingError(b, out); missing != nil {
-		return fmt.Errorf("get the jars of %s: %w; maven: %w: %s; log: %s", b, missing, err, words, log)
+	missing := missingError(b, out)
+	if errors.Is(missing, ErrNotThere) {
+		return fmt.Errorf("get the jars of %s: %w;\n%slog: %s", b, missing, nearestTested(b), log)
+	}
+	if missing != nil {
+		return fmt.Errorf("get the jars of %s: %w;\n%smaven: %w: %s;\nlog: %s", b, missing, nearestTested(b), err, words, log)
 	}
 	// words may have been cut before the cause, which Maven gives last.
 	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, c.advice(words+errorText(out)), log)

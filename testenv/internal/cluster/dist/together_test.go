@@ -116,7 +116,7 @@ func TestMavensOfOneUserRunOneAtATime(t *testing.T) {
 	var wg sync.WaitGroup
 	var errs [4]error
 	inContainer := one.WithIsolatedMaven(func(ctx context.Context, args []string, dir, log string) error {
-		return fake.run(ctx, append(args, "-DoutputDirectory="+dir), dir, log)
+		return fake.run(ctx, args, dir, log)
 	}, "remove the volume")
 	inContainer.Dir = t.TempDir()
 	wg.Go(func() { _, errs[3] = inContainer.Jars(t.Context(), kafka440) })

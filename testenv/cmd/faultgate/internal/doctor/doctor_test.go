@@ -217,11 +217,15 @@ func TestNowhereToRunNamesBothWays(t *testing.T) {
 func TestMavenIsNotNeededForWhatIsInTheCache(t *testing.T) {
 	b := newBench(t)
 	b.without("mvn")
-	cache := &dist.Cache{Dir: filepath.Join(t.TempDir(), "cache"), Maven: "true", Run: func(_ context.Context, args []string, _, _ string) error {
-		dir, _ := strings.CutPrefix(args[len(args)-1], "-DoutputDirectory=")
+	cache := &dist.Cache{Dir: filepath.Join(t.TempDir(), "cache"), Maven: "true"}
+	cache.Run = func(_ context.Context, args []string, dir, log string) error {
+		if args[len(args)-1] == dist.InspectionGoal {
+			return os.WriteFile(log, []byte("Reading global settings from /absent/conf/settings.xml\n"+
+				"Repositories (dependencies): [central (https://example.com, default, releases)]"), 0o600)
+		}
 		// This is the smallest zip file, without entries.
 		return os.WriteFile(filepath.Join(dir, "a.jar"), []byte("PK\x05\x06"+strings.Repeat("\x00", 18)), 0o600)
-	}}
+	}
 	b.env = []string{"BROKERFAULT_CACHE=" + cache.Dir}
 	r, all := b.examine()
 	require.False(t, r.Fit)
