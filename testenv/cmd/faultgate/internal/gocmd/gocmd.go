@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -98,13 +99,21 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 		cmd.Stderr = io.MultiWriter(r.Stderr, &said)
 	}
 	if err := cmd.Run(); err != nil {
-		if last := LastLine(said.String()); last != "" {
-			err = fmt.Errorf("%w: %s", err, last)
+		if reason := withoutProgress(said.String()); reason != "" {
+			err = fmt.Errorf("%w: %s", err, reason)
 		}
 		return "", fmt.Errorf("go %s: %w", strings.Join(args, " "), err)
 	}
 	return strings.TrimSpace(out.String()), nil
 }
+
+// withoutProgress returns the go command's messages without those about its downloads. Any other line may be part of the
+// error: the first ones name the module, and the last one gives the cause.
+func withoutProgress(said string) string {
+	return strings.TrimSpace(progressLine.ReplaceAllString(said, ""))
+}
+
+var progressLine = regexp.MustCompile(`(?m)^go: (downloading \S+ \S+|finding module for package \S+|found \S+ in \S+ \S+)\n`)
 
 // LastLine returns the last line of the go command's messages, which says why it failed.
 func LastLine(said string) string {
