@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,7 +65,7 @@ func HarnessIn(ctx context.Context, dir string) (Harness, error) {
 	}
 	for _, remote := range remotes {
 		module := moduleAt(remote)
-		if module == "" {
+		if module == "" || hasConfiguredAlias(ctx, remote) {
 			continue
 		}
 		fetched, err := FetchHarness(ctx, module, commit)
@@ -73,7 +75,7 @@ func HarnessIn(ctx context.Context, dir string) (Harness, error) {
 		h.NotFetched = errors.Join(h.NotFetched, err)
 	}
 	if h.NotFetched == nil {
-		h.NotFetched = fmt.Errorf("its remote %s has no module path, because it is a directory or has a port of its own", h.Remote)
+		h.NotFetched = fmt.Errorf("its remote %s has no module path: it is a directory, or has an SSH alias or an HTTP port", h.Remote)
 	}
 	return h, ctx.Err()
 }
@@ -142,17 +144,45 @@ func remotesWithHead(ctx context.Context, dir string) (urls []string) {
 	return urls
 }
 
-// moduleAt returns the module path under which the go command finds the repository with a URL, or "" if there is none.
-func moduleAt(remote string) string {
+func parseRemote(remote string) (*url.URL, error) {
 	if host, path, isShort := strings.Cut(remote, ":"); isShort && !strings.HasPrefix(path, "//") {
 		remote = "ssh://" + host + "/" + path
 	}
-	u, err := url.Parse(remote)
+	return url.Parse(remote)
+}
+
+// aliasEnding matches a host such as github.com-work, whose last part is no top-level domain.
+var aliasEnding = regexp.MustCompile(`\.[a-z]+[-_][^.]*$`)
+
+// hasConfiguredAlias reports whether a remote's host looks real, but stands for another one in the user's configuration of
+// SSH, as work.github.com may. A host that is only reached by another route, such as ssh.github.com, is no alias.
+func hasConfiguredAlias(ctx context.Context, remote string) bool {
+	u, err := parseRemote(remote)
+	if err != nil || u.Scheme != "ssh" {
+		return false
+	}
+	host := strings.ToLower(u.Hostname())
+	out, _ := exec.CommandContext(ctx, "ssh", "-G", "--", host).Output() // It only prints the configuration.
+	for line := range strings.Lines(string(out)) {
+		if actual, found := strings.CutPrefix(strings.TrimSpace(line), "hostname "); found {
+			isPublic := slices.Contains([]string{"github.com", "gitlab.com", "bitbucket.org"}, actual)
+			return actual != host && (isPublic || strings.Contains(host, actual))
+		}
+	}
+	return false
+}
+
+// moduleAt returns the module path under which the go command finds the repository with a URL, or "" if there is none.
+func moduleAt(remote string) string {
+	u, err := parseRemote(remote)
 	// A module path has no port. A server with a port for SSH usually has the repository on HTTPS too.
 	if err != nil || u.Scheme != "ssh" && u.Port() != "" {
 		return ""
 	}
 	host := strings.ToLower(u.Hostname())
+	if aliasEnding.MatchString(host) && !strings.Contains(host, ".xn--") {
+		return ""
+	}
 	module := host + "/" + strings.TrimSuffix(strings.Trim(u.Path, "/"), ".git")
 	if host != "github.com" && host != "bitbucket.org" { // The suffix spares other servers the go-import meta tag.
 		module += ".git"
@@ -163,8 +193,27 @@ func moduleAt(remote string) string {
 	return module
 }
 
-// withoutCredentials removes the user and the password from a remote's URL. SSH keeps its user, which is no secret.
+// withoutCredentials removes the user, the password and the query from a remote's URL. SSH keeps its user, which is no
+// secret.
 func withoutCredentials(remote string) string {
+	if !strings.Contains(remote, "://") {
+		return remote
+	}
+	// A query may contain an '@', and the password of an invalid URL a '?'.
+	if _, err := url.Parse(remote); err == nil {
+		remote = withoutQuery(remote)
+	}
+	return withoutQuery(withoutUser(remote))
+}
+
+func withoutQuery(remote string) string {
+	if i := strings.IndexAny(remote, "?#"); i >= 0 {
+		return remote[:i]
+	}
+	return remote
+}
+
+func withoutUser(remote string) string {
 	scheme, rest, isURL := strings.Cut(remote, "://")
 	at := strings.LastIndex(rest, "@")
 	if !isURL || at < 0 || scheme == "ssh" && !strings.Contains(rest[:at], ":") {

@@ -1,10 +1,13 @@
 package repo
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	gomodule "golang.org/x/mod/module"
 )
 
@@ -17,6 +20,11 @@ var remotes = map[string]struct{ module, shown string }{
 	"https://ci:secret@example.com/brokerfault.git":      {"example.com/brokerfault.git", "https://example.com/brokerfault.git"},
 	"https://secret@example.com:8443/brokerfault.git":    {shown: "https://example.com:8443/brokerfault.git"},
 	"https://ci:sec/r@t@example.com/brokerfault.git":     {shown: "https://example.com/brokerfault.git"},
+	"https://example.com/brokerfault.git?token=se@cret":  {"example.com/brokerfault.git", "https://example.com/brokerfault.git"},
+	"https://ci:s/e?c@example.com/brokerfault?a=secret":  {shown: "https://example.com/brokerfault"},
+	"git@github.com-work:team/brokerfault.git":           {},
+	"ssh://git@gitlab.example.com-work/brokerfault":      {},
+	"git@my-git.example.com:brokerfault":                 {module: "my-git.example.com/brokerfault.git"},
 	"work:team/brokerfault":                              {},
 	"/srv/git/brokerfault.git":                           {},
 	"../example.com/brokerfault":                         {},
@@ -33,6 +41,26 @@ func TestRemoteHasAModulePathAndIsShownWithoutCredentials(t *testing.T) {
 	}
 }
 
+func TestAliasInTheConfigurationOfSSHIsRecognized(t *testing.T) {
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ssh"), []byte("#!/bin/sh\necho user git\necho hostname $ACTUAL\n"), 0o700))
+	t.Setenv("PATH", dir)
+	for _, tt := range []struct {
+		remote, actual string
+		isAlias        bool
+	}{
+		{"git@github.work:team/brokerfault", "github.com", true},
+		{"ssh://work.git.example.com/brokerfault", "git.example.com", true},
+		{"git@github.com:team/brokerfault", "github.com", false},
+		{"git@github.com:team/brokerfault", "ssh.github.com", false},
+		{"git@git.example.com:brokerfault", "10.0.0.1", false},
+		{"https://github.work/team/brokerfault", "github.com", false},
+	} {
+		t.Setenv("ACTUAL", tt.actual)
+		assert.Equal(t, tt.isAlias, hasConfiguredAlias(t.Context(), tt.remote), tt)
+	}
+}
+
 func FuzzRemote(f *testing.F) {
 	for remote := range remotes {
 		f.Add(remote)
@@ -43,6 +71,7 @@ func FuzzRemote(f *testing.F) {
 		}
 		if strings.HasPrefix(remote, "https://") {
 			assert.NotContains(t, withoutCredentials(remote), "@")
+			assert.NotContains(t, withoutCredentials(remote), "?")
 		}
 	})
 }
