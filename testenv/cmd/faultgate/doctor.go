@@ -18,7 +18,7 @@ func newDoctor() *cobra.Command {
 		Example: `  faultgate doctor`,
 		Long: "doctor checks Go, the engine, Java, Maven, memory, CPUs, cache, ports, images, sessions and settings, and writes and\n" +
 			"executes a file in the directories that a run works in. It leaves nothing behind. It exits with 0 if a run\n" +
-			"could work and 3 if not.",
+			"could work and 3 if not. On a machine without Go, it checks whether service and up could work.",
 		Args: arguments(0, 0, "no arguments"),
 		RunE: func(c *cobra.Command, _ []string) error {
 			_, _ = fmt.Fprintln(c.ErrOrStderr(), "checking this machine")

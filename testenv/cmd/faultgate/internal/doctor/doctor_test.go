@@ -199,6 +199,19 @@ func TestMavenThatDoesNotRunIsNotToBeInstalled(t *testing.T) {
 	require.Contains(t, all["maven"].Finding, "Maven runs in a container")
 }
 
+func TestMachineWithoutGoIsFitForServiceAndUp(t *testing.T) {
+	b := newBench(t)
+	b.without("go")
+	r, all := b.examine()
+	require.True(t, r.Fit, "%+v", r)
+	require.Equal(t, Warn, all["go"].Status)
+	require.Contains(t, r.Text(), "service and up could work, with brokers as processes; Go tests could not\n")
+
+	b.without("java")
+	r, _ = b.examine()
+	require.False(t, r.Fit)
+}
+
 func TestNowhereToRunNamesBothWays(t *testing.T) {
 	b := newBench(t)
 	b.program("java", `echo 'openjdk version "11.0.22" 2024-01-16' >&2`)

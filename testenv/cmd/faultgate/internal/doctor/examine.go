@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"go/version"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ import (
 // Examine checks this machine.
 func Examine(ctx context.Context) *Report {
 	m := look(ctx)
-	r := &Report{}
+	r := &Report{WithoutGo: errors.Is(m.goTool.err, exec.ErrNotFound)}
 	m.judgeSettings(r)
 	m.judgeGo(r)
 	m.judgeRuntime(r)
@@ -36,7 +37,9 @@ func Examine(ctx context.Context) *Report {
 	m.judgeCache(r)
 	m.judgeEngineDisk(r)
 	m.judgeTemp(ctx, r)
-	m.judgeBuild(ctx, r)
+	if !r.WithoutGo {
+		m.judgeBuild(ctx, r)
+	}
 	judgeMemory(r, platform.OwnLimits().Memory, m.engine.Memory)
 	judgeCPUs(r, platform.OwnLimits().CPUs)
 	judgePorts(ctx, r)
@@ -70,7 +73,7 @@ var goVersion = regexp.MustCompile(`go1\.[0-9a-z.]+`)
 func (m *machine) judgeGo(r *Report) {
 	const remedy = "install " + oldestGo + " or newer and put it in PATH"
 	if m.goTool.err != nil {
-		r.add("go", Missing, m.goTool.err.Error(), InstallGo)
+		r.add("go", lacking(!r.WithoutGo), m.goTool.err.Error(), InstallGo)
 		return
 	}
 	finding := m.goTool.version + ", " + m.goTool.path
@@ -124,8 +127,7 @@ func (m *machine) choose() (string, error) {
 	return found.Choose()
 }
 
-// lacking returns the status of something that is missing: Warn if the chosen runtime does not
-// need it.
+// lacking returns the status of something that is missing: Warn if a run can do without it.
 func lacking(needed bool) Status {
 	if needed {
 		return Missing

@@ -30,6 +30,8 @@ type Check struct {
 type Report struct {
 	// Fit reports whether no check has the status Missing.
 	Fit bool `json:"fit"`
+	// WithoutGo reports whether Go is not installed. Fit then applies only to the commands that do not need it.
+	WithoutGo bool `json:"without_go,omitempty"`
 	// Runtime is where brokers would run: container, process, or empty.
 	Runtime string  `json:"runtime"`
 	Checks  []Check `json:"checks"`
@@ -60,9 +62,16 @@ func (r *Report) Text() string {
 			remedies += text.WrapSoft(c.Name+": "+c.Remedy, width) + "\n"
 		}
 	}
-	end := "a run could work, with brokers as " + map[string]string{"container": "containers", "process": "processes"}[r.Runtime] + "\n"
-	if !r.Fit {
-		end = "a run could not work: see what is missing\n"
+	return t.Render() + "\n" + remedies + r.conclusion() + "\n"
+}
+
+func (r *Report) conclusion() string {
+	brokers := "with brokers as " + map[string]string{"container": "containers", "process": "processes"}[r.Runtime]
+	switch {
+	case !r.Fit:
+		return "a run could not work: see what is missing"
+	case r.WithoutGo:
+		return "service and up could work, " + brokers + "; Go tests could not"
 	}
-	return t.Render() + "\n" + remedies + end
+	return "a run could work, " + brokers
 }
