@@ -17,6 +17,8 @@ import (
 
 const newHelp = `With --client, new writes a test of that library, which is one of
   %s
+Without --client, it takes the library that the module or its service uses. For a case, --client can also be a wrapper:
+a module that the service requires, or one of its packages.
 
 In a service's directory, it writes the test into the module brokertests. It creates that module if necessary, and
 pins the service's versions in it as pin does. The service's go.mod stays as it is. In a module that already requires
@@ -35,7 +37,8 @@ With --client alone, the test runs all claims and the sweep. It runs as it is; t
 With --trial, it writes one trial or schedule as a standalone case. The case uses the client of the
 package's sweep or exploration, or the library that --client names.
 
-Without flags, it writes faultgate.yaml, a commented template for faultgate service (docs/service.md).`
+Without flags, it writes faultgate.yaml, a commented template for faultgate service (docs/service.md), with the
+broker of the module's client.`
 
 const newExamples = `  faultgate new --client sarama --name scaler-follows-coordinator --issue https://example.com/incidents/17
   faultgate new --client franz-go --kind consumer --name rebalance --issue https://example.com/incidents/18
@@ -70,6 +73,14 @@ func newNew() *cobra.Command {
 			case client != "":
 				return exitFor(c, e.NewClientTest(c.Context(), test))
 			}
+			if used := testsmodule.Clients(test.Dir); len(used) > 0 {
+				needsOnlyTheBroker := test.Kind == scaffold.Broker && testsmodule.BrokerOf(used) != ""
+				if len(used) > 1 && !needsOnlyTheBroker {
+					return fmt.Errorf("the module uses %s: name one with --client", strings.Join(used, " and "))
+				}
+				test.Client = used[0]
+				return exitFor(c, e.NewClientTest(c.Context(), test))
+			}
 			if k.Package == "" || k.Name == "" {
 				return errors.New("name your library with --client; without it, --package and --name are both needed")
 			}
@@ -95,7 +106,7 @@ func newNew() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go")
+	f.StringVar(&client, "client", "", "the client's module, like github.com/segmentio/kafka-go, or for a case a wrapper")
 	f.StringVar(&trial, "trial", "", "the name of a trial as sweep prints it, or a schedule as explore does")
 	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one or a service's brokertests; "+
 		"without --client or --trial, a scenario package")
@@ -124,7 +135,7 @@ Next:
 `
 
 func newServiceFile(c *cobra.Command) error {
-	if err := servicefile.Create(); err != nil {
+	if err := servicefile.Create(testsmodule.BrokerOf(testsmodule.Clients("."))); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(c.OutOrStdout(), "Describe your service in %s, then run:\n  faultgate service -f %[1]s\n", servicefile.Name)

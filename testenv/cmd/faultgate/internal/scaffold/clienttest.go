@@ -33,6 +33,8 @@ type ClientTest struct {
 	Dir string
 	// Client is one of Clients, or the last part of its repository's name.
 	Client string
+	// Wrapper is the subject of a case, if it is not the zero value. Client is then the library under it.
+	Wrapper Wrapper
 	// Version is the client's version in the service, or empty.
 	Version string
 	// Name is a wrapper's name, such as "orders-bus". It defaults to the client's name.
@@ -74,6 +76,7 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	}
 	if c.IsCase() {
 		skeleton := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim, Kind: c.Kind}
+		skeleton.wrapper = c.Wrapper
 		return skeleton.writeInto(c.Dir, pins.Harness, module)
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}

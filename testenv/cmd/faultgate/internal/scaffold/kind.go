@@ -36,8 +36,11 @@ func (*Kind) Type() string { return "string" }
 
 // redArguments returns the arguments of faultgate that run a case with a bad and a fixed version of its subject. module
 // is the path of the case's client library.
-func redArguments(kind Kind, name, module string) string {
+func redArguments(kind Kind, name, module string, wrapper Wrapper) string {
 	subject := "-client " + module
+	if wrapper.Module != "" && !wrapper.IsOwn {
+		subject = "-client " + wrapper.Module
+	}
 	if kind == Broker {
 		lib, _ := library.Of(module)
 		subject = "-broker " + lib.Broker

@@ -59,6 +59,25 @@ type Case struct {
 	Claim string
 	// Kind selects the skeleton.
 	Kind Kind
+
+	// wrapper is the zero value if the case is about the library itself.
+	wrapper Wrapper
+}
+
+// Wrapper is code between a service and its client library.
+type Wrapper struct {
+	// Package is a package of Module that imports the library, directly or not.
+	Package, Module string
+	// IsOwn reports whether the wrapper is part of the service, and so has no releases.
+	IsOwn bool
+}
+
+// name returns the path by which a case identifies the wrapper.
+func (w Wrapper) name() string {
+	if w.IsOwn {
+		return w.Package
+	}
+	return w.Module
 }
 
 const longestName = 60
@@ -138,7 +157,7 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 		Case: c.Package + "/" + c.Name,
 		Test: "Test" + camel(c.Name, true),
 	}
-	s.Red = redArguments(c.Kind, s.Case, module)
+	s.Red = redArguments(c.Kind, s.Case, module, c.wrapper)
 	there, _ := readPackage(dir) // A new package has no names.
 	if file := there.texts[s.Case]; file != "" {
 		return WrittenTest{}, fmt.Errorf("the case %s is there already, in %s", s.Case, file)
@@ -151,8 +170,13 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 	if lib.Package == "rocketmqclients" { // It speaks the remoting protocol.
 		broker.address = "NameServerAddress"
 	}
+	imported := entry.alias + strconv.Quote(module+entry.pkg)
+	if c.wrapper != (Wrapper{}) {
+		imported = "_ " + strconv.Quote(c.wrapper.Package) + " // Remove the underscore once you call it."
+		entry.symbol = fmt.Sprintf("testenv.Client{Module: %q}", c.wrapper.name())
+	}
 	text, err := render(cmp.Or(c.Kind, Producer), map[string]string{
-		"Package": c.Package, "Harness": harness, "Import": entry.alias + strconv.Quote(module+entry.pkg), "Symbol": entry.symbol,
+		"Package": c.Package, "Harness": harness, "Import": imported, "Symbol": entry.symbol,
 		"Broker": broker.name, "BrokerID": lib.Broker, "Address": broker.address, "Red": s.Red,
 		"Test": s.Test, "Name": s.Case, "Claim": strings.Join(strings.Fields(c.Claim), " "), "Issue": c.Issue,
 	})
@@ -180,6 +204,12 @@ func (c Case) check() error {
 }
 
 func blank(r rune) bool { return r <= ' ' || r == '\u007f' }
+
+// IsCheckout reports whether the module in root is a checkout of brokerfault, or of a fork.
+func IsCheckout(root string) bool {
+	_, err := checkout(root)
+	return err == nil
+}
 
 // checkout returns the module path of root, or an error if it is not a checkout of brokerfault.
 func checkout(root string) (module string, err error) {

@@ -36,13 +36,14 @@ type File struct {
 	Accepted []servicetest.Accepted
 }
 
-// Create writes a commented template into the current directory. It never replaces a file.
-func Create() error {
+// Create writes a commented template into the current directory. It never replaces a file. An empty broker means
+// Kafka.
+func Create(broker string) error {
 	f, err := os.OpenFile(Name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return fmt.Errorf("write the file of a service: %w", err)
 	}
-	_, err = io.WriteString(f, template)
+	_, err = io.WriteString(f, strings.Replace(template, "\nbroker: kafka\n", "\nbroker: "+cmp.Or(broker, "kafka")+"\n", 1))
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(Name))
 	}

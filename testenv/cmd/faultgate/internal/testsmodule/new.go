@@ -11,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -183,6 +184,11 @@ func (e Editor) writeClientTest(ctx context.Context, t scaffold.ClientTest, dir 
 	tests, services, err := loadTestsModule(dir)
 	if err != nil {
 		return scaffold.WrittenTest{}, err
+	}
+	if _, unknown := t.Module(); unknown != nil && t.IsCase() {
+		if t.Wrapper, t.Client, err = findWrapper(ctx, t.Client, append(slices.Clone(services), tests)); err != nil {
+			return scaffold.WrittenTest{}, err
+		}
 	}
 	owner, client, err := serviceOfNewTest(services, t)
 	if err != nil {
