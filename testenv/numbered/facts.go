@@ -144,7 +144,7 @@ func (t *Topic) watchProducer() func() verdict.Signs {
 	counted, atStart, hasReconnected := hooks.Of(t.env).Leases.Tally(), t.facts(nil), t.hasReconnected()
 	return func() verdict.Signs {
 		f := atStart
-		f.requests, f.window.Now, f.awaitsReceipt = counted.Read(), time.Now(), counted.Log.AwaitsReceipt()
+		f.requests, f.window.Now, f.awaitsReceipt = counted.Read(), time.Now(), counted.AwaitsReceipt()
 		return f.ofStoppedProducer(hasReconnected)
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -66,7 +65,7 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 		return said
 	}
 	if w.repeats(f, j.c.OfSuite, before, j.leases.Tally().Read()) {
-		ofCase, ofWitness := j.leases.Tally().Log.Consumers(began)
+		ofCase, ofWitness := j.leases.Tally().Uses(began)
 		if len(j.requests.skippedGroups) > 0 {
 			ofCase.Groups = slices.Compact(slices.Sorted(slices.Values(j.requests.skippedGroups)))
 		}
@@ -85,7 +84,7 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 
 // usesSameGroup reports whether a witness has consumed with the case's groups and no others. That is required if the
 // witness has consumed at all, or if the failure is known to be a consumer's.
-func usesSameGroup(ofCase, ofWitness requestlog.Use, isOfConsumer bool) bool {
+func usesSameGroup(ofCase, ofWitness tally.Use, isOfConsumer bool) bool {
 	if !ofWitness.Consumes {
 		return !isOfConsumer
 	}

@@ -14,7 +14,7 @@ func (j *Judge) describeTraffic(f failure) string {
 	if j.c.IsEpisode() || f.Symptom == evidence.Panic || evidence.IsOfHarness(f.err) {
 		return ""
 	}
-	return j.leases.Tally().Log.Rows(waitBegan(f.err))
+	return j.leases.Tally().Rows(waitBegan(f.err))
 }
 
 // waitBegan returns when the wait began that has just failed. It returns the zero time for the check of a workload, which

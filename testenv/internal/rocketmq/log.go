@@ -13,16 +13,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-var classes = map[string]requestlog.Class{
-	SendMessage: requestlog.Sends, ReceiveMessage: requestlog.Receives, AckMessage: requestlog.Progress,
-	"EndTransaction": requestlog.Progress, "Heartbeat": requestlog.Heartbeat,
-	"QueryRoute": requestlog.Routine, "QueryAssignment": requestlog.Routine, Telemetry: requestlog.Routine,
-}
-
 // subjectOf returns what a call to the proxy is about. A consumer often takes the queues in turn, and the proxy need not
 // use the one that it names, so a call has no partition.
-func subjectOf(method string, request fields) requestlog.Subject {
-	s := requestlog.Subject{Request: method, Class: classes[method]}
+func subjectOf(method string, message []byte) (s requestlog.Subject) {
+	request := fields(message)
 	first, second := FirstResource(request), request.Nested(2).Text(2)
 	switch method {
 	case SendMessage:
@@ -57,21 +51,6 @@ func optionsOfReceive(request fields) string {
 	invisible := durationOf(request.Nested(5)).Round(time.Second)
 	filter := seq.When(expression != "" && expression != "*", "filter "+expression)
 	return seq.Join(", ", filter, seq.When(!renews, "invisible for "+invisible.String()))
-}
-
-// logCall is the [rawgrpc.Asked] that writes to the log of requests.
-func logCall(c *tally.Conn, method string, request []byte) (logResponse func(call rawgrpc.Call, failure string)) {
-	s := subjectOf(method, request)
-	if method == Telemetry {
-		c.Log().Tell(s, requestlog.Result{})
-		return nil
-	}
-	pending := c.Log().Ask(s, requestlog.Position{})
-	return func(call rawgrpc.Call, failure string) {
-		r := resultOf(call)
-		r.Error = cmp.Or(failure, r.Error)
-		pending.End(r)
-	}
 }
 
 func resultOf(call rawgrpc.Call) (r requestlog.Result) {

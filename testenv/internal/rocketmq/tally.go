@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
 var roles = map[string]tally.Role{
 	SendMessage: tally.Send, ReceiveMessage: tally.Receive, AckMessage: tally.Acknowledge,
 	"Heartbeat": tally.Heartbeat, "EndTransaction": tally.Transaction,
+	"QueryRoute": tally.Lookup, "QueryAssignment": tally.Lookup, Telemetry: tally.Lookup,
 }
 
 const (
@@ -31,7 +33,7 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 			Dispatched: method == ReceiveMessage, OneWay: method == Telemetry, Directs: method == "QueryAssignment",
 		}
 	}
-	return rawgrpc.Decode(c, Telemetry, kindOf, logCall, noteCall)
+	return rawgrpc.Decode(c, rawgrpc.Service{Stream: Telemetry, KindOf: kindOf, SubjectOf: subjectOf, Ended: noteCall})
 }
 
 // LinkTLS returns the configurations with which a link terminates the TLS of a proxy's clients. It presents the
@@ -51,8 +53,8 @@ func statusOf(call rawgrpc.Call) (code uint64) {
 	return code
 }
 
-// noteCall records a finished call.
-func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.Time) {
+// noteCall records a finished call, and returns its result.
+func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.Time) requestlog.Result {
 	code := statusOf(call)
 	switch code {
 	case 0:
@@ -76,6 +78,7 @@ func noteCall(c *tally.Conn, kind tally.Kind, call rawgrpc.Call, deadline time.T
 	case tally.Acknowledge:
 		noteAcknowledgements(c, call, code == popOK)
 	}
+	return resultOf(call)
 }
 
 // otherErrors has the codes of the protocol that no fault injects.

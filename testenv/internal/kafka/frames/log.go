@@ -16,26 +16,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-var classOfRole = map[tally.Role]requestlog.Class{
-	tally.Send: requestlog.Sends, tally.Receive: requestlog.Receives, tally.Heartbeat: requestlog.Heartbeat,
-	tally.Acknowledge: requestlog.Progress, tally.Transaction: requestlog.Progress,
-}
-
-// The keys 71 and 72 push a client's metrics (KIP-714).
-var routine = []kmsg.Key{kmsg.ApiVersions, kmsg.SASLHandshake, kmsg.SASLAuthenticate, kmsg.Metadata, kmsg.FindCoordinator, 71, 72}
-
-func classOf(key kmsg.Key) requestlog.Class {
-	switch class, hasRole := classOfRole[roles[key]]; {
-	case hasRole:
-		return class
-	case slices.Contains(routine, key):
-		return requestlog.Routine
-	case slices.Contains(prerequisites, key), key == kmsg.OffsetForLeaderEpoch:
-		return requestlog.Starts
-	}
-	return requestlog.Notable
-}
-
 // part is the whole of a message, or one of its groups, topics or partitions.
 type part struct {
 	group, topic, partition string
@@ -73,36 +53,20 @@ func walk(c *tally.Conn, p part, visit func(p part, isLeaf bool)) {
 	}
 }
 
-// asked is a part of a request that awaits its response.
-type asked struct {
-	part
-	pending *requestlog.Pending
+// subjectOf returns what a part of a request is about. request is nil if kmsg does not know its version.
+func subjectOf(request kmsg.Request, p part) requestlog.Subject {
+	s := requestlog.Subject{Group: p.group, Topic: p.topic, Partition: p.partition, Options: optionsOf(request, p)}
+	if _, isFetch := request.(*kmsg.FetchRequest); isFetch && p.topic == "" { // It only keeps or closes an empty session.
+		s.Role = tally.Lookup
+	}
+	return s
 }
 
-// logRequest logs a request, which is nil if kmsg does not know its version. The result logs the response, which is nil
-// in the same case.
-func logRequest(c *tally.Conn, key kmsg.Key, request kmsg.Request) (logResponse func(kmsg.Response)) {
-	if c.Log() == nil {
-		return func(kmsg.Response) {}
-	}
-	subject := requestlog.Subject{Request: key.Name(), Class: classOf(key)}
-	produce, _ := request.(*kmsg.ProduceRequest)
-	var all []asked
-	for _, p := range partsOfRequest(c, request) {
-		subject.Group, subject.Topic, subject.Partition, subject.Options = p.group, p.topic, p.partition, optionsOf(request, p)
-		if key == kmsg.Fetch && request != nil && p.topic == "" { // It only keeps or closes an empty session.
-			subject.Class = requestlog.Routine
-		}
-		if produce != nil && produce.Acks == 0 {
-			c.Log().Tell(subject, requestlog.Result{})
-			continue
-		}
-		all = append(all, asked{p, c.Log().Ask(subject, positionOf(p, "FetchOffset", "Offset"))})
-	}
-	return func(response kmsg.Response) { logResults(c, key, all, response) }
-}
-
+// partsOfRequest returns a part for each subject of a request, or none if the connection is not logged.
 func partsOfRequest(c *tally.Conn, request kmsg.Request) (leaves []part) {
+	if !c.IsLogged() {
+		return nil
+	}
 	if request == nil {
 		return []part{{}}
 	}
@@ -179,7 +143,7 @@ func acknowledgeTypesIn(fields reflect.Value) string {
 
 // indexParts returns a function with the indexes of the parts that a part of the response may cover. Without it, a fetch
 // of many partitions would compare each of them with all others.
-func indexParts(all []asked) func(part) []int {
+func indexParts(all []part) func(part) []int {
 	every, byPartition := make([]int, len(all)), map[[2]string][]int{}
 	areAllPartitions := true
 	for i, a := range all {
@@ -196,16 +160,17 @@ func indexParts(all []asked) func(part) []int {
 	}
 }
 
-func logResults(c *tally.Conn, key kmsg.Key, all []asked, response kmsg.Response) {
+// resultsOf returns the result of each part of a request. response is nil if kmsg does not know its version.
+func resultsOf(c *tally.Conn, key kmsg.Key, all []part, response kmsg.Response) []requestlog.Result {
 	results := make([]requestlog.Result, len(all))
 	var throttle int64
-	if response != nil {
+	if response != nil && len(all) > 0 {
 		whole := part{fields: fieldsOf(response)}
 		throttle, _ = numberIn(whole.fields, "ThrottleMillis")
 		mayBeCovered := indexParts(all)
 		note := func(p part, isLeaf bool) {
 			for _, i := range mayBeCovered(p) {
-				if p.covers(all[i].part) {
+				if p.covers(all[i]) {
 					addToResult(&results[i], key, p, isLeaf && p.partition == all[i].partition)
 				}
 			}
@@ -217,12 +182,13 @@ func logResults(c *tally.Conn, key kmsg.Key, all []asked, response kmsg.Response
 			}
 		}
 	}
-	for i, r := range results {
-		if r.Throttle = time.Duration(throttle) * time.Millisecond; response == nil && key != kmsg.ApiVersions {
-			r.Error = "a response that the harness cannot read"
+	for i := range results {
+		results[i].Throttle = time.Duration(throttle) * time.Millisecond
+		if response == nil && key != kmsg.ApiVersions {
+			results[i].Error = "a response that the harness cannot read"
 		}
-		all[i].pending.End(r)
 	}
+	return results
 }
 
 // addToResult adds what a part of a response says. isExact means that it is about the same partition as the request.

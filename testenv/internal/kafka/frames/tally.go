@@ -13,15 +13,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
 // Old releases of kmsg lack these keys.
 const (
-	shareGroupHeartbeat   kmsg.Key = 76
-	shareFetch            kmsg.Key = 78
-	shareAcknowledge      kmsg.Key = 79
-	streamsGroupHeartbeat kmsg.Key = 88
+	getTelemetrySubscriptions kmsg.Key = 71
+	pushTelemetry             kmsg.Key = 72
+	shareGroupHeartbeat       kmsg.Key = 76
+	shareFetch                kmsg.Key = 78
+	shareAcknowledge          kmsg.Key = 79
+	streamsGroupHeartbeat     kmsg.Key = 88
 )
 
 var roles = map[kmsg.Key]tally.Role{
@@ -29,6 +32,13 @@ var roles = map[kmsg.Key]tally.Role{
 	kmsg.OffsetCommit: tally.Acknowledge, kmsg.TxnOffsetCommit: tally.Acknowledge, shareAcknowledge: tally.Acknowledge,
 	kmsg.Heartbeat: tally.Heartbeat, ConsumerGroupHeartbeat: tally.Heartbeat,
 	shareGroupHeartbeat: tally.Heartbeat, streamsGroupHeartbeat: tally.Heartbeat,
+
+	kmsg.JoinGroup: tally.Start, kmsg.SyncGroup: tally.Start, kmsg.OffsetFetch: tally.Start, kmsg.ListOffsets: tally.Start,
+	kmsg.OffsetForLeaderEpoch: tally.Start, kmsg.InitProducerID: tally.Start,
+	kmsg.AddPartitionsToTxn: tally.Start, kmsg.AddOffsetsToTxn: tally.Start,
+
+	kmsg.ApiVersions: tally.Lookup, kmsg.SASLHandshake: tally.Lookup, kmsg.SASLAuthenticate: tally.Lookup, kmsg.Metadata: tally.Lookup,
+	kmsg.FindCoordinator: tally.Lookup, getTelemetrySubscriptions: tally.Lookup, pushTelemetry: tally.Lookup,
 }
 
 func kindOf(key kmsg.Key) tally.Kind {
@@ -50,9 +60,9 @@ var remedies = map[string]kmsg.Key{
 // rejoining lists the errors that make a classic group's member rejoin.
 var rejoining = []string{"UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"}
 
-// prerequisites are the requests without a tally.Role that producers or consumers depend on.
-var prerequisites = []kmsg.Key{
-	kmsg.JoinGroup, kmsg.SyncGroup, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn,
+// isEssential reports whether producers or consumers depend on a request.
+func isEssential(key kmsg.Key) bool {
+	return roles[key].Recurs() || roles[key] == tally.Start && key != kmsg.OffsetForLeaderEpoch
 }
 
 // codeOf classifies an error code. isStale means that the request had a generation that the broker had already
@@ -75,7 +85,7 @@ func codeOf(key kmsg.Key, number int16, isStale bool) tally.Code {
 		code.Remedy = remedy.Name()
 	case rejoins, slices.Contains(revoking, name), code.Redirects, role == tally.Acknowledge:
 	default:
-		code.Final = !kerr.IsRetriable(kerr.ErrorForCode(number)) && (role != tally.Other || slices.Contains(prerequisites, key))
+		code.Final = !kerr.IsRetriable(kerr.ErrorForCode(number)) && isEssential(key)
 	}
 	return code
 }
@@ -91,10 +101,14 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 	}
 	respond := func(frame []byte, f framing.Frame) {
 		if f.Type != framing.Unknown {
-			c.Respond(uint64(binary.BigEndian.Uint32(frame[framing.SizeBytes:])), frame)
+			c.Respond(correlationID(frame[framing.SizeBytes:]), frame)
 		}
 	}
 	return tally.Whole(requests, ask), tally.Whole(responses, respond)
+}
+
+func correlationID(field []byte) tally.ID {
+	return tally.ID{Number: uint64(binary.BigEndian.Uint32(field))}
 }
 
 func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
@@ -102,13 +116,15 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 	kind, confirm := kindOf(key), func(kmsg.Response) {}
 	var asked generation
 	decoded := Request(frame)
-	if kind.Role != tally.Other && kind.Role != tally.Transaction || key == kmsg.OffsetFetch {
+	if kind.Role.Recurs() && kind.Role != tally.Transaction || key == kmsg.OffsetFetch {
 		switch request := decoded.(type) {
 		case nil:
 		case *kmsg.ProduceRequest:
 			if request.Acks == 0 {
 				c.Tell(kind)
-				logRequest(c, key, request)
+				for _, p := range partsOfRequest(c, request) {
+					c.Note(kind, subjectOf(request, p), requestlog.Result{})
+				}
 				return
 			}
 			confirm = noteProduce(c, request)
@@ -125,8 +141,8 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		}
 	}
 	isStale := asked.number > 0 && c.UseGeneration(asked.String(), kind)
-	logResponse := logRequest(c, key, decoded)
-	c.Await(uint64(binary.BigEndian.Uint32(frame[requestBytes-4:])), kind, func(frame []byte) {
+	parts := partsOfRequest(c, decoded)
+	q := c.Await(correlationID(frame[requestBytes-4:]), kind, func(q *tally.Request, frame []byte) {
 		var response kmsg.Response
 		if key == kmsg.ApiVersions { // Its error tells the client which version to use.
 			c.Succeed(kind)
@@ -135,8 +151,11 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 			notePositions(c, response)
 			confirm(response)
 		}
-		logResponse(response)
+		q.End(resultsOf(c, key, parts, response)...)
 	})
+	for _, p := range parts {
+		q.About(subjectOf(decoded, p), positionOf(p, "FetchOffset", "Offset"))
+	}
 }
 
 // noteResponse records and returns the distinct errors of a response. It also records a success if there are none, or

@@ -2,6 +2,7 @@ package rawgrpc
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"path"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
@@ -22,37 +24,38 @@ const (
 	maxCallBytes, maxTableBytes = 1 << 22, 1 << 20
 )
 
-// Ended receives a finished call, and the time at which its client would have given up, or zero.
-type Ended func(c *tally.Conn, kind tally.Kind, call Call, deadline time.Time)
-
-// Asked receives a call's request once that is complete, and returns a function for its end. failure names a status of
-// gRPC other than OK, or is empty. The function is not called for a message of the method that never ends.
-type Asked func(c *tally.Conn, method string, request []byte) (ended func(call Call, failure string))
+// Service describes the calls of a protocol to [Decode].
+type Service struct {
+	// Stream is the method whose calls never end. Each message that a client sends in them counts as a request.
+	Stream    string
+	KindOf    func(method string) tally.Kind
+	SubjectOf func(method string, request []byte) requestlog.Subject
+	// Ended receives a finished call, and the time at which its client would have given up, or zero. If the status of gRPC
+	// is not OK, the call has no responses, and its failure is already counted.
+	Ended func(c *tally.Conn, kind tally.Kind, call Call, deadline time.Time) requestlog.Result
+}
 
 type decoder struct {
+	Service
 	conn *tally.Conn
-	// stream is the method whose calls never end, and streams has the IDs of those calls. Each of their messages counts as a request.
-	stream  string
+	// streams has the IDs of the calls of [Service.Stream].
 	streams map[uint32]bool
-	kindOf  func(method string) tally.Kind
-	asked   Asked
-	ended   Ended
 	calls   map[uint32]*observedCall
 }
 
 type observedCall struct {
 	method            string
 	request, response []byte
-	// ended is the result of [Asked], or nil until the request is complete.
-	ended func(Call, string)
+	pending           *tally.Request
+	// isComplete says that pending has its subject.
+	isComplete bool
 	// status is the gRPC status in the trailers. It is empty if the call was reset.
 	status string
 }
 
-// Decode returns the readers of a [tally.Decoder] for gRPC. It passes each finished call to ended. If the status is not
-// OK, Decode records the failure itself, and omits the responses. Of the method named stream, it records only the requests.
-func Decode(c *tally.Conn, stream string, kindOf func(method string) tally.Kind, asked Asked, ended Ended) (up, down tally.Reader) {
-	d := &decoder{c, stream, map[uint32]bool{}, kindOf, asked, ended, map[uint32]*observedCall{}}
+// Decode returns the readers of a [tally.Decoder] for gRPC.
+func Decode(c *tally.Conn, s Service) (up, down tally.Reader) {
+	d := &decoder{Service: s, conn: c, streams: map[uint32]bool{}, calls: map[uint32]*observedCall{}}
 	requests, awaitsPreface := frames(d.noteRequest), true
 	return func(data []byte) (int, error) {
 		if !awaitsPreface {
@@ -104,15 +107,15 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 	case *http2.MetaHeadersFrame:
 		switch method := path.Base(frame.PseudoValue("path")); {
 		case call != nil || len(d.calls)+len(d.streams) >= framing.MaxInFlight:
-		case method == d.stream:
+		case method == d.Stream:
 			d.streams[id] = true
 		default:
 			d.begin(id, method, deadlineOf(frame))
 		}
 	case *http2.DataFrame:
 		if d.streams[id] && len(frame.Data()) > 0 {
-			d.conn.Ask(d.kindOf(d.stream))
-			d.asked(d.conn, d.stream, nil)
+			d.conn.Ask(d.KindOf(d.Stream))
+			d.conn.Note(d.KindOf(d.Stream), requestlog.Subject{}, requestlog.Result{})
 		}
 		if call != nil && len(call.request) < maxCallBytes {
 			call.request = append(call.request, frame.Data()...)
@@ -121,14 +124,15 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 			d.completeRequest(call)
 		}
 	case *http2.RSTStreamFrame:
-		d.conn.Respond(uint64(id), nil)
+		d.conn.Respond(tally.ID{Number: uint64(id)}, nil)
 	}
 }
 
-// completeRequest passes a request to d.asked, once.
+// completeRequest gives a request its subject, once.
 func (d *decoder) completeRequest(call *observedCall) {
-	if call.ended == nil {
-		call.ended = d.asked(d.conn, call.method, append(messagesOf(call.request), nil)[0])
+	if !call.isComplete {
+		call.isComplete = true
+		call.pending.About(d.SubjectOf(call.method, append(messagesOf(call.request), nil)[0]), requestlog.Position{})
 	}
 }
 
@@ -147,11 +151,11 @@ func (d *decoder) noteResponse(frame http2.Frame) {
 		for _, f := range frame.Fields {
 			if f.Name == "grpc-status" {
 				call.status = f.Value
-				d.conn.Respond(uint64(id), nil)
+				d.conn.Respond(tally.ID{Number: uint64(id)}, nil)
 			}
 		}
 	case *http2.RSTStreamFrame:
-		d.conn.Respond(uint64(id), nil)
+		d.conn.Respond(tally.ID{Number: uint64(id)}, nil)
 	}
 }
 
@@ -172,9 +176,9 @@ func deadlineOf(headers *http2.MetaHeadersFrame) time.Time {
 }
 
 func (d *decoder) begin(id uint32, method string, deadline time.Time) {
-	call, kind := &observedCall{method: method}, d.kindOf(method)
+	call, kind := &observedCall{method: method}, d.KindOf(method)
 	d.calls[id] = call
-	d.conn.Await(uint64(id), kind, func([]byte) {
+	call.pending = d.conn.Await(tally.ID{Number: uint64(id)}, kind, func(q *tally.Request, _ []byte) {
 		delete(d.calls, id)
 		status, err := strconv.ParseUint(call.status, 10, 32)
 		code := codes.Code(status)
@@ -193,8 +197,9 @@ func (d *decoder) begin(id uint32, method string, deadline time.Time) {
 			d.conn.Fail(kind, tally.Code{Name: failure})
 		}
 		d.completeRequest(call)
-		call.ended(ended, failure)
-		d.ended(d.conn, kind, ended, deadline)
+		result := d.Ended(d.conn, kind, ended, deadline)
+		result.Error = cmp.Or(failure, result.Error)
+		q.End(result)
 	})
 }
 

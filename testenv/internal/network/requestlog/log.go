@@ -1,7 +1,8 @@
-// Package requestlog records the requests of a test's clients and their outcomes, and draws no conclusion from them.
+// Package requestlog shows the requests of a test's clients and their outcomes to a reader. No rule of a verdict reads it.
 //
-// Each broker's decoder describes a request with a [Subject] and its response with a [Result]. [Log.Write] writes the
-// whole log, in which a run of similar requests is one line. [Log.Rows] chooses a few totals for a failure's message.
+// Each broker's decoder describes a request with a [Subject] and its response with a [Result]. Package tally pairs them,
+// and holds the requests that are [Pending]. [Log.Text] returns the whole log, in which a run of similar requests is one
+// line. [Log.Rows] chooses a few totals for a failure's message.
 package requestlog
 
 import (
@@ -15,16 +16,10 @@ import (
 const (
 	// maxLines bounds the lines. Beyond it, the log drops those in its middle.
 	maxLines = 2000
-	// maxStreams bounds the subjects of all nodes, and maxPending the requests that one connection awaits.
-	maxStreams, maxPending = 20_000, 50_000
+	// maxStreams bounds the subjects of all nodes.
+	maxStreams = 20_000
 	// A line covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
 	shortestSpan, spanShare = 5 * time.Second, 10
-)
-
-// These outcomes do not come from the broker.
-const (
-	connectionEnded = "no response before the connection ended"
-	responseDropped = "a response that the fault dropped"
 )
 
 // Log has the requests of one test. The zero value is ready, and safe for concurrent use.
@@ -35,7 +30,6 @@ type Log struct {
 	marks          []mark
 	isFaultActive  bool
 	lastConn       int
-	open           map[*Conn]bool
 	streams        map[streamKey]*stream
 	lines          []*line
 	// dropped counts the lines that no longer fit, and unlisted the requests whose subjects did not.
@@ -92,7 +86,8 @@ type line struct {
 func (l *Log) BeginFault(name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.mark("the fault begins: "+name, true); l.faulted.IsZero() {
+	l.mark("the fault begins: "+name, true)
+	if l.faulted.IsZero() {
 		l.faulted = time.Now()
 	}
 }
@@ -108,14 +103,7 @@ func (l *Log) mark(text string, isFaultActive bool) {
 	l.marks, l.isFaultActive = append(l.marks, mark{time.Now(), text}), isFaultActive
 }
 
-// AwaitsReceipt reports whether a send on an open connection has no response yet.
-func (l *Log) AwaitsReceipt() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.ContainsFunc(l.pendingLines(), func(run *line) bool { return run.key.Class == Sends })
-}
-
-// Conn records the requests of one connection. A nil Conn records nothing.
+// Conn records the requests of one connection.
 type Conn struct {
 	log         *Log
 	link        link.Conn
@@ -123,9 +111,6 @@ type Conn struct {
 	node        string
 	isOfWitness bool
 	isClosed    bool
-	// oldest and newest are the ends of the list of pending requests.
-	oldest, newest *Pending
-	pending        int
 	// recent spares a busy connection most lookups of its streams.
 	recent [4]*stream
 	next   int
@@ -135,19 +120,17 @@ type Conn struct {
 func (l *Log) Open(node string, c link.Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lastConn++; l.open == nil {
-		l.began, l.open, l.streams = time.Now(), map[*Conn]bool{}, map[streamKey]*stream{}
+	if l.lastConn == 0 {
+		l.began = time.Now()
+		l.streams = map[streamKey]*stream{}
 	}
-	conn := &Conn{log: l, link: c, id: l.lastConn, node: node, isOfWitness: c.Condition().IsOfWitness}
-	l.open[conn] = true
-	return conn
+	l.lastConn++
+	return &Conn{log: l, link: c, id: l.lastConn, node: node, isOfWitness: c.Condition().IsOfWitness}
 }
 
-// Pending is a request that awaits its response. A nil Pending records nothing.
+// Pending is a subject of a request that has not ended. The zero value records nothing.
 type Pending struct {
-	conn         *Conn
-	older, newer *Pending
-	// stream is nil once the request has ended.
+	conn     *Conn
 	stream   *stream
 	asked    time.Time
 	position Position
@@ -156,62 +139,26 @@ type Pending struct {
 	touch    touch
 }
 
-// Ask records a request that awaits a response.
-func (c *Conn) Ask(s Subject, at Position) *Pending {
-	if c == nil {
-		return nil
-	}
-	c.log.mu.Lock()
-	defer c.log.mu.Unlock()
-	p := new(Pending)
-	if !c.begin(p, s, at) {
-		return nil
-	}
-	if c.pending >= maxPending {
-		c.remove(c.oldest).finish(Result{Error: "no response yet"}, p.asked)
-	}
-	if p.older = c.newest; p.older == nil {
-		c.oldest = p
-	} else {
-		p.older.newer = p
-	}
-	c.newest = p
-	c.pending++
-	return p
-}
-
-// Tell records a request without a response, or a command of the broker.
-func (c *Conn) Tell(s Subject, r Result) {
-	if c == nil {
-		return
-	}
-	c.log.mu.Lock()
-	defer c.log.mu.Unlock()
-	var p Pending
-	if r.IsOneWay = true; c.begin(&p, s, Position{}) {
-		if s.Options == FromBroker && c.link.Condition().DropsResponses {
-			r = Result{Error: "a command that the fault dropped", Position: r.Position}
-		}
-		p.finish(r, p.asked)
-	}
-}
-
-// begin counts a request, and reports whether the log has room for it.
-func (c *Conn) begin(p *Pending, s Subject, at Position) bool {
-	l, condition := c.log, c.link.Condition()
-	if p.stream = c.streamOf(s); p.stream == nil {
+// Ask counts a request. The caller ends it once, and does so before it closes the connection.
+func (c *Conn) Ask(s Subject, at Position) Pending {
+	l := c.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	counted := c.streamOf(s)
+	if counted == nil {
 		l.unlisted++
-		return false
+		return Pending{}
 	}
-	p.conn, p.asked, p.position, p.marks, p.hits = c, time.Now(), at, len(l.marks), condition.Hits
+	condition := c.link.Condition()
+	p := Pending{conn: c, stream: counted, asked: time.Now(), position: at, marks: len(l.marks), hits: condition.Hits}
 	switch {
 	case condition.IsDisturbed:
 		p.touch = hitByFault
 	case l.isFaultActive:
 		p.touch = duringFault
 	}
-	p.stream.asked.note(p.asked, !l.faulted.IsZero())
-	return true
+	counted.asked.note(p.asked, !l.faulted.IsZero())
+	return p
 }
 
 func (c *Conn) streamOf(s Subject) *stream {
@@ -221,7 +168,7 @@ func (c *Conn) streamOf(s Subject) *stream {
 		}
 	}
 	key := streamKey{Subject: s, node: c.node, isOfWitness: c.isOfWitness}
-	if s.Class == Receives && s.Group == "" && !c.isClosed {
+	if s.Role == Receive && s.Group == "" && !c.isClosed {
 		key.conn = c.id
 	}
 	found := c.log.stream(key)
@@ -237,57 +184,29 @@ func (l *Log) stream(key streamKey) *stream {
 	return l.streams[key]
 }
 
-func (c *Conn) remove(p *Pending) *Pending {
-	if p.older == nil {
-		c.oldest = p.newer
-	} else {
-		p.older.newer = p.newer
-	}
-	if p.newer == nil {
-		c.newest = p.older
-	} else {
-		p.newer.older = p.older
-	}
-	p.older, p.newer = nil, nil
-	c.pending--
-	return p
-}
-
-// End records the response. Only the first call counts.
-func (p *Pending) End(r Result) {
-	if p == nil {
-		return
-	}
-	c := p.conn
-	c.log.mu.Lock()
-	defer c.log.mu.Unlock()
+// End records the outcome.
+func (p Pending) End(r Result) {
 	if p.stream == nil {
 		return
 	}
-	if c.link.Condition().DropsResponses {
-		r = Result{Error: responseDropped}
+	l, s := p.conn.log, p.stream
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r.Position = r.Position.or(p.position)
+	s.conclude(r, time.Now(), !l.faulted.IsZero())
+	if p.marks == 0 && len(l.marks) > 0 {
+		s.inFlight++
 	}
-	c.remove(p).finish(r, time.Now())
+	l.lineFor(p, r).extend(p, r)
 }
 
-// Close ends the pending requests of a connection that is over.
-func (c *Conn) Close() { c.close(connectionEnded) }
-
-// Forget is like [Conn.Close], for a connection that can no longer be read.
-func (c *Conn) Forget() { c.close("an unknown outcome") }
-
-func (c *Conn) close(outcome string) {
-	if c == nil {
-		return
-	}
+// Close notes that a connection is over, or can no longer be read.
+func (c *Conn) Close() {
 	l := c.log
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for c.oldest != nil {
-		c.remove(c.oldest).finish(Result{Error: outcome}, time.Now())
-	}
-	delete(l.open, c)
-	c.isClosed, c.recent = true, [4]*stream{}
+	c.isClosed = true
+	clear(c.recent[:])
 	for key, s := range l.streams {
 		if key.conn == c.id {
 			delete(l.streams, key)
@@ -298,7 +217,7 @@ func (c *Conn) close(outcome string) {
 }
 
 // currentTouch returns how a fault has been involved in a request so far.
-func (p *Pending) currentTouch() touch {
+func (p Pending) currentTouch() touch {
 	switch condition := p.conn.link.Condition(); {
 	case p.touch == hitByFault, condition.IsDisturbed, condition.Hits != p.hits:
 		return hitByFault
@@ -308,19 +227,8 @@ func (p *Pending) currentTouch() touch {
 	return p.touch
 }
 
-func (p *Pending) finish(r Result, now time.Time) {
-	l, s := p.conn.log, p.stream
-	r.Position = r.Position.or(p.position)
-	s.conclude(r, now, !l.faulted.IsZero())
-	if p.marks == 0 && len(l.marks) > 0 {
-		s.inFlight++
-	}
-	l.lineFor(p, r).extend(p, r)
-	p.stream = nil
-}
-
 // lineFor returns the line to which a finished request belongs.
-func (l *Log) lineFor(p *Pending, r Result) *line {
+func (l *Log) lineFor(p Pending, r Result) *line {
 	s, touched := p.stream, p.currentTouch()
 	span := max(shortestSpan, p.asked.Sub(l.began)/spanShare)
 	isOver := func(run *line) bool { return run.marks < p.marks || p.asked.Sub(run.first) > span }
@@ -339,11 +247,11 @@ func (l *Log) lineFor(p *Pending, r Result) *line {
 	return run
 }
 
-func (p *Pending) newLine(touched touch) *line {
+func (p Pending) newLine(touched touch) *line {
 	return &line{key: p.stream.streamKey, first: p.asked, last: p.asked, firstConn: p.conn.id, marks: p.marks, touch: touched}
 }
 
-func (run *line) extend(p *Pending, r Result) {
+func (run *line) extend(p Pending, r Result) {
 	run.count++
 	run.conn = p.conn
 	if r.HasMessages {

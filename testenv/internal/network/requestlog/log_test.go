@@ -22,10 +22,10 @@ type connection struct {
 func (c *connection) Condition() link.Condition { return c.condition }
 
 var (
-	fetch  = Subject{Request: "Fetch", Topic: "orders", Partition: "0", Class: Receives}
-	commit = Subject{Request: "OffsetCommit", Group: "billing", Topic: "orders", Partition: "0", Class: Progress}
-	send   = Subject{Request: "Produce", Topic: "orders", Partition: "0", Class: Sends}
-	lookup = Subject{Request: "Metadata", Class: Routine}
+	fetch  = Subject{Request: "Fetch", Topic: "orders", Partition: "0", Role: Receive}
+	commit = Subject{Request: "OffsetCommit", Group: "billing", Topic: "orders", Partition: "0", Role: Acknowledge}
+	send   = Subject{Request: "Produce", Topic: "orders", Partition: "0", Role: Send}
+	lookup = Subject{Request: "Metadata", Role: Lookup}
 )
 
 func with(s Subject, change func(*Subject)) Subject {
@@ -49,14 +49,9 @@ func squeezed(table string) (lines []string) {
 	return lines
 }
 
-func written(t *testing.T, l *Log, origin time.Time) string {
-	var text strings.Builder
-	require.NoError(t, l.Write(&text, origin))
-	return text.String()
-}
-
 func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 	got := Result{HasMessages: true, Position: Offset(7), Values: "high watermark 9"}
+	var pending []Pending
 	for name, tt := range map[string]struct {
 		before, after func(*Log, *Conn)
 		want          []string
@@ -81,7 +76,7 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		"a fetcher reconnects": {
 			func(_ *Log, c *Conn) { repeat(c, fetch, 2, Result{}) },
 			func(l *Log, c *Conn) {
-				c.Ask(fetch, Position{})
+				c.Ask(fetch, Position{}).End(Result{Error: ConnectionEnded})
 				c.Close()
 				repeat(l.Open("kafka-1", new(connection)), fetch, 2, got)
 			},
@@ -106,7 +101,7 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				inFlight.End(Result{Error: "UNKNOWN_MEMBER_ID"})
 			},
 			func(_ *Log, c *Conn) {
-				c.Ask(commit, Offset(18))
+				pending = append(pending, c.Ask(commit, Offset(18)))
 				time.Sleep(2 * time.Second)
 			},
 			[]string{"billing OffsetCommit orders/0, kafka-1 2 before the fault; 1 since, 2s ago; 1 in flight at the fault; " +
@@ -125,7 +120,7 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		"a lookup hangs": {
 			func(_ *Log, c *Conn) { repeat(c, lookup, 1, Result{}) },
 			func(_ *Log, c *Conn) {
-				c.Ask(lookup, Position{})
+				pending = append(pending, c.Ask(lookup, Position{}))
 				time.Sleep(20 * time.Second)
 			},
 			[]string{"client Metadata, kafka-1 1 before the fault; 1 since, 20s ago; 1 without a response, the oldest sent 20s ago"},
@@ -142,7 +137,7 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		},
 		"a start position precedes the fault": {
 			func(_ *Log, c *Conn) {
-				repeat(c, Subject{Request: "SUBSCRIBE", Group: "billing", Options: "Latest", Class: Starts}, 1, Result{})
+				repeat(c, Subject{Request: "SUBSCRIBE", Group: "billing", Options: "Latest", Role: Start}, 1, Result{})
 			},
 			func(*Log, *Conn) {},
 			[]string{"billing SUBSCRIBE (Latest), kafka-1 1 before the fault, 1s ago; none since"},
@@ -158,10 +153,11 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(Log)
 			c := l.Open("kafka-1", new(connection))
+			pending = nil
 			tt.before(l, c)
 			l.BeginFault("a kill")
 			tt.after(l, c)
-			assert.Equal(t, tt.want, squeezed(l.Rows(time.Time{})), name)
+			assert.Equal(t, tt.want, squeezed(l.Rows(pending, time.Time{})), name)
 		})
 	}
 }
@@ -172,23 +168,11 @@ func TestRowsOfACaseWithoutAFaultHaveTheSendsBeforeItsWait(t *testing.T) {
 		c := l.Open("", new(connection))
 		repeat(c, send, 1, Result{})
 		wait := time.Now()
-		repeat(c, Subject{Request: "ListOffsets", Options: "latest", Class: Starts}, 2, Result{Position: Offset(3)})
+		repeat(c, Subject{Request: "ListOffsets", Options: "latest", Role: Start}, 2, Result{Position: Offset(3)})
 		assert.Equal(t, []string{
 			"client ListOffsets (latest) 2, the last 1s ago; last seen: position 3", "producer Produce orders/0 1, 3s ago",
-		}, squeezed(l.Rows(wait)))
+		}, squeezed(l.Rows(nil, wait)))
 	})
-}
-
-func TestSendAwaitsItsReceiptUntilItsConnectionEnds(t *testing.T) {
-	l := new(Log)
-	c := l.Open("", new(connection))
-	c.Ask(fetch, Position{})
-	assert.False(t, l.AwaitsReceipt())
-	c.Ask(send, Position{})
-	c.Ask(with(send, func(s *Subject) { s.Partition = "1" }), Position{}).End(Result{})
-	assert.True(t, l.AwaitsReceipt())
-	c.Close()
-	assert.False(t, l.AwaitsReceipt())
 }
 
 func TestManyPartitionsDoNotHideARareRequest(t *testing.T) {
@@ -198,8 +182,8 @@ func TestManyPartitionsDoNotHideARareRequest(t *testing.T) {
 	for p := range 50 {
 		c.Ask(with(send, func(s *Subject) { s.Partition = fmt.Sprint(p) }), Position{}).End(Result{Error: "NOT_LEADER"})
 	}
-	c.Tell(Subject{Request: "SEEK"}, Result{})
-	rows := squeezed(l.Rows(time.Time{}))
+	c.Ask(Subject{Request: "SEEK"}, Position{}).End(Result{})
+	rows := squeezed(l.Rows(nil, time.Time{}))
 	require.Len(t, rows, 4)
 	assert.Contains(t, rows[0], "SEEK")
 	assert.Contains(t, rows[3], "48 more")
@@ -219,10 +203,10 @@ func TestLinesCollapseRunsAndShowTheFault(t *testing.T) {
 		conn.condition.Hits++
 		hit.End(Result{Error: "NOT_COORDINATOR"})
 		conn.condition = link.Condition{IsDisturbed: true, DropsResponses: true}
-		repeat(c, send, 1, Result{Position: Offset(4)})
+		repeat(c, send, 1, Result{Error: ResponseDropped})
 		conn.condition = link.Condition{}
 		l.EndFault("a fault", false)
-		c.Ask(with(send, func(s *Subject) { s.Topic = "a\nb" }), Position{})
+		pending := c.Ask(with(send, func(s *Subject) { s.Topic = "a\nb" }), Position{})
 		assert.Equal(t, []string{
 			"first last count conn node fault group request position outcome",
 			"0.000s 2.000s 3 1 kafka-1 - - Fetch orders/0 0..2 ok, 2 with messages",
@@ -233,7 +217,7 @@ func TestLinesCollapseRunsAndShowTheFault(t *testing.T) {
 			"4.000s 1 1 kafka-1 hit - Produce orders/0 - a response that the fault dropped",
 			"5.000s ---- the fault is over: a fault",
 			"5.000s 1 1 kafka-1 - - Produce a?b/0 - no response yet",
-		}, squeezed(written(t, l, origin)))
+		}, squeezed(l.Text([]Pending{pending}, origin)))
 	})
 }
 
@@ -245,54 +229,24 @@ func TestLogStaysUnderOneMegabyte(t *testing.T) {
 	}{
 		"a million messages": {1_000_000, 20_000, func(int) Subject { return send }},
 		"endless long names": {30_000, 1_000_000, func(i int) Subject {
-			return Subject{long, long, fmt.Sprint(long, i), long, long, Sends}
+			return Subject{long, long, fmt.Sprint(long, i), long, long, Send}
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(Log)
 			c := l.Open(long, new(connection))
+			var pending []Pending
 			for i := range tt.requests {
 				if p := c.Ask(tt.subject(i), Offset(int64(i))); i%100 != 1 || tt.requests > 100_000 {
 					p.End(Result{})
+				} else {
+					pending = append(pending, p)
 				}
 				if i%10_000 == 0 {
 					time.Sleep(time.Second)
 				}
 			}
-			assert.Less(t, len(written(t, l, time.Now())), tt.maxBytes, name)
-		})
-	}
-}
-
-func TestWitnessIsToldFromTheCasesConsumer(t *testing.T) {
-	receive := func(group string) Subject { return Subject{Request: "ReceiveMessage", Group: group, Class: Receives} }
-	subscribe := Subject{Request: "SUBSCRIBE", Group: "billing", Class: Starts}
-	for name, tt := range map[string]struct {
-		ownConnection bool
-		request       Subject
-		want          Use
-	}{
-		"the same group":                       {true, receive("billing"), Use{[]string{"billing"}, true}},
-		"another group":                        {true, receive("fresh"), Use{[]string{"fresh"}, true}},
-		"no group":                             {true, fetch, Use{nil, true}},
-		"a producer":                           {true, send, Use{}},
-		"another group on the same connection": {false, receive("fresh"), Use{[]string{"fresh"}, true}},
-		"a new consumer on that connection":    {false, subscribe, Use{[]string{"billing"}, true}},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			l := new(Log)
-			c := l.Open("", new(connection))
-			repeat(c, subscribe, 1, Result{})
-			repeat(c, receive("billing"), 1, Result{})
-			began, witness := time.Now(), c
-			if tt.ownConnection {
-				witness = l.Open("", &connection{condition: link.Condition{IsOfWitness: true}})
-			}
-			repeat(c, receive("billing"), 1, Result{})
-			repeat(witness, tt.request, 1, Result{})
-			ofCase, ofWitness := l.Consumers(began)
-			assert.Equal(t, Use{[]string{"billing"}, true}, ofCase, name)
-			assert.Equal(t, tt.want, ofWitness, name)
+			assert.Less(t, len(l.Text(pending, time.Now())), tt.maxBytes, name)
 		})
 	}
 }

@@ -8,25 +8,33 @@ import (
 	"time"
 )
 
-// Class is the purpose of a request. It decides whether the request gets a row in [Log.Rows].
-type Class uint8
+// Role is the purpose of a request. The rules of package tally read it too, so a change can change a verdict.
+type Role uint8
 
 const (
-	// Notable is a request that no steady client sends, such as a seek or the deletion of records.
-	Notable Class = iota
-	// Routine is a handshake or a lookup.
-	Routine
-	// Starts is a request with which a producer or a consumer starts, such as a join.
-	Starts
+	// Other is a request that no steady client sends, such as a seek or the deletion of records.
+	Other Role = iota
+	// Lookup is a handshake or a lookup.
+	Lookup
+	// Start is a request with which a producer or a consumer starts, such as a join.
+	Start
 	// Heartbeat keeps a member in its group.
 	Heartbeat
-	// Progress is an acknowledgement, a request for permits, or a step of a transaction.
-	Progress
-	// Sends produces messages.
-	Sends
-	// Receives asks for messages, or delivers them.
-	Receives
+	// Step is a request that some working clients repeat, such as one for permits or for a new transaction.
+	Step
+	// Transaction ends a transaction.
+	Transaction
+	// Acknowledge is a commit or an acknowledgement.
+	Acknowledge
+	// Send produces messages.
+	Send
+	// Receive asks for messages, or delivers them.
+	Receive
 )
+
+// Recurs reports whether a healthy client keeps sending requests with this role. They can replace each other, as
+// TxnOffsetCommit can replace OffsetCommit.
+func (r Role) Recurs() bool { return r != Other && r != Lookup && r != Start && r != Step }
 
 // Subject is what similar requests have in common. A request for several partitions has one subject for each.
 // No field may hold a payload, key, header or credential.
@@ -37,11 +45,19 @@ type Subject struct {
 	Group, Topic, Partition string
 	// Options has the fields that change the request's meaning, such as "cumulative". It has few distinct values.
 	Options string
-	Class   Class
+	// Role is that of the request, unless the decoder sets another one for this subject.
+	Role Role
 }
 
 // FromBroker is the [Subject.Options] of a command that the broker sends.
 const FromBroker = "from the broker"
+
+// These values of [Result.Error] do not come from the broker.
+const (
+	ConnectionEnded = "no response before the connection ended"
+	ResponseDropped = "a response that the fault dropped"
+	UnknownOutcome  = "an unknown outcome"
+)
 
 // Result is what a response has carried. The zero value is a success.
 type Result struct {

@@ -49,10 +49,10 @@ type view struct{ faulted, wait, now time.Time }
 
 // Rows returns a table of the requests that fail, are new or have stopped since the first fault, and of those that carry
 // messages. It returns "" if there are none. Without a fault, the short series of requests that ended before the
-// failed wait began have the lowest rank. The requests of a witness never count.
-func (l *Log) Rows(waitBegan time.Time) string {
+// failed wait began have the lowest rank. The requests of a witness never count. pending begins with the oldest.
+func (l *Log) Rows(pending []Pending, waitBegan time.Time) string {
 	l.mu.Lock()
-	v, rows, unlisted := view{l.faulted, waitBegan, time.Now()}, l.rows(), l.unlisted
+	v, rows, unlisted := view{l.faulted, waitBegan, time.Now()}, l.rows(pending), l.unlisted
 	l.mu.Unlock()
 	for _, r := range rows {
 		r.rank = v.rank(r)
@@ -75,7 +75,7 @@ func (l *Log) Rows(waitBegan time.Time) string {
 }
 
 // rows returns a copy of the streams. The fetches of one partition make one row, unless several open connections send them.
-func (l *Log) rows() (all []*row) {
+func (l *Log) rows(pending []Pending) (all []*row) {
 	shared := func(key streamKey) streamKey {
 		key.conn = 0
 		return key
@@ -106,51 +106,53 @@ func (l *Log) rows() (all []*row) {
 		rows[key].add(s.totals)
 		ofStream[s] = rows[key]
 	}
-	for c := range l.open {
-		for p := c.oldest; p != nil && !c.isOfWitness; p = p.newer {
-			r := ofStream[p.stream]
-			if r.waiting++; r.waiting == 1 || p.asked.Before(r.waitingSince) {
-				r.waitingSince, r.waitingAt = p.asked, p.position
-			}
+	for _, p := range pending {
+		r := ofStream[p.stream]
+		if r == nil {
+			continue
 		}
+		if r.waiting == 0 {
+			r.waitingSince, r.waitingAt = p.asked, p.position
+		}
+		r.waiting++
 	}
 	return all
 }
 
 // sender names the group of a request or, if it has none, the kind of client that sends it.
 func (s Subject) sender() string {
-	return cmp.Or(printable(s.Group), map[Class]string{Sends: "producer", Receives: "consumer"}[s.Class], "client")
+	return cmp.Or(printable(s.Group), map[Role]string{Send: "producer", Receive: "consumer"}[s.Role], "client")
 }
 
 func (v view) rank(r *row) rank {
 	e := v.latestError(r)
-	isRejected := e.name != "" && e.name != connectionEnded && e.name != responseDropped
+	isRejected := e.name != "" && e.name != ConnectionEnded && e.name != ResponseDropped
 	keepsFailing := isRejected && (e.last.After(r.succeeded.last) || v.now.Sub(e.last) < quiet)
 	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.wait) && r.asked.last.Sub(r.asked.first) < time.Second
 	switch {
-	case r.Class == Routine && !v.faulted.IsZero() && e.before > 0: // Clients look up topics that need not exist.
+	case r.Role == Lookup && !v.faulted.IsZero() && e.before > 0: // Clients look up topics that need not exist.
 		return hidden
-	case keepsFailing && r.Class == Routine && v.now.Sub(e.last) > quiet:
+	case keepsFailing && r.Role == Lookup && v.now.Sub(e.last) > quiet:
 		return recovered
 	case keepsFailing, v.isOverdue(r), v.isThrottled(r):
 		return failing
-	case r.Class == Routine:
+	case r.Role == Lookup:
 		return hidden
-	case r.Class == Notable && (r.asked.since > 0 || v.faulted.IsZero()), r.Class == Starts && r.Options != "":
+	case r.Role == Other && (r.asked.since > 0 || v.faulted.IsZero()), r.Role == Start && r.Options != "":
 		return isNew
-	case r.Class == Notable:
+	case r.Role == Other:
 		return background
-	case r.Class == Starts && isRejected:
+	case r.Role == Start && isRejected:
 		return recovered
-	case r.Class == Starts && r.asked.since == 0:
+	case r.Role == Start && r.asked.since == 0:
 		return hidden
-	case isSetUp, r.Class == Starts:
+	case isSetUp, r.Role == Start:
 		return background
-	case r.asked.before == 0 && r.Class != Heartbeat:
+	case r.asked.before == 0 && r.Role != Heartbeat:
 		return isNew
 	case r.waiting == 0 && v.now.Sub(r.asked.last) > quiet:
 		return stopped
-	case r.Class != Heartbeat:
+	case r.Role != Heartbeat:
 		return running
 	case isRejected:
 		return recovered
@@ -180,7 +182,7 @@ func choose(rows []*row) (chosen []*row) {
 		return cmp.Or(cmp.Compare(a.who, b.who), cmp.Compare(a.label(), b.label()), cmp.Compare(a.node, b.node))
 	}
 	slices.SortFunc(rows, func(a, b *row) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Class, a.Class), byName(a, b))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Role, a.Role), byName(a, b))
 	})
 	type kind struct {
 		who, request, topic, options string

@@ -1,7 +1,6 @@
 package requestlog
 
 import (
-	"bufio"
 	"cmp"
 	"fmt"
 	"io"
@@ -35,18 +34,23 @@ func (l *Log) IsEmpty() bool {
 	return l.lastConn == 0
 }
 
-// Write writes the log as a table. Its times count from origin.
+// Write writes the requests that have ended.
 func (l *Log) Write(w io.Writer, origin time.Time) error {
-	out := bufio.NewWriter(w)
-	// Flush returns the first error.
-	_, _ = fmt.Fprintf(out, lineFormat+"\n", "first", "last", "count", "conn", "node", "fault", "group", "request", "position", "outcome")
-	for _, line := range l.text(origin) {
-		_, _ = fmt.Fprintln(out, shorten(line.text, maxLineBytes))
-	}
-	return out.Flush()
+	_, err := io.WriteString(w, l.Text(nil, origin))
+	return err
 }
 
-func (l *Log) text(origin time.Time) (all []textLine) {
+// Text returns the log as a table. Its times count from origin. pending begins with the oldest.
+func (l *Log) Text(pending []Pending, origin time.Time) string {
+	var text strings.Builder
+	fmt.Fprintf(&text, lineFormat+"\n", "first", "last", "count", "conn", "node", "fault", "group", "request", "position", "outcome")
+	for _, line := range l.textLines(pending, origin) {
+		fmt.Fprintln(&text, shorten(line.text, maxLineBytes))
+	}
+	return text.String()
+}
+
+func (l *Log) textLines(pending []Pending, origin time.Time) (all []textLine) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	note := func(at time.Time, format string, args ...any) {
@@ -61,7 +65,7 @@ func (l *Log) text(origin time.Time) (all []textLine) {
 	if l.unlisted > 0 {
 		note(time.Now(), "the log is full, so %d requests are left out", l.unlisted)
 	}
-	waiting := l.pendingLines()
+	waiting := linesOf(pending)
 	for _, run := range slices.Concat(l.lines, waiting[:min(len(waiting), maxListed)]) {
 		all = append(all, textLine{run.first, run.text(origin)})
 	}
@@ -69,19 +73,24 @@ func (l *Log) text(origin time.Time) (all []textLine) {
 	return all
 }
 
-// pendingLines returns a line for the pending requests of each connection and subject, the oldest first.
-func (l *Log) pendingLines() (all []*line) {
-	for c := range l.open {
-		runs := map[*stream]*line{}
-		for p := c.oldest; p != nil; p = p.newer {
-			if runs[p.stream] == nil {
-				runs[p.stream] = p.newLine(p.currentTouch())
-				all = append(all, runs[p.stream])
-			}
-			runs[p.stream].extend(p, Result{Error: "no response yet", Position: p.position})
-		}
+// linesOf returns a line for the pending requests of each connection and subject.
+func linesOf(pending []Pending) (all []*line) {
+	type key struct {
+		conn   *Conn
+		stream *stream
 	}
-	slices.SortFunc(all, func(a, b *line) int { return a.first.Compare(b.first) })
+	runs := map[key]*line{}
+	for _, p := range pending {
+		if p.stream == nil {
+			continue
+		}
+		k := key{p.conn, p.stream}
+		if runs[k] == nil {
+			runs[k] = p.newLine(p.currentTouch())
+			all = append(all, runs[k])
+		}
+		runs[k].extend(p, Result{Error: "no response yet", Position: p.position})
+	}
 	return all
 }
 
@@ -109,7 +118,7 @@ func (run *line) text(origin time.Time) string {
 }
 
 // isPoll reports whether the responses may deliver messages.
-func (s Subject) isPoll() bool { return s.Class == Receives && s.Options != FromBroker }
+func (s Subject) isPoll() bool { return s.Role == Receive && s.Options != FromBroker }
 
 // label returns the request with its topic, partition and options, such as "Fetch orders/0 (read_committed)".
 func (s Subject) label() string {

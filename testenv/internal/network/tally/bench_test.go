@@ -79,7 +79,7 @@ func BenchmarkLog(b *testing.B) {
 				with, without = with+logging(), without+counting()
 			}
 			var written bytes.Buffer
-			require.NoError(b, logged.Log.Write(&written, time.Now()))
+			require.NoError(b, logged.WriteLog(&written, time.Now()))
 			require.Contains(b, written.String(), " ok")
 			require.True(b, counted.Log.IsEmpty())
 			b.ReportMetric(0, "ns/op")

@@ -32,8 +32,8 @@ const secret = "s3cret"
 // logOf returns the lines of the log from the column "group" on.
 func logOf(t *testing.T, counted *tally.Tally) (lines []string) {
 	var text strings.Builder
-	require.NoError(t, counted.Log.Write(&text, time.Now()))
-	require.NotContains(t, text.String()+counted.Log.Rows(time.Time{}), secret)
+	require.NoError(t, counted.WriteLog(&text, time.Now()))
+	require.NotContains(t, text.String()+counted.Rows(time.Time{}), secret)
 	for _, line := range slices.Collect(strings.Lines(text.String()))[1:] {
 		fields := strings.Fields(line[len("   0.000s    0.000s "):])
 		lines = append(lines, strings.Join(fields[4:], " "))
@@ -204,7 +204,7 @@ func FuzzDecoders(f *testing.F) {
 		w := framingtest.Through(t, counted.Tap(decoders[int(protocol)%len(decoders)], link.Unchanged))
 		w.Up.Pass(up)
 		w.Down.Pass(down)
-		require.NoError(t, counted.Log.Write(new(strings.Builder), time.Now()))
-		assert.LessOrEqual(t, strings.Count(counted.Log.Rows(time.Time{}), "\n"), 10)
+		require.NoError(t, counted.WriteLog(new(strings.Builder), time.Now()))
+		assert.LessOrEqual(t, strings.Count(counted.Rows(time.Time{}), "\n"), 10)
 	})
 }

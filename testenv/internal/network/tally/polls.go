@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// flow is the request with which a Pulsar consumer asks for messages. It has no [Role], because it gets no response.
+// flow is the request with which a Pulsar consumer asks for messages. It is no [Receive], because it gets no response.
 const flow = "FLOW"
 
 // usualBatch is how many messages a pull of RocketMQ returns at most by default.

@@ -70,7 +70,7 @@ func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broke
 	for _, e := range r.Errors {
 		worked := r.Of(e.Kind.Role).Worked // A late response to an earlier request proves no recovery.
 		hasOnlyFailed := worked.Before(w.Ended) && e.Latest().At.After(Later(worked, w.Began))
-		if e.Kind.Role == Other || worked.IsZero() || !hasOnlyFailed {
+		if !e.Kind.Role.Recurs() || worked.IsZero() || !hasOnlyFailed {
 			continue
 		}
 		recent := e.Since(w.Ended)

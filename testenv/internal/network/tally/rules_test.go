@@ -52,7 +52,7 @@ func (t *Tally) play(what string, now time.Time) {
 		asked, _ := strconv.Atoi(what[i+1:])
 		t.noteSuccess(kind, at(asked), now)
 	case what[i] == '?':
-		t.open[&request{kind: kind, asked: now}] = true
+		t.addOpen(&Request{kind: kind, asked: now, isAwaited: true})
 	default:
 		code := Code{Name: what[i+1:], Redirects: what[i] == '>'}
 		if code.Name == "REJOIN" {

@@ -1,4 +1,5 @@
-// Package tally counts the requests of a test's clients, and the broker's responses, for the rules of a verdict.
+// Package tally pairs the requests of a test's clients with the broker's responses, and counts them for the rules of a
+// verdict. It passes the same pairs to package requestlog, which shows them to a reader.
 //
 // [Tally.Tap] is the layer of a link that is nearest to the client, so it sees injected errors as the client does. It
 // changes and delays nothing. Each broker's package has the [Decoder] of its protocol. The rules are pure functions of
@@ -15,18 +16,20 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 )
 
-// Role is the purpose of a recurring request. Requests with the same role can replace each other, as TxnOffsetCommit
-// can replace OffsetCommit.
-type Role int
+// Role is the purpose of a request, for the rules and for the log.
+type Role = requestlog.Role
 
-// Other is the role of the requests that a healthy client need not repeat, such as lookups and joins.
+// The roles are described at [requestlog.Role].
 const (
-	Other Role = iota
-	Send
-	Receive
-	Acknowledge
-	Heartbeat
-	Transaction
+	Other       = requestlog.Other
+	Lookup      = requestlog.Lookup
+	Start       = requestlog.Start
+	Heartbeat   = requestlog.Heartbeat
+	Step        = requestlog.Step
+	Transaction = requestlog.Transaction
+	Acknowledge = requestlog.Acknowledge
+	Send        = requestlog.Send
+	Receive     = requestlog.Receive
 )
 
 // Kind is a kind of request, with its name in the protocol.
@@ -41,6 +44,11 @@ type Kind struct {
 	OneWay bool
 	// Directs means that a successful response may keep the client from working, as an empty assignment does.
 	Directs bool
+	// MayBeIgnored means that a missing response says nothing about the broker, so the request is never [Entry.Unanswered].
+	// Pulsar ignores the sends of a producer that it has closed.
+	MayBeIgnored bool
+	// IsUncounted means that the request has no [Entry].
+	IsUncounted bool
 }
 
 // Code is an error of a response.
@@ -128,7 +136,7 @@ type Reading struct {
 
 // Tally counts the requests of all clients of one test. The zero value is ready, and safe for concurrent use.
 type Tally struct {
-	// Log has each request with its outcome.
+	// Log has each request with its outcome. [Tally.Rows] and [Tally.WriteLog] add the pending ones.
 	Log requestlog.Log
 
 	mu sync.Mutex
@@ -136,7 +144,8 @@ type Tally struct {
 	summary Reading
 	entries map[Kind]*Entry
 	errors  []Errors
-	open    map[*request]bool
+	open    map[*Request]bool
+	uses    map[useKey]*use
 	streams map[Source]*stream
 	// remembered is the size of the messages in the streams.
 	remembered int
@@ -163,7 +172,7 @@ func (t *Tally) Read() Reading {
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
 		for q := range t.open {
-			if q.kind == kind && (e.Unanswered.IsZero() || q.asked.Before(e.Unanswered)) {
+			if q.isAwaited && q.kind == kind && (e.Unanswered.IsZero() || q.asked.Before(e.Unanswered)) {
 				e.Unanswered = q.asked
 			}
 		}
@@ -188,7 +197,8 @@ func (t *Tally) Sent() int64 {
 
 func (t *Tally) entry(kind Kind) *Entry {
 	if t.entries == nil {
-		t.entries, t.open, t.summary.Began = map[Kind]*Entry{}, map[*request]bool{}, time.Now()
+		t.entries = map[Kind]*Entry{}
+		t.summary.Began = time.Now()
 	}
 	if t.entries[kind] == nil {
 		t.entries[kind] = &Entry{Kind: kind}

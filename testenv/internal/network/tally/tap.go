@@ -56,7 +56,7 @@ func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 		if !conn.IsOfClient() {
 			return inner(conn, nextUp, nextDown)
 		}
-		c := &Conn{tally: t, link: conn, open: map[uint64]*request{}}
+		c := t.newConn(conn)
 		readUp, readDown := decode(c)
 		requests, responses := &side{conn: c, read: readUp}, &side{conn: c, read: readDown}
 		// A response is counted before the client can react to it.
@@ -84,9 +84,7 @@ func (s *side) Pass(data []byte) {
 
 func (s *side) End() {
 	s.conn.mu.Lock()
-	s.conn.forgetRequests()
-	s.conn.forgetConsumers()
-	s.conn.log.Close()
+	s.conn.end()
 	s.conn.mu.Unlock()
 	s.next.End()
 }
@@ -98,11 +96,9 @@ func (s *side) decode(data []byte) {
 	if c.unreadable {
 		return
 	}
-	// The first bytes show whether the connection is that of a broker node.
-	if !c.hasBegun && c.tally != nil && c.link.IsOfClient() {
-		c.log = c.tally.Log.Open(c.node, c.link)
+	if !c.hasBegun {
+		c.begin()
 	}
-	c.hasBegun = true
 	for s.partial.Write(data); s.partial.Len() > 0; {
 		length, err := s.read(s.partial.Bytes())
 		switch {
@@ -110,8 +106,9 @@ func (s *side) decode(data []byte) {
 			return
 		case err != nil:
 			c.unreadable = true
-			c.log.Tell(requestlog.Subject{Request: "unreadable bytes, after which the connection is not logged"}, requestlog.Result{})
-			c.log.Forget()
+			c.Note(Kind{Name: "unreadable bytes, after which the connection is not logged"}, requestlog.Subject{}, requestlog.Result{})
+			c.loseTrack()
+			c.closeLog()
 			c.update(func(t *Tally, _ time.Time) { t.summary.Unreadable = true })
 			return
 		}
@@ -127,22 +124,47 @@ type Conn struct {
 
 	// mu is held while a reader runs.
 	mu         sync.Mutex
-	open       map[uint64]*request
+	open       map[ID]*Request
 	unreadable bool
 	hasBegun   bool
-	log        *requestlog.Conn
+	// log is nil unless the connection is a client's.
+	log                   *requestlog.Conn
+	isOfWitness, isClosed bool
 	// asked is when the request whose response is being read was sent. It is zero outside of [Conn.Respond].
 	asked time.Time
 }
 
-// Log returns the connection's part of [Tally.Log]. It is nil unless the connection is a client's.
-func (c *Conn) Log() *requestlog.Conn { return c.log }
-
-type request struct {
-	kind    Kind
-	asked   time.Time
-	respond func(response []byte)
+func (t *Tally) newConn(conn link.Conn) *Conn {
+	return &Conn{tally: t, link: conn, open: map[ID]*Request{}}
 }
+
+// begin is called for the first bytes, which show whether the connection is that of a broker node.
+func (c *Conn) begin() {
+	c.hasBegun = true
+	if c.tally != nil && c.link.IsOfClient() {
+		c.log = c.tally.Log.Open(c.node, c.link)
+		c.isOfWitness = c.link.Condition().IsOfWitness
+	}
+}
+
+func (c *Conn) end() {
+	c.endAll(requestlog.ConnectionEnded)
+	c.forgetConsumers()
+	c.closeLog()
+}
+
+func (c *Conn) closeLog() {
+	c.isClosed = true
+	if c.IsLogged() {
+		c.tally.mu.Lock()
+		defer c.tally.mu.Unlock()
+		c.log.Close()
+		c.tally.mergeUses(c)
+	}
+}
+
+// IsLogged reports whether the subjects of the connection's requests are recorded. If not, a decoder need not read them.
+func (c *Conn) IsLogged() bool { return c.log != nil }
 
 // update changes the tally, unless the connection belongs to a broker node or is silenced (see [link.Conn.IsOfClient]).
 func (c *Conn) update(change func(t *Tally, now time.Time)) {
@@ -153,72 +175,10 @@ func (c *Conn) update(change func(t *Tally, now time.Time)) {
 	}
 }
 
-// Ask records a request without tracking its response by ID.
-func (c *Conn) Ask(kind Kind) {
-	c.countTransfer(kind)
-	c.update(func(t *Tally, now time.Time) { t.noteRequest(kind, now) })
-}
-
-func (c *Conn) countTransfer(kind Kind) {
-	if (kind.Role == Send || kind.Role == Receive) && c.link.IsOfClient() {
-		c.link.CountTransfer()
-	}
-}
-
-// Tell notes a request that gets no response, and so counts as a success.
-func (c *Conn) Tell(kind Kind) {
-	c.link.ExpectNoResponse()
-	c.Ask(kind)
-	c.Succeed(kind)
-}
-
-// Await notes a request. [Conn.Respond] with the same ID calls respond, which notes the outcome.
-func (c *Conn) Await(id uint64, kind Kind, respond func(response []byte)) {
-	if len(c.open) >= framing.MaxInFlight {
-		c.forgetRequests()
-	}
-	c.take(id)
-	q := &request{kind, time.Now(), respond}
-	c.open[id] = q
-	c.countTransfer(kind)
-	c.update(func(t *Tally, now time.Time) {
-		t.noteRequest(kind, now)
-		t.open[q] = true
-	})
-}
-
-// Respond passes a response to its request, and reports whether there is one.
-func (c *Conn) Respond(id uint64, response []byte) bool {
-	q := c.take(id)
-	if q != nil {
-		c.asked = q.asked
-		q.respond(response)
-		c.asked = time.Time{}
-	}
-	return q != nil
-}
-
-func (c *Conn) take(id uint64) *request {
-	q := c.open[id]
-	delete(c.open, id)
-	if q != nil && c.tally != nil {
-		c.tally.mu.Lock()
-		defer c.tally.mu.Unlock()
-		delete(c.tally.open, q)
-	}
-	return q
-}
-
-func (c *Conn) forgetRequests() {
-	for id := range c.open {
-		c.take(id)
-	}
-}
-
 // Succeed notes that a request has succeeded, at least in part.
 func (c *Conn) Succeed(kind Kind) { c.SucceedAskedAt(kind, c.asked) }
 
-// SucceedAskedAt is like [Conn.Succeed], for a request that the decoder tracks itself. A zero time means now.
+// SucceedAskedAt is like [Conn.Succeed], for a response that has found no request. A zero time means now.
 func (c *Conn) SucceedAskedAt(kind Kind, asked time.Time) {
 	c.update(func(t *Tally, now time.Time) { t.noteSuccess(kind, cmp.Or(asked, now), now) })
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
@@ -17,6 +18,7 @@ var requestIDs = map[string]wire.Field{
 	"SUBSCRIBE": 5, "PRODUCER": 3, "PARTITIONED_METADATA": 2, "LOOKUP": 2, "SEEK": 2, "UNSUBSCRIBE": 2, "GET_LAST_MESSAGE_ID": 2,
 	"CLOSE_PRODUCER": 2, "CLOSE_CONSUMER": 2, "ACK": 8,
 	"NEW_TXN": 1, "ADD_PARTITION_TO_TXN": 1, "ADD_SUBSCRIPTION_TO_TXN": 1, "END_TXN": 1,
+	"GET_SCHEMA": 1, "GET_OR_CREATE_SCHEMA": 1, "GET_TOPICS_OF_NAMESPACE": 1,
 }
 
 // responseFields holds the field numbers of a type of response. code is unset for a type without an error.
@@ -26,22 +28,56 @@ var responses = map[string]responseFields{
 	"SUCCESS": {id: 1}, "PRODUCER_SUCCESS": {id: 1}, "GET_LAST_MESSAGE_ID_RESPONSE": {id: 2}, "ERROR": {1, 2, 3},
 	"PARTITIONED_METADATA_RESPONSE": {2, 4, 5}, "LOOKUP_RESPONSE": {4, 6, 7}, "ACK_RESPONSE": {6, 4, 5},
 	"NEW_TXN_RESPONSE": {1, 4, 5}, "ADD_PARTITION_TO_TXN_RESPONSE": {1, 4, 5}, "ADD_SUBSCRIPTION_TO_TXN_RESPONSE": {1, 4, 5},
-	"END_TXN_RESPONSE": {1, 4, 5},
+	"END_TXN_RESPONSE": {1, 4, 5}, "GET_SCHEMA_RESPONSE": {1, 2, 3}, "GET_OR_CREATE_SCHEMA_RESPONSE": {1, 2, 3},
+	"GET_TOPICS_OF_NAMESPACE_RESPONSE": {id: 1},
 }
 
-var roles = map[string]tally.Role{"SEND": tally.Send, "ACK": tally.Acknowledge, "END_TXN": tally.Transaction}
+// roles has the commands that are recorded, apart from those that are only responses.
+var roles = map[string]tally.Role{
+	"SEND": tally.Send, "MESSAGE": tally.Receive, "ACK": tally.Acknowledge, "END_TXN": tally.Transaction,
+	"FLOW": tally.Step, "GET_LAST_MESSAGE_ID": tally.Step, "NEW_TXN": tally.Step,
+	"SUBSCRIBE": tally.Start, "PRODUCER": tally.Start, "ACTIVE_CONSUMER_CHANGE": tally.Start,
+	"ADD_PARTITION_TO_TXN": tally.Start, "ADD_SUBSCRIPTION_TO_TXN": tally.Start,
+	"CONNECT": tally.Lookup, "LOOKUP": tally.Lookup, "PARTITIONED_METADATA": tally.Lookup,
+	"GET_SCHEMA": tally.Lookup, "GET_OR_CREATE_SCHEMA": tally.Lookup, "GET_TOPICS_OF_NAMESPACE": tally.Lookup,
+	"SEEK": tally.Other, "UNSUBSCRIBE": tally.Other, "CLOSE_PRODUCER": tally.Other, "CLOSE_CONSUMER": tally.Other,
+	"REDELIVER_UNACKNOWLEDGED_MESSAGES": tally.Other, "REACHED_END_OF_TOPIC": tally.Other,
+}
+
+// uncounted lists the lookups that no rule reads.
+var uncounted = []string{"GET_SCHEMA", "GET_OR_CREATE_SCHEMA", "GET_TOPICS_OF_NAMESPACE"}
 
 func kindOf(command string) tally.Kind {
-	return tally.Kind{Name: command, Role: roles[command], OneWay: command == "FLOW", Directs: command == "LOOKUP"}
+	return tally.Kind{
+		Name: command, Role: roles[command], OneWay: command == "FLOW", Directs: command == "LOOKUP",
+		MayBeIgnored: command == "SEND" || command == "CONNECT", IsUncounted: slices.Contains(uncounted, command),
+	}
+}
+
+// handshake pairs CONNECT, which has no request ID, with its response.
+var handshake = tally.ID{Scope: -1}
+
+// sendOf pairs a SEND with its response by their producer and sequence ID.
+func sendOf(command wire.Command) tally.ID {
+	return tally.ID{Scope: int64(command.Uint(wire.Handle)) + 1, Number: command.Uint(wire.Sequence)}
 }
 
 type counter struct {
 	*tally.Conn
+	subjects subjects
 	// consumers maps consumer IDs to subscriptions. Readers are omitted.
 	consumers map[uint64]subscription
-	// producers maps producer IDs to topics. sends holds each SEND that awaits its receipt.
+	// producers maps producer IDs to topics.
 	producers map[uint64]string
-	sends     map[[2]uint64]pendingSend
+	// unconfirmed has the messages of each sequence ID without a receipt. The chunks of a message count once.
+	unconfirmed map[tally.ID]batch
+	// response is the broker's command that is being read.
+	response wire.Command
+}
+
+type batch struct {
+	messages int64
+	sent     time.Time
 }
 
 type subscription struct {
@@ -54,31 +90,51 @@ type subscription struct {
 
 // Tally is the [tally.Decoder] of Pulsar.
 func Tally(conn *tally.Conn) (up, down tally.Reader) {
-	c := counter{conn, map[uint64]subscription{}, map[uint64]string{}, map[[2]uint64]pendingSend{}}
-	l := newLogger(conn)
-	parsed := func(note func(string, wire.Command, []byte), log func(string, wire.Command)) tally.Reader {
+	c := &counter{
+		Conn: conn, subjects: subjects{map[uint64]requestlog.Subject{}, map[uint64]requestlog.Subject{}},
+		consumers: map[uint64]subscription{}, producers: map[uint64]string{}, unconfirmed: map[tally.ID]batch{},
+	}
+	parsed := func(note func(name string, command wire.Command)) tally.Reader {
 		return tally.Whole(read, func(frame []byte, _ framing.Frame) {
 			if command, err := wire.Parse(frame); err == nil {
-				name := typeNames[command.Type]
-				if note(name, command, frame); conn.Log() != nil {
-					log(name, command)
-				}
+				note(typeNames[command.Type], command)
 			}
 		})
 	}
-	return parsed(c.noteRequest, l.logRequest), parsed(c.noteResponse, l.logResponse)
+	return parsed(c.noteRequest), parsed(c.noteResponse)
 }
 
-func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
-	kind, confirm := kindOf(name), func() {}
+func (c *counter) noteRequest(name string, command wire.Command) {
+	if _, isRecorded := roles[name]; !isRecorded {
+		return
+	}
+	kind := kindOf(name)
+	subject, at, values := c.subjects.describe(name, command)
+	confirm := c.noteEffect(name, command)
+	switch id := requestIDs[name]; {
+	case name == "SEND":
+		c.Await(sendOf(command), kind, c.endSend).About(subject, at)
+	case name == "CONNECT":
+		c.Await(handshake, kind, c.endHandshake).About(subject, at)
+	case id != 0 && command.HasUint(id):
+		c.Await(tally.ID{Number: command.Uint(id)}, kind, c.responder(confirm)).About(subject, at)
+	default:
+		c.Note(kind, subject, requestlog.Result{Position: at, Values: values})
+		if name == "ACK" {
+			c.Tell(kind)
+			confirm()
+		}
+	}
+}
+
+// noteEffect records what a client's command does. It returns the function that records the rest after a success.
+func (c *counter) noteEffect(name string, command wire.Command) (confirm func()) {
+	confirm = func() {}
 	switch name {
-	case "CONNECT":
-		c.Ask(kind)
 	case "FLOW":
-		c.Ask(kind)
+		c.Ask(kindOf(name))
 		c.noteFlow(command)
 	case "SEND":
-		c.Ask(kind)
 		c.noteSend(command)
 	case "PRODUCER":
 		c.producers[command.Uint(wire.ProducerID)] = command.Text(wire.Topic)
@@ -101,46 +157,68 @@ func (c counter) noteRequest(name string, command wire.Command, _ []byte) {
 	case "ACK":
 		confirm = c.acknowledgement(command)
 	}
-	if field, has := requestIDs[name]; has && command.HasUint(field) {
-		c.Await(command.Uint(field), kind, func(frame []byte) {
-			response, _ := wire.Parse(frame) // It has been parsed before.
-			if fields := responses[typeNames[response.Type]]; response.HasUint(fields.code) {
-				c.Fail(kind, codeOf(response.Uint(fields.code), response.Text(fields.text)))
-				return
-			}
-			c.Succeed(kind)
+	return confirm
+}
+
+// responder returns the reader of the responses to a command with a request ID. Only the first response is counted.
+func (c *counter) responder(confirm func()) tally.Responder {
+	const producerReady = 6
+	isFirst := true
+	return func(q *tally.Request, _ []byte) {
+		name := typeNames[c.response.Type]
+		switch fields := responses[name]; {
+		case !isFirst || q.Kind().IsUncounted:
+			c.noteStrayError()
+		case c.response.HasUint(fields.code):
+			c.Fail(q.Kind(), codeOf(c.response.Uint(fields.code), c.response.Text(fields.text)))
+		default:
+			c.Succeed(q.Kind())
 			confirm()
-		})
-	} else if name == "ACK" {
-		c.Tell(kind)
-		confirm()
+		}
+		isFirst = false
+		// The broker responds again once the producer is ready.
+		isWaiting := name == "PRODUCER_SUCCESS" && c.response.HasUint(producerReady) && c.response.Uint(producerReady) == 0
+		if !isWaiting {
+			q.End(resultOf(name, c.response))
+		}
 	}
 }
 
-func (c counter) noteSeek(command wire.Command) {
+// noteStrayError counts an ERROR that is the response to no counted request. Those of a handshake, and of its renewal,
+// are the usual ones.
+func (c *counter) noteStrayError() {
+	if c.response.Type == wire.Error {
+		c.Fail(kindOf("CONNECT"), codeOf(c.response.Uint(wire.ErrorCode), ""))
+	}
+}
+
+func (c *counter) endHandshake(q *tally.Request, _ []byte) {
+	q.End(resultOf(typeNames[c.response.Type], c.response))
+}
+
+func (c *counter) endSend(q *tally.Request, _ []byte) {
+	name := typeNames[c.response.Type]
+	if name == "SEND_RECEIPT" {
+		c.Succeed(q.Kind())
+	}
+	q.End(resultOf(name, c.response))
+}
+
+func (c *counter) noteSend(command wire.Command) {
+	messages := max(1, int64(command.Uint(wire.SendCount)))
+	remember(c.unconfirmed, sendOf(command), batch{messages, time.Now()})
+	topic := c.producers[command.Uint(wire.Handle)]
+	c.Sequence(topic, topic, int64(command.Uint(wire.Sequence)), messages)
+}
+
+func (c *counter) noteSeek(command wire.Command) {
 	c.MovePosition()
 	if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
 		c.Seek(s.Source)
 	}
 }
 
-type pendingSend struct {
-	messages int64
-	asked    time.Time
-}
-
-func sendOf(command wire.Command) [2]uint64 {
-	return [2]uint64{command.Uint(wire.Handle), command.Uint(wire.Sequence)}
-}
-
-func (c counter) noteSend(command wire.Command) {
-	messages := max(1, int64(command.Uint(wire.SendCount)))
-	remember(c.sends, sendOf(command), pendingSend{messages, time.Now()})
-	topic := c.producers[command.Uint(wire.Handle)]
-	c.Sequence(topic, topic, int64(command.Uint(wire.Sequence)), messages)
-}
-
-func (c counter) noteSubscription(command wire.Command) (confirm func()) {
+func (c *counter) noteSubscription(command wire.Command) (confirm func()) {
 	const shared, keyShared, initialPosition, latest = 1, 3, 13, 0
 	id, kind := command.Uint(wire.SubscribeConsumer), command.Uint(wire.SubscribeType)
 	delete(c.consumers, id)
@@ -157,7 +235,7 @@ func (c counter) noteSubscription(command wire.Command) (confirm func()) {
 	return func() {}
 }
 
-func (c counter) noteFlow(command wire.Command) {
+func (c *counter) noteFlow(command wire.Command) {
 	id := command.Uint(wire.Handle)
 	if s, isKnown := c.consumers[id]; isKnown && command.Uint(wire.FlowPermits) > 0 {
 		s.hasPermits = true
@@ -167,16 +245,18 @@ func (c counter) noteFlow(command wire.Command) {
 }
 
 // noteReceipt reads a SEND_RECEIPT. That of a duplicate has the entry ID -1.
-func (c counter) noteReceipt(command wire.Command) {
-	send := c.sends[sendOf(command)]
-	delete(c.sends, sendOf(command))
-	c.SucceedAskedAt(kindOf("SEND"), send.asked)
-	c.Confirm(send.messages)
+func (c *counter) noteReceipt(command wire.Command) {
+	id := sendOf(command)
+	if !c.Respond(id, nil) { // A receipt can still arrive after the client has closed its side.
+		c.SucceedAskedAt(kindOf("SEND"), c.unconfirmed[id].sent)
+	}
+	c.Confirm(c.unconfirmed[id].messages)
+	delete(c.unconfirmed, id)
 }
 
 // acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with a bit set
 // covers only part of a batch.
-func (c counter) acknowledgement(command wire.Command) (confirm func()) {
+func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
 	const ackType, messageIDs, transaction, bitSet = 2, 3, 6, 5
 	s, isKnown := c.consumers[command.Uint(wire.Handle)]
 	if !isKnown {
@@ -206,24 +286,45 @@ func positionOf(id wire.Fields) int64 {
 	return wire.Offset(int64(id.Uint(wire.IDLedger)), int64(id.Uint(wire.IDEntry)))
 }
 
-func (c counter) noteResponse(name string, command wire.Command, frame []byte) {
+func (c *counter) noteResponse(name string, command wire.Command) {
+	c.response = command
 	fields, hasID := responses[name]
 	switch {
-	case hasID && c.Respond(command.Uint(fields.id), frame):
-	case name == "ERROR": // The errors of a handshake, and of its renewal, belong to no request.
-		c.Fail(kindOf("CONNECT"), codeOf(command.Uint(fields.code), ""))
+	case hasID && c.Respond(tally.ID{Number: command.Uint(fields.id)}, nil):
+	case name == "ERROR":
+		c.noteStrayError()
+		if !c.Respond(handshake, nil) {
+			c.Note(kindOf(name), requestlog.Subject{Options: requestlog.FromBroker}, resultOf(name, command))
+		}
 	case name == "CONNECTED":
 		c.Succeed(kindOf("CONNECT"))
+		c.Respond(handshake, nil)
 	case name == "SEND_RECEIPT":
 		c.noteReceipt(command)
 	case name == "SEND_ERROR":
 		c.Fail(kindOf("SEND"), codeOf(command.Uint(wire.SendErrorCode), ""))
-	case name == "CLOSE_PRODUCER":
+		c.Respond(sendOf(command), nil)
+	default:
+		c.notePush(name, command)
+	}
+}
+
+// pushed lists the commands that a broker sends unasked.
+var pushed = []string{"MESSAGE", "CLOSE_PRODUCER", "CLOSE_CONSUMER", "ACTIVE_CONSUMER_CHANGE", "REACHED_END_OF_TOPIC"}
+
+func (c *counter) notePush(name string, command wire.Command) {
+	if !slices.Contains(pushed, name) {
+		return
+	}
+	subject, result := c.subjects.describePush(name, command)
+	c.Note(kindOf(name), subject, result)
+	switch name {
+	case "CLOSE_PRODUCER":
 		c.Fail(kindOf("PRODUCER"), tally.Code{Name: name, Redirects: true})
-	case name == "CLOSE_CONSUMER":
+	case "CLOSE_CONSUMER":
 		c.CloseConsumer(command.Uint(wire.Handle))
 		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true})
-	case name == "MESSAGE":
+	case "MESSAGE":
 		if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
 			c.Deliver(s.Source, positionOf(command.Nested(wire.MessageID)), nil, 0)
 		} else {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 )
 
@@ -14,6 +15,9 @@ var roles = map[string]tally.Role{
 	send: tally.Send, pullMessage: tally.Receive, "LITE_PULL_MESSAGE": tally.Receive, "POP_MESSAGE": tally.Receive,
 	"UPDATE_CONSUMER_OFFSET": tally.Acknowledge, "ACK_MESSAGE": tally.Acknowledge, "BATCH_ACK_MESSAGE": tally.Acknowledge,
 	"HEART_BEAT": tally.Heartbeat, "END_TRANSACTION": tally.Transaction,
+	"QUERY_CONSUMER_OFFSET": tally.Start, "GET_MAX_OFFSET": tally.Start, "GET_MIN_OFFSET": tally.Start,
+	route: tally.Lookup, "GET_CONSUMER_LIST_BY_GROUP": tally.Lookup, "NOTIFY_CONSUMER_IDS_CHANGED": tally.Lookup,
+	"LOCK_BATCH_MQ": tally.Lookup, "QUERY_ASSIGNMENT": tally.Lookup, "CHECK_CLIENT_CONFIG": tally.Lookup, "NOTIFICATION": tally.Lookup,
 }
 
 // directing lists the requests that decide which queues a consumer may read.
@@ -31,12 +35,25 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 	requests, responses := protocol()
 	respond := func(frame []byte, _ framing.Frame) {
 		if h, _, _ := readHeader(frame); h.Flag&isResponse != 0 { // The reader has accepted the header.
-			c.Respond(uint64(h.Opaque), frame)
+			c.Respond(tally.ID{Number: uint64(h.Opaque)}, frame)
 		} else {
-			logPush(c, commandOf(frame))
+			notePush(c, commandOf(frame))
 		}
 	}
 	return tally.Whole(requests, func(frame []byte, _ framing.Frame) { noteRequest(c, frame) }), tally.Whole(responses, respond)
+}
+
+func kindOf(name string) tally.Kind {
+	return tally.Kind{Name: name, Role: roles[name], Dispatched: name == "POP_MESSAGE", Directs: slices.Contains(directing, name)}
+}
+
+// notePush records a request that a broker sends to a client.
+func notePush(c *tally.Conn, h command) {
+	if frameType, isKnown := types[h.Code]; isKnown {
+		s := subjectOf(names[frameType], h.ExtFields)
+		s.Options = requestlog.FromBroker
+		c.Note(kindOf(names[frameType]), s, requestlog.Result{})
+	}
 }
 
 func noteRequest(c *tally.Conn, frame []byte) {
@@ -46,8 +63,9 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		return
 	}
 	name := names[frameType]
-	kind := tally.Kind{Name: name, Role: roles[name], Dispatched: name == "POP_MESSAGE", Directs: slices.Contains(directing, name)}
-	confirm, logResponse := func() {}, logRequest(c, name, h)
+	kind := kindOf(name)
+	subject, at := describe(name, h.ExtFields)
+	confirm := func() {}
 	if name == pullMessage || name == "UPDATE_CONSUMER_OFFSET" {
 		confirm = noteProgress(c, name, h.ExtFields)
 	}
@@ -59,14 +77,16 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		confirm = func() { c.Confirm(1) }
 	}
 	if h.Flag&isOneWay != 0 {
-		if c.Tell(kind); name != send {
+		c.Tell(kind)
+		c.Note(kind, subject, requestlog.Result{Position: at})
+		if name != send {
 			confirm()
 		}
 		return
 	}
-	c.Await(uint64(h.Opaque), kind, func(response []byte) {
+	q := c.Await(tally.ID{Number: uint64(h.Opaque)}, kind, func(q *tally.Request, response []byte) {
 		h := commandOf(response)
-		switch logResponse(h); {
+		switch {
 		case h.Code == 0:
 			c.Succeed(kind)
 			confirm()
@@ -75,7 +95,9 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		default:
 			c.Fail(kind, codeOf(h.Code))
 		}
+		q.End(resultOf(kind, h))
 	})
+	q.About(subject, at)
 }
 
 // noteProgress returns a function that records a pull or a commit once it has succeeded. The client chooses the offsets
