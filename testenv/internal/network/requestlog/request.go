@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -55,9 +56,15 @@ const FromBroker = "from the broker"
 // These values of [Result.Error] do not come from the broker.
 const (
 	ConnectionEnded = "no response before the connection ended"
+	ProducerClosed  = "no response before the producer was closed"
 	ResponseDropped = "a response that the fault dropped"
 	UnknownOutcome  = "an unknown outcome"
 )
+
+// isRejection reports whether a [Result.Error] says that a request has failed, and not just that its response is missing.
+func isRejection(outcome string) bool {
+	return !slices.Contains([]string{"", ConnectionEnded, ProducerClosed, ResponseDropped}, outcome)
+}
 
 // Result is what a response has carried. The zero value is a success.
 type Result struct {

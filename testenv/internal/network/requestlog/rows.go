@@ -126,7 +126,7 @@ func (s Subject) sender() string {
 
 func (v view) rank(r *row) rank {
 	e := v.latestError(r)
-	isRejected := e.name != "" && e.name != ConnectionEnded && e.name != ResponseDropped
+	isRejected := isRejection(e.name)
 	keepsFailing := isRejected && (e.last.After(r.succeeded.last) || v.now.Sub(e.last) < quiet)
 	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.wait) && r.asked.last.Sub(r.asked.first) < time.Second
 	switch {

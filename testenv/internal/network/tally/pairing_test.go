@@ -57,3 +57,37 @@ func TestRulesAwaitOnlySomeOfThePulsarCommandsThatTheLogShows(t *testing.T) {
 		assert.Equal(t, []string{tt.line}, logOf(t, counted), name)
 	}
 }
+
+func TestEachPulsarSendGetsItsOwnReceipt(t *testing.T) {
+	var none wire.Fields
+	producer := [][]byte{
+		pulsarCommand("PRODUCER", none.WithText(wire.Topic, "t").WithUint(3, 9)), pulsarCommand("SUCCESS", none.WithUint(1, 9)),
+	}
+	send := [][]byte{pulsarCommand("SEND", none.WithUint(wire.Sequence, 4)), nil}
+	ofAnother := [][]byte{pulsarCommand("SEND", none.WithUint(wire.Handle, 1).WithUint(wire.Sequence, 4)), nil}
+	unload := [][]byte{nil, pulsarCommand("CLOSE_PRODUCER", none.WithUint(wire.Handle, 0))}
+	receipt := func(entry uint64) [][]byte {
+		id := none.WithUint(wire.IDLedger, 3).WithUint(wire.IDEntry, entry)
+		return [][]byte{nil, pulsarCommand("SEND_RECEIPT", none.WithUint(wire.Sequence, 4).WithBytes(3, id))}
+	}
+	const closed = "- SEND t - no response before the producer was closed"
+	for name, tt := range map[string]struct {
+		steps     steps
+		awaits    bool
+		confirmed int64
+		line      string
+	}{
+		"three chunks":                {steps{send, send, send, receipt(0), receipt(1), receipt(2)}, false, 1, "- SEND t 3:0..3:2 ok"},
+		"a chunk without its receipt": {steps{send, send, send, receipt(0), receipt(1)}, true, 1, "- SEND t - no response yet"},
+		"a resend after an unload":    {steps{send, unload, producer, send, receipt(0)}, false, 1, closed},
+		"a send that crosses it":      {steps{unload, send, producer, send, receipt(0)}, false, 1, closed},
+		"a move to another broker":    {steps{send, unload}, false, 0, closed},
+		"a resend without a receipt":  {steps{send, unload, producer, send}, true, 0, "- SEND t - no response yet"},
+		"another producer's send":     {steps{ofAnother, unload, producer}, true, 0, "- SEND - no response yet"},
+	} {
+		counted := exchange(t, pulsarframes.Tally, slices.Concat(producer, slices.Concat(tt.steps...))...)
+		assert.Equal(t, tt.awaits, counted.AwaitsReceipt(), name)
+		assert.Equal(t, tt.confirmed, counted.Read().Confirmed, name)
+		assert.Contains(t, logOf(t, counted), tt.line, name)
+	}
+}

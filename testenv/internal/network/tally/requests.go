@@ -26,6 +26,7 @@ type Request struct {
 	respond Responder
 	// isAwaited says that the request counts in [Entry.Unanswered].
 	isAwaited bool
+	hasEnded  bool
 	// parts has one element for each subject. It begins in first, because most requests have only one.
 	parts []part
 	first [1]part
@@ -76,15 +77,16 @@ func (c *Conn) Note(kind Kind, s requestlog.Subject, r requestlog.Result) {
 
 // Await records a request. [Conn.Respond] with the same ID calls respond.
 func (c *Conn) Await(id ID, kind Kind, respond Responder) *Request {
-	if len(c.open) >= framing.MaxInFlight {
+	if c.awaited >= framing.MaxInFlight {
 		c.endAll(requestlog.UnknownOutcome)
 	}
-	if earlier := c.open[id]; earlier != nil {
-		earlier.abandon(requestlog.UnknownOutcome)
+	if earlier := c.open[id]; len(earlier) > 0 && !kind.SharesID {
+		earlier[0].abandon(requestlog.UnknownOutcome)
 	}
 	q := &Request{conn: c, id: id, kind: kind, asked: time.Now(), respond: respond}
 	q.parts = q.first[:0]
-	c.open[id] = q
+	c.open[id] = append(c.open[id], q)
+	c.awaited++
 	c.countTransfer(kind)
 	isCounted := c.link.IsOfClient() && !kind.IsUncounted
 	if c.tally == nil || !isCounted && !c.IsLogged() {
@@ -134,14 +136,14 @@ func (p *part) end(r requestlog.Result) {
 
 // Respond passes a response to its request, and reports whether there is one.
 func (c *Conn) Respond(id ID, response []byte) bool {
-	q := c.open[id]
-	if q == nil {
+	if len(c.open[id]) == 0 {
 		return false
 	}
+	q := c.open[id][0]
 	c.asked = q.asked
 	q.respond(q, response)
 	c.asked = time.Time{}
-	if c.open[id] == q {
+	if !q.hasEnded {
 		q.change(func(*Tally) { q.isAwaited = false })
 	}
 	return true
@@ -162,13 +164,24 @@ func (q *Request) abandon(outcome string) {
 }
 
 func (q *Request) end(resultOf func(part int) requestlog.Result) {
-	delete(q.conn.open, q.id)
+	q.conn.remove(q)
 	q.change(func(t *Tally) {
 		delete(t.open, q)
 		for i := range q.parts {
 			q.parts[i].end(resultOf(i))
 		}
 	})
+}
+
+// remove takes the oldest request of an ID off the connection.
+func (c *Conn) remove(q *Request) {
+	q.hasEnded = true
+	c.awaited--
+	if later := c.open[q.id][1:]; len(later) > 0 {
+		c.open[q.id] = later
+	} else {
+		delete(c.open, q.id)
+	}
 }
 
 // change is like [Conn.update], but also works once the connection is silenced.
@@ -183,7 +196,20 @@ func (q *Request) change(change func(*Tally)) {
 func oldestFirst(a, b *Request) int { return a.asked.Compare(b.asked) }
 
 // pending returns the connection's requests, the oldest first.
-func (c *Conn) pending() []*Request { return slices.SortedFunc(maps.Values(c.open), oldestFirst) }
+func (c *Conn) pending() []*Request {
+	all := slices.Concat(slices.Collect(maps.Values(c.open))...)
+	slices.SortStableFunc(all, oldestFirst)
+	return all
+}
+
+// EndScope ends the pending requests of an [ID.Scope], because the client no longer awaits their responses.
+func (c *Conn) EndScope(scope int64, outcome string) {
+	for _, q := range c.pending() {
+		if q.id.Scope == scope {
+			q.abandon(outcome)
+		}
+	}
+}
 
 func (c *Conn) endAll(outcome string) {
 	for _, q := range c.pending() {

@@ -47,6 +47,8 @@ type Kind struct {
 	// MayBeIgnored means that a missing response says nothing about the broker, so the request is never [Entry.Unanswered].
 	// Pulsar ignores the sends of a producer that it has closed.
 	MayBeIgnored bool
+	// SharesID means that pending requests may have the same [ID], and get their responses in order.
+	SharesID bool
 	// IsUncounted means that the request has no [Entry].
 	IsUncounted bool
 }

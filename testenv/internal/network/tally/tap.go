@@ -123,8 +123,10 @@ type Conn struct {
 	node  string
 
 	// mu is held while a reader runs.
-	mu         sync.Mutex
-	open       map[ID]*Request
+	mu sync.Mutex
+	// open has the pending requests of each ID, the oldest first, and awaited is their number.
+	open       map[ID][]*Request
+	awaited    int
 	unreadable bool
 	hasBegun   bool
 	// log is nil unless the connection is a client's.
@@ -135,7 +137,7 @@ type Conn struct {
 }
 
 func (t *Tally) newConn(conn link.Conn) *Conn {
-	return &Conn{tally: t, link: conn, open: map[ID]*Request{}}
+	return &Conn{tally: t, link: conn, open: map[ID][]*Request{}}
 }
 
 // begin is called for the first bytes, which show whether the connection is that of a broker node.

@@ -50,16 +50,23 @@ var uncounted = []string{"GET_SCHEMA", "GET_OR_CREATE_SCHEMA", "GET_TOPICS_OF_NA
 func kindOf(command string) tally.Kind {
 	return tally.Kind{
 		Name: command, Role: roles[command], OneWay: command == "FLOW", Directs: command == "LOOKUP",
-		MayBeIgnored: command == "SEND" || command == "CONNECT", IsUncounted: slices.Contains(uncounted, command),
+		MayBeIgnored: command == "SEND" || command == "CONNECT", SharesID: command == "SEND", IsUncounted: slices.Contains(uncounted, command),
 	}
 }
 
 // handshake pairs CONNECT, which has no request ID, with its response.
 var handshake = tally.ID{Scope: -1}
 
-// sendOf pairs a SEND with its response by their producer and sequence ID.
+// sendOf pairs a SEND with its response by their producer and sequence ID. All chunks of a message have the same.
 func sendOf(command wire.Command) tally.ID {
-	return tally.ID{Scope: int64(command.Uint(wire.Handle)) + 1, Number: command.Uint(wire.Sequence)}
+	return tally.ID{Scope: scopeOf(command.Uint(wire.Handle)), Number: command.Uint(wire.Sequence)}
+}
+
+func scopeOf(producer uint64) int64 { return int64(producer) + 1 }
+
+// forgetSends ends the sends of a producer that was closed. The client repeats them once it has created the producer again.
+func (c *counter) forgetSends(producer uint64) {
+	c.EndScope(scopeOf(producer), requestlog.ProducerClosed)
 }
 
 type counter struct {
@@ -137,7 +144,9 @@ func (c *counter) noteEffect(name string, command wire.Command) (confirm func())
 	case "SEND":
 		c.noteSend(command)
 	case "PRODUCER":
-		c.producers[command.Uint(wire.ProducerID)] = command.Text(wire.Topic)
+		id := command.Uint(wire.ProducerID)
+		c.producers[id] = command.Text(wire.Topic)
+		confirm = func() { c.forgetSends(id) } // They may have crossed the broker's CLOSE_PRODUCER.
 	case "SEEK":
 		c.noteSeek(command)
 	case "UNSUBSCRIBE":
@@ -247,7 +256,7 @@ func (c *counter) noteFlow(command wire.Command) {
 // noteReceipt reads a SEND_RECEIPT. That of a duplicate has the entry ID -1.
 func (c *counter) noteReceipt(command wire.Command) {
 	id := sendOf(command)
-	if !c.Respond(id, nil) { // A receipt can still arrive after the client has closed its side.
+	if !c.Respond(id, nil) { // A receipt can still arrive after the producer or the client's side was closed.
 		c.SucceedAskedAt(kindOf("SEND"), c.unconfirmed[id].sent)
 	}
 	c.Confirm(c.unconfirmed[id].messages)
@@ -320,6 +329,7 @@ func (c *counter) notePush(name string, command wire.Command) {
 	c.Note(kindOf(name), subject, result)
 	switch name {
 	case "CLOSE_PRODUCER":
+		c.forgetSends(command.Uint(wire.Handle))
 		c.Fail(kindOf("PRODUCER"), tally.Code{Name: name, Redirects: true})
 	case "CLOSE_CONSUMER":
 		c.CloseConsumer(command.Uint(wire.Handle))
