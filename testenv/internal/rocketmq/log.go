@@ -1,7 +1,6 @@
 package rocketmq
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -34,8 +34,7 @@ func subjectOf(method string, message []byte) (s requestlog.Subject) {
 	case "EndTransaction":
 		const resolution, source = 4, 5
 		s.Topic = first
-		s.Options = seq.Join(", ", cmp.Or(map[uint64]string{1: "commit", 2: "rollback"}[request.Uint(resolution)], "no resolution"),
-			seq.When(request.Uint(source) == 2, "after the broker's check"))
+		s.Options = frames.DescribeResolution(request.Uint(resolution) == 1, request.Uint(resolution) == 2, request.Uint(source) == 2)
 	case "Heartbeat", "NotifyClientTermination":
 		s.Group = first
 	}
@@ -47,12 +46,14 @@ func durationOf(d fields) time.Duration {
 }
 
 func optionsOfReceive(request fields) string {
-	expression, renews := request.Nested(3).Text(2), request.Uint(6) != 0
+	const sql = 2
+	renews := request.Uint(6) != 0
 	invisible := durationOf(request.Nested(5)).Round(time.Second)
-	filter := seq.When(expression != "" && expression != "*", "filter "+expression)
+	filter := frames.DescribeFilter(request.Nested(3).Text(2), request.Nested(3).Uint(1) == sql)
 	return seq.Join(", ", filter, seq.When(!renews, "invisible for "+invisible.String()))
 }
 
+// resultOf returns what the responses say. A call has no position, because the offsets of different queues make no range.
 func resultOf(call rawgrpc.Call) (r requestlog.Result) {
 	const queueID, queueOffset, attempt, sendOffset = 13, 14, 16, 4
 	if code := statusOf(call); !slices.Contains([]uint64{0, popOK, messageNotFound}, code) {
@@ -62,10 +63,13 @@ func resultOf(call rawgrpc.Call) (r requestlog.Result) {
 		switch content := fields(response).Nested(2); {
 		case call.Method == ReceiveMessage && content != nil:
 			properties := content.Nested(3)
-			r.HasMessages, r.Position = true, requestlog.Offset(int64(properties.Uint(queueOffset)))
-			r.Values, r.HasRedelivery = fmt.Sprint("queue ", properties.Uint(queueID)), r.HasRedelivery || properties.Uint(attempt) > 1
+			r.HasMessages = true
+			r.Values = fmt.Sprintf("offset %d of queue %d", properties.Uint(queueOffset), properties.Uint(queueID))
+			if properties.Uint(attempt) > 1 {
+				r.Redeliveries++
+			}
 		case call.Method == SendMessage && content != nil:
-			r.Position = requestlog.Offset(int64(content.Uint(sendOffset)))
+			r.Values = fmt.Sprintf("offset %d of its queue", content.Uint(sendOffset))
 		case call.Method == "QueryAssignment":
 			r.Values = "assignments " + strconv.Itoa(len(fields(response).Repeated(2)))
 		case call.Method == "ChangeInvisibleDuration":

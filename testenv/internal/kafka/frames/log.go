@@ -74,6 +74,10 @@ func partsOfRequest(c *tally.Conn, request kmsg.Request) (leaves []part) {
 	if request.Key() != int16(kmsg.Produce) && request.Key() != int16(kmsg.Fetch) {
 		whole.group = textOf(fieldOf(whole.fields, "Group", "GroupID"))
 	}
+	// A ShareFetch and a heartbeat (KIP-848) name partitions only when those change, and are about all of them.
+	if key := kmsg.Key(request.Key()); key == shareFetch || roles[key] == tally.Heartbeat {
+		return []part{whole}
+	}
 	walk(c, whole, func(p part, isLeaf bool) {
 		if isLeaf {
 			leaves = append(leaves, p)
@@ -81,9 +85,6 @@ func partsOfRequest(c *tally.Conn, request kmsg.Request) (leaves []part) {
 	})
 	if fetch, is := request.(*kmsg.FetchRequest); is && fetch.SessionEpoch > 0 {
 		return withSession(leaves, c.InSession(fetch.SessionID))
-	}
-	if request.Key() == int16(shareFetch) { // Its session is not tracked, so only a line for the whole request is complete.
-		return []part{whole}
 	}
 	return leaves
 }
@@ -176,9 +177,9 @@ func resultsOf(c *tally.Conn, key kmsg.Key, all []part, response kmsg.Response) 
 			}
 		}
 		walk(c, whole, note)
-		if key == kmsg.FindCoordinator {
-			for _, coordinator := range children("Coordinators", whole.fields) {
-				note(part{fields: coordinator}, false)
+		if !roles[key].Recurs() {
+			for _, failed := range failedEntries(whole.fields, "Topics", "Groups") {
+				note(part{fields: failed}, false)
 			}
 		}
 	}
@@ -189,6 +190,23 @@ func resultsOf(c *tally.Conn, key kmsg.Key, all []part, response kmsg.Response) 
 		}
 	}
 	return results
+}
+
+// failedEntries returns the elements with an error in the lists of a response, such as its members or resources, at any
+// depth. It skips the named lists.
+func failedEntries(parent reflect.Value, skipped ...string) (failed []reflect.Value) {
+	for field, list := range parent.Fields() {
+		if list.Kind() != reflect.Slice || field.Type.Elem().Kind() != reflect.Struct || slices.Contains(skipped, field.Name) {
+			continue
+		}
+		for _, entry := range list.Seq2() {
+			if errorOf("ErrorCode", entry) != 0 {
+				failed = append(failed, entry)
+			}
+			failed = append(failed, failedEntries(entry)...)
+		}
+	}
+	return failed
 }
 
 // addToResult adds what a part of a response says. isExact means that it is about the same partition as the request.
@@ -204,14 +222,14 @@ func addToResult(r *requestlog.Result, key kmsg.Key, p part, isExact bool) {
 	switch {
 	case r.Error != "":
 	case key == kmsg.Fetch && p.partition != "":
-		r.HasMessages, r.Values = hasRecords(p.fields), watermarksOf(p.fields)
+		r.HasMessages = hasMessages(p.fields.Addr().Interface().(*kmsg.FetchResponseTopicPartition))
+		r.Values = watermarksOf(p.fields)
 	case key == kmsg.SyncGroup:
 		r.Values = describeAssignment(assignedIn(fieldOf(p.fields, "MemberAssignment").Bytes()))
 	case isExact && p.partition != "":
-		if r.Position = positionOf(p, "BaseOffset", "Offset", "EndOffset"); key == kmsg.OffsetFetch && r.Position.String() == "" {
-			r.Values = "no committed offset"
-		} else if key == kmsg.OffsetFetch {
-			r.Values = "a committed offset"
+		r.Position = positionOf(p, "BaseOffset", "Offset", "EndOffset")
+		if key == kmsg.OffsetFetch {
+			r.Values = cmp.Or(seq.When(r.Position.String() == "", "no committed offset"), "a committed offset")
 		}
 	}
 }

@@ -47,13 +47,13 @@ func kindOf(key kmsg.Key) tally.Kind {
 }
 
 // redirecting has the errors that send a client to another node, offset or session, or that ask for other credentials.
-var redirecting = strings.Fields(`NOT_LEADER_FOR_PARTITION NOT_LEADER_OR_FOLLOWER NOT_COORDINATOR NOT_CONTROLLER FENCED_LEADER_EPOCH
+var redirecting = strings.Fields(`NOT_LEADER_OR_FOLLOWER NOT_COORDINATOR NOT_CONTROLLER FENCED_LEADER_EPOCH
 	UNKNOWN_TOPIC_ID OFFSET_OUT_OF_RANGE FETCH_SESSION_ID_NOT_FOUND INVALID_FETCH_SESSION_EPOCH SHARE_SESSION_NOT_FOUND
 	INVALID_SHARE_SESSION_EPOCH SASL_AUTHENTICATION_FAILED`)
 
 // remedies maps an error to the request that a client must send to recover from it.
 var remedies = map[string]kmsg.Key{
-	"NOT_LEADER_FOR_PARTITION": kmsg.Metadata, "NOT_LEADER_OR_FOLLOWER": kmsg.Metadata, "FENCED_LEADER_EPOCH": kmsg.Metadata,
+	"NOT_LEADER_OR_FOLLOWER": kmsg.Metadata, "FENCED_LEADER_EPOCH": kmsg.Metadata,
 	"KAFKA_STORAGE_ERROR": kmsg.Metadata, "INCONSISTENT_TOPIC_ID": kmsg.Metadata, "NOT_COORDINATOR": kmsg.FindCoordinator,
 }
 
@@ -70,7 +70,7 @@ func isEssential(key kmsg.Key) bool {
 func codeOf(key kmsg.Key, number int16, isStale bool) tally.Code {
 	name, role := fmt.Sprint("error ", number), roles[key]
 	if known := kerr.TypedErrorForCode(number); known != nil && known.Code == number {
-		name = known.Message
+		name = Failure{Code: number}.Name()
 	}
 	// A broker that is no longer a replica does not know the partition.
 	hasMoved := number == kerr.UnknownTopicOrPartition.Code && (role == tally.Send || role == tally.Receive)

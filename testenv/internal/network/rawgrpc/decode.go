@@ -22,6 +22,8 @@ const (
 	frameHeaderBytes, messageHeaderBytes = 9, 5
 	// maxCallBytes bounds the buffered bytes per call and direction, and maxTableBytes the HPACK table.
 	maxCallBytes, maxTableBytes = 1 << 22, 1 << 20
+	// maxTransit exceeds the time that a request takes from its client to the link.
+	maxTransit = 500 * time.Millisecond
 )
 
 // Service describes the calls of a protocol to [Decode].
@@ -49,6 +51,8 @@ type observedCall struct {
 	pending           *tally.Request
 	// isComplete says that pending has its subject.
 	isComplete bool
+	// isReset says that the client has reset the call.
+	isReset bool
 	// status is the gRPC status in the trailers. It is empty if the call was reset.
 	status string
 }
@@ -124,6 +128,9 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 			d.completeRequest(call)
 		}
 	case *http2.RSTStreamFrame:
+		if call != nil {
+			call.isReset = true
+		}
 		d.conn.Respond(tally.ID{Number: uint64(id)}, nil)
 	}
 }
@@ -199,6 +206,10 @@ func (d *decoder) begin(id uint32, method string, deadline time.Time) {
 		d.completeRequest(call)
 		result := d.Ended(d.conn, kind, ended, deadline)
 		result.Error = cmp.Or(failure, result.Error)
+		// A client also resets a call at its deadline, which the link dates a little later.
+		if call.isReset && (deadline.IsZero() || time.Until(deadline) > maxTransit) {
+			result.Error = requestlog.Canceled
+		}
 		q.End(result)
 	})
 }

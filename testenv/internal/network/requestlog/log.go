@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// maxLines bounds the lines. Beyond it, the log drops those in its middle.
-	maxLines = 2000
 	// maxStreams bounds the subjects of all nodes.
 	maxStreams = 20_000
 	// A line covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
@@ -32,8 +30,9 @@ type Log struct {
 	lastConn       int
 	streams        map[streamKey]*stream
 	lines          []*line
-	// dropped counts the lines that no longer fit, and unlisted the requests whose subjects did not.
-	dropped, unlisted int64
+	dropped        gap
+	// unlisted counts the requests whose subjects did not fit.
+	unlisted int64
 }
 
 type mark struct {
@@ -80,6 +79,8 @@ type line struct {
 	redeliveries    int64
 	lowest, highest Position
 	latest          Result
+	// isEnded says that no further request may extend the line.
+	isEnded bool
 }
 
 // BeginFault notes that a fault is about to be applied.
@@ -231,20 +232,31 @@ func (p Pending) currentTouch() touch {
 func (l *Log) lineFor(p Pending, r Result) *line {
 	s, touched := p.stream, p.currentTouch()
 	span := max(shortestSpan, p.asked.Sub(l.began)/spanShare)
-	isOver := func(run *line) bool { return run.marks < p.marks || p.asked.Sub(run.first) > span }
+	isOver := func(run *line) bool { return run.isEnded || run.marks < p.marks || p.asked.Sub(run.first) > span }
 	for _, run := range s.runs {
 		isSimilar := run.latest.Error == r.Error && run.touch == touched && run.marks == p.marks
-		if isSimilar && (run.conn == p.conn || run.conn.isClosed) && !isOver(run) {
+		if !isSimilar || run.conn != p.conn && !run.conn.isClosed || isOver(run) {
+			continue
+		}
+		if !run.goesBackTo(r.Position) {
 			return run
 		}
+		run.isEnded = true
+	}
+	if len(l.lines) >= maxLines {
+		l.trim()
 	}
 	run := p.newLine(touched)
 	s.runs = append(slices.DeleteFunc(s.runs, isOver), run)
-	if l.lines = append(l.lines, run); len(l.lines) > maxLines {
-		l.lines = slices.Delete(l.lines, maxLines/2, maxLines/2+1)
-		l.dropped++
-	}
+	l.lines = append(l.lines, run)
 	return run
+}
+
+// goesBackTo reports whether a fetch, a delivery or a commit is behind an earlier one of the line. Pulsar's
+// acknowledgements need no order.
+func (run *line) goesBackTo(at Position) bool {
+	isOrdered := run.key.Role == Receive || run.key.Role == Acknowledge && !at.hasLedger
+	return isOrdered && at.isSet && run.highest.isSet && at.isBefore(run.highest)
 }
 
 func (p Pending) newLine(touched touch) *line {
@@ -257,9 +269,7 @@ func (run *line) extend(p Pending, r Result) {
 	if r.HasMessages {
 		run.withData++
 	}
-	if r.HasRedelivery {
-		run.redeliveries++
-	}
+	run.redeliveries += r.Redeliveries
 	if p.asked.After(run.last) {
 		run.last = p.asked
 	}

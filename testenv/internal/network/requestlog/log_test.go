@@ -2,6 +2,8 @@ package requestlog
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -25,6 +27,7 @@ var (
 	fetch  = Subject{Request: "Fetch", Topic: "orders", Partition: "0", Role: Receive}
 	commit = Subject{Request: "OffsetCommit", Group: "billing", Topic: "orders", Partition: "0", Role: Acknowledge}
 	send   = Subject{Request: "Produce", Topic: "orders", Partition: "0", Role: Send}
+	lock   = Subject{Request: "LOCK_BATCH_MQ", Group: "billing", Topic: "orders", Partition: "0", Role: Lookup}
 	lookup = Subject{Request: "Metadata", Role: Lookup}
 )
 
@@ -111,11 +114,27 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		"a redelivery is not the latest message": {
 			func(*Log, *Conn) {},
 			func(_ *Log, c *Conn) {
-				repeat(c, fetch, 1, Result{HasMessages: true, HasRedelivery: true, Position: Offset(3)})
+				repeat(c, fetch, 1, Result{HasMessages: true, Redeliveries: 5, Position: Offset(3)})
 				repeat(c, fetch, 1, got)
 			},
 			[]string{"consumer Fetch orders/0, kafka-1 new: 2, the last 1s ago; 2 got messages, the last 1s ago; " +
-				"1 marked as redelivered, 2s ago; last seen: position 7, high watermark 9"},
+				"5 messages marked as redelivered, the last 2s ago; last seen: position 7, high watermark 9"},
+		},
+		"an error precedes the fault": {
+			func(_ *Log, c *Conn) { repeat(c, commit, 2, Result{Error: ConnectionEnded}) },
+			func(_ *Log, c *Conn) { repeat(c, commit, 1, Result{Error: ConnectionEnded}) },
+			[]string{"billing OffsetCommit orders/0, kafka-1 2 before the fault; 1 since, 1s ago; " +
+				"1 got no response before the connection ended, 1s ago, as did 2 before the fault"},
+		},
+		"a lock is rejected before and since": {
+			func(_ *Log, c *Conn) { repeat(c, lock, 1, Result{Error: "no lock"}) },
+			func(_ *Log, c *Conn) {
+				repeat(c, lock, 1, Result{Error: "no lock"})
+				repeat(c, with(lock, func(s *Subject) { s.Partition = "1" }), 1, Result{})
+				time.Sleep(15 * time.Second)
+			},
+			[]string{"billing LOCK_BATCH_MQ orders/0, kafka-1 1 before the fault; 1 since, 17s ago; " +
+				"1 got no lock, 17s ago, as did 1 before the fault"},
 		},
 		"a lookup hangs": {
 			func(_ *Log, c *Conn) { repeat(c, lookup, 1, Result{}) },
@@ -219,6 +238,66 @@ func TestLinesCollapseRunsAndShowTheFault(t *testing.T) {
 			"5.000s 1 1 kafka-1 - - Produce a?b/0 - no response yet",
 		}, squeezed(l.Text([]Pending{pending}, origin)))
 	})
+}
+
+func TestPositionThatGoesBackBeginsALine(t *testing.T) {
+	message := Subject{Request: "MESSAGE", Options: FromBroker, Role: Receive}
+	entry := func(n int64) Position { return Entry(3, n) }
+	for name, tt := range map[string]struct {
+		subject Subject
+		at      func(int64) Position
+		want    []string
+	}{
+		"deliveries":                {message, entry, []string{"3:5..3:6", "3:1..3:7"}},
+		"fetches":                   {fetch, Offset, []string{"5..6", "1..7"}},
+		"commits":                   {commit, Offset, []string{"5..6", "1..7"}},
+		"Pulsar's acknowledgements": {Subject{Request: "ACK", Role: Acknowledge}, entry, []string{"3:1..3:7"}},
+	} {
+		l := new(Log)
+		c := l.Open("", new(connection))
+		for _, n := range []int64{5, 6, 6, 1, 7} {
+			c.Ask(tt.subject, tt.at(n)).End(Result{})
+		}
+		assert.Equal(t, tt.want, regexp.MustCompile(`\S+\.\.\S+`).FindAllString(l.Text(nil, time.Now()), -1), name)
+	}
+}
+
+func TestFullLogKeepsTheTimeAroundEachFault(t *testing.T) {
+	const partitions, seconds = 100, 200
+	for _, faults := range [][]int{{30}, {30, 100, 170}} {
+		synctest.Test(t, func(t *testing.T) {
+			l, origin := new(Log), time.Now()
+			c := l.Open("", new(connection))
+			for second := range seconds {
+				var r Result
+				if slices.Contains(faults, second) {
+					l.BeginFault("a fault")
+					r.Error = fmt.Sprint("ERROR_AT_", second, "s")
+				} else if slices.Contains(faults, second-1) {
+					l.EndFault("a fault", false)
+				}
+				r.Values = fmt.Sprint("second ", second, ";")
+				for p := range partitions {
+					for _, s := range []Subject{send, fetch, commit} {
+						s.Partition = fmt.Sprint(p)
+						c.Ask(s, Position{}).End(r)
+					}
+				}
+				time.Sleep(time.Second)
+			}
+			text := l.Text(nil, origin)
+			for _, second := range faults {
+				assert.Equal(t, 3*partitions, strings.Count(text, fmt.Sprint("ERROR_AT_", second, "s")), "the fault at %d of %v", second, faults)
+			}
+			if len(faults) == 1 {
+				assert.Equal(t, 3*partitions, strings.Count(text, "second 29;"), "before the fault")
+				assert.Equal(t, 3*partitions, strings.Count(text, "\n  31.000s   3"), "after the fault")
+				assert.Equal(t, 3*partitions, strings.Count(text, "second 199;"), "at the end")
+			}
+			assert.Contains(t, text, "the log is full")
+			assert.Less(t, strings.Count(text, "\n"), maxLines+10)
+		})
+	}
 }
 
 func TestLogStaysUnderOneMegabyte(t *testing.T) {

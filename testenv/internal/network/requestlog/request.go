@@ -38,7 +38,7 @@ const (
 func (r Role) Recurs() bool { return r != Other && r != Lookup && r != Start && r != Step }
 
 // Subject is what similar requests have in common. A request for several partitions has one subject for each.
-// No field may hold a payload, key, header or credential.
+// No field may hold a payload, key, header or credential, apart from the tags of a filter.
 type Subject struct {
 	// Request is the request's name in the protocol.
 	Request string
@@ -57,13 +57,14 @@ const FromBroker = "from the broker"
 const (
 	ConnectionEnded = "no response before the connection ended"
 	ProducerClosed  = "no response before the producer was closed"
+	Canceled        = "no response before the client canceled it"
 	ResponseDropped = "a response that the fault dropped"
 	UnknownOutcome  = "an unknown outcome"
 )
 
 // isRejection reports whether a [Result.Error] says that a request has failed, and not just that its response is missing.
 func isRejection(outcome string) bool {
-	return !slices.Contains([]string{"", ConnectionEnded, ProducerClosed, ResponseDropped}, outcome)
+	return !slices.Contains([]string{"", ConnectionEnded, ProducerClosed, Canceled, ResponseDropped}, outcome)
 }
 
 // Result is what a response has carried. The zero value is a success.
@@ -74,8 +75,8 @@ type Result struct {
 	IsOneWay bool
 	// HasMessages means that the response has delivered messages.
 	HasMessages bool
-	// HasRedelivery means that the broker has marked one of them as delivered before.
-	HasRedelivery bool
+	// Redeliveries counts the messages that the broker has marked as delivered before. A Pulsar entry counts once.
+	Redeliveries int64
 	// Position replaces that of the request, unless it is zero.
 	Position Position
 	// Throttle is the pause that the response asks for.

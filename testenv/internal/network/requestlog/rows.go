@@ -129,7 +129,10 @@ func (v view) rank(r *row) rank {
 	isRejected := isRejection(e.name)
 	keepsFailing := isRejected && (e.last.After(r.succeeded.last) || v.now.Sub(e.last) < quiet)
 	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.wait) && r.asked.last.Sub(r.asked.first) < time.Second
+	isOfQueue := r.Group != "" && r.Partition != "" // A consumer that gets no lock reads nothing, and retries rarely.
 	switch {
+	case keepsFailing && isOfQueue:
+		return failing
 	case r.Role == Lookup && !v.faulted.IsZero() && e.before > 0: // Clients look up topics that need not exist.
 		return hidden
 	case keepsFailing && r.Role == Lookup && v.now.Sub(e.last) > quiet:
@@ -221,7 +224,8 @@ func (v view) describe(r *row) string {
 		add("%d in flight at the fault", r.inFlight)
 	}
 	for _, e := range errs[:min(len(errs), 2)] {
-		add("%s%s", v.counted(v.recent(e.events), " got "+e.name, e.last), e.position.phrase(", at position "))
+		earlier := seq.When(!v.faulted.IsZero() && e.before > 0, fmt.Sprintf(", as did %d before the fault", e.before))
+		add("%s%s%s", v.counted(v.recent(e.events), " got "+e.name, e.last), e.position.phrase(", at position "), earlier)
 	}
 	switch delivered, succeeded := v.recent(r.delivered), v.recent(r.succeeded); {
 	case r.isPoll() && delivered > 0:
@@ -232,7 +236,7 @@ func (v view) describe(r *row) string {
 		add("%s", v.counted(succeeded, " got no error", r.succeeded.last))
 	}
 	if n := v.recent(r.redelivered); n > 0 {
-		add("%s", v.counted(n, " marked as redelivered", r.redelivered.last))
+		add("%s", v.counted(n, r.redeliveryUnit(n), r.redelivered.last))
 	}
 	if r.waiting > 0 && v.now.Sub(r.waitingSince) > time.Second {
 		add("%d without a response, the oldest sent %s%s", r.waiting, v.ago(r.waitingSince), r.waitingAt.phrase(", at position "))

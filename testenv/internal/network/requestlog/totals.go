@@ -14,13 +14,16 @@ type events struct {
 	first, last   time.Time
 }
 
-func (e *events) note(at time.Time, isSinceFault bool) {
+func (e *events) note(at time.Time, isSinceFault bool) { e.noteMany(1, at, isSinceFault) }
+
+func (e *events) noteMany(n int64, at time.Time, isSinceFault bool) {
 	if isSinceFault {
-		e.since++
+		e.since += n
 	} else {
-		e.before++
+		e.before += n
 	}
-	if e.last = at; e.first.IsZero() {
+	e.last = at
+	if e.first.IsZero() {
 		e.first = at
 	}
 }
@@ -62,8 +65,8 @@ func (t *totals) conclude(r Result, now time.Time, isSinceFault bool) {
 	if r.HasMessages {
 		t.delivered.note(now, isSinceFault)
 	}
-	if r.HasRedelivery {
-		t.redelivered.note(now, isSinceFault)
+	if r.Redeliveries > 0 {
+		t.redelivered.noteMany(r.Redeliveries, now, isSinceFault)
 	}
 	if r.Error != "" {
 		e := t.errorNamed(r.Error)

@@ -59,8 +59,9 @@ func (l *Log) textLines(pending []Pending, origin time.Time) (all []textLine) {
 	for _, m := range l.marks[:min(len(l.marks), maxListed)] {
 		note(m.at, "%s", printable(m.text))
 	}
-	if l.dropped > 0 {
-		note(l.lines[maxLines/2].first, "the log is full, so %d lines before this time are left out", l.dropped)
+	if l.dropped.lines > 0 {
+		note(l.dropped.first, "the log is full, so %d lines from here to %s are left out: those furthest from a fault and from its ends",
+			l.dropped.lines, seconds(l.dropped.last, origin))
 	}
 	if l.unlisted > 0 {
 		note(time.Now(), "the log is full, so %d requests are left out", l.unlisted)
@@ -108,7 +109,7 @@ func (run *line) text(origin time.Time) string {
 	outcome := seq.Join(", ",
 		cmp.Or(r.Error, seq.When(r.IsOneWay, "sent"), "ok"),
 		seq.When(run.key.isPoll() && r.Error == "", fmt.Sprintf("%d with messages", run.withData)),
-		seq.When(run.redeliveries > 0, fmt.Sprintf("%d marked as redelivered", run.redeliveries)),
+		seq.When(run.redeliveries > 0, fmt.Sprint(run.redeliveries, run.key.redeliveryUnit(run.redeliveries))),
 		seq.When(r.Throttle > 0, fmt.Sprint("throttled for up to ", r.Throttle)),
 		printable(r.Values),
 		seq.When(run.key.isOfWitness, "by the witness"),
@@ -119,6 +120,18 @@ func (run *line) text(origin time.Time) string {
 
 // isPoll reports whether the responses may deliver messages.
 func (s Subject) isPoll() bool { return s.Role == Receive && s.Options != FromBroker }
+
+// redeliveryUnit returns the words after a count of redeliveries. Those of a poll need a unit, because its other counts are
+// of responses.
+func (s Subject) redeliveryUnit(n int64) string {
+	switch {
+	case !s.isPoll():
+		return " marked as redelivered"
+	case n == 1:
+		return " message marked as redelivered"
+	}
+	return " messages marked as redelivered"
+}
 
 // label returns the request with its topic, partition and options, such as "Fetch orders/0 (read_committed)".
 func (s Subject) label() string {

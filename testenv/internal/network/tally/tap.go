@@ -98,18 +98,16 @@ func (s *side) decode(data []byte) {
 	}
 	if !c.hasBegun {
 		c.begin()
+		c.isEncrypted = len(data) > 0 && data[0] == link.TLSHandshake
 	}
-	for s.partial.Write(data); s.partial.Len() > 0; {
+	s.partial.Write(data)
+	for s.partial.Len() > 0 {
 		length, err := s.read(s.partial.Bytes())
 		switch {
 		case errors.Is(err, framing.ErrIncomplete):
 			return
 		case err != nil:
-			c.unreadable = true
-			c.Note(Kind{Name: "unreadable bytes, after which the connection is not logged"}, requestlog.Subject{}, requestlog.Result{})
-			c.loseTrack()
-			c.closeLog()
-			c.update(func(t *Tally, _ time.Time) { t.summary.Unreadable = true })
+			c.stopReading()
 			return
 		}
 		s.partial.Next(length)
@@ -130,8 +128,8 @@ type Conn struct {
 	unreadable bool
 	hasBegun   bool
 	// log is nil unless the connection is a client's.
-	log                   *requestlog.Conn
-	isOfWitness, isClosed bool
+	log                                *requestlog.Conn
+	isOfWitness, isEncrypted, isClosed bool
 	// asked is when the request whose response is being read was sent. It is zero outside of [Conn.Respond].
 	asked time.Time
 }
@@ -153,6 +151,19 @@ func (c *Conn) end() {
 	c.endAll(requestlog.ConnectionEnded)
 	c.forgetConsumers()
 	c.closeLog()
+}
+
+// stopReading is called for bytes that the decoder cannot read.
+func (c *Conn) stopReading() {
+	c.unreadable = true
+	what := "unreadable bytes, after which the connection is not logged"
+	if c.isEncrypted {
+		what = "TLS, which hides the connection's requests"
+	}
+	c.Note(Kind{Name: what}, requestlog.Subject{}, requestlog.Result{})
+	c.loseTrack()
+	c.closeLog()
+	c.update(func(t *Tally, _ time.Time) { t.summary.Unreadable = true })
 }
 
 func (c *Conn) closeLog() {

@@ -2,6 +2,7 @@ package frames
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -56,7 +57,10 @@ func nameOf(value uint64, names ...string) string {
 func (known subjects) describe(name string, command wire.Command) (s requestlog.Subject, at requestlog.Position, values string) {
 	const seekID, seekTime, redeliverIDs, schemaTopic, transactionAction = 3, 4, 2, 2, 4
 	switch name {
-	case "SEND", "CLOSE_PRODUCER":
+	case "SEND":
+		s = known.producers[command.Uint(wire.Handle)]
+		s.Options = describeSend(command)
+	case "CLOSE_PRODUCER":
 		s = known.producers[command.Uint(wire.Handle)]
 	case "ACK":
 		s = known.consumers[command.Uint(wire.Handle)]
@@ -66,7 +70,8 @@ func (known subjects) describe(name string, command wire.Command) (s requestlog.
 	case "UNSUBSCRIBE", "CLOSE_CONSUMER", "GET_LAST_MESSAGE_ID":
 		s = known.consumers[command.Uint(wire.Handle)]
 	case "SEEK":
-		if s, at = known.consumers[command.Uint(wire.Handle)], entryOf(command.Nested(seekID)); command.HasUint(seekTime) {
+		s, at = known.consumers[command.Uint(wire.Handle)], entryOf(command.Nested(seekID))
+		if command.HasUint(seekTime) {
 			s.Options = "to " + time.UnixMilli(int64(command.Uint(seekTime))).UTC().Format("2006-01-02 15:04")
 		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
@@ -109,14 +114,29 @@ func (known subjects) subscribe(command wire.Command) requestlog.Subject {
 	return s
 }
 
+// describeSend returns the options of a SEND.
+func describeSend(command wire.Command) string {
+	const transactionLow, transactionHigh, isChunk = 4, 5, 7
+	inTransaction := command.HasUint(transactionLow) || command.HasUint(transactionHigh)
+	return seq.Join(", ", seq.When(command.Uint(isChunk) != 0, "a chunk"), seq.When(inTransaction, "in a transaction"))
+}
+
 // describeAcknowledgement returns the options of an ACK, and the highest of its messages.
 func describeAcknowledgement(command wire.Command) (options string, highest requestlog.Position) {
 	const ackType, messageIDs, validationError, transaction = 2, 3, 4, 6
-	if cumulative := command.Uint(ackType) == 1; cumulative || command.HasUint(transaction) || command.HasUint(validationError) {
-		options = seq.Join(", ", seq.When(cumulative, "cumulative"), seq.When(command.HasUint(transaction), "in a transaction"),
-			seq.When(command.HasUint(validationError), "discards an invalid message"))
-	}
+	options = seq.Join(", ",
+		seq.When(command.Uint(ackType) == 1, "cumulative"),
+		seq.When(slices.ContainsFunc(command.Repeated(messageIDs), isPartOfBatch), "with a part of a batch"),
+		seq.When(command.HasUint(transaction), "in a transaction"),
+		seq.When(command.HasUint(validationError), "discards an invalid message"),
+	)
 	return options, highestOf(command, messageIDs)
+}
+
+// isPartOfBatch reports whether a message ID has a bit set, which leaves a part of its entry unacknowledged.
+func isPartOfBatch(id wire.Fields) bool {
+	const bitSet = 5
+	return id.HasUint(bitSet) || id.Nested(bitSet) != nil
 }
 
 // describePush returns what a broker's command is about, and what it says.
@@ -126,7 +146,7 @@ func (known subjects) describePush(name string, command wire.Command) (s request
 	switch name {
 	case "MESSAGE":
 		r.Position = entryOf(command.Nested(wire.MessageID))
-		r.HasRedelivery = command.Uint(redeliveries) > 0
+		r.Redeliveries = int64(min(1, command.Uint(redeliveries)))
 	case "ACTIVE_CONSUMER_CHANGE":
 		r.Values = nameOf(command.Uint(isActive), "inactive", "active")
 	case "CLOSE_PRODUCER":
@@ -137,13 +157,16 @@ func (known subjects) describePush(name string, command wire.Command) (s request
 }
 
 // resultOf returns what a response says.
-func resultOf(name string, response wire.Command) (r requestlog.Result) {
+func (known subjects) resultOf(name string, response wire.Command) (r requestlog.Result) {
 	const receiptID = 3
 	switch code := responses[name].code; {
 	case name == "SEND_ERROR":
 		r.Error = codeOf(response.Uint(wire.SendErrorCode), "").Name
 	case name == "SEND_RECEIPT" && response.Nested(receiptID).Uint(wire.IDEntry) == math.MaxUint64:
 		r.Error = "the receipt of a duplicate"
+		if strings.HasPrefix(known.producers[response.Uint(wire.Handle)].Topic, "non-persistent://") {
+			r.Error = "the receipt of a dropped message"
+		}
 	case name == "SEND_RECEIPT":
 		r.Position = entryOf(response.Nested(receiptID))
 	case response.HasUint(code):

@@ -188,7 +188,7 @@ func (c *counter) responder(confirm func()) tally.Responder {
 		// The broker responds again once the producer is ready.
 		isWaiting := name == "PRODUCER_SUCCESS" && c.response.HasUint(producerReady) && c.response.Uint(producerReady) == 0
 		if !isWaiting {
-			q.End(resultOf(name, c.response))
+			q.End(c.subjects.resultOf(name, c.response))
 		}
 	}
 }
@@ -202,7 +202,7 @@ func (c *counter) noteStrayError() {
 }
 
 func (c *counter) endHandshake(q *tally.Request, _ []byte) {
-	q.End(resultOf(typeNames[c.response.Type], c.response))
+	q.End(c.subjects.resultOf(typeNames[c.response.Type], c.response))
 }
 
 func (c *counter) endSend(q *tally.Request, _ []byte) {
@@ -210,7 +210,7 @@ func (c *counter) endSend(q *tally.Request, _ []byte) {
 	if name == "SEND_RECEIPT" {
 		c.Succeed(q.Kind())
 	}
-	q.End(resultOf(name, c.response))
+	q.End(c.subjects.resultOf(name, c.response))
 }
 
 func (c *counter) noteSend(command wire.Command) {
@@ -266,7 +266,7 @@ func (c *counter) noteReceipt(command wire.Command) {
 // acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with a bit set
 // covers only part of a batch.
 func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
-	const ackType, messageIDs, transaction, bitSet = 2, 3, 6, 5
+	const ackType, messageIDs, transaction = 2, 3, 6
 	s, isKnown := c.consumers[command.Uint(wire.Handle)]
 	if !isKnown {
 		return func() {}
@@ -276,7 +276,7 @@ func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
 	for _, id := range command.Repeated(messageIDs) {
 		first, last := positionOf(id), positionOf(id)
 		switch {
-		case command.HasUint(transaction), id.HasUint(bitSet), id.Nested(bitSet) != nil, cumulative && s.shared:
+		case command.HasUint(transaction), isPartOfBatch(id), cumulative && s.shared:
 			last = -1
 		case cumulative:
 			first = math.MinInt64
@@ -303,7 +303,7 @@ func (c *counter) noteResponse(name string, command wire.Command) {
 	case name == "ERROR":
 		c.noteStrayError()
 		if !c.Respond(handshake, nil) {
-			c.Note(kindOf(name), requestlog.Subject{Options: requestlog.FromBroker}, resultOf(name, command))
+			c.Note(kindOf(name), requestlog.Subject{Options: requestlog.FromBroker}, c.subjects.resultOf(name, command))
 		}
 	case name == "CONNECTED":
 		c.Succeed(kindOf("CONNECT"))

@@ -2,6 +2,7 @@ package frames
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -18,10 +19,35 @@ func subjectOf(name string, fields map[string]string) requestlog.Subject {
 		return s
 	}
 	s.Group = cmp.Or(fields["consumerGroup"], fields["group"])
-	if filter := cmp.Or(fields["subscription"], fields["exp"]); filter != "" && filter != "*" {
-		s.Options = "filter " + filter
+	isSQL := cmp.Or(fields["expressionType"], fields["expType"]) == "SQL92"
+	s.Options = DescribeFilter(cmp.Or(fields["subscription"], fields["exp"]), isSQL)
+	if resolution, has := fields["commitOrRollback"]; has {
+		s.Options = DescribeResolution(resolution == "8", resolution == "12", fields["fromTransactionCheck"] == "true")
 	}
 	return s
+}
+
+// tagFilter matches tags that are joined with "||".
+var tagFilter = regexp.MustCompile(`^\s*[^\s|'"=<>()]+\s*(\|\|\s*[^\s|'"=<>()]+\s*)*$`)
+
+// DescribeFilter returns a consumer's filter for the log of requests, or "" if it selects all messages. Only tags are
+// shown, because an SQL filter has the names and values of properties.
+func DescribeFilter(expression string, isSQL bool) string {
+	switch {
+	case expression == "" || expression == "*":
+		return ""
+	case isSQL:
+		return "an SQL filter"
+	case tagFilter.MatchString(expression):
+		return "filter " + expression
+	}
+	return "a filter"
+}
+
+// DescribeResolution returns how a request ends a transaction, for the log of requests.
+func DescribeResolution(commits, rollsBack, isAfterCheck bool) string {
+	resolution := cmp.Or(seq.When(commits, "commit"), seq.When(rollsBack, "rollback"), "no resolution")
+	return seq.Join(", ", resolution, seq.When(isAfterCheck, "after the broker's check"))
 }
 
 func offsetIn(fields map[string]string, names ...string) requestlog.Position {

@@ -17,11 +17,11 @@ var roles = map[string]tally.Role{
 	"HEART_BEAT": tally.Heartbeat, "END_TRANSACTION": tally.Transaction,
 	"QUERY_CONSUMER_OFFSET": tally.Start, "GET_MAX_OFFSET": tally.Start, "GET_MIN_OFFSET": tally.Start,
 	route: tally.Lookup, "GET_CONSUMER_LIST_BY_GROUP": tally.Lookup, "NOTIFY_CONSUMER_IDS_CHANGED": tally.Lookup,
-	"LOCK_BATCH_MQ": tally.Lookup, "QUERY_ASSIGNMENT": tally.Lookup, "CHECK_CLIENT_CONFIG": tally.Lookup, "NOTIFICATION": tally.Lookup,
+	lockQueues: tally.Lookup, "QUERY_ASSIGNMENT": tally.Lookup, "CHECK_CLIENT_CONFIG": tally.Lookup, "NOTIFICATION": tally.Lookup,
 }
 
 // directing lists the requests that decide which queues a consumer may read.
-var directing = []string{"GET_CONSUMER_LIST_BY_GROUP", "LOCK_BATCH_MQ", "QUERY_ASSIGNMENT"}
+var directing = []string{"GET_CONSUMER_LIST_BY_GROUP", lockQueues, "QUERY_ASSIGNMENT"}
 
 // sendBatch is the code of SEND_BATCH_MESSAGE.
 const sendBatch = 320
@@ -65,6 +65,11 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	name := names[frameType]
 	kind := kindOf(name)
 	subject, at := describe(name, h.ExtFields)
+	subjects := []requestlog.Subject{subject}
+	locked := locksIn(name, frame)
+	if len(locked.Queues) > 0 {
+		subjects = locked.subjects()
+	}
 	confirm := func() {}
 	if name == pullMessage || name == "UPDATE_CONSUMER_OFFSET" {
 		confirm = noteProgress(c, name, h.ExtFields)
@@ -78,7 +83,9 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	}
 	if h.Flag&isOneWay != 0 {
 		c.Tell(kind)
-		c.Note(kind, subject, requestlog.Result{Position: at})
+		for _, s := range subjects {
+			c.Note(kind, s, requestlog.Result{Position: at})
+		}
 		if name != send {
 			confirm()
 		}
@@ -95,9 +102,15 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		default:
 			c.Fail(kind, codeOf(h.Code))
 		}
-		q.End(resultOf(kind, h))
+		results := slices.Repeat([]requestlog.Result{resultOf(kind, h)}, len(subjects))
+		if name == lockQueues && h.Code == 0 {
+			locked.markRejected(response, results)
+		}
+		q.End(results...)
 	})
-	q.About(subject, at)
+	for _, s := range subjects {
+		q.About(s, at)
+	}
 }
 
 // noteProgress returns a function that records a pull or a commit once it has succeeded. The client chooses the offsets
