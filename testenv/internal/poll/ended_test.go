@@ -29,7 +29,7 @@ func TestDeadBrokerEndsTheWaitWhileADeafProbeIsInFlight(t *testing.T) {
 
 		result, err := wait(ctx, Options{Budget: 30 * time.Second}, deaf(release))
 		require.ErrorIs(t, err, errDead)
-		require.EqualError(t, err, "broker 1 died; gave up after 3s of 30s (1 probe)")
+		require.EqualError(t, err, "broker 1 died; gave up after 3s of 30s (1 attempt)")
 		require.Equal(t, Result{Probes: 1, Took: 3 * time.Second}, result)
 	})
 }
@@ -78,7 +78,7 @@ func TestStopGivesUpEarly(t *testing.T) {
 			time.Sleep(time.Second)
 			return Stop(errRefused)
 		})
-		require.EqualError(t, err, "message send timeout; gave up after 1s of 30s (1 probe)")
+		require.EqualError(t, err, "message send timeout; gave up after 1s of 30s (1 attempt)")
 		require.ErrorIs(t, err, errRefused)
 		require.Equal(t, Result{Probes: 1, Took: time.Second, Last: errRefused}, result)
 	})

@@ -118,9 +118,9 @@ func after(err, before error) error {
 
 func (r Result) count() string {
 	if r.Probes == 1 {
-		return "1 probe"
+		return "1 attempt"
 	}
-	return fmt.Sprintf("%d probes", r.Probes)
+	return fmt.Sprintf("%d attempts", r.Probes)
 }
 
 func short(d time.Duration) time.Duration {

@@ -81,7 +81,7 @@ func (w *wait) again(p Probe, took time.Duration, stopped bool) error {
 	case err != nil:
 		return err
 	case out.err != nil && stopped && w.late(out):
-		w.result.Last = fmt.Errorf("neither of the last two probes was done after %s: %w", short(took), out.err)
+		w.result.Last = fmt.Errorf("neither of the last two attempts was done after %s: %w", short(took), out.err)
 		return w.notHeld()
 	case out.err != nil && !w.late(out):
 		return w.notHeld()

@@ -31,7 +31,7 @@ func TestFirstFailureEndsHolds(t *testing.T) {
 			}
 			return nil
 		})
-		require.EqualError(t, err, "held 3s of 20s (4 probes): message send timeout")
+		require.EqualError(t, err, "held 3s of 20s (4 attempts): message send timeout")
 		require.ErrorIs(t, err, errRefused)
 		var typed *NotHeld
 		require.ErrorAs(t, err, &typed)
@@ -61,15 +61,15 @@ func TestProbeInFlightAtTheEndOfHolds(t *testing.T) {
 		"meets a deadline on a connection":  {last: sleepThen(time.Second, os.ErrDeadlineExceeded)},
 		"fails within its grace": {
 			last: sleepThen(1500*time.Millisecond, errRefused),
-			want: "held 1s of 1s (3 probes): message send timeout",
+			want: "held 1s of 1s (3 attempts): message send timeout",
 		},
 		"times out before the budget ended": {
 			last: sleepThen(500*time.Millisecond, context.DeadlineExceeded),
-			want: "held 520ms of 1s (2 probes): context deadline exceeded",
+			want: "held 520ms of 1s (2 attempts): context deadline exceeded",
 		},
 		"hangs": {
 			last: sleepThen(time.Minute, nil),
-			want: "held 1s of 1s (2 probes): did not return",
+			want: "held 1s of 1s (2 attempts): did not return",
 		},
 	}
 	for name, test := range tests {
@@ -102,7 +102,7 @@ func TestLastProbeOfHoldsIsRunAgainIfItsContextMayHaveFailedIt(t *testing.T) {
 		want  string
 	}{
 		"it was the end of the context": {},
-		"it fails without that end":     {again: 100 * time.Millisecond, want: "held 1s of 1s (4 probes): message send timeout"},
+		"it fails without that end":     {again: 100 * time.Millisecond, want: "held 1s of 1s (4 attempts): message send timeout"},
 		"it is cut short again":         {again: time.Minute},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestHoldsWantsOneSuccess(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		})
-		require.EqualError(t, err, "held 1s of 1s (1 probe): context deadline exceeded")
+		require.EqualError(t, err, "held 1s of 1s (1 attempt): context deadline exceeded")
 	})
 }
 
@@ -150,8 +150,8 @@ func TestClientThatStopsInTheMiddleDoesNotHold(t *testing.T) {
 		own  error         // the client's error when its context ends; nil means the context's error
 		want string
 	}{
-		"it waits for ever":                       {busy: time.Hour, want: "held 10s of 10s (7 probes): neither of the last two probes was done after 7.4s: context deadline exceeded"},
-		"it waits for ever, and has its own word": {busy: time.Hour, own: errRefused, want: "held 10s of 10s (7 probes): neither of the last two probes was done after 7.4s: message send timeout"},
+		"it waits for ever":                       {busy: time.Hour, want: "held 10s of 10s (7 attempts): neither of the last two attempts was done after 7.4s: context deadline exceeded"},
+		"it waits for ever, and has its own word": {busy: time.Hour, own: errRefused, want: "held 10s of 10s (7 attempts): neither of the last two attempts was done after 7.4s: message send timeout"},
 		"it was only slow":                        {busy: 9 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func TestHungProbeDoesNotHideTheErrorBeforeIt(t *testing.T) {
 		require.True(t, result.Hung)
 		require.ErrorIs(t, err, ErrHung)
 		require.ErrorIs(t, err, errRefused)
-		require.EqualError(t, err, "not within 2s (2 probes); last: did not return; before that: message send timeout")
+		require.EqualError(t, err, "not within 2s (2 attempts); last: did not return; before that: message send timeout")
 	})
 }
 

@@ -71,7 +71,7 @@ func TestEveryCountsFromTheProbesEnd(t *testing.T) {
 func TestUntilSaysWhatItSaw(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		result, err := Until(t.Context(), Options{Budget: 30 * time.Second, Every: 500 * time.Millisecond}, from(time.Hour))
-		require.EqualError(t, err, "not within 30s (60 probes); last: message send timeout")
+		require.EqualError(t, err, "not within 30s (60 attempts); last: message send timeout")
 		require.ErrorIs(t, err, errRefused)
 		var typed *NotWithin
 		require.ErrorAs(t, err, &typed)
@@ -87,8 +87,8 @@ func TestSuccessAfterTheBudgetIsAFailure(t *testing.T) {
 		want  string
 	}{
 		"at the end": {takes: time.Second},
-		"just after": {takes: 1300 * time.Millisecond, want: "not within 1s (1 probe); last: success came 300ms too late"},
-		"by a bit":   {takes: time.Second + 40*time.Microsecond, want: "not within 1s (1 probe); last: success came 40µs too late"},
+		"just after": {takes: 1300 * time.Millisecond, want: "not within 1s (1 attempt); last: success came 300ms too late"},
+		"by a bit":   {takes: time.Second + 40*time.Microsecond, want: "not within 1s (1 attempt); last: success came 40µs too late"},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestProbesContextEndsWithTheBudget(t *testing.T) {
 			<-ctx.Done()
 			return ctx.Err()
 		})
-		require.EqualError(t, err, "not within 1s (1 probe); last: context deadline exceeded")
+		require.EqualError(t, err, "not within 1s (1 attempt); last: context deadline exceeded")
 	})
 }
 
@@ -137,7 +137,7 @@ func TestEndOfBudgetDoesNotHideTheLastError(t *testing.T) {
 			<-ctx.Done()
 			return fmt.Errorf("send: %w", ctx.Err())
 		})
-		require.EqualError(t, err, "not within 1s (2 probes); last: message send timeout")
+		require.EqualError(t, err, "not within 1s (2 attempts); last: message send timeout")
 	})
 }
 
