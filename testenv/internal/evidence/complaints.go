@@ -58,8 +58,13 @@ func ErrorSummary(log io.Reader, before int64) ([]Complaint, error) {
 // proxysOwnTopic is in the errors with which a RocketMQ proxy keeps looking for other proxies, whatever its clients do.
 const proxysOwnTopic = "DefaultHeartBeatSyncerTopic"
 
+// ofClosedConnection matches what a broker logs about any connection that its client or a fault has closed.
+var ofClosedConnection = regexp.MustCompile(`ClosedChannelException|Connection reset|Broken pipe|CANCELLED: |: call already cancelled` +
+	`|^EOFException(: null)?$`)
+
 // NewException returns the most frequent exception in a log's errors and warnings that did not occur before the fault, or
-// zero. Its Text is the innermost cause, without the package of its class. before is as in [ErrorSummary].
+// zero. Its Text is the innermost cause, without the package of its class. The exceptions of a closed connection do
+// not count. before is as in [ErrorSummary].
 func NewException(log io.Reader, before int64) (most Complaint, _ error) {
 	all, err := summarize(log, before, func(_, text string, _ bool) string {
 		found := exceptionClass.FindAllStringSubmatchIndex(text, -1)
@@ -67,6 +72,9 @@ func NewException(log io.Reader, before int64) (most Complaint, _ error) {
 			return ""
 		}
 		cause, _, _ := strings.Cut(text[found[len(found)-1][2]:], "\n")
+		if ofClosedConnection.MatchString(cause) {
+			return ""
+		}
 		return OneLine(cause)
 	})
 	for _, c := range all {

@@ -88,6 +88,13 @@ func TestNewExceptionIsTheMostFrequentOneThatBeganWithTheFault(t *testing.T) {
 			"", logged(1, "WARN", "failed: a.OuterException: a.B$BusyException: \x1b busy"),
 			Complaint{Text: `B$BusyException: \x1b busy`, Count: 1},
 		},
+		"a closed connection hides no other": {
+			"", logged(3, "WARN", "x\nio.netty.channel.StacklessClosedChannelException: null") +
+				logged(2, "WARN", "x\njava.io.IOException: Connection reset by peer") +
+				logged(2, "ERROR", "x\nio.grpc.StatusRuntimeException: CANCELLED: client cancelled") +
+				logged(1, "ERROR", "x\na.BException: c"),
+			Complaint{Text: "BException: c", Count: 1},
+		},
 		"a logger's name":       {"", at + "ERROR [t] a.b.OnError - x\n", Complaint{}},
 		"an error without one":  {"", logged(1, "ERROR", "bad"), Complaint{}},
 		"a proxy's own lookup":  {"", logged(1, "ERROR", "x\na.BException: no [CID_DefaultHeartBeatSyncerTopic]"), Complaint{}},
