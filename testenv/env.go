@@ -66,7 +66,7 @@ func newEnv(t testing.TB, c Case) *Env {
 		e.t, e.c.OfSuite = suite.TB, true
 	}
 	owners := new(hooks.Owners)
-	e.scope = scope.New(hooks.With(panicking.Label(e.t.Name()), owners), e.t.Helper, func(step string, took time.Duration, err error) {
+	e.scope = scope.New(hooks.With(panicking.LabelRun(e.t.Name(), e.t.Context()), owners), e.t.Helper, func(step string, took time.Duration, err error) {
 		e.t.Helper()
 		e.judge.NoteCleanup(step, took, err)
 	})
@@ -125,7 +125,7 @@ func (e *Env) begin() {
 		e.endIf(err)
 		if warning != "" {
 			e.Note("warning: %s", warning)
-			e.record.ShowWarning(warning)
+			e.record.ShowWarning(evidence.Explanation{Headline: "your service may ship older clients than the test has; -v says why"})
 		}
 	}
 }
@@ -180,7 +180,10 @@ func (e *Env) ByProfile(fast, full time.Duration) time.Duration {
 func (e *Env) Go(f func(ctx context.Context)) {
 	if f != nil {
 		e.judge.NoteActivity()
-		e.scope.Go(func() { judge.RunGoroutine(e.Context(), f) })
+		e.scope.Go(func() {
+			judge.RunGoroutine(e.Context(), f)
+			e.judge.NoteReturn(f)
+		})
 	}
 }
 
@@ -217,6 +220,7 @@ func (e *Env) Unsupported(format string, args ...any) {
 // ended.
 func (e *Env) cleanup() {
 	e.t.Helper()
+	defer e.judge.ReleaseLog()
 	defer e.record.ReportTimings()
 	defer e.record.Time(record.Cleanup)()
 	defer func() { // The brokers are stopped even if the reporting fails.

@@ -101,10 +101,10 @@ func TestStallNamesTheCallsOfTheCaseWithTheirLines(t *testing.T) {
 			go func() { <-e.Context().Done() }()
 			stall(e)
 		},
-		`call: +a probe waits in time.Sleep, called at ` + line: func(e *Env) {
+		`call: +the wait's function waits in time.Sleep, called at ` + line: func(e *Env) {
 			e.Within("it works", time.Minute, func(context.Context) error { sleepsLong(); return nil })
 		},
-		`call: +when the time ran out, a probe was in semaphore.\S+, called at ` + line: func(e *Env) {
+		`call: +when the time ran out, the wait's function was in semaphore.\S+, called at ` + line: func(e *Env) {
 			e.Within("it works", time.Minute, func(ctx context.Context) error { inLibrary(ctx); return ctx.Err() })
 		},
 		`close it: .*; the closing of a client waits in time.Sleep, called at ` + line: func(e *Env) {

@@ -2,14 +2,22 @@ package testenv
 
 import (
 	"bytes"
+	"runtime"
 	"strings"
 	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 // Note writes a formatted line to the test's timeline.
 func (e *Env) Note(format string, args ...any) {
 	e.t.Helper()
-	e.record.Note(format, args...)
+	// The short timeline of a failure has the case's own notes, and not those of the workloads.
+	if _, file, _, _ := runtime.Caller(1); judge.IsHarnessFile(file) {
+		e.record.Note(format, args...)
+	} else {
+		e.record.NoteBriefly(format, args...)
+	}
 }
 
 // RecordCount records a count that the report shows.

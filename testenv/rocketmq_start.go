@@ -67,7 +67,7 @@ func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
 		exposures = append(exposures, "the port of RocketMQ's DLedger listens on all interfaces")
 	}
 	for _, exposure := range exposures {
-		text := "warning: " + exposure + " in the process runtime; set BROKERFAULT_BACKEND=container to prevent that"
+		text := "warning: " + exposure + ", unless BROKERFAULT_BACKEND=container is set"
 		r.holder.leases.Say("note", "%s", text)
 		if r.holder.isVerbose() {
 			continue

@@ -397,7 +397,8 @@ func TestFullDiskIsNobodysFault(t *testing.T) {
 	require.Error(t, err, string(out))
 	require.Contains(t, string(out), "verdict environment\n")
 	require.Contains(t, string(out), "reason_kind disk-full\n")
-	require.Contains(t, string(out), "environment: the disk of the directory for temporary files is full: "+dir)
+	require.Contains(t, strings.Join(strings.Fields(string(out)), " "),
+		"environment: the disk of the directory for temporary files is full: "+dir)
 	require.NotContains(t, string(out), "at fault")
 }
 

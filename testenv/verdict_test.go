@@ -113,7 +113,7 @@ func TestNoWitnessIsAskedUnderFault(t *testing.T) {
 	})
 	d.requireVerdict(t, "not recovered")
 	require.Equal(t, "unknown", d.attrs["at_fault"])
-	require.Contains(t, d.attrs["reason"], "no witness was asked")
+	require.Contains(t, d.attrs["reason"], "no fresh client was tried")
 }
 
 func TestRecoveryJustAfterTheBudgetIsNone(t *testing.T) {

@@ -204,7 +204,7 @@ func TestListedFailureHasTheSideAndTheFixOfItsFinding(t *testing.T) {
 		// An entry records the versions in which a failure was seen, not which side has the bug.
 		"orders/of-client": {Combination{Client: franzClient.Version()}, "unknown", "cannot be told apart"},
 		"orders/of-nobody": {Combination{}, "unknown", "cannot be told apart"},
-		"orders/unlisted":  {Combination{Check: "another"}, "unknown", `(?m)^  responsible: .*\n  next: .*faultgate run .*-try-upgrades`},
+		"orders/unlisted":  {Combination{Check: "another"}, "unknown", "cannot be told apart"},
 	} {
 		tt.entry.Check = cmp.Or(tt.entry.Check, "it-reads")
 		d, _ := afterFault(t, Case{Name: name, Client: franzClient, KnownBad: []Combination{tt.entry}}, func(e *Env) {
@@ -213,8 +213,21 @@ func TestListedFailureHasTheSideAndTheFixOfItsFinding(t *testing.T) {
 		})
 		require.Equal(t, tt.side, d.attrs["at_fault"], d.text())
 		require.Regexp(t, tt.says, d.text())
-		require.Equal(t, name == "orders/unlisted", strings.Contains(d.text(), "next:"), d.text())
+		require.NotContains(t, d.text(), "next:", "the failure is listed, or the client is the newest")
 	}
+}
+
+func TestUpgradesAreOfferedLastIfOneCouldBeTheRemedy(t *testing.T) {
+	older := Client{Module: "github.com/stretchr/testify", Symbol: require.True} // brokerfault does not know its newest release.
+	d, _ := afterFault(t, Case{Name: "orders/unlisted", Client: older}, func(e *Env) { e.Recovers("it reads", time.Minute, times) })
+	require.Regexp(t, `(?m)^  replay: .*\n  next: .*faultgate run .*-try-upgrades`, d.text())
+
+	d, _ = afterFault(t, Case{Name: "orders/unlisted", Client: older}, func(e *Env) {
+		e.Witness("another client reads", Independent(times))
+		e.Recovers("it reads", time.Minute, times)
+	})
+	require.Equal(t, "broker", d.attrs["at_fault"])
+	require.NotContains(t, d.text(), "next:", "no upgrade of the client can be the remedy")
 }
 
 func TestHintAboutAnUntriedProbeIsOnlyForPlainWaits(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,7 +31,8 @@ func TestValuesHaveToBeReadAsTheyAreStored(t *testing.T) {
 	var failed *exec.ExitError
 	require.ErrorAs(t, err, &failed, "it was accepted:\n%s", out)
 	require.Contains(t, string(out), "verdict  environment")
-	require.Contains(t, string(out), `Client.Decode undoes what Client.Encode does: Decode("{\"id\":\"17\"}") returns`)
+	require.Contains(t, strings.Join(strings.Fields(string(out)), " "),
+		`Client.Decode undoes what Client.Encode does: Decode("{\"id\":\"17\"}") returns`)
 }
 
 // givesUp is a wrapper that treats two seconds without a message as the end of its topic. No broker restarts that

@@ -194,7 +194,7 @@ func (o *output) write(c *cobra.Command, s shown) error {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	} else if o.hasTable() {
-		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, terminalWidth(c.OutOrStdout())))); err != nil {
+		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, textWidth(c.OutOrStdout())))); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	}
@@ -274,4 +274,13 @@ func terminalWidth(w io.Writer) int {
 		return 0
 	}
 	return width
+}
+
+// textWidth returns the width to which a report's sentences are wrapped. A pipe or a file, such as the log of a CI job,
+// gets the usual width. Any other writer gets 0, which is no limit.
+func textWidth(w io.Writer) int {
+	if _, isFile := w.(*os.File); !isFile {
+		return 0
+	}
+	return render.Limit(terminalWidth(w))
 }

@@ -154,6 +154,13 @@ func TestFindingsPagesMatchTheEmbeddedData(t *testing.T) {
 	if !assert.ObjectsAreEqual(docgen.KnownBugs(db), bugs) {
 		reportStale(t, "testenv/internal/knownbugs/findings.json")
 	}
+	var newest []knownbugs.Release
+	text, err = os.ReadFile(root + "testenv/internal/knownbugs/newest.json")
+	require.NoError(t, err)
+	require.NoError(t, json.Unmarshal(text, &newest))
+	if !assert.ObjectsAreEqual(docgen.NewestReleases(db), newest) {
+		reportStale(t, "testenv/internal/knownbugs/newest.json")
+	}
 	pages, err := filepath.Glob(root + "docs/reference/findings/*")
 	require.NoError(t, err)
 	assert.Len(t, pages, len(db), "docs/reference/findings has a page that is not generated")

@@ -60,6 +60,23 @@ func (d Details) FaultNames() string {
 	return cmp.Or(strings.Join(entries, "; then "), d.FaultsAtCrash)
 }
 
+// FaultTimes says when the first fault began and the last one ended, as in "from 3.2s to 5.2s". isActive says that a
+// fault has not ended. FaultTimes returns "" if there is no fault.
+func (d Details) FaultTimes(isActive bool) string {
+	if len(d.Faults) == 0 {
+		return ""
+	}
+	last := slices.MaxFunc(d.Faults, func(a, b Span) int { return cmp.Compare(a.ToMS, b.ToMS) })
+	from, to := Seconds(d.Faults[0].FromMS), Seconds(last.ToMS)
+	switch {
+	case isActive:
+		return "since " + from
+	case from == to:
+		return "at " + from
+	}
+	return "from " + from + " to " + to
+}
+
 // repetition returns the length of the shortest sequence that repeats at the beginning of names, and how many times it
 // occurs in a row. Both are 1 if none does.
 func repetition(names []string) (length, times int) {

@@ -112,8 +112,10 @@ func (r Result) What() string {
 func (r Result) Explain() Explanation {
 	var x Explanation
 	first, found := r.Decisive()
+	next := r.Next
 	if found {
 		x = r.explainCheck(first)
+		next = first.Next
 	} else {
 		x.Headline = strings.TrimSuffix(r.What()+": "+r.Reason, ": ")
 		x.Add("fault", r.Fault)
@@ -123,7 +125,6 @@ func (r Result) Explain() Explanation {
 			x.Add("hint", environmentCauses[r.Kind].hint)
 		}
 		r.addKnown(&x, "")
-		x.Add("next", r.Next)
 	}
 	var consequences []string
 	seen := map[string]bool{first.String(): found}
@@ -142,6 +143,7 @@ func (r Result) Explain() Explanation {
 		x.Add("also", "failed as a consequence: "+strings.Join(consequences, ", "))
 	}
 	x.Add("replay", r.Replay)
+	x.Add("next", next)
 	x.Add("evidence", r.Evidence)
 	return x
 }
@@ -160,7 +162,7 @@ func (f FailedCheck) qualified() string {
 	return f.What()
 }
 
-// explainCheck explains a failed check, with the facts before the side, the known bug and the advice.
+// explainCheck explains a failed check, with the fault and the facts before the side, the known bug and the advice.
 func (r Result) explainCheck(f FailedCheck) Explanation {
 	x := Explanation{Headline: fmt.Sprintf("%s: %s%s", f.qualified(), f.whatFailed(), f.tag())}
 	switch f.Check {
@@ -169,12 +171,10 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	case FaultMetCheck:
 		x.Headline = "the client did not meet the fault (warning)" + f.tag()
 	}
+	x.Add("fault", seq.Join(", ", f.Fault, f.When))
 	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))
-	if expected := cmp.Or(f.Expected, f.Claim); f.Fault == "" || expected == "" {
-		x.Add("expected", expected)
-		x.Add("fault", f.Fault)
-	} else {
-		x.Add("expected", expected+"; fault: "+f.Fault)
+	if f.headline().meaning != "" { // Any other headline has the claim and its limit.
+		x.Add("expected", cmp.Or(f.Expected, f.Claim))
 	}
 	x.Add("handled", f.Handled)
 	for _, call := range f.Calls {
@@ -202,7 +202,6 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 		x.Add("candidate", candidate)
 	}
 	x.Add("hint", hint)
-	x.Add("next", f.Next)
 	return x
 }
 

@@ -37,6 +37,6 @@ func TestFactsComeBeforeTheSideAndTheCommands(t *testing.T) {
 		Exception: "x", Responsible: "x", Candidates: []string{"x"}, Hint: "x", Next: "x",
 	})
 	assert.Equal(t,
-		[]string{"observed", "expected", "handled", "call", "broker", "traffic", "broker log", "responsible", "candidate", "hint", "next"},
+		[]string{"observed", "handled", "call", "broker", "traffic", "broker log", "responsible", "candidate", "hint", "next"},
 		seq.Map(x.Lines, func(l Line) string { return l.Label }))
 }

@@ -57,6 +57,8 @@ type FailedCheck struct {
 	Calls []string `json:"calls,omitempty"`
 	// Traffic has rows of the request log, one on each line, with aligned columns.
 	Traffic string `json:"traffic,omitempty"`
+	// When has the times of the faults and of the failure, on the timeline's clock.
+	When string `json:"when,omitempty"`
 	// Exception is the most frequent new exception in the brokers' logs.
 	Exception string `json:"exception,omitempty"`
 	// Broker is an error response. Only reports of earlier versions have it.

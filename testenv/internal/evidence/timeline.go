@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 )
@@ -60,22 +61,32 @@ func (t *Timeline) Started() time.Time { return t.was.Started }
 
 // Add records an event that happens now, and returns its line as WriteTo writes it.
 func (t *Timeline) Add(kind, format string, args ...any) string {
-	return t.AddWait(nil, kind, format, args...)
+	return t.AddWait(nil, kind, format, args...).String()
 }
 
-// AddWait records the beginning or the end of a wait.
-func (t *Timeline) AddWait(w *Wait, kind, format string, args ...any) string {
+// AddWait records the beginning or the end of a wait, and returns its entry.
+func (t *Timeline) AddWait(w *Wait, kind, format string, args ...any) Entry {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := Entry{time.Since(t.was.Started).Milliseconds(), kind, fmt.Sprintf(format, args...), w}
 	t.was.Entries = append(t.was.Entries, e)
-	return e.String()
+	return e
 }
 
 // String returns the entry's line: seconds since the start, kind, text.
 func (e Entry) String() string {
 	return fmt.Sprintf("%9.3fs  %-8s %s", float64(e.AtMS)/1000, e.Kind, e.Text)
 }
+
+// Fit returns the entry with the precision of a failure's message, wrapped to a width.
+func (e Entry) Fit(width int) string {
+	head := fmt.Sprintf("%7s  %-9s ", Seconds(e.AtMS), e.Kind)
+	text := WrapLines(e.Text, width-len(head))
+	return head + strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", len(head)))
+}
+
+// Seconds returns a time on a timeline's clock as a failure's message has it, such as "12.3s".
+func Seconds(ms int64) string { return fmt.Sprintf("%.1fs", float64(ms)/1000) }
 
 // WriteTo writes a first line with the wall-clock time of the start, then one line for each
 // entry.

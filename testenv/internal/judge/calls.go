@@ -44,7 +44,7 @@ const (
 )
 
 var roleNames = []string{
-	"a probe", "a call of the busy client", "the closing of a client", "the service", "a goroutine of env.Go", "a goroutine",
+	"the wait's function", "a call of the busy client", "the closing of a client", "the service", "a goroutine of env.Go", "a goroutine",
 }
 
 // roleMarks has the functions whose frames show a role.
@@ -63,6 +63,14 @@ type call struct {
 	// called the function itself.
 	function, line string
 	isWaiting      bool
+	// caller is the innermost line of the user's test that has led to line, or empty.
+	caller string
+}
+
+// isSame reports whether two goroutines are in the same call, however they have got there.
+func (c call) isSame(other call) bool {
+	other.caller = c.caller
+	return c == other
 }
 
 // callOf returns the call of a stack, and reports whether the goroutine runs the user's code and has not called the harness.
@@ -71,6 +79,9 @@ func callOf(stack []runtime.Frame) (c call, found bool) {
 	for i, f := range stack {
 		role, isMark := roleMarks[f.Function]
 		isUsers := isTestCode(f) || isOfService(f)
+		if found && c.caller == "" && isTestCode(f) {
+			c.caller = fmt.Sprintf("%s:%d", path.Base(f.File), f.Line)
+		}
 		if !found && (isMark || isUsers) {
 			if found = true; slices.ContainsFunc(stack[:i], isHarness) {
 				return call{}, false
@@ -102,8 +113,12 @@ var operations = map[string]string{
 	"runtime.chanrecv2": "a receive from a channel", "runtime.selectgo": "a select", "runtime.block": "a select",
 }
 
-// place returns "in kgo.(*Client).Close, called at worker.go:24 (worker.Run)".
+// place returns "in kgo.(*Client).Close, called at worker.go:24 (worker.Run), from worker_test.go:31".
 func (c call) place() string {
+	return c.innermostPlace() + seq.When(c.caller != "", ", from "+c.caller)
+}
+
+func (c call) innermostPlace() string {
 	switch {
 	case c.line == "":
 		return "in " + c.function
@@ -138,15 +153,15 @@ func activities(sampled [][]call) []activity {
 	running := map[call]activity{}
 	for i, calls := range sampled {
 		seen := map[call]bool{}
-		for _, c := range calls {
+		for k, c := range calls {
 			if task := (call{role: c.role, task: c.task}); !c.isWaiting && !seen[task] {
 				running[task], seen[task] = activity{c, running[task].count + 1}, true
 			}
-			if i > 0 || !c.isWaiting || seen[c] {
+			isCounted := slices.ContainsFunc(calls[:k], c.isSame)
+			if i > 0 || !c.isWaiting || isCounted {
 				continue
 			}
-			seen[c] = true
-			counts := seq.Map(sampled, func(calls []call) int { return len(seq.Filter(calls, func(o call) bool { return o == c })) })
+			counts := seq.Map(sampled, func(calls []call) int { return seq.Count(calls, c.isSame) })
 			if fewest := slices.Min(counts); fewest > 0 {
 				all = append(all, activity{c, fewest})
 			}
@@ -201,13 +216,14 @@ func (j *Judge) look(wait Check, err error) sight {
 	s := sight{exception: j.record.NewException()}
 	isLate := slices.Contains(symptomsOf(err, true), evidence.Stall) || errors.Is(err, poll.ErrHung) || errors.Is(err, ErrCallHangs)
 	if !isLate || j.c.IsEpisode() {
+		s.lines = j.describeReturns()
 		return s
 	}
 	s.activities = j.sampleCalls()
 	if stacks := j.atDeadline.Swap(nil); stacks != nil && wait.probe != nil && errors.As(err, new(*poll.NotWithin)) {
 		for _, c := range callsOf(*stacks) {
-			if c.role == ofProbe && !slices.ContainsFunc(s.activities, func(a activity) bool { return a.call == c }) {
-				s.lines = append(s.lines, "when the time ran out, a probe was "+c.place())
+			if c.role == ofProbe && !slices.ContainsFunc(s.activities, func(a activity) bool { return a.isSame(c) }) {
+				s.lines = append(s.lines, "when the time ran out, the wait's function was "+c.place())
 			}
 		}
 	}
@@ -215,6 +231,7 @@ func (j *Judge) look(wait Check, err error) sight {
 	if more := len(s.lines) - maxCalls; more > 1 {
 		s.lines = append(s.lines[:maxCalls], fmt.Sprintf("and %d other calls", more))
 	}
+	s.lines = append(j.describeReturns(), s.lines...)
 	return s
 }
 
@@ -236,7 +253,12 @@ var harnessDir = func() string {
 
 func isTestCode(f runtime.Frame) bool { return strings.HasSuffix(f.File, "_test.go") }
 
-func isHarness(f runtime.Frame) bool { return strings.HasPrefix(f.File, harnessDir) && !isTestCode(f) }
+func isHarness(f runtime.Frame) bool { return IsHarnessFile(f.File) }
+
+// IsHarnessFile reports whether the file of a stack frame belongs to the harness, and not to a test or a client.
+func IsHarnessFile(file string) bool {
+	return strings.HasPrefix(file, harnessDir) && !strings.HasSuffix(file, "_test.go")
+}
 
 func isOfService(f runtime.Frame) bool {
 	return !isHarness(f) && built.IsLocal(built.PackageOf(f.Function))

@@ -153,7 +153,7 @@ func (j *Judge) NotePanic() (mustEnd bool) {
 	}
 	// The code may rely on the wait that failed, and its panic would abort the package's other cases.
 	j.failScenario(evidence.Panic, "the test panicked at "+where)
-	j.t.Logf("%s", debug.Stack())
+	j.record.Append(string(debug.Stack()))
 	return true
 }
 

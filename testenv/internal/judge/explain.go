@@ -20,11 +20,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
-func (j *Judge) explanation() string {
+// explanation returns the message with which the test fails.
+func (j *Judge) explanation() string { return j.record.Format(j.explain()) }
+
+func (j *Judge) explain() evidence.Explanation {
 	r := j.explainable()
 	r.Fault, r.Replay = j.record.Timeline().Details().FaultNames(), j.record.Replay()
 	j.failures.explained = true
-	return r.Explain().String()
+	return r.Explain()
 }
 
 func (j *Judge) explainable() evidence.Result {
@@ -33,7 +36,7 @@ func (j *Judge) explainable() evidence.Result {
 	r.Checks = slices.Concat(j.failures.checks(), j.warnings)
 	r.NoFault = j.c.NoFault
 	if o.Known == nil && o.Verdict == evidence.NotRecovered {
-		r.Next = j.record.TryUpgrades()
+		r.Next = j.tryUpgrades(o.AtFault)
 	}
 	if o.Known != nil && o.Verdict == evidence.NotRecovered {
 		r.Known, r.FixedIn = *o.Known, j.fixedIn(*o.Known)
@@ -42,9 +45,13 @@ func (j *Judge) explainable() evidence.Result {
 }
 
 func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
-	f.Fault = j.record.Timeline().Details().FaultNames()
+	details := j.record.Timeline().Details()
+	f.Fault = details.FaultNames()
 	if j.faults.AnyActive() {
 		f.Fault += " (still active)"
+	}
+	if times := details.FaultTimes(j.faults.AnyActive()); times != "" {
+		f.When = times + "; the check failed at " + j.now()
 	}
 	f.Expected, f.Observed = f.Claim, err.Error()
 	switch wait := err.(type) { //nolint:errorlint // A wrapped error is that of a wait inside the probe.
@@ -79,7 +86,7 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 // for a fixing upgrade.
 func (j *Judge) nextStep(f failure) (command, fix string) {
 	if !f.Listed {
-		return j.record.TryUpgrades(), ""
+		return j.tryUpgrades(f.AtFault), ""
 	}
 	if b, found := j.findingOf(f); found && b.Side() == j.listedSide(f) {
 		return "", b.Remedy
@@ -107,7 +114,7 @@ func (j *Judge) hint(f failure) string {
 	isUntried := j.faults.Unprepared() && f.component == ""
 	switch {
 	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && isUntried && j.c.Help == "":
-		hints = append(hints, "no wait had passed before the fault: try the probe there with Within, to see that it can succeed")
+		hints = append(hints, "no wait had passed before the fault: try the same function there with Within, to see that it can succeed")
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
 	case j.c.Client.IsProgram:
 		hints = append(hints, "usual causes: "+j.c.Help)

@@ -61,6 +61,7 @@ type Judge struct {
 	probeBegan             atomic.Pointer[time.Time]
 	atDeadline             atomic.Pointer[[][]runtime.Frame]
 	activity               atomic.Int64
+	returns                returns
 	// serviceExit is why the function of Env.RunService has ended too early, until a check reports that.
 	serviceExit atomic.Pointer[error]
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/knownbugs"
+	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -103,10 +104,11 @@ func (j *Judge) candidates(f failure) []string {
 	if f.Listed {
 		return nil
 	}
-	if b, matches := knownbugs.Match(j.factsToMatch(f)); matches {
-		return []string{b.String()}
+	b, matched := knownbugs.MatchBy(j.factsToMatch(f))
+	if matched == "" {
+		return nil
 	}
-	return nil
+	return []string{b.String() + "; it matches by " + matched}
 }
 
 // findingOf returns the record of the known bug behind a listed failure. A user's own case may have none.
@@ -204,4 +206,18 @@ func (j *Judge) libraryCommand() string {
 		version = cmp.Or(evidence.ChosenClients()[module], version)
 	}
 	return libraryAlone(j.c.Name, module, version)
+}
+
+// tryUpgrades returns the command that looks for an upgrade that ends a failure. It returns "" if no upgrade can be the
+// remedy, because each side that may be at fault has its newest known release.
+func (j *Judge) tryUpgrades(atFault evidence.Blame) string {
+	module, version := j.c.Library()
+	mayBeClient := atFault != evidence.Broker && module != "" && !knownbugs.IsNewest(module, version)
+	mayBeBroker := atFault != evidence.Client && slices.ContainsFunc(j.leases.All(), func(l *lease.Lease) bool {
+		return !l.IsAttached() && !knownbugs.IsNewest(l.Plan().Name, j.leases.Version())
+	})
+	if !mayBeClient && !mayBeBroker {
+		return ""
+	}
+	return j.record.TryUpgrades()
 }

@@ -32,8 +32,7 @@ type Recovery struct {
 	// Missing describes the expected traffic that was not seen in time.
 	Missing error
 
-	took   time.Duration
-	probes int
+	took time.Duration
 	// done is closed once traffic confirms the recovery, or Missing is final.
 	done chan struct{}
 }
@@ -93,7 +92,7 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 	if c.SteadySince == nil && (r.Probes > 1 || r.Took > slowProbe) {
 		j.requests.probeNeedsBroker = true
 	}
-	return &Recovery{Claim: claim, Start: clock.Start, Budget: budget, took: took, probes: r.Probes}, nil
+	return &Recovery{Claim: claim, Start: clock.Start, Budget: budget, took: took}, nil
 }
 
 // confirmation returns a function that fails until the traffic confirms a recovery from the latest fault. Any goroutine
@@ -187,7 +186,7 @@ func (j *Judge) reportRecovery(r *Recovery) {
 		return
 	}
 	wait := evidence.Begun(r.Claim, r.Budget).After(r.took)
-	j.record.SayWait(wait, "recovered", "%s: %v of %v (%d probes)", r.Claim, r.took.Round(time.Millisecond), r.Budget, r.probes)
+	j.record.SayWait(wait, "recovered", "%s: %v of %v", r.Claim, r.took.Round(time.Millisecond), r.Budget)
 	if !j.Continues() {
 		j.faults.Clock.Record(r.Claim, r.took, r.Budget)
 	}

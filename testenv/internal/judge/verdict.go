@@ -44,18 +44,28 @@ func (j *Judge) Conclude() (end error) {
 	if j.t.Failed() {
 		j.record.Attr("replay", j.record.Replay())
 		if !j.failures.explained {
-			j.record.Say("failed", "%s", j.explanation())
+			j.record.SayFailure(j.explain())
 		}
 	}
 	o := record.Outcome{Result: j.result, Summary: j.summary(), HasFailures: j.HasFailures(), Omissions: j.Omissions()}
 	for _, w := range j.warnings {
 		o.Warnings = append(o.Warnings, explainWarning(w).String())
+		if !j.t.Failed() { // A failure names the warnings itself.
+			j.record.ShowWarning(explainWarning(w))
+		}
 	}
 	j.record.Save(o)
 	if j.Continues() && !j.t.Failed() {
 		return ErrStop
 	}
 	return nil
+}
+
+// ReleaseLog ends the test's log with its timeline. The timeline is whole unless the client or the broker has failed the
+// test in time, because then the failure's message has the facts.
+func (j *Judge) ReleaseLog() {
+	j.t.Helper()
+	j.record.ReleaseLog(j.result.Verdict == evidence.NotRecovered && j.Interrupted(nil) == "")
 }
 
 // Result returns the verdict. It is zero until [Judge.Conclude].
@@ -80,7 +90,8 @@ func (j *Judge) decide() {
 	case j.Continues() && (r.Fails || f.Failed):
 		j.t.Error(j.explanation())
 	case r.Fails && !f.Failed && !f.Skipped:
-		j.t.Error(r.Reason)
+		j.record.Timeline().Add("failed", "%s", r.Reason)
+		j.t.Error(j.explanation())
 	case r.Verdict == evidence.Recovered && len(f.Tested) > 0:
 		j.record.Say("listed", "the claim held in this run, but is known to be flaky: %s", f.Tested[0].Evidence)
 	case r.Verdict == evidence.Recovered && len(f.Inferred) > 0:

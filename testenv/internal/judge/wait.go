@@ -118,7 +118,7 @@ func (j *Judge) Within(c Check, claim string, budget time.Duration, probe poll.P
 	if c.ID != "" && r.Took < record.Noticeable { // A suite has dozens of these.
 		log = j.record.Trace
 	}
-	log(wait.After(r.Took), "holds", "%s: after %v (%d probes)", claim, r.Took.Round(time.Millisecond), r.Probes)
+	log(wait.After(r.Took), "holds", "%s: after %v", claim, r.Took.Round(time.Millisecond))
 	return true, nil
 }
 
@@ -133,7 +133,7 @@ func (j *Judge) Holds(c Check, claim string, duration time.Duration, probe poll.
 		return false, j.Fail(c, claim, 0, err)
 	}
 	j.faults.NoteWait()
-	j.record.SayWait(wait.After(r.Took), "holds", "%s: %d probes in %v", claim, r.Probes, r.Took.Round(time.Millisecond))
+	j.record.SayWait(wait.After(r.Took), "holds", "%s: for %v", claim, r.Took.Round(time.Millisecond))
 	return true, nil
 }
 

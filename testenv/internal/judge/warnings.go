@@ -20,7 +20,7 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 	}
 	j.faults.NoteWait()
 	j.record.PreserveGoroutines()
-	blamed := verdict.Attribution{Responsible: "unknown: the witness would close the clients, so it is not asked for a warning"}
+	blamed := verdict.Attribution{Responsible: "unknown: WitnessAfterClose would close the clients, so it does not run for a warning"}
 	if j.witness == nil || !j.witness.Closing {
 		if blamed, _, end = j.blame(found[0], ""); end != nil {
 			return false, end
@@ -36,12 +36,8 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 
 func (j *Judge) addWarning(f evidence.FailedCheck) {
 	j.t.Helper()
-	text := explainWarning(f)
 	j.warnings = append(j.warnings, f)
-	j.record.Say("warning", "%v", text)
-	if !j.Outcome().Fails { // go test shows the log of a test that fails.
-		j.record.ShowWarning(text.String())
-	}
+	j.record.Say("warning", "%v", explainWarning(f))
 }
 
 func explainWarning(f evidence.FailedCheck) evidence.Explanation {

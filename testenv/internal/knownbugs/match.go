@@ -81,16 +81,33 @@ type Failure struct {
 // with the kinds of fault and client, and finally the case's name. The first criterion that matches anything decides.
 // If it matches several findings, Match returns false. A match does not excuse the failure.
 func Match(f Failure) (Finding, bool) {
+	b, matched := MatchBy(f)
+	return b, matched != ""
+}
+
+// criteria are the ways in which a failure can match a finding, the most reliable first.
+var criteria = []struct {
+	name    string
+	matches func(Finding, Failure) bool
+}{
+	{"the case's report", Finding.hasReport},
+	{"the observed error or call", Finding.hasError},
+	{"the failed check and the kinds of fault and client", Finding.failsInSameWay},
+	{"the case's name", Finding.hasCase},
+}
+
+// MatchBy is [Match] that names what has matched, in addition to the version. The name is empty if nothing has.
+func MatchBy(f Failure) (_ Finding, matched string) {
 	possible := seq.Filter(findings(), func(b Finding) bool { return b.affects(f) })
-	for _, sign := range []func(Finding, Failure) bool{Finding.hasReport, Finding.hasError, Finding.failsInSameWay, Finding.hasCase} {
-		switch found := seq.Filter(possible, func(b Finding) bool { return sign(b, f) }); {
+	for _, c := range criteria {
+		switch found := seq.Filter(possible, func(b Finding) bool { return c.matches(b, f) }); {
 		case len(found) == 1:
-			return found[0], true
+			return found[0], c.name
 		case len(found) > 1:
-			return Finding{}, false
+			return Finding{}, ""
 		}
 	}
-	return Finding{}, false
+	return Finding{}, ""
 }
 
 // OfCase returns the finding that the named case of brokerfault lists in its KnownBad.

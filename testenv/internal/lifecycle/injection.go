@@ -144,9 +144,9 @@ func (i *Injection) Meeting() Meeting {
 	switch {
 	case len(m.Effects) > 0 || i.Met == nil:
 	case i.Met():
-		m.Met, m.Effects = true, []string{"met it, as Fault.Met reports"}
+		m.Met, m.Effects = true, []string{"was affected by it, as the fault's own test of that shows"}
 	case !m.Visible:
-		m.Visible, m.Advice = true, "Fault.Met has not succeeded either, so make the client use what the fault is about"
+		m.Visible, m.Advice = true, "the fault's function Met, which looks for its effect, has not succeeded either, so make the client use what the fault is about"
 	}
 	return m
 }

@@ -106,10 +106,10 @@ func (o Observation) advice() string {
 	case o.isIdle() && busy:
 		return "its calls send nothing through the links, so give it the broker's client addresses, and a call that reaches the broker"
 	case !o.isVisible():
-		return "if the links cannot see the effect of this fault, set Fault.Met to a probe that can"
+		return "if the links cannot see the effect of this fault, set Fault.Met to a function that detects it"
 	case o.SparesNodes:
 		return "choose a node that the client uses, such as the leader of its partition, and keep the client in use with Env.Busy; " +
-			"if the links cannot see the effect, set Fault.Met to a probe that can"
+			"if the links cannot see the effect, set Fault.Met to a function that detects it"
 	case busy:
 		return "make its call use what the fault is about, or let the fault last longer with Fault.For"
 	}

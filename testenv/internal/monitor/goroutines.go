@@ -87,8 +87,12 @@ func outermost(text string, n int) (functions []string) {
 
 // StacksOfTest reads the goroutines with a test's label from a profile in text form.
 func StacksOfTest(profile, test string) []Stack {
-	label := fmt.Sprintf("%q:%q", panicking.TestLabel, test)
-	return slices.DeleteFunc(Owner(panicking.TestLabel).Stacks(profile), func(s Stack) bool { return !strings.Contains(s.text, label) })
+	return slices.DeleteFunc(Owner(panicking.TestLabel).Stacks(profile), func(s Stack) bool { return !s.HasLabel(panicking.TestLabel, test) })
+}
+
+// HasLabel reports whether the goroutines with this stack have a pprof label.
+func (s Stack) HasLabel(key, value string) bool {
+	return strings.Contains(s.text, fmt.Sprintf("%q:%q", key, value))
 }
 
 // Count returns the number of goroutines with this stack.

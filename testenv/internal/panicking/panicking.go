@@ -64,3 +64,14 @@ func Label(test string) context.Context {
 	pprof.SetGoroutineLabels(ctx)
 	return ctx
 }
+
+// RunLabel is the key of the pprof label that tells the runs of a test apart, as with go test -count. An earlier run may
+// have left goroutines behind.
+const RunLabel = "brokerfault.run"
+
+// LabelRun is [Label] for one run of a test. run is a pointer that no other run has, such as the test's context.
+func LabelRun(test string, run any) context.Context {
+	ctx := pprof.WithLabels(Label(test), pprof.Labels(RunLabel, fmt.Sprintf("%p", run)))
+	pprof.SetGoroutineLabels(ctx)
+	return ctx
+}

@@ -55,7 +55,7 @@ type Outcome struct {
 func (r *Record) Save(o Outcome) {
 	r.t.Helper()
 	if r.t.Failed() && !r.keeps() {
-		r.Note("to keep the logs and the full timeline, use go test -artifacts or BROKERFAULT_KEEP=1")
+		r.NoteBriefly("to keep the logs and the full timeline, use go test -artifacts or BROKERFAULT_KEEP=1")
 	}
 	isClean := !r.t.Failed() && len(o.Warnings) == 0
 	if !wantsArtifacts() && (!r.settings.Keep || isClean) {
@@ -79,7 +79,7 @@ func (r *Record) Save(o Outcome) {
 	if err := b.Summarize(r.bundleHead(o)); err != nil {
 		r.t.Logf("keep the evidence: %v", err)
 	}
-	r.Note("evidence: %s", dir)
+	r.NoteBriefly("evidence: %s", dir)
 }
 
 func (r *Record) bundleDir() (string, error) {

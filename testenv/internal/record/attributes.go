@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -19,9 +18,8 @@ import (
 // terse reports whether to shorten the test's output because a person reads it. Otherwise, as with go test -json or a
 // wrapped test, every attribute and step is printed.
 func (r *Record) terse() bool {
-	_, direct := r.t.(*testing.T)
 	v := flag.Lookup("test.v")
-	return direct && (v == nil || v.Value.String() != "test2json") && !r.settings.List
+	return r.isDirect() && (v == nil || v.Value.String() != "test2json") && !r.settings.List
 }
 
 var terseAttrs = []string{"case", "verdict", "at_fault", "reason_kind", "reason"}

@@ -44,6 +44,7 @@ type Record struct {
 	began    time.Time
 
 	timeline  *evidence.Timeline
+	held      heldLog
 	histories []*history.History
 	timings   map[Phase]time.Duration
 	counts    map[string]int
@@ -83,15 +84,22 @@ func (r *Record) Note(format string, args ...any) {
 	r.Say("note", format, args...)
 }
 
+// NoteBriefly is Note for a line that the short timeline of a failure has too.
+func (r *Record) NoteBriefly(format string, args ...any) {
+	r.t.Helper()
+	r.log(r.timeline.AddWait(nil, "note", format, args...), true)
+}
+
 // double is a test that stands in for a real one, and whose warnings are expected. This repository's tests have several.
 type double interface{ ExpectsWarnings() }
 
 // ShowWarning prints a warning directly unless -v is set. Without -v, go test hides the log of a passing test.
-func (r *Record) ShowWarning(text string) {
-	_, isDouble := r.t.(double)
-	if !isDouble && !testing.Verbose() {
-		printPastGoTest(fmt.Sprintf("warning: %s: %s\n", r.t.Name(), text))
+func (r *Record) ShowWarning(x evidence.Explanation) {
+	if _, isDouble := r.t.(double); isDouble || testing.Verbose() {
+		return
 	}
+	x.Headline = fmt.Sprintf("warning: %s: %s", r.t.Name(), x.Headline)
+	printPastGoTest(x.Fit(evidence.Columns).FitHeadline(evidence.Columns, evidence.Columns).String() + "\n")
 }
 
 // printPastGoTest prints to the go command's standard error through /proc, because go test with package arguments
@@ -111,15 +119,16 @@ func printPastGoTest(text string) {
 // SayWait is Say for the beginning or the end of a wait.
 func (r *Record) SayWait(w *evidence.Wait, kind, format string, args ...any) {
 	r.t.Helper()
-	r.t.Log(r.timeline.AddWait(w, kind, format, args...))
+	r.log(r.timeline.AddWait(w, kind, format, args...), false)
 }
 
 // Trace is SayWait for a routine step, which terse output omits.
 func (r *Record) Trace(w *evidence.Wait, kind, format string, args ...any) {
 	r.prepareForCrash(false)
-	if line := r.timeline.AddWait(w, kind, format, args...); !r.terse() {
+	entry := r.timeline.AddWait(w, kind, format, args...)
+	if !r.terse() {
 		r.t.Helper()
-		r.t.Log(line)
+		r.t.Log(entry.String())
 	}
 }
 
@@ -172,7 +181,7 @@ const Noticeable = time.Second
 
 // Announce reports a wait to faultgate's progress display, unless done is called within [Noticeable].
 func (r *Record) Announce(what string) (done func()) {
-	if _, direct := r.t.(*testing.T); !direct || r.terse() {
+	if !r.isDirect() || r.terse() {
 		return func() {}
 	}
 	reported := make(chan struct{})
@@ -191,7 +200,7 @@ func (r *Record) Announce(what string) (done func()) {
 func (r *Record) LogStack(err error) {
 	r.t.Helper()
 	if panicked, is := errors.AsType[*poll.Panicked](err); is {
-		r.t.Logf("panic: %v\n%s", panicked.Value, panicked.Stack)
+		r.Append(fmt.Sprintf("panic: %v\n%s", panicked.Value, panicked.Stack))
 	}
 }
 

@@ -99,10 +99,13 @@ func (r *Record) OwnGoroutines() []byte {
 	return own
 }
 
-// OwnStacks returns the stack of each goroutine with the test's label, the innermost frame first. Any goroutine may call it.
+// OwnStacks returns the stack of each goroutine of this run of the test, the innermost frame first. Any goroutine may call it.
 func (r *Record) OwnStacks() (stacks [][]goruntime.Frame) {
+	run, _ := pprof.Label(r.scope.Context(), panicking.RunLabel)
 	for _, s := range monitor.StacksOfTest(monitor.Profile(), r.t.Name()) {
-		stacks = append(stacks, slices.Repeat([][]goruntime.Frame{s.Frames()}, s.Count())...)
+		if s.HasLabel(panicking.RunLabel, run) {
+			stacks = append(stacks, slices.Repeat([][]goruntime.Frame{s.Frames()}, s.Count())...)
+		}
 	}
 	return stacks
 }

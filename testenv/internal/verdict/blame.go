@@ -121,11 +121,11 @@ func (q FailedWait) rules() []rule {
 		{w.Outcome == Succeeded, client, sameBroker + w.Claim},
 		{q.Listed == client, client, knownBug},
 		{w.Outcome == FailedToo, nobody, seq.Join(": ", w.Upgrade, failsToo)},
-		{w.Outcome == Unfinished, nobody, fmt.Sprintf("the witness did not finish (%v)", w.Err)},
+		{w.Outcome == Unfinished, nobody, fmt.Sprintf("the fresh client of env.Witness did not finish (%v)", w.Err)},
 		{q.Hung != "", client, "the call " + q.Hung + " hangs, which no fault excuses"},
-		{q.ProbePanicked, nobody, "the probe panicked; see its stack in the log"},
+		{q.ProbePanicked, nobody, "the wait's function panicked; see its stack in the log"},
 		{w.Outcome == SucceededElsewhere, nobody, w.Claim + ", but " + noWitness},
-		{q.FaultActive, nobody, "the fault is still active, so no witness was asked"},
+		{q.FaultActive, nobody, "the fault is still active, so no fresh client was tried"},
 		{true, nobody, noWitness},
 	}
 }
@@ -133,7 +133,7 @@ func (q FailedWait) rules() []rule {
 const (
 	knownBug   = "this failure is a known bug of its release"
 	sameBroker = "on the same broker, "
-	noWitness  = "no witness (env.Witness) has repeated the operation that failed"
+	noWitness  = "no fresh client has repeated the failed operation (see env.Witness)"
 )
 
 // Blame returns who is at fault.

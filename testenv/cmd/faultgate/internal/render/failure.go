@@ -124,6 +124,7 @@ func failuresText(all []Failure) string {
 	var b strings.Builder
 	for _, f := range all {
 		f.Headline = f.Name + ": " + f.Headline
+		f.Explanation = f.FitHeadline(MaxWidth, MaxWidth)
 		b.WriteString(escape.Terminal(f.String()) + "\n" + indented(f.Cell.Excerpt()))
 		if len(f.Lines) > 0 {
 			b.WriteByte('\n')

@@ -11,6 +11,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -197,26 +198,5 @@ func Labelled(format string, items [][2]string) (text string) {
 	return text
 }
 
-// Wrap breaks a line between words so that it fits a width; 0 is no limit. Continuation lines
-// start with indent. Long words, such as URLs, stay whole.
-func Wrap(s string, width int, indent string) string {
-	if width <= 0 {
-		return s
-	}
-	var b strings.Builder
-	column := 0
-	for i, word := range strings.Split(s, " ") {
-		n := utf8.RuneCountInString(word)
-		switch {
-		case column > len(indent) && column+1+n > width:
-			b.WriteString("\n" + indent)
-			column = len(indent)
-		case i > 0:
-			b.WriteByte(' ')
-			column++
-		}
-		b.WriteString(word)
-		column += n
-	}
-	return b.String()
-}
+// Wrap breaks a line between words so that it fits a width, as a failure's message does.
+func Wrap(s string, width int, indent string) string { return evidence.Wrap(s, width, indent) }

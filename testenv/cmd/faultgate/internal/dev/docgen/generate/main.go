@@ -38,6 +38,7 @@ const root = "../../../"
 const (
 	casesFile    = "testenv/cmd/faultgate/internal/findings/cases.json"
 	findingsFile = "testenv/internal/knownbugs/findings.json"
+	newestFile   = "testenv/internal/knownbugs/newest.json"
 	openBugsFile = "testenv/internal/knownbugs/openbugs.json"
 )
 
@@ -150,6 +151,7 @@ func writeFindings(db findings.Database, record []findings.Case) error {
 	}
 	errs := []error{
 		writeRecord(root+findingsFile, docgen.KnownBugs(db)),
+		writeRecord(root+newestFile, docgen.NewestReleases(db)),
 		docgen.Marked("docs/reference/findings.md", "findings", docgen.FindingsIndex(db)).Write(root),
 		bugs.Write(root),
 	}

@@ -1,0 +1,22 @@
+package knownbugs
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestOnlyAKnownProductCanBeTheNewest(t *testing.T) {
+	require.NotEmpty(t, newest())
+	for _, r := range newest() {
+		assert.True(t, IsNewest(r.Product, r.Version), r.Product)
+	}
+	assert.True(t, IsNewest(franzModule, "v1.999.0"))
+	assert.True(t, IsNewest("kafka", "99.0.0"))
+	assert.False(t, IsNewest(franzModule, "v1.7.0"))
+	assert.False(t, IsNewest(franzModule, "unversioned"))
+	assert.False(t, IsNewest("github.com/Shopify/sarama", "v1.38.1"))
+	assert.False(t, IsNewest("kafka", "3.9.2"))
+	assert.False(t, IsNewest("example.com/bus", "v9.0.0"))
+}
