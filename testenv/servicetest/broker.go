@@ -28,8 +28,8 @@ type broker interface {
 	requested() (topics, groups []string)
 	canonical(topic string) string
 
-	// members returns the size of the group, or errors.ErrUnsupported.
-	members(ctx context.Context, n names) (int, error)
+	// members returns an ID for each member of the group, or errors.ErrUnsupported.
+	members(ctx context.Context, n names) ([]string, error)
 	// committed returns the offset of the group's next message in each partition of an input, or errors.ErrUnsupported.
 	committed(ctx context.Context, group, topic string) ([]int64, error)
 	// evict removes the members that were killed, which saves waiting for their session timeout.

@@ -138,12 +138,12 @@ func (k *kafkaBroker) requested() (topics, groups []string) {
 
 func (*kafkaBroker) canonical(topic string) string { return topic }
 
-func (k *kafkaBroker) members(ctx context.Context, n names) (int, error) {
+func (k *kafkaBroker) members(ctx context.Context, n names) ([]string, error) {
 	if n.group == "" {
-		return 0, errors.ErrUnsupported
+		return nil, errors.ErrUnsupported
 	}
 	g, err := k.reference.Describe(ctx, n.group)
-	return len(g.Members), err
+	return g.Members, err
 }
 
 func (k *kafkaBroker) committed(ctx context.Context, group, topic string) ([]int64, error) {

@@ -154,12 +154,16 @@ func (p *pulsarBroker) requested() (topics, groups []string) {
 
 func (*pulsarBroker) canonical(topic string) string { return wire.FullName(topic) }
 
-func (p *pulsarBroker) members(ctx context.Context, n names) (int, error) {
+func (p *pulsarBroker) members(ctx context.Context, n names) ([]string, error) {
 	if len(n.inputs) == 0 {
-		return 0, errors.ErrUnsupported
+		return nil, errors.ErrUnsupported
 	}
 	stats, err := p.TopicStats(ctx, partitionOf(n.inputs[0], 0))
-	return len(stats.Subscriptions[n.group].Consumers), err
+	var addresses []string
+	for _, c := range stats.Subscriptions[n.group].Consumers {
+		addresses = append(addresses, c.Address)
+	}
+	return addresses, err
 }
 
 // committed is not supported, since Pulsar acknowledges single messages.

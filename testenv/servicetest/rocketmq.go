@@ -156,12 +156,11 @@ func (r *rocketMQBroker) requested() (topics, groups []string) {
 
 func (*rocketMQBroker) canonical(topic string) string { return topic }
 
-func (r *rocketMQBroker) members(ctx context.Context, n names) (int, error) {
+func (r *rocketMQBroker) members(ctx context.Context, n names) ([]string, error) {
 	if !r.remoting {
-		return 0, errors.ErrUnsupported
+		return nil, errors.ErrUnsupported
 	}
-	ids, err := r.server().Members(ctx, n.group)
-	return len(ids), err
+	return r.server().Members(ctx, n.group)
 }
 
 // committed is not supported for the proxy, whose offsets advance when a message is delivered.

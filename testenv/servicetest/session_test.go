@@ -26,8 +26,8 @@ func TestSilentMemberStaysInItsGroupOnlyWhileItsSessionIsKept(t *testing.T) {
 	_, _ = member.Sync(env.Context()) // The member has no assignment to read.
 	hasMembers := func(want int) testenv.Probe {
 		return func(ctx context.Context) error {
-			n, err := k.members(ctx, names{group: member.Group})
-			if err == nil && n != want {
+			members, err := k.members(ctx, names{group: member.Group})
+			if err == nil && len(members) != want {
 				err = errors.New("the group has another number of members")
 			}
 			return err
@@ -38,4 +38,13 @@ func TestSilentMemberStaysInItsGroupOnlyWhileItsSessionIsKept(t *testing.T) {
 	env.Holds("the member outlasts its session timeout of 6 s", 9*time.Second, hasMembers(1))
 	stop()
 	env.Within("the member is expelled", 15*time.Second, hasMembers(0))
+}
+
+func TestSecondInstanceHasJoinedEvenIfTheFirstHasLeft(t *testing.T) {
+	before := []string{"first"}
+	require.True(t, hasJoined(before, []string{"first", "second"}))
+	require.True(t, hasJoined(before, []string{"first", "first"}), "two consumers may have one ID")
+	require.True(t, hasJoined(before, []string{"second"}))
+	require.False(t, hasJoined(before, before))
+	require.False(t, hasJoined(before, nil))
 }

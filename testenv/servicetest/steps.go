@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -375,7 +376,7 @@ func freeze(r *run) {
 		Heal: func(context.Context) error { return p.Signal(supervisor.Resume) },
 	})
 	members, _ := r.broker.members(r.env.Context(), r.names)
-	if r.Broker == "kafka" && members > 0 {
+	if r.Broker == "kafka" && len(members) > 0 {
 		r.env.Note("the session timeout is %v", r.env.Observed(string(observed.SessionTimeout)))
 		if r.awaitOptional(longestSession, r.hasMembers(func(n int) bool { return n == 0 })) != nil {
 			r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
@@ -390,17 +391,35 @@ func freeze(r *run) {
 
 func (r *run) hasMembers(wanted func(int) bool) testenv.Probe {
 	return func(ctx context.Context) error {
-		n, err := r.broker.members(ctx, r.names)
-		if err == nil && !wanted(n) {
-			err = fmt.Errorf("the group has %d members", n)
+		members, err := r.broker.members(ctx, r.names)
+		if err == nil && !wanted(len(members)) {
+			err = fmt.Errorf("the group has %d members", len(members))
 		}
 		return err
 	}
 }
 
+func (r *run) hasNewMember(before []string) testenv.Probe {
+	return func(ctx context.Context) error {
+		now, err := r.broker.members(ctx, r.names)
+		if err == nil && !hasJoined(before, now) {
+			err = errors.New("the group has no new member")
+		}
+		return err
+	}
+}
+
+// hasJoined reports whether a group has got a new member. The group need not have grown, because the rebalance may have ended
+// the consumer of the first instance.
+func hasJoined(before, now []string) bool {
+	isNew := func(id string) bool { return !slices.Contains(before, id) }
+	return len(now) > len(before) || slices.ContainsFunc(now, isNew)
+}
+
 func addInstance(r *run) {
 	members, err := r.broker.members(r.env.Context(), r.names)
-	joined, dials := r.hasMembers(func(n int) bool { return n > members }), r.dials()
+	joined := r.hasNewMember(members)
+	dials := r.dials()
 	if err != nil {
 		joined = poll.That("it has not connected", func() bool { return r.dials() != dials })
 	}

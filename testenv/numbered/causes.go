@@ -1,0 +1,43 @@
+package numbered
+
+import (
+	"fmt"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// withEarlyCommit adds to the error of a loss on Kafka the commit that has caused it, if the client has committed past a
+// message that it had received, before its handler got that far.
+func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
+	if f.kind != onKafka || f.hides || !p.isCommitted {
+		return err
+	}
+	o := t.observe(p.topic)
+	for _, messages := range seq.Group(p.messages, partitionOf) {
+		m := messages[0]
+		position, isEarly := o.EarlyCommit(m.Partition, m.Offset)
+		isOfClient := f.partitions[m.Partition].demand.Highest >= position
+		if isEarly && isOfClient && f.trail(m).IsHeld {
+			const format = "%w; the client has committed offset %d of partition %d while message %d, at offset %d, was not handled"
+			return &evidence.CausedError{
+				Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
+				Cause: evidence.EarlyCommit, Fix: "commit or mark the offset of a message only after it has been handled",
+			}
+		}
+	}
+	return err
+}
+
+// ofDeparture returns the evidence about a Kafka consumer that has left its group for good.
+func (f facts) ofDeparture() verdict.Signs {
+	if f.kind != onKafka || !f.isUndisturbed || f.members > 0 {
+		return verdict.Signs{}
+	}
+	at, inRebalance := f.requests.Departure(f.window)
+	if at.IsZero() {
+		return verdict.Signs{}
+	}
+	return omission("it has left its group%s, and has not come back for %v", seq.When(inRebalance, " in a rebalance"), f.idleSince(at))
+}

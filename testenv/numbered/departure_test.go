@@ -1,0 +1,59 @@
+package numbered_test
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+func TestConsumerThatAFaultOfItsGroupEndsHasStalled(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	classic, serverSide := kgo.Balancers(kgo.RangeBalancer()), kgo.ServerSideBalancer()
+	for name, tt := range map[string]struct {
+		fault    groupFault
+		protocol kgo.Opt
+		says     string
+	}{
+		"rebalance":                {(*testenv.Kafka).Rebalance, classic, "it has left its group in a rebalance"},
+		"keep rebalancing":         {(*testenv.Kafka).KeepRebalancing, classic, "it has left its group in a rebalance"},
+		"eviction":                 {(*testenv.Kafka).EvictMembers, classic, "not handled"},
+		"KIP-848 rebalance":        {(*testenv.Kafka).Rebalance, serverSide, "not handled"},
+		"KIP-848 keep rebalancing": {(*testenv.Kafka).KeepRebalancing, serverSide, "not handled"},
+	} {
+		expectation{"consumer/complete", testenv.Stall, tt.says}.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
+			kafka := env.StartKafka(kafka4)
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{Partitions: 2})
+			session, end := context.WithCancel(env.Context())
+			env.CloseAtEnd("the session", end)
+			quit := func(group context.Context, _ *kgo.Client, lost map[string][]int32) {
+				if len(lost) > 0 {
+					end()
+					poll.Sleep(group, time.Second) // Otherwise it may rejoin before it is closed.
+				}
+			}
+			handle := func(r *kgo.Record) { orders.Handled(r.Value) }
+			client, err := kgo.NewClient(kgo.SeedBrokers(kafka.Addresses()...), kgo.ConsumerGroup(orders.Group),
+				kgo.ConsumeTopics(orders.Name), kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Second),
+				kgo.OnPartitionsRevoked(quit), kgo.OnPartitionsLost(quit), tt.protocol)
+			require.NoError(t, err)
+			env.Go(func(context.Context) {
+				defer client.Close()
+				for session.Err() == nil {
+					client.PollFetches(session).EachRecord(handle)
+				}
+			})
+			orders.Feed()
+			env.Inject(tt.fault(kafka, orders.Group).For(time.Second))
+			orders.RequireHandled(10 * time.Second)
+		})
+	}
+}
