@@ -85,6 +85,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	err := i.apply(f)
 	serviceHangs := e.judge.IsServiceHang(err)
 	if err != nil && !serviceHangs {
+		e.endIf(e.judge.RequireRunningService()) // The proof may have waited for a service that has exited.
 		e.endIf(e.judge.FaultFailed("inject", f.Name, err))
 	}
 	e.record.SayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)

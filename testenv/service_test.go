@@ -128,6 +128,20 @@ func TestRedeployDoesNotReviveAServiceThatHasExited(t *testing.T) {
 	assert.Contains(t, d.attrs["reason"], "returned before its context was canceled: the database is down")
 }
 
+func TestExitOfTheServiceIsReportedInPlaceOfAProofThatNeedsIt(t *testing.T) {
+	d := timedScenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		service := e.RunService(func(ctx context.Context) error {
+			poll.Sleep(ctx, 5*time.Second)
+			return nil
+		})
+		e.Inject(service.Redeploy())
+		e.Inject(e.Dependency("the database").Down())
+	})
+	d.requireVerdict(t, "not recovered")
+	assert.Contains(t, d.text(), "[check service/keeps-running]")
+}
+
 func TestServiceThatHangsUnderAnotherFaultIsNotBlamed(t *testing.T) {
 	d := timedScenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
