@@ -52,6 +52,7 @@ func (a *application) handle(ctx context.Context, value []byte) error {
 
 // survivesBothFaults injects the fault that reveals the bug, or both faults if there is none.
 func (a *application) survivesBothFaults(env *testenv.Env, budget time.Duration, run func(context.Context) error) {
+	env.Strict() // No check may be skipped.
 	a.db = env.Dependency("the database")
 	service := env.RunService(run)
 	a.orders.Feed()
@@ -222,7 +223,7 @@ func TestFaultsOfAServiceOnRocketMQExcuseNothing(t *testing.T) {
 		}
 		want.run(t, bug, rmq.NewSimpleConsumer, concurrent, func(env *testenv.Env) {
 			broker := env.StartRocketMQ(testenv.RocketMQSpec{})
-			a := &application{orders: numbered.NewTopic(env, broker, numbered.Spec{}), bug: bug}
+			a := &application{orders: numbered.NewTopic(env, broker, numbered.Spec{AnyOrder: true}), bug: bug}
 			a.survivesBothFaults(env, budget, func(ctx context.Context) error { return a.runOnRocketMQ(ctx, broker) })
 		})
 	}

@@ -45,7 +45,8 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 		c.Symptom = evidence.Stall
 		return c, t.explainStall(passed, err)
 	}
-	return c, judge.WithSigns(t.facts(passed.topic).ofLoss(passed.messages), err)
+	f := t.facts(passed.topic)
+	return c, judge.WithSigns(f.ofLoss(passed.messages), t.withEarlyCommit(f, passed, err))
 }
 
 // considerHandler clears the broker in a case without a client under test, if the case's consumer has got all missing
@@ -82,7 +83,7 @@ func (t *Topic) explainStall(p overtaking, err error) error {
 	if f.members = t.countConsumers(); f.members > 1 {
 		err = fmt.Errorf("%w; the broker reports that %q has %d consumers", err, t.Group, f.members)
 	}
-	return judge.WithSigns(f.ofStall(p.messages).Or(verdict.Signs{Unexplained: t.withholding()}), err)
+	return judge.WithSigns(f.ofDeparture().Or(f.ofStall(p.messages)).Or(verdict.Signs{Unexplained: t.withholding()}), err)
 }
 
 // countConsumers returns how many consumers the broker reports for the group, or zero. Unlike the links, the broker also
