@@ -528,17 +528,6 @@ func TestOwnTestsThatDoNotCompileNeverPass(t *testing.T) {
 	assert.Contains(t, repaired.Closing(), "not tested on the base: "+featurePackage)
 }
 
-func TestCompareNamesAnOwnCaseThatTheHeadLacks(t *testing.T) {
-	casesWithFeature(t)
-	repositoryIn(t, ".")
-	writeFeature(t, `t.Attr("case", `, `t.Skip("flaky"); t.Attr("case", `)
-	writeFiles(t, map[string]string{"changed.go": "package cases\n"})
-	note := "feature/two is not run, because only the base lists it"
-	assert.Contains(t, decision(t, results.ExitOK, "-own", "-base", "main").Notes, note)
-	assert.Contains(t, decision(t, results.ExitOK, "-own", "-base", "main", "-case", "one|two").Notes, note)
-	assert.NotContains(t, decision(t, results.ExitOK, "-own", "-base", "main", "-case", "one").Notes, note)
-}
-
 func TestRunNamesAPackageThatDoesNotCompileAndRunsTheOthers(t *testing.T) {
 	casesWithFeature(t)
 	check := func(args ...string) {

@@ -45,12 +45,13 @@ func (sc *Scope) selectCases() results.Catalogue {
 	for _, e := range sc.cases {
 		one := results.Catalogue{e}
 		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
-		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0
+		// The user's code may use a client that its case does not name.
+		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0 || sc.Own && len(sc.changed) > 0
 		byBroker := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0) ||
 			suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
 		switch {
 		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
-		case sc.code, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
+		case sc.code, sc.Own && len(sc.imports) > 0, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
 			selected = append(selected, e)
 		case byBroker:
 			pinned = append(pinned, e.Case)
@@ -58,6 +59,7 @@ func (sc *Scope) selectCases() results.Catalogue {
 			ofBroker = append(ofBroker, e.Case)
 		}
 	}
+	sc.isPartial = sc.isPartial || len(ofBroker)+len(pinned) > 0
 	if ofBroker != nil {
 		sc.Note("not run, because they are about the broker and not the client: " + strings.Join(ofBroker, ", "))
 	}

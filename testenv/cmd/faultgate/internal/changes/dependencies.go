@@ -6,34 +6,74 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// importChange is a module that clients import, such as a codec, and whose version differs between the sides.
+// importChange is a module whose version differs between the sides: one that clients import, such as a codec, or any
+// that the user's own tests are built from.
 type importChange struct {
 	base, head dependency
-	// clients are those that import it.
+	// clients are those that import it. It is nil with the user's own tests, all of which the module may affect.
 	clients []string
 }
 
 func (ch importChange) String() string {
 	versions := build{ch.base, ch.head}.clients()
-	return fmt.Sprintf("%s %s to %s, which %s imports", ch.head.module, versions[0].Version, versions[1].Version, strings.Join(ch.clients, " and "))
+	users := "your tests are built from"
+	if ch.clients != nil {
+		users = strings.Join(ch.clients, " and ") + " imports"
+	}
+	return fmt.Sprintf("%s %s to %s, which %s", ch.head.module, versions[0].Version, versions[1].Version, users)
+}
+
+// isLocal reports whether both sides take the module from a directory.
+func (ch importChange) isLocal() bool { return ch.base.IsDirectory() && ch.head.IsDirectory() }
+
+// affects reports whether the change can affect the cases of a client.
+func (ch importChange) affects(client string) bool {
+	return ch.clients == nil || slices.Contains(ch.clients, client)
 }
 
 // service is a shipped module, as the base and the head have it.
 type service struct{ base, head *buildlist.Module }
 
-// findImports sets sc.imports to the changed modules that the clients under test import.
+// changesOf returns those of the modules that both sides of the service have, in different versions.
+func (s service) changesOf(ctx context.Context, modules []string) (changes []importChange, err error) {
+	if len(modules) == 0 {
+		return nil, nil
+	}
+	before, errBase := s.base.Versions(ctx, modules)
+	after, errHead := s.head.Versions(ctx, modules)
+	if err := cmp.Or(errBase, errHead); err != nil {
+		return nil, err
+	}
+	for _, module := range modules {
+		was, onBase := before[module]
+		is, onHead := after[module]
+		untracked := is.IsDirectory() && was.Source == is.Source && was.Instead == ""
+		if onBase && onHead && !was.Same(is) && !untracked {
+			changes = append(changes, importChange{base: dependency{module, was}, head: dependency{module, is}})
+		}
+	}
+	return changes, nil
+}
+
+// findImports sets sc.imports.
 func (sc *Scope) findImports(ctx context.Context) error {
 	services, err := sc.services(ctx)
 	if err != nil {
 		return err
+	}
+	if sc.Own {
+		return sc.findImportsOfOwnTests(ctx, services)
 	}
 	for _, s := range services {
 		candidates := buildlist.MayDiffer(s.base, s.head)
@@ -52,6 +92,38 @@ func (sc *Scope) findImports(ctx context.Context) error {
 			if err := sc.addImports(ctx, s, ch, candidates); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// findImportsOfOwnTests adds the changed modules that the user's tests are built from, apart from the broker clients.
+func (sc *Scope) findImportsOfOwnTests(ctx context.Context, services []service) error {
+	clients := slices.Concat(sc.tested, seq.Map(sc.untested, func(u gate.Untested) string { return u.Module }))
+	for _, ch := range slices.Concat(sc.changed, sc.same) {
+		clients = append(clients, gobuild.Paths(slices.Concat(ch.base.clients(), ch.head.clients()))...)
+	}
+	inputs := sync.OnceValues(func() (map[string]bool, error) { return sc.Suite.InputModules(ctx, sc.cases) })
+	for _, s := range services {
+		candidates := seq.Filter(buildlist.MayDiffer(s.base, s.head), func(m string) bool { return !slices.Contains(clients, m) })
+		if len(candidates) == 0 {
+			continue
+		}
+		isLocal, err := inputs()
+		if err != nil {
+			return err
+		}
+		changes, err := s.changesOf(ctx, seq.Filter(candidates, func(m string) bool {
+			_, isInput := isLocal[m]
+			return isInput
+		}))
+		if err != nil {
+			return err
+		}
+		// A directory that the tests are built from is compared by its files.
+		changes = slices.DeleteFunc(changes, func(ch importChange) bool { return ch.isLocal() && isLocal[ch.head.module] })
+		if err := sc.addChanges(changes); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -79,38 +151,42 @@ func (sc *Scope) addImports(ctx context.Context, s service, client clientChange,
 	}
 	imported, err := sc.Suite.Imports(ctx, client.head.clients())
 	if err != nil {
+		sc.isPartial = true
 		sc.Note(fmt.Sprintf("not tested: the modules that %s imports, because they cannot be listed: %v", client.module(), err))
 		return ctx.Err()
 	}
-	imported = slices.DeleteFunc(imported, func(m string) bool { return !slices.Contains(candidates, m) })
-	if len(imported) == 0 {
-		return nil
-	}
-	before, errBase := s.base.Versions(ctx, imported)
-	after, errHead := s.head.Versions(ctx, imported)
-	if err := cmp.Or(errBase, errHead); err != nil {
+	changes, err := s.changesOf(ctx, seq.Filter(imported, func(m string) bool { return slices.Contains(candidates, m) }))
+	if err != nil {
 		return err
 	}
-	for _, module := range imported {
-		was, onBase := before[module]
-		is, onHead := after[module]
-		ch := importChange{dependency{module, was}, dependency{module, is}, []string{client.module()}}
-		untracked := is.IsDirectory() && was.Source == is.Source && was.Instead == ""
-		ignoredBy := sc.Known.Ignored.Module(module, build{ch.head}.version())
-		switch i := slices.IndexFunc(sc.imports, func(other importChange) bool { return other.head.module == module }); {
-		case !onBase, !onHead, was.Same(is), untracked:
+	for i := range changes {
+		changes[i].clients = []string{client.module()}
+	}
+	return sc.addChanges(changes)
+}
+
+// addChanges adds to sc.imports the changes that --ignore does not name.
+func (sc *Scope) addChanges(changes []importChange) error {
+	for _, ch := range changes {
+		ignoredBy := sc.Known.Ignored.Module(ch.head.module, build{ch.head}.version())
+		switch i := slices.IndexFunc(sc.imports, func(other importChange) bool { return other.head.module == ch.head.module }); {
 		case ignoredBy != "":
 			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+ch.String())
-			sc.Note(fmt.Sprintf("not tested: %v: --ignore names it", ch))
-		case was.Err != nil || is.Err != nil:
-			return cmp.Or(was.Err, is.Err)
+			sc.noteUntested(ch, "--ignore names it")
+		case ch.base.Err != nil || ch.head.Err != nil:
+			return cmp.Or(ch.base.Err, ch.head.Err)
 		case i < 0:
 			sc.imports = append(sc.imports, ch)
-		case !slices.Contains(sc.imports[i].clients, client.module()):
-			sc.imports[i].clients = append(sc.imports[i].clients, client.module())
+		default:
+			sc.imports[i].clients = seq.Distinct(append(sc.imports[i].clients, ch.clients...))
 		}
 	}
 	return nil
+}
+
+func (sc *Scope) noteUntested(ch importChange, reason any) {
+	sc.isPartial = true
+	sc.Note(fmt.Sprintf("not tested: %v: %v", ch, reason))
 }
 
 func (sc *Scope) importsChanged(client string) bool {
@@ -122,14 +198,12 @@ func (sc *Scope) importers() []clientChange {
 	return slices.DeleteFunc(slices.Clone(sc.same), func(ch clientChange) bool { return !sc.importsChanged(ch.module()) })
 }
 
-// casesOfImporters returns the cases to run for [Scope.importers]: the fault-free claims and the user's incident cases.
-// If a client has none of these, it returns all its selected cases.
+// casesOfImporters returns the cases to run for [Scope.importers]: the fault-free claims. If a client has none,
+// it returns all its selected cases.
 func (sc *Scope) casesOfImporters() (cases results.Catalogue) {
 	for _, ch := range sc.importers() {
 		all := slices.DeleteFunc(sc.cases.Of(ch.module()), func(e results.Entry) bool { return !e.About.Client() })
-		some := slices.DeleteFunc(slices.Clone(all), func(e results.Entry) bool {
-			return !e.IsFeature() && (!sc.Own || e.ClaimID != "" || e.IsSweep())
-		})
+		some := seq.Filter(all, results.Entry.IsFeature)
 		if len(some) == 0 {
 			some = all
 		}
@@ -144,18 +218,17 @@ func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 	if len(sc.imports) == 0 || sc.IsBlocked() {
 		return nil
 	}
-	drop := func(ch importChange, reason any) { sc.Note(fmt.Sprintf("not tested: %v: %v", ch, reason)) }
 	sc.imports = slices.DeleteFunc(sc.imports, func(ch importChange) bool {
-		lacksCases := len(sc.cases.Of(ch.clients...)) == 0
+		lacksCases := ch.clients != nil && len(sc.cases.Of(ch.clients...)) == 0
 		if lacksCases {
-			drop(ch, "no selected case tests that client")
+			sc.noteUntested(ch, "no selected case tests that client")
 		}
 		return lacksCases
 	})
 	for _, ch := range sc.imports {
 		_, _ = fmt.Fprintln(sc.Suite.Stderr, "changed:", ch)
 	}
-	_, _ = fmt.Fprintln(sc.Suite.Stderr, "compiling the tests with each side's versions of the modules that the clients import")
+	_, _ = fmt.Fprintln(sc.Suite.Stderr, "compiling the tests with each side's versions of those modules")
 	if sc.compile(ctx, sc.imports) == nil {
 		return nil
 	}
@@ -165,7 +238,7 @@ func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 		if err := sc.compile(ctx, append(slices.Clone(kept), ch)); err == nil {
 			kept = append(kept, ch)
 		} else if ctx.Err() == nil {
-			drop(ch, err)
+			sc.noteUntested(ch, err)
 		}
 	}
 	sc.imports = kept
@@ -178,8 +251,15 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 	if err := sc.setImports(ctx, imports, &base, &head); err != nil {
 		return err
 	}
+	if sc.code && !sc.Base.IsNew { // The head's code may need the head's versions.
+		dir, err := sc.baseDir(ctx)
+		if err != nil {
+			return err
+		}
+		base.Dir = dir
+	}
 	tested := slices.DeleteFunc(slices.Concat(sc.changed, sc.same), func(client clientChange) bool {
-		return !client.differs() && !slices.ContainsFunc(imports, func(ch importChange) bool { return slices.Contains(ch.clients, client.module()) })
+		return !client.differs() && !slices.ContainsFunc(imports, func(ch importChange) bool { return ch.affects(client.module()) })
 	})
 	for _, ch := range tested {
 		before, errBase := sideClients(ctx, ch.base, sc.Base)

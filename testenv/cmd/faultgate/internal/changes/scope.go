@@ -54,7 +54,7 @@ type Scope struct {
 	brokerClients []string
 	// changed are the clients that need a verdict, and same those under test that did not change.
 	changed, same []clientChange
-	// imports are the changed modules that those clients import.
+	// imports are the changed modules that those clients import, or that the user's own tests are built from.
 	imports []importChange
 	// untested are the changed clients that cannot get a verdict.
 	untested []gate.Untested
@@ -64,6 +64,10 @@ type Scope struct {
 	code bool
 	// codeFiles are the changed files, if git knows them.
 	codeFiles []string
+	// onlyTestFiles reports whether files have changed, and no service is built from any of them.
+	onlyTestFiles bool
+	// isPartial reports whether a note names a case or a changed module that is not tested.
+	isPartial bool
 	// tested are the clients that there are cases for.
 	tested []string
 	// cases is nil until they are listed.
@@ -263,44 +267,6 @@ func (sc *Scope) noCase(ch clientChange) string {
 		remedy = "compare without --own, --case and --packages"
 	}
 	return fmt.Sprintf("no selected case tests it: %s, or accept the change with %s", remedy, ch.ignoreFlag())
-}
-
-// findChangedCode sets sc.code if the source of the user's own cases differs between the sides.
-func (sc *Scope) findChangedCode(ctx context.Context) error {
-	isAnotherCheckout := func() bool {
-		return sc.Base.Commit == "" && sc.Base.InPlace() && sc.Base.Dir() != sc.Head.Dir() && sc.Base.Path() == sc.Head.Path()
-	}
-	switch {
-	case !sc.OwnCode:
-		return nil
-	case sc.Base.IsNew, isAnotherCheckout():
-		sc.code = true
-		return nil
-	case sc.Base.Commit == "" && sc.Head.Commit == "":
-		sc.Note("only versions are compared; name a git revision as --base to compare your own code too")
-		return nil
-	}
-	files, err := buildlist.ChangedFiles(ctx, sc.Base, sc.Head)
-	if err != nil {
-		return err
-	}
-	for i, file := range files {
-		dir, err := sc.Head.Export(ctx, filepath.Dir(file))
-		if err != nil {
-			return err
-		}
-		files[i] = filepath.Join(dir, filepath.Base(file))
-	}
-	if files, err = sc.Suite.Inputs(ctx, sc.cases, files); len(files) == 0 {
-		return err
-	}
-	names := filepath.Base(files[0])
-	if len(files) > 1 {
-		names += fmt.Sprintf(" and %d more", len(files)-1)
-	}
-	sc.code, sc.codeFiles = true, files
-	sc.Note("the code under test changed: " + names)
-	return nil
 }
 
 func pathsOf(changes []clientChange) []string { return seq.Map(changes, clientChange.module) }

@@ -3,7 +3,6 @@ package changes
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
@@ -50,46 +49,45 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
 	t.Base.Forks = sc.forksOf(ctx, sc.Base, func(ch clientChange) build { return ch.base })
 	t.Head.Forks = sc.forksOf(ctx, sc.Head, func(ch clientChange) build { return ch.head })
-	t.Cases = sc.selectCases()
-	ofChanged := func(keep func(clientChange) bool) results.Catalogue {
-		return t.Cases.Of(pathsOf(slices.DeleteFunc(slices.Clone(sc.changed), func(ch clientChange) bool { return !keep(ch) }))...)
-	}
-	ofNew, ofOld := ofChanged(func(ch clientChange) bool { return ch.base == nil }), ofChanged(func(ch clientChange) bool { return ch.base != nil })
-	onBase := slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool { return ofNew.Named(e.Case) && !ofOld.Named(e.Case) })
-	if sc.code {
-		t.Head.Code, onBase = sc.Head.Label(), nil
-		if !sc.Base.IsNew {
-			var err error
-			if onBase, err = sc.listBase(ctx, &t.Base); err != nil {
-				return nil, err
-			}
-		}
-	}
-	t.Added = slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool {
-		return slices.ContainsFunc(onBase, func(was results.Entry) bool {
-			return was.Case == e.Case && was.Package == e.Package && slices.Contains(was.Tests, e.Tests[0])
-		})
-	})
-	t.Cases = slices.DeleteFunc(slices.Clone(t.Cases), func(e results.Entry) bool { return t.Added.Named(e.Case) })
-	return t, nil
-}
-
-// listBase makes the base use its own source, and returns the base's cases.
-func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (cases results.Catalogue, err error) {
-	here, err := filepath.Abs(".")
+	selected := sc.selectCases()
+	onBase, err := sc.casesOnBase(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	here = sc.Base.Counterpart(sc.Head, here)
-	dir, err := sc.Base.Export(ctx, here)
-	if err != nil || sc.Base.Commit != "" && dir == here { // The commit lacks the tests.
+	t.Divide(selected, onBase)
+	// The head may have the cases that --case excludes.
+	matching := onBase.Matching(sc.Pattern)
+	t.Head.Listed = slices.Concat(sc.cases, seq.Filter(onBase, func(e results.Entry) bool { return !matching.Named(e.Case) }))
+	t.IsPartial = sc.isPartial || sc.hasIgnored
+	t.OnlyTests, err = sc.changesOnlyTests(ctx)
+	return t, err
+}
+
+// casesOnBase returns the cases that the base has. If the code differs, it makes the base use its own source.
+func (sc *Scope) casesOnBase(ctx context.Context, t *comparison.Plan) (cases results.Catalogue, err error) {
+	if sc.code {
+		t.Head.Code = sc.Head.Label()
+		return sc.casesInSourceOfBase(ctx, &t.Base)
+	}
+	cases = sc.cases
+	if sc.Own && len(sc.changed)+len(sc.imports) > 0 { // A test may skip a version before it names its case.
+		cases, t.Base.Unlisted, err = sc.Suite.ListIn(ctx, t.Base.Set)
+	}
+	ofNew := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base == nil }))...)
+	ofOld := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base != nil }))...)
+	return seq.Filter(cases, func(e results.Entry) bool { return !ofNew.Named(e.Case) || ofOld.Named(e.Case) }), err
+}
+
+func (sc *Scope) casesInSourceOfBase(ctx context.Context, base *comparison.Side) (cases results.Catalogue, err error) {
+	if sc.Base.IsNew {
+		return nil, nil
+	}
+	dir, err := sc.baseDir(ctx)
+	if dir == "" || err != nil {
 		return nil, err
 	}
 	base.Dir, base.Code = dir, sc.Base.Label()
 	cases, base.Unlisted, err = sc.Suite.ListIn(ctx, base.Set)
-	for _, e := range seq.Filter(cases.Matching(sc.Pattern), func(e results.Entry) bool { return !sc.cases.Named(e.Case) }) {
-		sc.Note(e.Case + " is not run, because only the base lists it")
-	}
 	return cases, err
 }
 

@@ -22,7 +22,7 @@ func (r *runner) build(ctx context.Context) bool {
 	mayRunBase := r.plan.Within > 0 || !r.plan.Quick && r.plan.Base.Cache == ""
 	if mayRunBase || len(head.Uncompiled) > 0 {
 		// The runs of the base report its other failures, if they are needed.
-		base = r.plan.Suite.Build(ctx, r.plan.Cases, r.plan.Base.Set)
+		base = r.plan.Suite.Build(ctx, r.plan.Base.asListed(r.plan.Cases), r.plan.Base.Set)
 	}
 	r.setAside(slices.Concat(r.plan.Base.Unlisted, base.Uncompiled), slices.Concat(r.plan.Head.Unlisted, head.Uncompiled))
 	return len(r.plan.Cases)+len(r.plan.Added) > 0
@@ -63,7 +63,8 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 // buildRaced builds the cases in r.raced with the race detector before the time limit starts.
 func (r *runner) buildRaced(ctx context.Context) {
 	for _, side := range []*Side{&r.plan.Head, &r.plan.Base} {
-		if report := r.plan.Suite.WithRace().Build(ctx, r.raced, side.withoutCoverage()); len(report.Environment) > 0 && ctx.Err() == nil {
+		report := r.plan.Suite.WithRace().Build(ctx, side.asListed(r.raced), side.withoutCoverage())
+		if len(report.Environment) > 0 && ctx.Err() == nil {
 			r.plan.note("the race detector did not run: the tests do not build with it for %s", side.Name)
 			r.raced = nil
 		}
@@ -100,9 +101,10 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 }
 
 // separateRaces gives each race detector run a separate job, because the detector reports a race once per process, and
-// fails all running tests. It drops the jobs without cases.
+// fails all running tests. It drops the jobs without cases, and gives the others the tests of their side.
 func (r *runner) separateRaces(jobs ...job) (separated []*job) {
 	for _, j := range jobs {
+		j.cases = j.side.asListed(j.cases)
 		raced := seq.Filter(j.cases, func(e results.Entry) bool { return r.raced.Named(e.Case) })
 		j.cases = seq.Filter(j.cases, func(e results.Entry) bool { return !raced.Named(e.Case) })
 		if len(j.cases) > 0 {

@@ -72,7 +72,7 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		}
 		_, _ = fmt.Fprintln(r.plan.Stderr, "comparing the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its results are not judged.
-		s := all.Only(cases).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
+		s := all.Only(side.asListed(cases)).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
 		report := s.WithFinished(nil).Run(ctx, side.Set)
 		for _, e := range cases {
 			hasRecovered := func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Recovered }

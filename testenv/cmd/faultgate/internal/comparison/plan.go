@@ -23,6 +23,9 @@ type Side struct {
 	Name string
 	// Forks maps each changed client that is a fork or a directory to the release that it replaces, or to "".
 	Forks map[string]string
+	// Listed has the side's cases, including those that are not to run. It may lack the plan's cases, whose entries then
+	// apply to the side.
+	Listed results.Catalogue
 	// Unlisted are the packages that did not compile when the side's cases were listed.
 	Unlisted []results.Failure
 	// Cache is the directory with the results of earlier runs with this set. Empty runs everything.
@@ -52,6 +55,10 @@ type Plan struct {
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
 	Cases, Added results.Catalogue
+	// OnlyTests reports whether the change has neither code nor versions, so that it may remove the user's cases.
+	OnlyTests bool
+	// IsPartial reports whether a note names something that is not tested.
+	IsPartial bool
 	// Parallel is 1 to run one go test at a time, or 2 to overlap them. Zero chooses by CPUs and memory.
 	Parallel int
 	// Quick runs on the base only the cases that fail on the head, or are listed as failing there. Sweeps always run

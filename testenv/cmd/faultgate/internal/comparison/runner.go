@@ -64,12 +64,14 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	policy.Base, policy.Head, policy.Quick = p.Base.Name, p.Head.Name, p.Quick
 	policy.ListedForBoth, policy.ListedForHead = p.listedForBoth(), p.listedForHead()
 	policy.Shared, policy.AddedBugs, policy.Forked = p.sharedBugs(), p.Findings.Added, p.hasFork()
+	policy.IsPartial = p.IsPartial
 	return r
 }
 
 func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report) {
 	r.planned = r.groups()
 	r.plan.Policy.Limit = r.limit()
+	r.plan.Policy.Listing = r.plan.listing()
 	r.loop(ctx)
 	for _, j := range r.started {
 		if j.isFollowUp() {
@@ -133,6 +135,7 @@ func (r *runner) results() gate.Results {
 			all.BaseCompleted[e.Case] = all.BaseCompleted[e.Case] || j.added
 		}
 	}
+	r.plan.alignBase(all.Base, all.Head)
 	for _, b := range slices.Concat(r.plan.Base.Brokers, r.plan.Head.Brokers) {
 		all.Base.PairAcross(b.Version)
 		all.Head.PairAcross(b.Version)

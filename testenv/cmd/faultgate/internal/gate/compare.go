@@ -74,6 +74,9 @@ type Change struct {
 	listedForBoth    bool
 	forked           bool
 	uncompiledOnBase bool
+	// gap is why the test is left out, if it is. isGivenUp means that the head may leave it out.
+	gap       Gap
+	isGivenUp bool
 }
 
 // Comparison describes how a change of versions affects the cases.
@@ -91,6 +94,8 @@ type Comparison struct {
 	Untested []Untested `json:"untested,omitempty"`
 	// Uncompiled are the packages whose cases have not run on one side, or on both.
 	Uncompiled []Uncompiled `json:"not_compiled,omitempty"`
+	// LeftOut has the user's cases that the base lists, and that have neither passed nor failed alike on both sides.
+	LeftOut []LeftOut `json:"left_out,omitempty"`
 	// FailingOnBoth counts the changes with FailsOnBoth.
 	FailingOnBoth int `json:"failing_on_both,omitempty"`
 	// Stopped reports whether the comparison ended at its first regression.
@@ -142,14 +147,14 @@ func (ch *Change) kindWithoutBase() Kind {
 func compare(b, h *results.Report, p Policy) *Comparison {
 	c := &Comparison{Base: p.Base, Head: p.Head, Subject: p.Subject, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
 	c.Uncompiled = p.Uncompiled
-	type key struct{ pkg, name string }
+	type key struct{ name, test string }
 	at := map[key]*Change{}
 	var order []*Change
 	put := func(cells []results.Cell, set func(*Change, *results.Cell)) {
 		for _, cell := range cells {
-			k := key{cell.Package, cell.PairingName()}
+			k := key{cell.Case, cell.PairingName()}
 			if cell.Trial() != "" {
-				k.name = cell.Case // go test numbers the concurrent runs of a trial.
+				k.test = "" // go test numbers the concurrent runs of a trial.
 			}
 			if at[k] == nil {
 				at[k] = &Change{Case: cell.Case, Test: cell.Test}
@@ -343,7 +348,7 @@ func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return results.ExitFailed
-	case len(c.Other) > 0, len(c.Untested) > 0, c.NothingPassed(), c.noFaultMet(), c.Limit.Missed(),
+	case len(c.Other) > 0, len(c.Untested) > 0, c.NothingPassed(), c.noFaultMet(), c.Limit.Missed(), c.lacksRequiredCase(),
 		slices.ContainsFunc(c.Changes, Change.Undecided), slices.ContainsFunc(c.Uncompiled, func(u Uncompiled) bool { return u.Required }):
 		return results.ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):

@@ -33,6 +33,10 @@ type Policy struct {
 	Quick bool
 	// Own reports whether the user wrote the cases.
 	Own bool
+	// Listing has the user's cases, for which the decision accounts. It is nil for other cases.
+	Listing *Listing
+	// IsPartial reports whether a note names something that is not tested.
+	IsPartial bool
 	// Strict and Known are copied to the [Comparison].
 	Strict bool
 	Known  Known
@@ -61,7 +65,7 @@ type Policy struct {
 
 // Needs lists the runs that are still required for a decision.
 type Needs struct {
-	// Base has the cases that have not run on the base, and that the head fails or, if they are the user's, skips.
+	// Base has the cases that have not run on the base, and that the head fails or gives up.
 	Base []string
 	// Repeats has the cases that need one more run on both sides.
 	Repeats []string
@@ -85,19 +89,24 @@ func Decide(r Results, p Policy) *Comparison {
 	c := compare(r.Base, r.Head, p)
 	c.excuseOtherReleases(p.NamedBrokers)
 	if !r.Ended {
+		c.acceptGivenUp(p)
 		c.Needs = c.needs(r, p)
 		return c
 	}
 	c.Coverage, c.own = r.Coverage, p.Own
 	if p.Limit != nil {
 		c.endAtLimit(*p.Limit)
-		c.Limit = c.account(r, *p.Limit)
 	}
 	if r.Stopped {
 		c.stop()
 	}
+	c.accountForBase(r, p)
 	if p.Untested != nil {
 		c.Untested = p.Untested(c)
+	}
+	if p.Limit != nil {
+		c.Limit = c.account(r, *p.Limit)
+		c.Limit.AlsoLeftOut = c.leftOutBesidesStages(p.IsPartial)
 	}
 	return c
 }
@@ -111,21 +120,21 @@ func (c *Comparison) needs(r Results, p Policy) Needs {
 	n := Needs{Repeats: c.unsettled(), Suspects: c.suspects()}
 	onBase, excused := map[string]bool{}, map[string]bool{}
 	for _, cell := range r.Base.Cells {
-		onBase[cell.Case] = true
+		onBase[cell.Case] = onBase[cell.Case] || !cell.IsAbsent()
 	}
 	var sweeps []string
 	for _, cell := range r.Head.Cells {
 		switch {
 		case cell.Accepted() && p.ListedForBoth[cell.SweepCase()]:
 			excused[cell.Case] = true
-		case cell.Trial() == "" && (cell.NeedsBase() || p.Own && cell.IsNotRun()) && !onBase[cell.Case]:
+		case cell.Trial() == "" && cell.NeedsBase() && !onBase[cell.Case]:
 			n.Base = append(n.Base, cell.Case)
 		}
 		if cell.Trial() != "" && !slices.Contains(sweeps, cell.SweepCase()) {
 			sweeps = append(sweeps, cell.SweepCase())
 		}
 	}
-	n.Base = seq.Set(n.Base)
+	n.Base = seq.Set(n.Base, c.gapsWithoutBase())
 	n.Sweeps = seq.Map(c.lackingTrials(), func(ch Change) string { return ch.Case })
 	for _, name := range sweeps {
 		base, head := c.trialRepeats(name)

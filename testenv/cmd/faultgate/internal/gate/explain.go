@@ -16,13 +16,14 @@ func (c *Comparison) Title() string {
 	return c.Decision() + ": " + cmp.Or(c.Subject, c.Base+" → "+c.Head)
 }
 
-// Remarks returns a report's notes, one per line: what a time limit left out, which changed functions ran, each
+// Remarks returns a report's notes, one per line: what was left out, which changed functions ran, each
 // untested client, package and case, and the libraries under each wrapper.
 func (c *Comparison) Remarks() []string {
 	var lines []string
 	if c.Limit != nil {
 		lines = append(lines, c.Limit.String())
 	}
+	lines = append(lines, c.leftOutLines()...)
 	if text := c.coverageLine(); text != "" {
 		lines = append(lines, text)
 	}
@@ -122,6 +123,9 @@ func (c *Comparison) Closing() string {
 		}
 	}
 	parts := []string{cmp.Or(strings.Join(counts, ", "), "no case was run")}
+	if text := c.leftOutCounts(); text != "" {
+		parts = append(parts, text)
+	}
 	for _, u := range c.Untested {
 		parts = append(parts, "not tested: "+u.String())
 	}

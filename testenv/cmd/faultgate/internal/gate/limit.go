@@ -26,8 +26,10 @@ type Group struct {
 	Required, BothSides bool
 }
 
-func (l Limit) isOptional(ch Change) bool {
-	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(ch.cell().SweepCase()) })
+func (l Limit) isOptional(ch Change) bool { return l.hasOptional(ch.cell().SweepCase()) }
+
+func (l Limit) hasOptional(name string) bool {
+	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(name) })
 }
 
 // Lacking returns the cases of a group in which some test has no result of all its checks.

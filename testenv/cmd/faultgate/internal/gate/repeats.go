@@ -32,7 +32,7 @@ func (ch Change) runsLeft() int { return maxRuns - max(ch.BaseRuns.All, ch.HeadR
 
 func (ch Change) unsettled() bool {
 	switch {
-	case ch.Trial() != "", ch.Kind == NotTested, ch.heaviest().weight() == confirmed:
+	case ch.Trial() != "", ch.Kind == NotTested, ch.isGivenUp, ch.heaviest().weight() == confirmed:
 		return false
 	case ch.runsLeft() <= 0: // Only a failure that partial runs have not checked can have runs left.
 	case !ch.hasEnoughEarlyFailures() && ch.neverReachesFault():

@@ -18,6 +18,8 @@ type TimeLimit struct {
 	Stages   []Stage `json:"stages"`
 	// NeedsMS estimates the limit that a decision needs. It is zero if the time was enough.
 	NeedsMS int64 `json:"needs_ms,omitempty"`
+	// AlsoLeftOut names what was left out although no stage lacks it.
+	AlsoLeftOut []string `json:"also_left_out,omitempty"`
 }
 
 // Stage is a group of cases with the same priority.
@@ -59,6 +61,7 @@ func (l *TimeLimit) String() string {
 			ran = append(ran, fmt.Sprintf("%s (%d)", s.Name, max(s.Ran, s.Trials)))
 		}
 	}
+	left = append(left, l.AlsoLeftOut...)
 	return fmt.Sprintf("tested within %s: %s; left out: %s", shortDuration(l.WithinMS),
 		cmp.Or(strings.Join(ran, ", "), "nothing"), cmp.Or(strings.Join(left, ", "), "nothing"))
 }
@@ -85,11 +88,10 @@ func (c *Comparison) endAtLimit(l Limit) {
 	})
 	for i := range c.Changes {
 		ch := &c.Changes[i]
-		skipsRequired := c.own && ch.Head.IsNotRun() && !l.isOptional(*ch)
 		switch {
 		case ch.Base == nil && ch.Head.Accepted() && !ch.forked:
 			ch.Kind = KnownFailure
-		case ch.Base == nil && (ch.Head.NeedsBase() || skipsRequired), ch.Kind == Environment && ch.unsettled():
+		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
 			ch.Kind = Unconfirmed
 		}
 		// A base that has no result by now probably stalls too, and a head that has passed since is flaky.

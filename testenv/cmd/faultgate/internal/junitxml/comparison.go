@@ -65,6 +65,14 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 		}
 		others.AddTestcase(named(u.Package, "", t))
 	}
+	for _, o := range c.LeftOut {
+		result := &junit.Result{Message: legal(gate.DescribeLeftOut(o)), Type: "left out"}
+		t := junit.Testcase{Skipped: result}
+		if o.Required {
+			t = junit.Testcase{Error: result}
+		}
+		others.AddTestcase(named("", o.Name(), t))
+	}
 	if c.NothingPassed() || c.Limit.Missed() {
 		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: c.Closing()}}))
 	}

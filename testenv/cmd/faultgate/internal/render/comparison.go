@@ -108,6 +108,11 @@ func comparisonTable(c *gate.Comparison, shown func(string) string) Table {
 		onHead := cmp.Or(head.verdict(ch.Case, ch.Head), verdictOf(HeadOf(ch), ch.HeadRuns))
 		rows = append(rows, each(shown, string(label), ch.Case, brokerOf(ch), onBase, onHead))
 	}
+	for _, o := range c.LeftOut {
+		if o.Why == gate.Removed {
+			rows = append(rows, each(shown, string(o.Why), o.Name(), "", "listed", "not listed"))
+		}
+	}
 	return Table{Head: []string{"result", "case", "broker", "base", "head"}, Rows: rows, Shared: []string{"broker"}}
 }
 

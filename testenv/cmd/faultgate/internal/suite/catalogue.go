@@ -60,16 +60,16 @@ func (s *Suite) UnlistedError() error {
 	})...)
 }
 
-// ListIn lists the cases in set.Dir, another copy of the suite's source that may lack some packages. It also returns
-// the packages that do not compile there.
+// ListIn lists the cases with the versions of a set. set.Dir may be another copy of the suite's source that lacks some
+// packages. ListIn also returns the packages that do not compile.
 func (s *Suite) ListIn(ctx context.Context, set Set) (results.Catalogue, []results.Failure, error) {
 	other := s.in(set)
-	other.Pin(set.Clients)
-	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return checkPackages(set.Dir, p) != nil })
+	other.Pin(set.modules())
+	other.Packages = slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return checkPackages(other.Dir, p) != nil })
 	if len(other.Packages) == 0 {
 		return nil, nil, nil
 	}
-	cases, uncompiled, err := other.listModule(ctx, set.Code)
+	cases, uncompiled, err := other.listModule(ctx, cmp.Or(set.Code, set.Label()))
 	s.listed = slices.Concat(s.listed, cases)
 	return cases, uncompiled, err
 }

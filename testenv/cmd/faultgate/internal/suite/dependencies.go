@@ -60,10 +60,13 @@ func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []s
 	return slices.DeleteFunc(modules, func(m string) bool { return gobuild.OneOf(build, m) || pins.IsBrokerfault(m) }), err
 }
 
-// Compile compiles the tests of a client's cases with a set. It links and runs nothing.
+// Compile compiles the tests of a client's cases with a set. In another copy of the source, which may have other
+// packages, it compiles all tests. It links and runs nothing.
 func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalogue, set Set) error {
 	return s.inModuleOf(ctx, client, set, func(one *Suite, set Set) error {
-		if !s.embeds(client) {
+		if set.Dir != "" {
+			one = one.in(set)
+		} else if !s.embeds(client) {
 			one = one.Only(cases)
 		}
 		set.Clients = gobuild.WithPinned(set.Clients, one.Pinned)

@@ -1,0 +1,208 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+)
+
+const retryModule, unusedModule = "example.com/retry", "example.com/unused"
+
+// busSource is the service's code. It loses messages if it is broken, or with v1.1.0 of either module.
+const busSource = `package bus
+
+import ("example.com/client"; "example.com/retry")
+
+const broken = false
+
+func Loses() bool { return broken || client.Version == "v1.1.0" || retry.Version == "v1.1.0" }
+`
+
+// ordersSource is a package PKG with a case of two tests. The second one fails if LOSES is true.
+const ordersSource = `package PKG
+
+import ("os"; "testing"; "example.com/client"; "example.com/svc/bus")
+
+var _ = bus.Loses
+
+func TestOrders(t *testing.T) {
+	t.Run("small", func(t *testing.T) { run(t, false) })
+	t.Run("large", func(t *testing.T) { run(t, LOSES) })
+}
+
+func run(t *testing.T, loses bool) {
+	// unnamed
+	t.Attr("case", "PKG/orders")
+	t.Attr("client", "example.com/client")
+	t.Attr("client_version", client.Version)
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("only lists")
+	}
+	// named
+	if loses {
+		t.Attr("verdict", "not recovered")
+		t.Attr("reason", "lost")
+		t.Fatal("lost")
+	}
+	t.Attr("verdict", "recovered")
+}
+`
+
+// ownService is a repository with the cases a/orders, which always passes, and b/orders, which needs the bus to work.
+type ownService struct {
+	t   *testing.T
+	git func(args ...string) string
+}
+
+// newOwnService creates the repository, and changes to the directory of its tests. That is a module of its own unless
+// testsDir is ".".
+func newOwnService(t *testing.T, testsDir string) ownService {
+	t.Helper()
+	cases(t)
+	for _, version := range []string{"v1.0.0", "v1.1.0", "v1.2.0"} {
+		publish(t, retryModule, version, "", map[string]string{"retry.go": "package retry\n\nconst Version = \"" + version + "\"\n"})
+		publish(t, unusedModule, version, "", map[string]string{"unused.go": "package unused\n"})
+	}
+	t.Chdir(t.TempDir())
+	requires := "\ngo 1.26\n\nrequire example.com/client v1.0.0\nrequire example.com/retry v1.0.0\nrequire example.com/unused v1.0.0\n"
+	writeFiles(t, map[string]string{
+		"go.mod": "module example.com/svc\n" + requires, "bus/bus.go": busSource,
+		"other/other.go":          "package other\n\nimport _ \"example.com/unused\"\n",
+		testsDir + "/a/x_test.go": strings.NewReplacer("PKG", "a", "LOSES", "false").Replace(ordersSource),
+		testsDir + "/b/x_test.go": strings.NewReplacer("PKG", "b", "LOSES", "bus.Loses()").Replace(ordersSource),
+	})
+	s := ownService{t: t}
+	if testsDir != "." {
+		// Like brokerfault, the tests require a newer release than the service has.
+		writeFiles(t, map[string]string{testsDir + "/go.mod": "module example.com/svc/tests\n\ngo 1.26\n\n" +
+			"require example.com/retry v1.2.0\nrequire example.com/svc v0.0.0\nreplace example.com/svc => ..\n"})
+		s.goCommand("-C", testsDir, "mod", "tidy")
+	}
+	s.goCommand("mod", "tidy")
+	s.git = repositoryIn(t, workingDirectory(t))
+	t.Chdir(testsDir)
+	return s
+}
+
+func (s ownService) goCommand(args ...string) {
+	s.t.Helper()
+	out, err := exec.CommandContext(s.t.Context(), "go", args...).CombinedOutput()
+	require.NoError(s.t, err, "%s", out)
+}
+
+func (s ownService) reset() {
+	s.git("reset", "-q", "--hard")
+	s.git("clean", "-qfd")
+}
+
+// replace returns a step that edits a file.
+func (s ownService) replace(file string, oldNew ...string) func() {
+	return func() {
+		text, err := os.ReadFile(file)
+		require.NoError(s.t, err)
+		writeFiles(s.t, map[string]string{file: strings.NewReplacer(oldNew...).Replace(string(text))})
+	}
+}
+
+func TestOwnGateAccountsForEveryCaseOfTheBase(t *testing.T) {
+	s := newOwnService(t, ".")
+	const allow, block, undecided = results.ExitOK, results.ExitFailed, results.ExitEnvironment
+	bump := func(module string) func() { return func() { s.goCommand("get", module+"@v1.1.0") } }
+	editTest := func(oldNew ...string) func() { return s.replace("b/x_test.go", oldNew...) }
+	breakCode := s.replace("bus/bus.go", "broken = false", "broken = true")
+	skipUnnamed := editTest("// unnamed", "t.Skip()")
+	skipNamed := editTest("// named", "t.Skip()")
+	rename := editTest("TestOrders", "TestPayments")
+	remove := func() { s.git("rm", "-qr", "b") }
+	skipNewClient := func() {
+		editTest("// unnamed", `if client.Version != "v1.0.0" { t.Skip() }`)()
+		s.git("commit", "-qam", "skip other releases")
+	}
+	for _, test := range []struct {
+		name  string
+		steps []func()
+		flags string
+		code  int
+		why   gate.Gap
+	}{
+		{"broken and skipped unnamed", []func(){breakCode, skipUnnamed}, "", undecided, gate.Removed},
+		{"bumped and skipped unnamed", []func(){bump(clientModule), skipUnnamed}, "-within=10m", undecided, gate.Removed},
+		{"bumped and deleted", []func(){bump(clientModule), remove}, "", undecided, gate.Removed},
+		{"renamed and skipped", []func(){breakCode, rename, skipNamed}, "-quick", undecided, gate.Skipped},
+		{"renamed and accepted", []func(){breakCode, rename, editTest("t.Fatal(", "t.Skip(")}, "", block, ""},
+		{"one test deleted", []func(){breakCode, editTest(`t.Run("large"`, `// t.Run("large"`)}, "-quick", undecided, gate.Removed},
+		{"moved", []func(){breakCode, rename, func() { s.git("mv", "b", "c") }}, "-within=10m", block, ""},
+		{"a module of the service", []func(){bump(retryModule)}, "", block, ""},
+		{"deleted alone", []func(){remove}, "", allow, gate.Removed},
+		{"deleted beside any bump", []func(){remove, bump(unusedModule)}, "", undecided, gate.Removed},
+		{"deleted and ignored", []func(){breakCode, remove}, "-ignore=b/orders", allow, gate.Removed},
+		{"not selected", []func(){breakCode}, "-case=a/orders$|c", allow, gate.NotSelected},
+		// This one changes the base, so it comes last.
+		{"skipped by its version", []func(){skipNewClient, bump(clientModule)}, "", undecided, gate.Removed},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s.reset()
+			for _, step := range test.steps {
+				step()
+			}
+			result := decision(t, test.code, strings.Fields("-own -base HEAD "+test.flags)...)
+			if test.why != "" {
+				require.NotEmpty(t, result.LeftOut)
+				assert.Equal(t, "b/orders", result.LeftOut[0].Case)
+				assert.Equal(t, test.why, result.LeftOut[0].Why)
+			}
+		})
+	}
+}
+
+func TestRemovedCaseIsInEveryFormat(t *testing.T) {
+	s := newOwnService(t, ".")
+	s.git("rm", "-qr", "b")
+	s.replace("bus/bus.go", "broken = false", "broken = true")()
+	dir := t.TempDir()
+	out, _ := says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD", "-within", "10m",
+		"-markdown", dir+"/out.md", "-html", dir+"/out.html", "-junit", dir+"/out.xml")
+	assert.Regexp(t, `removed +│ b/orders`, out)
+	assert.Regexp(t, `tested within 10m: .*; left out: b/orders\n`, out)
+	assert.True(t, strings.HasSuffix(out, "\nundecided: 2 holds; left out: 1 removed (b/orders)\n"), out)
+	assert.Contains(t, out, "-ignore b/orders")
+	for _, file := range []string{"out.md", "out.html", "out.xml"} {
+		text, err := os.ReadFile(dir + "/" + file)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), "left out: b/orders: the head has deleted it", file)
+	}
+}
+
+func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {
+	s := newOwnService(t, "brokertests")
+	s.goCommand("-C", "..", "get", unusedModule+"@v1.1.0")
+	s.replace("../other/other.go", "package other", "package other // edited")()
+	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "allow: both have the same versions")
+	assert.NotContains(t, words, "running the tests")
+
+	s.reset()
+	s.goCommand("-C", "..", "get", retryModule+"@v1.1.0")
+	out, _ = says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "block: retry v1.0.0 → v1.1.0\n")
+
+	s.reset()
+	publish(t, retryModule, "v1.3.0", "", map[string]string{"retry.go": "package retry\n\nconst Release = \"v1.3.0\"\n"})
+	s.goCommand("-C", "..", "get", retryModule+"@v1.3.0")
+	s.replace("../bus/bus.go", "retry.Version", "retry.Release")()
+	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "allow: bus.go, retry v1.0.0 → v1.3.0\n", "each side compiles with its own code")
+
+	s.reset()
+	s.replace("go.mod", "retry v1.2.0", "retry v1.1.0")()
+	s.goCommand("mod", "tidy")
+	out, _ = says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "block: go.mod\n", "only the tests module has the release")
+}

@@ -1,0 +1,59 @@
+package results
+
+import (
+	"slices"
+	"strings"
+)
+
+// Entry returns the case with a name, or the zero value.
+func (c Catalogue) Entry(name string) Entry {
+	if i := slices.IndexFunc(c, func(e Entry) bool { return e.Case == name }); i >= 0 {
+		return c[i]
+	}
+	return Entry{}
+}
+
+// PairTests maps the tests that a case has on the base to those that it has on the head. A case is identified by its
+// name, so its functions may have been renamed. Only the names of subtests tell several tests apart. The map lacks the
+// tests that the head has removed.
+func PairTests(base, head Entry) map[string]string {
+	if len(base.Tests) == 1 && len(head.Tests) == 1 {
+		return map[string]string{base.Tests[0]: head.Tests[0]}
+	}
+	pairs, unpaired := map[string]string{}, slices.Clone(head.Tests)
+	wholeName := func(test string) string { return test }
+	for _, key := range []func(string) string{wholeName, subtestOf} {
+		for _, test := range base.Tests {
+			i := slices.IndexFunc(unpaired, func(other string) bool { return key(other) == key(test) })
+			if i >= 0 && pairs[test] == "" {
+				pairs[test] = unpaired[i]
+				unpaired = slices.Delete(unpaired, i, i+1)
+			}
+		}
+	}
+	return pairs
+}
+
+func subtestOf(test string) string {
+	_, subtest, _ := strings.Cut(test, "/")
+	return subtest
+}
+
+// PairWith makes a comparison pair a cell of the base with the test that pairs has for it (see [PairTests]). A subtest
+// that only runs have, such as one that is named after a broker's version, follows its function.
+func (c *Cell) PairWith(pairs map[string]string) {
+	if c.pairedAs = pairs[c.Test]; c.pairedAs != "" {
+		return
+	}
+	function, subtest, _ := strings.Cut(c.Test, "/")
+	var candidates []string
+	for was, is := range pairs {
+		if strings.HasPrefix(was, function+"/") {
+			renamed, _, _ := strings.Cut(is, "/")
+			candidates = append(candidates, renamed+"/"+subtest)
+		}
+	}
+	if candidates != nil {
+		c.pairedAs = slices.Min(candidates)
+	}
+}
