@@ -12,9 +12,13 @@ import (
 const maxSteps = 40
 
 // Trace returns what happened to a record, and the faults meanwhile. read is the Seq of the [Read] that shows where the
-// record is stored. Each step has the name of its event's kind, or "stored" or "not stored".
+// record is stored, or zero. Each step has the name of its event's kind, or "stored" or "not stored".
 func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
-	partition, offset, where := locate(h.Promises(), id, h.Event(read).Partitions)
+	var stored [][]Stored
+	if read > 0 {
+		stored = h.Event(read).Partitions
+	}
+	partition, offset, where := locate(h.Promises(), id, stored)
 	var steps []evidence.TraceEvent
 	committed := false
 	for e := range h.eventsWhere(func(seq int, kind Kind) bool { return kind != Read || seq == read }) {
