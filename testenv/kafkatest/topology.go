@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -127,7 +128,7 @@ func (d *driver) cutBootstrap(r *engine.Run) {
 	limit := r.Limit(check.ProducerNewTopic)
 	_, err := poll.Until(d.env.Context(), poll.Options{Budget: limit}, func(ctx context.Context) error { return d.sendTo(ctx, invoices) })
 	if err != nil && d.connectsForEachTopic(r) {
-		d.env.Note("the client creates a producer for each topic, which needs the bootstrap broker, so a new topic is not checked")
+		hooks.Of(d.env).Judge.NotChecked(check.ProducerNewTopic.ID, "the client creates a producer for each topic")
 		return
 	}
 	r.Verify(check.ProducerNewTopic, func(context.Context) error { return err })

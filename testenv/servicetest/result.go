@@ -11,6 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // A service is in a crash loop after maxExits, and has settled once a process has run for settledAfter.
@@ -178,6 +180,7 @@ func (r *run) excuseInput(asOf int) []sighting {
 		stored, err = r.stored(ctx)
 		return err
 	})
+	excused := 0
 	for id := range history.Query(r.history, (*history.State).All).IDs() {
 		due := history.Query(r.history, func(s *history.State) bool {
 			outcome, at := s.Outcome(id)
@@ -185,8 +188,10 @@ func (r *run) excuseInput(asOf int) []sighting {
 		})
 		if n := stored.copies[int(id)]; (n > 1 || n == 0 && due) && !r.history.IsHandled(id) {
 			r.history.Append(history.Event{Kind: history.Excused, Name: check.ReferenceWorks.ID, Span: history.One(id)})
+			excused++
 		}
 	}
+	hooks.Of(r.env).Judge.Excused(check.OutputNoLoss.ID, excused, "the input topic has lost or duplicated them")
 	return stored.list
 }
 
@@ -235,6 +240,8 @@ func (r *run) excuseFiltered(output snapshot, asOf int) {
 		}
 	}
 	r.env.RecordCount("filtered", len(filtered))
+	excused := seq.Count(missing, func(id history.ID) bool { return slices.Contains(filtered, id) })
+	hooks.Of(r.env).Judge.Excused(check.OutputNoLoss.ID, excused, "the service filters them")
 }
 
 // giveUp ends the test after a failed check that makes the others meaningless.

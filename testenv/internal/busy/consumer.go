@@ -41,11 +41,15 @@ func (c *Client) hasToPoll(j *judge.Judge, deadline time.Time) bool {
 	}
 	const margin = 2 // The calls may slow down.
 	from, calls := c.forecast(deadline)
-	if c.set.hasPolledAfter(from) || margin*c.set.leases.Tally().Read().LatestBurst() <= calls {
-		return true
+	requests := c.set.leases.Tally().Read()
+	if !c.set.hasPolledAfter(from) && margin*requests.LatestBurst() > calls {
+		j.NotChecked(evidence.RecoverySeenCheck, "the consumer may have prefetched enough for its calls")
+		return false
 	}
-	j.NotChecked(evidence.RecoverySeenCheck, "the consumer need not ask for messages, because it may have prefetched enough for its calls")
-	return false
+	if len(requests.Groups) > 1 {
+		j.NotChecked(evidence.RecoverySeenCheck, "the requests for messages may be those of another group")
+	}
+	return true
 }
 
 func (s *Set) hasConsumer() bool { return s.leases.Tally().Read().HasConsumer() }

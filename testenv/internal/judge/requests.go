@@ -18,6 +18,7 @@ import (
 
 const (
 	requestsClaim = "the requests that worked before the fault work again"
+	unreadable    = "the links cannot read every connection"
 	// usualBudget is the time allowed for a recovery if the case has set none.
 	usualBudget = 30 * time.Second
 	// CommitLimit is how long a consumer gets to commit what it has handled. Most commit every five seconds at the latest.
@@ -66,13 +67,13 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 		j.NotChecked(evidence.RequestsCheck, "the fault is still active")
 		return nil
 	case j.leases.Tally().Read().Unreadable:
-		j.NotChecked(evidence.RequestsCheck, "the links cannot read every connection, as with a client certificate")
+		j.NotChecked(evidence.RequestsCheck, unreadable)
 		if len(j.requests.skippedGroups) == 0 {
-			j.NotChecked(commits.ID, "the links cannot read every connection, so only a numbered topic shows the commits")
+			j.NotChecked(commits.ID, unreadable)
 		}
 		return nil
 	case j.faults.Clock.Tightest.Budget == 0:
-		j.NotChecked(evidence.RequestsCheck, "the case claims no recovery, and may end with the errors that it requires")
+		j.NotChecked(evidence.RequestsCheck, "the case claims no recovery")
 	default:
 		if broken, isOverdue := j.awaitRequests(max(budget, j.settings.Scaled(CommitLimit))); broken.Count() > 0 {
 			return j.failRequests(broken, !isOverdue || !j.faults.Strict)
@@ -113,6 +114,7 @@ func (j *Judge) awaitRequests(budget time.Duration) (broken tally.Errors, isOver
 		case isExplained && len(broken.Since(w.Ended)) > 1:
 			return broken, false
 		case isExplained:
+			j.NotChecked(evidence.RequestsCheck, "the lasting fault may explain the error of "+broken.Kind.Name)
 			return tally.Errors{}, false
 		case progress == tally.Overdue:
 			return broken, true

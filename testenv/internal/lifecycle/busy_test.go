@@ -25,6 +25,7 @@ func TestBusyConsumerHasToAskForMessagesAgain(t *testing.T) {
 		row{"its topic has no more", polling{backlog: 10}.run, "", nil, says("warning")},
 		row{"it has prefetched a long backlog", polling{backlog: 5000}.run, "", nil, says("warning")},
 		row{"it has done so after an earlier fault", polling{isFed: true, burst: 5000}.run, "", says("prefetched enough"), says("warning")},
+		row{"another group asks for it", polling{isFed: true, hasSibling: true}.run, "", says("those of another group"), says("warning")},
 		row{"the consumer is another client", consumerBesideABusyClientIsClosed, "", nil, nil},
 	)
 }
@@ -34,6 +35,8 @@ type polling struct {
 	// backlog is appended before the consumer starts, and burst during an earlier fault.
 	backlog, burst int
 	isFed, pauses  bool
+	// hasSibling starts a consumer of another group after the busy one.
+	hasSibling bool
 }
 
 func (p polling) run(t testing.TB) {
@@ -60,6 +63,15 @@ func (p polling) run(t testing.TB) {
 			return unready
 		}, testenv.Closer(client.Close), err
 	})
+	if p.hasSibling {
+		sibling, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.ConsumeTopics(orders.Name),
+			kgo.ConsumerGroup(env.UniqueName("audit")))
+		require.NoError(t, err)
+		env.CloseAtEnd("the other consumer", sibling.Close)
+		env.Within("the other group commits", healthyBudget, func(ctx context.Context) error {
+			return errors.Join(sibling.PollFetches(ctx).Err(), sibling.CommitUncommittedOffsets(ctx))
+		})
+	}
 	if p.burst > 0 {
 		cut := env.Inject(k.Cut())
 		orders.Append(p.burst)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -17,7 +18,10 @@ func Last(d time.Duration) Step { return func(r *Run) { r.BacksOff(d, nil) } }
 // counts the requests that the fault hits, whose rate is checked too.
 func (r *Run) BacksOff(d time.Duration, failing func() int) {
 	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
-	if w, ok := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note); ok && !r.Verify(check.RetriesBackOff, w.NoStorm) {
+	w, isConclusive := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note)
+	if !isConclusive {
+		hooks.Of(r.env).Judge.NotChecked(check.RetriesBackOff.ID, "the machine stayed overloaded")
+	} else if !r.Verify(check.RetriesBackOff, w.NoStorm) {
 		r.busy.Excuse()
 	}
 	awaitBusyLoops(r)
