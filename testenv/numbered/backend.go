@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -56,7 +57,10 @@ type backend struct {
 	retention func(context.Context) map[string]string
 	// failsOver says that another node can take over the writes to a partition.
 	failsOver bool
-	// pulsar is the store of a topic on Pulsar, and otherwise zero.
+	// hasReplicas says that a Kafka cluster has several brokers.
+	hasReplicas bool
+	// kafka and pulsar are the store of a topic on that broker, and otherwise zero.
+	kafka  store.Kafka
 	pulsar store.Pulsar
 }
 
@@ -81,6 +85,8 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 	client := store.KafkaClient(env, k)
 	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys, Headers: spec.Headers}}
 	b.store, b.hidesDelivered = s, func() bool { return false }
+	b.kafka = s.Kafka
+	b.hasReplicas = len(k.IDs()) > 1
 	if !k.Before(4, 1) {
 		s.kind = new(atomic.Value)
 		b.store, b.hidesDelivered = s, s.isShared
@@ -213,16 +219,20 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 		server.Pool = &pools[id-1]
 		return server
 	}
-	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position.
+	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position,
+	// whichever other clients use the proxy.
 	_, open := r.Proxy().ConnectionCounts()
 	connected := hooks.OfBroker(r.Proxy()).ClientCounts().Connected
 	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected }
+	hides := func() bool {
+		return usesProxy() && !hooks.Of(env).Leases.Tally().OnlyPulls(tally.Source{Group: spec.Group, Topic: spec.Name})
+	}
 	s := store.RocketMQ{
 		Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO,
 		Form: form, Keys: keys, Headers: spec.Headers,
 	}
 	return backend{
 		kind: onRocketMQ, store: s, retention: s.Retention,
-		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: usesProxy,
+		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: hides,
 	}, err
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -36,7 +36,8 @@ const (
 // causes a warning, unless [Spec.OnlyQueues] is set.
 // To find the end of the topic, each read appends a message to each partition.
 //
-// On a compacted Kafka topic, a message may be missing if only later messages with its key remain.
+// On a compacted Kafka topic, a message may be missing if only later messages with its key or a tombstone remain, and
+// its partition lacks an offset for it. The result counts such messages.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
@@ -69,18 +70,7 @@ func (t *Topic) RequireStored() {
 		t.report.Conclude(early, check.Listing("acknowledged early, and stored only later", late))
 	}
 	t.judgeWith(topic, t.noDuplicates(), t.signsOfRepeatedSends)
-	switch {
-	case t.spec.AnyOrder:
-	case t.backend.anyOrder:
-		hooks.Of(t.env).Judge.NotChecked(check.TopicOrder.ID, "RocketMQ promises no order without FIFO")
-	default:
-		t.judgeOrder(topic, check.TopicOrder, "if the producer promises no order, set AnyOrder in the topic's Spec")
-	}
-	if !t.spec.AnyOrder && t.spec.Keys > 0 {
-		affinity := check.TopicKeyAffinity
-		affinity.Act = "it has chosen several partitions for one key"
-		t.report.Judge(topic, affinity)
-	}
+	t.judgeStoredOrder(topic)
 }
 
 func (t *Topic) noDuplicates() check.Check {
@@ -94,22 +84,6 @@ func (t *Topic) noDuplicates() check.Check {
 	return withHint(c, "") // The claims' hint names a field that a case does not have.
 }
 
-// judgeOrder checks the order. Its hint is relax only if the order was already violated before the first fault.
-// Otherwise the fault has revealed a bug.
-func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
-	t.report.T.Helper()
-	c.Hint = ""
-	precedesFault := func(v check.Violation) bool { return t.issuedAtFault == 0 || v.ID < t.issuedAtFault }
-	if slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {
-		c.Hint = relax
-	}
-	if c.ID == check.ConsumerOrder.ID {
-		t.judgeWith(topic, c, t.signsOfOrder)
-	} else {
-		t.report.Judge(topic, c)
-	}
-}
-
 // awaitLateMessages rereads the topic while acknowledged messages are missing, since they may be in the producer's
 // buffer, and since a read that overlaps a compaction sees only a part of its work. It returns the latest read, and the
 // messages in it that the first read lacked. Messages acknowledged since the first read are not required.
@@ -119,10 +93,10 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 	if len(missing) == 0 {
 		return first, nil
 	}
-	latest, excused := first, 0
+	latest := first
 	deadline := time.Now().Add(hooks.Of(t.env).Settings.Scaled(t.lingerLimit()))
 	for {
-		excused += t.excuseUnstored(latest)
+		t.markCompacted()
 		if len(latest.Evaluate(check.TopicNoLoss).Violations) == 0 || time.Now().After(deadline) {
 			break
 		}
@@ -131,7 +105,6 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 			latest = check.Peek(t.history, first.Read.AsOf, read.Read.Partitions)
 		}
 	}
-	t.noteCompacted(excused, "acknowledged")
 	late := slices.DeleteFunc(missing, func(m check.Violation) bool { return latest.Copies(m.ID) == 0 })
 	return check.Record(t.history, first.Read.AsOf, latest.Read.Partitions), late
 }
@@ -140,25 +113,27 @@ func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Vio
 func (t *Topic) judgeLoss(topic *check.Topic, acknowledged int) bool {
 	t.report.T.Helper()
 	result := topic.Evaluate(check.TopicNoLoss)
-	err := t.report.Describe(result)
+	if len(result.Violations) == 0 {
+		t.countUnstored(topic)
+		return t.report.ConcludeAt(check.TopicNoLoss, &result, nil)
+	}
+	err := t.considerUnstored(result.Violations, t.report.Describe(result))
 	if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
 		err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
 	}
-	if err != nil {
-		err = judge.WithSigns(t.signsOfLostSends(acknowledged, len(result.Violations)), err)
-	}
+	err = judge.WithSigns(t.signsOfLostSends(acknowledged, len(result.Violations)), err)
 	return t.report.ConcludeAt(check.TopicNoLoss, &result, err)
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
-// fails if that takes longer than the budget. It repeats the wait with new messages a few seconds later, because one
-// success is not a recovery. Then it checks order and duplicates against the [Spec], and that the group's position has
-// never moved back. A group that committed before the fault must commit again. If the latest fault has not affected the
-// client yet, RequireHandled first waits up to ten seconds for that.
+// fails if that takes longer than the budget. It repeats the wait with new messages about two seconds later, or after
+// [Spec.WatchFor], because one success is not a recovery. Then it checks order and duplicates against the [Spec], and that
+// the group's position has never moved back. A group that committed before the fault must commit again. If the latest
+// fault has not affected the client yet, RequireHandled first waits up to ten seconds for that.
 //
 // A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
-// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. One that Kafka's
-// compaction has removed is not required once the consumer has handled a later message with its key.
+// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. Nor is a
+// message required that compaction has replaced before the consumer fetched it. The result counts all such messages.
 //
 // The new messages come from the reference client, so they have only the headers of [Spec.Headers]. If the consumer passes
 // over them, and handles all that the case has sent itself, the case ends with the verdict environment.
@@ -180,28 +155,41 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		limit := owners.Settings.Scaled(budget)
 		owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: time.Now(), Counted: took, Limit: limit})
 	}
-	if complete && !t.isReadOnly() {
-		t.awaitCommits(handledUpTo(topic))
-		topic = t.appendAndRead(t.messages.Read)
-		t.awaitHandled(topic, budget)
+	if complete {
+		topic = t.watchConsumer(topic, budget)
 	}
 	if topic == nil {
 		return
 	}
 	defer t.takeWitness()()
-	t.report.Judge(topic, withHint(check.ConsumerNoPhantoms, "pass Handled the value of a message of this topic, or "+t.decodingAdvice()))
+	t.judgePhantoms(topic)
+	topic = t.restoreHandled(topic)
+	t.countUnplaced(topic)
 	t.judgeDuplicates(topic)
-	switch why := t.unordered(); {
-	case t.spec.AnyOrder:
-	case why != "":
-		owners.Judge.NotChecked(check.ConsumerOrder.ID, why)
-	case t.spec.Keys > 0:
-		t.judgeOrder(topic, check.ConsumerOrder, "if the consumer keeps no order within a key, set AnyOrder in the topic's Spec")
-	default:
-		t.judgeOrder(topic, check.ConsumerOrder, "if the consumer is a worker pool, set Keys or AnyOrder in the topic's Spec")
+	t.judgeHandledOrder(topic)
+	// During a fault that is yet to be healed, a later call or the end of the case checks the commits.
+	if !owners.Faults.AwaitsHealing() || t.isReadOnly() {
+		t.requireCommits(met, owners.Settings.Scaled(budget))
 	}
-	t.requireCommits(met, owners.Settings.Scaled(budget))
 	t.judgeAcknowledgements(topic, owners.Settings.Scaled(budget))
+}
+
+// watchConsumer checks that a consumer which has handled all messages of topic handles later ones too. It returns the
+// latest read, or nil if that has failed.
+func (t *Topic) watchConsumer(topic *check.Topic, budget time.Duration) *check.Topic {
+	t.report.T.Helper()
+	if t.isReadOnly() {
+		poll.Sleep(t.env.Context(), t.spec.WatchFor)
+		t.countUnhandled(topic)
+		return topic
+	}
+	t.feedFor(t.spec.WatchFor)
+	t.awaitCommits(handledUpTo(topic))
+	topic = t.appendAndRead(t.messages.Read)
+	if _, complete := t.awaitHandled(topic, budget); complete {
+		t.countUnhandled(topic)
+	}
+	return topic
 }
 
 // readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
@@ -241,37 +229,15 @@ func (t *Topic) readForConsumer() *check.Topic {
 	return check.Record(t.history, 0, t.backlog.Read.Partitions)
 }
 
+// noteUnwritten says in the result if the case's last RequireHandled could give the consumer no new message.
+func (t *Topic) noteUnwritten() {
+	t.report.T.Helper()
+	if t.preventsWrites != nil {
+		hooks.Of(t.env).Judge.NotChecked(check.ConsumerResumes.ID, "the active fault prevents writes")
+	}
+}
+
 func (t *Topic) isReadOnly() bool { return t.preventsWrites != nil && t.preventsWrites.IsActive() }
-
-// unordered returns why the broker does not guarantee the delivery order, or "".
-func (t *Topic) unordered() string {
-	t.report.T.Helper()
-	t.noteSubscriptionTypes()
-	types := slices.Concat(t.subscriptionTypes, t.env.Observed("subscription type"))
-	switch {
-	case t.backend.anyOrder:
-		return "RocketMQ promises no order without FIFO"
-	case t.backend.kind == onKafka && t.backend.hidesDelivered():
-		return "a share group has no order"
-	case slices.Contains(types, "Shared"), slices.Contains(types, "Key_Shared") && t.spec.Keys == 0:
-		return "a shared subscription has no order"
-	}
-	return ""
-}
-
-// noteSubscriptionTypes records the subscription types that Pulsar reports, because TLS hides them from the links. After
-// reloading the topic, the broker knows a type only once a consumer has reconnected.
-func (t *Topic) noteSubscriptionTypes() {
-	t.report.T.Helper()
-	if t.backend.kind != onPulsar || t.isReadOnly() {
-		return
-	}
-	t.withReference(func(ctx context.Context) error {
-		types, err := t.backend.pulsar.SubscriptionTypes(ctx)
-		t.subscriptionTypes = append(t.subscriptionTypes, types...)
-		return err
-	})
-}
 
 // awaitHandled checks that all messages of topic are handled within the budget. It returns false if topic is nil.
 func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took time.Duration, complete bool) {
@@ -301,16 +267,14 @@ func (t *Topic) awaitNone(topic *check.Topic, limit time.Duration, unhandled fun
 	t.report.T.Helper()
 	isComplete := func() bool { return len(unhandled()) == 0 }
 	began := time.Now()
-	if !t.isCompactable() {
+	if !t.isCompactable() && t.backend.kind != onPulsar {
 		t.await(limit, isComplete)
 		return min(limit, time.Since(began))
 	}
-	excused := 0
 	for left := limit; left > 0 && !isComplete() && t.env.Context().Err() == nil; left = limit - time.Since(began) {
 		t.await(min(left, time.Second), isComplete)
-		excused += t.excuseUnhandled(topic, unhandled())
+		t.releaseCompacted(topic, unhandled())
 	}
-	t.noteCompacted(excused, "unhandled")
 	return min(limit, time.Since(began))
 }
 
@@ -320,15 +284,17 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 	t.report.T.Helper()
 	c := check.ConsumerComplete
 	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	t.rejectUnseenMode(topic, unhandled)
 	latest := t.reread(topic)
 	gone := slices.DeleteFunc(slices.Clone(unhandled), func(m check.Violation) bool { return latest.Copies(m.ID) > 0 })
-	err := t.explainRemoved(latest, len(unhandled), gone, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, unhandled)))
+	err := t.considerUndelivered(unhandled, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, unhandled)))
+	err = t.explainRemoved(latest, len(unhandled), gone, err)
 	if owed := t.stillOwed(latest, unhandled); len(owed) > 0 {
 		c, err = t.explainUnhandled(c, check.Result{Violations: slices.Concat(gone, owed)}, err)
 		defer t.takeWitness()()
 	} else {
-		handled := t.describeHandled(idsOf(gone))
-		c.Symptom, err = evidence.Loss, judge.WithSigns(verdict.Signs{Unexplained: t.causeOfRemoval(), Handled: handled}, err)
+		c.Symptom = evidence.Loss
+		err = judge.WithSigns(t.signsOfRemoval(gone), err)
 		defer hooks.Of(t.env).Judge.WithWitness("", nil)()
 	}
 	return t.report.ConcludeAt(t.considerFormat(c, latest, unhandled, err), &result, err)
@@ -353,7 +319,7 @@ func (t *Topic) prepareForFault() {
 		return
 	}
 	t.rejectUnknownHandled(topic)
-	t.noteSubscriptionTypes()
+	t.noteSubscriptionType()
 	if t.feeding {
 		t.excuseMessagesBeforeStart(topic)
 	}
@@ -414,18 +380,18 @@ func hasDeliveries(s *history.State) bool {
 // warns if the consumer has then missed a backlog, which the case has probably appended for it.
 func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 	t.report.T.Helper()
-	started, ofBacklog := map[int]bool{}, 0
-	for _, missed := range check.Query(topic, func(v *check.View) []check.Violation {
-		return v.Where(func(p check.Placed) bool {
-			started[p.Partition] = started[p.Partition] || p.Handled > 0
-			return !started[p.Partition]
-		})
-	}) {
-		t.history.Append(history.Event{Kind: history.Excused, Name: check.ConsumerStarts.ID, Span: history.One(missed.ID)})
-		if t.appended && missed.ID > t.beforeBacklog {
-			ofBacklog++
-		}
+	if t.readsCompacted() {
+		t.release(check.ConsumerComplete, byView, t.findLeftOut(topic))
 	}
+	started := map[int]bool{}
+	missed := idsOf(check.Query(topic, func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool {
+			started[p.Partition] = started[p.Partition] || len(p.Deliveries) > 0
+			return !started[p.Partition] && isUnhandled(p)
+		})
+	}))
+	t.release(check.ConsumerStarts, beforeStart, missed)
+	ofBacklog := seq.Count(missed, func(id history.ID) bool { return t.appended && id > t.beforeBacklog })
 	if ofBacklog > 0 {
 		c := check.ConsumerStarts.At(check.Advisory).Saying("the consumer begins with the backlog of Append")
 		c.Symptom, c.Hint = evidence.Violation, "to require these messages, leave out Feed"

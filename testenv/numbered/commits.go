@@ -203,7 +203,7 @@ func (t *Topic) judgeAtEnd() {
 				owners.Judge.NotChecked(c.ID, err.Error())
 			}
 		} else {
-			t.judgeDuplicates(topic)
+			t.judgeDuplicates(t.restoreHandled(topic))
 			t.judgeAcknowledgements(topic, owners.Judge.Budget())
 		}
 	}
@@ -279,7 +279,7 @@ func (t *Topic) observeCommits() commits.Observation {
 		hooks.Of(t.env).Judge.NotChecked(commits.ID, err.Error())
 		return commits.Observation{}
 	}
-	o := t.observe(topic)
+	o := t.observe(t.restoreHandled(topic))
 	o.Readings = append(o.Readings, commits.Reading{At: time.Now(), Offsets: offsets})
 	return o
 }

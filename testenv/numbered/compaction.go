@@ -1,15 +1,24 @@
 package numbered
 
 import (
+	"context"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
+
+// Kafka's compaction explains a missing message only if its key says that the cleaner could remove it, and a missing
+// offset says that the cleaner has done so. It frees the consumer only if that has not received the offset before.
 
 // keyed is what the rule of compaction knows of a message. Its times are the numbers of history events.
 type keyed struct {
@@ -71,15 +80,22 @@ func superseded(unhandled []keyed, handled iter.Seq[keyed]) []keyed {
 	return slices.DeleteFunc(slices.Clone(unhandled), func(m keyed) bool { return latest[m.key] <= m.sent })
 }
 
-// isCompactable reports whether the topic can be a compacted one. Pulsar's compaction leaves the topic whole, and a compacted
-// Kafka topic rejects messages without keys.
+// isCompactable reports whether the topic can be a compacted Kafka topic, which rejects messages without keys.
 func (t *Topic) isCompactable() bool { return t.backend.kind == onKafka && t.spec.Keys > 0 }
 
-// compacts asks the broker whether it may remove a message for a later one with its key. An old or an attached broker may
-// not tell, and the result is then ifUnknown.
-func (t *Topic) compacts(ifUnknown bool) bool {
+// readPolicy asks the broker how it removes messages. An old or an attached broker may not tell, and the missing offsets are
+// then the only evidence of a compaction.
+func (t *Topic) readPolicy() (mayCompact, mayDelete bool) {
+	if !t.isCompactable() {
+		return false, true
+	}
 	policy, isKnown := t.retention()["cleanup.policy"]
-	return strings.Contains(policy, "compact") || !isKnown && ifUnknown
+	return strings.Contains(policy, "compact") || !isKnown, strings.Contains(policy, "delete") || !isKnown
+}
+
+func (t *Topic) mayCompact() bool {
+	may, _ := t.readPolicy()
+	return may
 }
 
 func (t *Topic) keyed(s *history.State, id history.ID) keyed {
@@ -96,65 +112,254 @@ func idsOf(messages []check.Violation) []history.ID {
 	return seq.Map(messages, func(m check.Violation) history.ID { return m.ID })
 }
 
-// findCompacted returns those of the messages that a read lacks, and that compaction would explain.
-func (t *Topic) findCompacted(topic *check.Topic, messages []history.ID) []history.ID {
-	missing := seq.Filter(messages, func(id history.ID) bool { return topic.Copies(id) == 0 })
+func setOf(messages []history.ID) map[history.ID]bool {
+	set := map[history.ID]bool{}
+	for _, id := range messages {
+		set[id] = true
+	}
+	return set
+}
+
+// remaining yields the records of a read. One that is no numbered message, such as a tombstone, replaces messages too.
+func (t *Topic) remaining(v *check.View) iter.Seq[keyed] {
+	return func(yield func(keyed) bool) {
+		for partition, records := range v.Read.Partitions {
+			for _, r := range records {
+				m := keyed{key: r.Texts().Key}
+				if r.ID != 0 {
+					m = t.keyed(v.State, r.ID)
+				}
+				m.partition = partition
+				if !yield(m) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// reached yields the messages that the consumer is done with. Handled cannot report a tombstone, so a record that is no
+// numbered message counts once the consumer has handled a later message of its partition.
+func (t *Topic) reached(v *check.View) iter.Seq[keyed] {
+	return func(yield func(keyed) bool) {
+		for id := range v.All().IDs() {
+			if v.Record(id).Handled > 0 && !yield(t.keyed(v.State, id)) {
+				return
+			}
+		}
+		for _, records := range v.Read.Partitions {
+			isPassed := false
+			for _, r := range slices.Backward(records) {
+				if r.ID != 0 {
+					isPassed = isPassed || v.Record(r.ID).Handled > 0
+				} else if isPassed && !yield(keyed{key: r.Texts().Key, sent: math.MaxInt}) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// findReplaced returns those of the messages that a read lacks, and whose keys fit a compaction.
+func (t *Topic) findReplaced(v *check.View, messages []history.ID) []history.ID {
+	missing := seq.Filter(messages, func(id history.ID) bool { return v.Copies(id) == 0 })
 	if len(missing) == 0 || !t.isCompactable() {
 		return nil
 	}
-	return check.Query(topic, func(v *check.View) []history.ID {
-		return compacted(t.allKeyed(v.State, missing), func(yield func(keyed) bool) {
-			for p := range v.Deliverable() {
-				m := t.keyed(v.State, p.ID)
-				if m.partition = p.Partition; !yield(m) {
-					return
-				}
+	return compacted(t.allKeyed(v.State, missing), t.remaining(v))
+}
+
+// findSuperseded returns those of the messages that the consumer has made up for with a later one of their key.
+func (t *Topic) findSuperseded(v *check.View, messages []history.ID) []history.ID {
+	found := superseded(t.allKeyed(v.State, messages), t.reached(v))
+	return seq.Map(found, func(m keyed) history.ID { return m.id })
+}
+
+// survey is a read of a Kafka topic with its missing offsets, and with the fetches that the links had seen by then.
+type survey struct {
+	*check.Topic
+	gaps    gaps
+	demands []tally.Demand
+}
+
+// survey reads a topic that may be compacted. It returns nil for any other topic, and if the read fails.
+func (t *Topic) survey() *survey {
+	mayCompact, mayDelete := t.readPolicy()
+	if !mayCompact {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	defer cancel()
+	asOf := t.history.Now()
+	partitions := make([][]history.Stored, t.backend.partitions)
+	s := &survey{gaps: make(gaps, len(partitions))}
+	for p := range partitions {
+		layout, err := t.backend.kafka.Survey(ctx, p, func(r store.Record) {
+			record := t.history.Stored(r.Offset, r.Value)
+			if record.ID == 0 {
+				record = record.With(history.Texts{Key: r.Key})
 			}
+			partitions[p] = append(partitions[p], record)
+		})
+		if err != nil {
+			t.env.Note("the reference client could not read the offsets of %q: %v", t.Name, err)
+			return nil
+		}
+		t.history.Promises().Sort(partitions[p])
+		if !mayDelete && layout.Start > 0 { // Some implementations move the start when they compact.
+			s.gaps[p] = []reference.Gap{{From: 0, To: layout.Start}}
+		}
+		s.gaps[p] = append(s.gaps[p], layout.Gaps...)
+	}
+	s.Topic = check.Peek(t.history, asOf, partitions)
+	s.demands = t.demands()
+	return s
+}
+
+// demands returns what the links have seen of the group's fetches in each partition of a Kafka topic.
+func (t *Topic) demands() []tally.Demand {
+	all := make([]tally.Demand, t.backend.partitions)
+	for p := range all {
+		all[p] = hooks.Of(t.env).Leases.Tally().Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(p)})
+	}
+	return all
+}
+
+func anyOffset(location) bool { return true }
+
+// mayBeUndelivered reports whether an offset may have been missing when the consumer reached it.
+func (s *survey) mayBeUndelivered(at location) bool {
+	d := s.demands[at.partition]
+	return len(d.Runs) == 0 || at.offset < d.Offset && !d.HasMet(at.offset)
+}
+
+// findAbsent returns all acknowledged messages that a survey lacks, since they compete for its missing offsets. choose
+// selects those that the caller asks about.
+func (t *Topic) findAbsent(s *survey, choose func(*check.View, []history.ID) []history.ID) []absent {
+	return check.Query(s.Topic, func(v *check.View) []absent {
+		missing := idsOf(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) }))
+		isReplaced := setOf(t.findReplaced(v, choose(v, missing)))
+		homes := map[string][]int{}
+		for m := range t.remaining(v) {
+			if !slices.Contains(homes[m.key], m.partition) {
+				homes[m.key] = append(homes[m.key], m.partition)
+			}
+		}
+		return seq.Map(missing, func(id history.ID) absent {
+			return absent{id: id, at: t.pace.locationOf(id), partitions: homes[t.keyOfID(id)], isReplaced: isReplaced[id]}
 		})
 	})
 }
 
-// excuseUnstored frees the producer from the messages that compaction may have removed, and returns their number.
-func (t *Topic) excuseUnstored(topic *check.Topic) int {
-	explained := t.findCompacted(topic, idsOf(topic.Evaluate(check.TopicNoLoss).Violations))
-	if len(explained) == 0 || !t.compacts(false) { // The loss of any key's first message looks the same.
-		return 0
+func allMessages(_ *check.View, messages []history.ID) []history.ID { return messages }
+
+// explainUnstored returns the messages that compaction has removed, and the least number of those that only seem so.
+func (t *Topic) explainUnstored(s *survey) (explained []history.ID, excess int) {
+	return s.gaps.explain(t.findAbsent(s, allMessages), anyOffset)
+}
+
+// explainUndelivered is like explainUnstored for the messages that compaction has removed before the consumer fetched them.
+func (t *Topic) explainUndelivered(s *survey) (explained []history.ID, excess int) {
+	messages := t.findAbsent(s, func(v *check.View, missing []history.ID) []history.ID {
+		return t.findSuperseded(v, seq.Filter(missing, func(id history.ID) bool { return len(v.Record(id).Deliveries) == 0 }))
+	})
+	return s.gaps.explain(messages, s.mayBeUndelivered)
+}
+
+// findOmitted returns the unhandled messages that the topic still has, and that the broker has left out of its responses.
+// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
+func (t *Topic) findOmitted(s *survey) []history.ID {
+	if !t.backend.hasReplicas {
+		return nil
 	}
-	for _, id := range explained {
+	return check.Query(s.Topic, func(v *check.View) []history.ID {
+		omitted := v.Where(func(p check.Placed) bool { return isUnhandled(p) && s.demands[p.Partition].Omits(p.Offset) })
+		return t.findSuperseded(v, idsOf(omitted))
+	})
+}
+
+// markCompacted records the missing messages that were stored, and that compaction has removed since.
+func (t *Topic) markCompacted() {
+	s := t.survey()
+	if s == nil {
+		return
+	}
+	explained, _ := t.explainUnstored(s)
+	fresh := check.Query(s.Topic, func(v *check.View) []history.ID {
+		return seq.Filter(explained, func(id history.ID) bool { return !v.Record(id).Compacted })
+	})
+	for _, id := range fresh {
 		t.history.Append(history.Event{Kind: history.Compacted, Span: history.One(id)})
 	}
-	return len(explained)
 }
 
-// excuseUnhandled frees the consumer from those of the unhandled messages that compaction may have removed before it could
-// fetch them, and returns their number. It reads the topic again, since the cleaner keeps working.
-func (t *Topic) excuseUnhandled(topic *check.Topic, unhandled []check.Violation) int {
-	candidates := history.Query(t.history, func(s *history.State) []keyed {
-		return superseded(t.allKeyed(s, idsOf(unhandled)), func(yield func(keyed) bool) {
-			for id := range s.All().IDs() {
-				if len(s.Record(id).Deliveries) > 0 && !yield(t.keyed(s, id)) {
-					return
-				}
-			}
-		})
-	})
-	if len(candidates) == 0 {
-		return 0
+// releaseCompacted frees the consumer from the messages that compaction has kept from it, if it has moved past one of the
+// unhandled messages. It reads the topic again, since the cleaner keeps working.
+func (t *Topic) releaseCompacted(topic *check.Topic, unhandled []check.Violation) {
+	if t.readsCompacted() {
+		t.release(check.ConsumerComplete, byView, t.findLeftOut(topic))
 	}
-	explained := t.findCompacted(t.reread(topic), seq.Map(candidates, func(m keyed) history.ID { return m.id }))
-	if len(explained) == 0 || !t.compacts(true) { // The topic has lost these messages since it stored them.
-		return 0
+	if !t.isCompactable() {
+		return
 	}
-	for _, id := range explained {
-		t.history.Append(history.Event{Kind: history.Excused, Name: check.ConsumerComplete.ID, Span: history.One(id)})
+	passed := check.Query(topic, func(v *check.View) []history.ID { return t.findSuperseded(v, idsOf(unhandled)) })
+	if len(passed) == 0 && len(check.Query(topic, passedOver)) == 0 {
+		return
 	}
-	return len(explained)
+	if s := t.survey(); s != nil {
+		explained, _ := t.explainUndelivered(s)
+		t.release(check.ConsumerComplete, byCompaction, slices.Concat(explained, t.findOmitted(s)))
+	}
 }
 
-// noteCompacted says in the timeline how many messages a check has not required. kind is an adjective for them.
-func (t *Topic) noteCompacted(n int, kind string) {
+// considerUnstored adds to the failure of topic/no-loss why compaction does not explain the missing messages.
+func (t *Topic) considerUnstored(missing []check.Violation, err error) error {
 	t.report.T.Helper()
-	if n > 0 {
-		t.env.Note("compaction may have removed %d %s messages of %q, so they are not required", n, kind, t.Name)
+	s := t.survey()
+	if s == nil {
+		return err
+	}
+	t.rejectDeletedKeys(s, missing, anyOffset)
+	if _, excess := t.explainUnstored(s); excess > 0 {
+		return fmt.Errorf("%w; compaction has not removed at least %d of them, because too few offsets are missing", err, excess)
+	}
+	return err
+}
+
+// considerUndelivered is like considerUnstored for consumer/complete.
+func (t *Topic) considerUndelivered(unhandled []check.Violation, err error) error {
+	t.report.T.Helper()
+	s := t.survey()
+	if s == nil {
+		return err
+	}
+	t.rejectDeletedKeys(s, unhandled, s.mayBeUndelivered)
+	if _, excess := t.explainUndelivered(s); excess > 0 {
+		return fmt.Errorf("%w; compaction had not removed at least %d of them when the consumer reached their offsets", err, excess)
+	}
+	return err
+}
+
+// rejectDeletedKeys ends the case without a verdict if tombstones would explain all missing messages. The cleaner removes a
+// tombstone too after delete.retention.ms, and only one more missing offset is then left of it.
+func (t *Topic) rejectDeletedKeys(s *survey, missing []check.Violation, isUsable func(location) bool) {
+	t.report.T.Helper()
+	isMissing := setOf(idsOf(missing))
+	all := t.findAbsent(s, allMessages)
+	keys := map[string]bool{}
+	for _, m := range all {
+		hasOffset := m.at == nil || s.gaps.has(*m.at) && isUsable(*m.at)
+		if isMissing[m.id] && len(m.partitions) == 0 && hasOffset {
+			keys[t.keyOfID(m.id)] = true
+			delete(isMissing, m.id)
+		}
+	}
+	spare := -len(all)
+	for p := range s.gaps {
+		spare += s.gaps.count(p, anyOffset)
+	}
+	if len(isMissing) == 0 && spare >= len(keys) {
+		hooks.Of(t.env).Reject("%q no longer has the key %q, and a tombstone that compaction has removed too would explain that: "+
+			"raise the topic's delete.retention.ms, so that the checks can see tombstones", t.Name, t.keyOfID(missing[0].ID))
 	}
 }

@@ -51,6 +51,22 @@ func (t *Topic) feed(ctx context.Context) {
 	feeders.Wait()
 }
 
+// feedFor returns after a time, during which the topic is fed.
+func (t *Topic) feedFor(d time.Duration) {
+	t.report.T.Helper()
+	if d == 0 {
+		return
+	}
+	t.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, t.Name)
+	ctx, cancel := context.WithTimeout(t.env.Context(), d)
+	defer cancel()
+	if t.feeding {
+		<-ctx.Done()
+	} else {
+		t.feed(ctx)
+	}
+}
+
 // maxEncoded is how many values of a partition are in memory during an append.
 const maxEncoded = 1000
 
@@ -66,12 +82,24 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 	}
 	var err error
 	for chunk := range slices.Chunk(numbers, maxEncoded) {
-		if err = s.Store.Append(ctx, partition, chunk); err != nil {
+		if err = s.appendChunk(ctx, partition, chunk); err != nil {
 			break
 		}
 	}
 	if s.topic.appends.note(partition, err); err != nil {
 		s.topic.pace.noteFailed(partition, len(numbers))
+	}
+	return err
+}
+
+// appendChunk appends messages. On Kafka it notes their offsets, which no read shows once compaction has removed them.
+func (s pacedStore) appendChunk(ctx context.Context, partition int, numbers []string) error {
+	if s.topic.backend.kind != onKafka {
+		return s.Store.Append(ctx, partition, numbers)
+	}
+	offsets, err := s.topic.backend.kafka.AppendAt(ctx, partition, numbers)
+	for i, offset := range offsets {
+		s.topic.pace.noteOffset(s.topic.find(numbers[i]), offset)
 	}
 	return err
 }

@@ -43,7 +43,11 @@ type pace struct {
 }
 
 // place is where and when the reference client has appended a message. The index counts from 1 in each partition.
-type place struct{ partition, index, round int }
+type place struct {
+	partition, index, round int
+	// offset is negative unless Kafka has reported it.
+	offset int64
+}
 
 type progress struct {
 	// appended and handled are the highest indexes. failed counts the failed appends since handled last advanced.
@@ -115,7 +119,7 @@ func (p *pace) noteAppended(id history.ID, partition int, now time.Time) {
 	at := &p.partitions[partition]
 	at.appended++
 	at.appendedAt = now
-	p.places[id] = place{partition, at.appended, p.round}
+	p.places[id] = place{partition: partition, index: at.appended, round: p.round, offset: -1}
 	p.deepest = max(p.deepest, p.backlog())
 }
 
@@ -185,4 +189,21 @@ func (p *pace) placeOf(id history.ID) (place, bool) {
 	defer p.mu.Unlock()
 	at, appended := p.places[id]
 	return at, appended
+}
+
+func (p *pace) noteOffset(id history.ID, offset int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	at := p.places[id]
+	at.offset = offset
+	p.places[id] = at
+}
+
+// locationOf returns where Kafka has stored a message of the reference client, or nil.
+func (p *pace) locationOf(id history.ID) *location {
+	at, appended := p.placeOf(id)
+	if !appended || at.offset < 0 {
+		return nil
+	}
+	return &location{at.partition, at.offset}
 }

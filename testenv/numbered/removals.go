@@ -13,6 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // removals says which messages the case has removed on purpose. The history knows those of ExpireRecords.
@@ -33,15 +35,28 @@ func (t *Topic) noteRemoval(how kafka.Removal) {
 	}
 }
 
-func (r *removals) isAsked(v *check.View, id history.ID) bool {
+func (r *removals) isDiscarded(id history.ID) bool { return int64(id) <= r.askedUpTo.Load() }
+
+func (r *removals) leftBeforeFault(v *check.View, id history.ID) bool {
 	_, acknowledged := v.Outcome(id)
-	return int64(id) <= r.askedUpTo.Load() || acknowledged <= r.beforeFaultAsOf && r.beforeFault.Copies(id) == 0
+	return acknowledged <= r.beforeFaultAsOf && r.beforeFault.Copies(id) == 0
 }
 
-// wasStored reports whether the reference client has written or read an acknowledged message. The word of the producer
-// under test is no proof.
+// wasStored reports whether the reference client has written or read an acknowledged message, or has found the offset
+// that its compaction has left. The word of the producer under test is no proof.
 func (t *Topic) wasStored(v *check.View, id history.ID) bool {
-	return v.Record(id).Caller == history.Reference || t.storedAtFault.Copies(id) > 0
+	r := v.Record(id)
+	return r.Caller == history.Reference || r.Compacted || t.storedAtFault.Copies(id) > 0
+}
+
+// watchReceived returns a function that reports whether the links had seen, by the time of this call, that a Kafka
+// consumer holds one of the reference client's messages.
+func (t *Topic) watchReceived() func(history.ID) bool {
+	demands := t.demands()
+	return func(id history.ID) bool {
+		at := t.pace.locationOf(id)
+		return at != nil && demands[at.partition].Holds(at.offset)
+	}
 }
 
 // reachesEnd reports whether a read has a message in each partition that was sent after it began. On Pulsar, an open
@@ -54,14 +69,58 @@ func reachesEnd(v *check.View) bool {
 // findRemoved returns the unhandled messages that are known to have been stored, and that a read lacks although the case
 // has not asked for that.
 func (t *Topic) findRemoved(topic *check.Topic) []check.Violation {
-	return check.Query(topic, func(v *check.View) []check.Violation {
+	isReceived := t.watchReceived()
+	missing := check.Query(topic, func(v *check.View) []check.Violation {
 		if !reachesEnd(v) {
 			return nil
 		}
 		return v.WhereSent(func(id history.ID) bool {
-			return v.Record(id).Handled == 0 && v.IsDue(id) && v.Copies(id) == 0 && t.wasStored(v, id) && !t.removals.isAsked(v, id)
+			if v.Record(id).Handled > 0 || !v.IsDue(id) || v.Copies(id) > 0 {
+				return false
+			}
+			isOfSetUp := t.removals.leftBeforeFault(v, id) && !isReceived(id)
+			return !isOfSetUp && !t.removals.isDiscarded(id)
 		})
 	})
+	if len(t.onceStored(topic, missing)) < len(missing) {
+		t.markCompacted()
+	}
+	return t.onceStored(topic, missing)
+}
+
+// restoreHandled returns a read with the handled messages that had left the topic before it, so that neither compaction nor
+// retention hides what the consumer has done with them. It restores only those whose location is known.
+func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
+	restored := map[int][]history.Stored{}
+	for _, id := range check.Query(topic, handledAndAbsent) {
+		at := t.pace.locationOf(id)
+		if at == nil || t.removals.isDiscarded(id) {
+			continue
+		}
+		records := topic.Read.Partitions[at.partition]
+		if len(records) > 0 && at.offset < records[len(records)-1].Offset { // Otherwise it may be newer than the read.
+			record := history.Stored{Offset: at.offset, ID: id}.With(history.Texts{OrderKey: t.keyOfID(id)})
+			restored[at.partition] = append(restored[at.partition], record)
+		}
+	}
+	if len(restored) == 0 {
+		return topic
+	}
+	partitions := slices.Clone(topic.Read.Partitions)
+	for p, records := range restored {
+		partitions[p] = slices.Concat(records, partitions[p])
+		t.history.Promises().Sort(partitions[p])
+	}
+	return check.Peek(t.history, topic.Read.AsOf, partitions)
+}
+
+func handledAndAbsent(v *check.View) (found []history.ID) {
+	for id := range v.All().IDs() {
+		if len(v.Record(id).Deliveries) > 0 && v.Copies(id) == 0 {
+			found = append(found, id)
+		}
+	}
+	return found
 }
 
 func (t *Topic) unhandledOf(messages []check.Violation) []check.Violation {
@@ -80,14 +139,16 @@ func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []chec
 // stillOwed returns the messages of a read that the consumer can still handle to make up for the unhandled ones: those
 // messages themselves, and the later ones for which compaction has removed them.
 func (t *Topic) stillOwed(topic *check.Topic, unhandled []check.Violation) []check.Violation {
-	ids, keys := map[history.ID]bool{}, map[string]bool{}
-	for _, m := range unhandled {
-		ids[m.ID] = true
-	}
-	for _, id := range t.findCompacted(topic, idsOf(unhandled)) {
-		keys[t.keyOfID(id)] = true
-	}
+	messages := idsOf(unhandled)
+	ids := setOf(messages)
 	return check.Query(topic, func(v *check.View) []check.Violation {
+		isSuperseded := setOf(t.findSuperseded(v, messages))
+		keys := map[string]bool{}
+		for _, id := range t.findReplaced(v, messages) {
+			if !isSuperseded[id] {
+				keys[t.keyOfID(id)] = true
+			}
+		}
 		return v.Where(func(p check.Placed) bool {
 			return ids[p.ID] || len(keys) > 0 && isUnhandled(p) && keys[t.keyOfID(p.ID)]
 		})
@@ -99,6 +160,17 @@ func (t *Topic) retention() map[string]string {
 	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
 	defer cancel()
 	return t.backend.retention(ctx)
+}
+
+// signsOfRemoval returns the evidence about unhandled messages that have left the topic.
+func (t *Topic) signsOfRemoval(gone []check.Violation) verdict.Signs {
+	messages := idsOf(gone)
+	signs := verdict.Signs{Unexplained: t.causeOfRemoval()}
+	if id := seq.Find(messages, t.watchReceived()); id != 0 && !t.removals.isDiscarded(id) && t.mayCompact() {
+		signs = unhandled(check.Placed{Stored: history.Stored{ID: id}})
+	}
+	signs.Handled = t.describeHandled(messages)
+	return signs
 }
 
 // causeOfRemoval says why no side is named for messages that have left the topic. A setting, an operator and a bug of the

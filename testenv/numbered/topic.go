@@ -35,9 +35,15 @@ type Spec struct {
 	Partitions int
 	// FIFO creates a FIFO topic and an orderly group on RocketMQ, which otherwise promises no order.
 	FIFO bool
-	// AnyOrder allows any order, as for a pool of workers. It is implied for Kafka's share groups, for Pulsar's Shared
-	// subscriptions, and for Key_Shared subscriptions if Keys is zero.
+	// AnyOrder allows any order, as for a pool of workers.
 	AnyOrder bool
+	// Ordered requires order even where the broker promises none: in a Kafka share group, in a Shared subscription, in a
+	// Key_Shared one if Keys is zero, and on RocketMQ without FIFO. With neither Ordered nor AnyOrder, the check of order
+	// is skipped there, and the result says so.
+	Ordered bool
+	// WatchFor is how much longer [Topic.RequireHandled] watches a consumer that has recovered, for a bug that shows late.
+	// The topic is fed meanwhile, and the consumer must handle those messages too. Zero adds nothing to the usual two seconds.
+	WatchFor time.Duration
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if it was not committed, or if the fault has undone its commit.
 	Repeats bool
@@ -53,7 +59,7 @@ type Spec struct {
 	// Keys is the number of keys in each partition, assigned round-robin. Order is then required only within a key. A
 	// producer gets the key from [Topic.Key]. On a FIFO topic the key is the message group. Zero means no keys.
 	//
-	// A compacted Kafka topic needs keys. The checks then do not require a message that compaction may have removed.
+	// A compacted Kafka topic needs keys. The checks then do not require a message that compaction has removed.
 	Keys int
 	// Headers returns the Kafka headers, or the Pulsar or RocketMQ properties, of the message with a number. They are set
 	// on each message that the harness writes: for Feed and Append, and to find the end of the topic. A producer under test
@@ -86,13 +92,14 @@ type Topic struct {
 	appends  appendLog
 	limit    *limit
 	removals removals
+	excuses  excuses
 
 	callers callers
 	// feeding, appended and checked say that the case has called Feed, Append and a check.
 	feeding, appended, checked bool
 	// beforeBacklog is the latest message before the first call of Append.
 	beforeBacklog history.ID
-	// subscriptionTypes has the types that Pulsar has reported so far.
+	// subscriptionTypes has the types that Pulsar has reported for the subscription so far.
 	subscriptionTypes []string
 	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
 	backlog    *check.Topic
@@ -124,6 +131,10 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
 	case spec.Keys < 0:
 		owners.Reject("Spec.Keys is %d: it cannot be negative", spec.Keys)
+	case spec.WatchFor < 0:
+		owners.Reject("Spec.WatchFor is %v: it cannot be negative", spec.WatchFor)
+	case spec.Ordered && spec.AnyOrder:
+		owners.Reject("Spec.Ordered and Spec.AnyOrder contradict each other: set one of them")
 	case spec.Repeats && spec.ExactlyOnce:
 		owners.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
 	case t.form.Value(t.form.Stored("17")) != "17":
@@ -155,6 +166,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners.Judge.BeforeEachFault(t.noteFault)
 	owners.Judge.AtEnd(t.rejectExcess)
 	owners.Judge.AtEnd(t.judgeAtEnd)
+	owners.Judge.AtEnd(t.noteUnwritten)
 	env.Go(t.watchPosition)
 	return t
 }

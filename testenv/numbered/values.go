@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Key returns the key that a producer under test must send with a message. value is the message's value, or its number
@@ -66,10 +67,32 @@ func (t *Topic) callDecode(value []byte) (number string, err error) {
 
 func hasUnknownValues(s *history.State) bool { return len(s.Foreign) > 0 }
 
+// withoutTombstones returns the unknown values, apart from the empty ones if the topic may be compacted.
+func (t *Topic) withoutTombstones(unknown []check.Violation) []check.Violation {
+	if len(unknown) == 0 || !t.mayCompact() && !t.readsCompacted() {
+		return unknown
+	}
+	empty := check.Unknown(t.form.Value(nil))
+	return seq.Filter(unknown, func(value check.Violation) bool { return value != empty })
+}
+
+// judgePhantoms checks that Handled has got only values that were sent, or that the topic has.
+func (t *Topic) judgePhantoms(topic *check.Topic) {
+	t.report.T.Helper()
+	c := withHint(check.ConsumerNoPhantoms, "pass Handled the value of a message of this topic, or "+t.decodingAdvice())
+	unknown := topic.Evaluate(c).Violations
+	if len(unknown) == 0 || len(t.withoutTombstones(unknown)) > 0 {
+		t.report.Judge(topic, c)
+		return
+	}
+	hooks.Of(t.env).Judge.Excused(c.ID, len(unknown)-t.excuses.tombstones, string(likeTombstone))
+	t.excuses.tombstones = max(t.excuses.tombstones, len(unknown))
+}
+
 // rejectUnknownHandled ends the case if Handled has got a value that is not in the topic.
 func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
 	t.report.T.Helper()
-	if unknown := topic.Evaluate(check.ConsumerNoPhantoms).Violations; len(unknown) > 0 {
+	if unknown := t.withoutTombstones(topic.Evaluate(check.ConsumerNoPhantoms).Violations); len(unknown) > 0 {
 		hooks.Of(t.env).Reject("Handled has got %s, which is no message of %q: pass it the message's value, or %s",
 			unknown[0], t.Name, t.decodingAdvice())
 	}
@@ -78,7 +101,7 @@ func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
 // rejectUnknownStored ends the case if the topic has unknown values in place of all messages of the producer.
 func (t *Topic) rejectUnknownStored(topic *check.Topic) {
 	t.report.T.Helper()
-	unknown := check.Query(topic, check.NeverSent)
+	unknown := t.withoutTombstones(check.Query(topic, check.NeverSent))
 	known := countStored(topic, func(p check.Placed) bool { return p.Caller != history.Reference })
 	if len(unknown) > 0 && known == 0 {
 		hooks.Of(t.env).Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",

@@ -20,13 +20,17 @@ import (
 )
 
 func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
-	const excused = "compaction may have removed"
+	const excused = "compaction has removed them"
 	runRows(t,
-		row{"a correct producer", producesToCompacted(promptly, ""), "", says(excused + ` \d+ acknowledged`), says("acknowledged early")},
+		row{"a correct producer", producesToCompacted(promptly, ""), "",
+			says(`topic/no-loss excuses \d+ messages?: ` + excused), says("acknowledged early")},
 		row{"a producer drops the latest of a key", producesToCompacted(promptly, "20"), "client", says("not stored: 20\n"), nil},
 		row{"a producer drops what is not compacted yet", producesToCompacted(never, "7"), "client",
 			says("not stored: 7\n"), says(excused)},
-		row{"a correct consumer is late", consumesCompacted(promptly, nil), "", says(excused + ` \d+ unhandled`), nil},
+		row{"a producer drops what a later message would replace", producesToCompacted(promptly, "2"), "client",
+			says("too few offsets are missing"), nil},
+		row{"a correct consumer is late", consumesCompacted(promptly, nil), "",
+			says(`consumer/complete excuses \d+ messages?: ` + excused), nil},
 		row{"a consumer drops what is not compacted yet", consumesCompacted(never, func(r *kgo.Record) bool { return r.Offset == 7 }),
 			"client", says("lost: ", `not handled: 8 \(`), says(excused)},
 		row{"a consumer stops polling", stopsPollingCompacted, "client",

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -166,7 +165,7 @@ func phantoms(v *View) []Violation {
 	}
 	for _, value := range v.Foreign {
 		if !stored[value] {
-			found = append(found, Violation{Text: fmt.Sprintf("%.40q", value)})
+			found = append(found, Unknown(value))
 		}
 	}
 	return found

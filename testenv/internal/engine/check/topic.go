@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -100,7 +99,7 @@ func NeverSent(v *View) (found []Violation) {
 	for _, records := range v.Read.Partitions {
 		for _, r := range records {
 			if r.ID == 0 {
-				found = append(found, Violation{Text: fmt.Sprintf("%.40q", r.Texts().Foreign)})
+				found = append(found, Unknown(r.Texts().Foreign))
 			}
 		}
 	}

@@ -52,6 +52,9 @@ type Violation struct {
 
 func (v Violation) String() string { return v.Text }
 
+// Unknown returns the violation of a value that nobody sent.
+func Unknown(value string) Violation { return Violation{Text: fmt.Sprintf("%.40q", value)} }
+
 // Placed is a stored record with its history.
 type Placed struct {
 	history.Stored

@@ -63,6 +63,13 @@ func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topi
 
 // Append implements workload.Store.
 func (s Kafka) Append(ctx context.Context, partition int, values []string) error {
+	_, err := s.AppendAt(ctx, partition, values)
+	return err
+}
+
+// AppendAt is like Append, and returns the offsets of the values that it has stored. One that the broker has not
+// reported is negative.
+func (s Kafka) AppendAt(ctx context.Context, partition int, values []string) (offsets []int64, err error) {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {
 		records[i].Value = s.Form.Stored(v)
@@ -73,17 +80,30 @@ func (s Kafka) Append(ctx context.Context, partition int, values []string) error
 			records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
 		}
 	}
-	return s.AppendRecords(ctx, partition, records)
+	return s.appendBatches(ctx, partition, records)
 }
 
 // AppendRecords stores records in batches that stay below the broker's size limit, however the client encodes values.
 func (s Kafka) AppendRecords(ctx context.Context, partition int, records []reference.Record) error {
+	_, err := s.appendBatches(ctx, partition, records)
+	return err
+}
+
+func (s Kafka) appendBatches(ctx context.Context, partition int, records []reference.Record) (offsets []int64, _ error) {
 	for batch := range slices.Chunk(records, 500) {
-		if _, err := s.Client.Append(ctx, s.Topic, partition, batch); err != nil {
-			return err
+		receipt, err := s.Client.AppendAt(ctx, s.Topic, partition, batch)
+		if err != nil {
+			return offsets, err
+		}
+		for i := range int64(len(batch)) {
+			if receipt.Offset < 0 {
+				offsets = append(offsets, receipt.Offset)
+			} else {
+				offsets = append(offsets, receipt.Offset+i)
+			}
 		}
 	}
-	return nil
+	return offsets, nil
 }
 
 // Read implements workload.Store.
@@ -95,20 +115,26 @@ func (s Kafka) Read(ctx context.Context, partition int, last string) (records []
 
 // Scan is a [ScanFunc].
 func (s Kafka) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
-	markerWait := 15 * time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		markerWait = min(markerWait, time.Until(deadline)/4)
-	}
 	hasLast := last == ""
-	err := s.Client.Scan(ctx, s.Topic, partition, markerWait, func(r reference.Record) {
-		value := s.Form.Value(r.Value)
-		hasLast = hasLast || value == last
-		read(Record{Offset: r.Offset, Value: value, Key: string(r.Key)})
+	_, err := s.Survey(ctx, partition, func(r Record) {
+		hasLast = hasLast || r.Value == last
+		read(r)
 	})
 	if err == nil && !hasLast { // The high watermark of a new leader may lag.
 		return fmt.Errorf("record %.20s is not readable", last)
 	}
 	return err
+}
+
+// Survey is like Scan, and returns the offsets that have no record.
+func (s Kafka) Survey(ctx context.Context, partition int, read func(Record)) (reference.Layout, error) {
+	markerWait := 15 * time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		markerWait = min(markerWait, time.Until(deadline)/4)
+	}
+	return s.Client.Scan(ctx, s.Topic, partition, markerWait, func(r reference.Record) {
+		read(Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
+	})
 }
 
 // Committed returns the group's committed offset of each partition, or -1 where it has none.

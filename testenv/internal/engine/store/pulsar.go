@@ -98,29 +98,32 @@ func (s Pulsar) Acknowledged(ctx context.Context, partitions int) ([]int64, erro
 func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([]int64, error) {
 	offsets := make([]int64, partitions)
 	for p := range offsets {
-		var stats struct {
-			Cursors map[string]struct{ MarkDeletePosition, IndividuallyDeletedMessages string }
-		}
-		if err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(p)+"/internalStats", nil, &stats); err != nil {
+		var err error
+		if offsets[p], err = s.position(ctx, p, pastGaps); err != nil {
 			return nil, err
 		}
-		cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
-		if !ok {
-			offsets[p] = -1 // Zero is the start of the broker's first ledger.
-			continue
-		}
-		position := cursor.MarkDeletePosition
-		// The ranges have the form "[(3:5..3:9],(3:11..3:12]]".
-		if ends := strings.Split(cursor.IndividuallyDeletedMessages, ".."); pastGaps && len(ends) > 1 {
-			position = ends[len(ends)-1]
-		}
-		last, err := parsePosition(position)
-		if err != nil {
-			return nil, err
-		}
-		offsets[p] = last + 1
 	}
 	return offsets, nil
+}
+
+func (s Pulsar) position(ctx context.Context, partition int, pastGaps bool) (int64, error) {
+	var stats struct {
+		Cursors map[string]struct{ MarkDeletePosition, IndividuallyDeletedMessages string }
+	}
+	if err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(partition)+"/internalStats", nil, &stats); err != nil {
+		return 0, err
+	}
+	cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
+	if !ok {
+		return -1, nil // Zero is the start of the broker's first ledger.
+	}
+	position := cursor.MarkDeletePosition
+	// The ranges have the form "[(3:5..3:9],(3:11..3:12]]".
+	if ends := strings.Split(cursor.IndividuallyDeletedMessages, ".."); pastGaps && len(ends) > 1 {
+		position = ends[len(ends)-1]
+	}
+	last, err := parsePosition(position)
+	return last + 1, err
 }
 
 // Withholds describes a broker that does not dispatch: every consumer of the subscription has permits, yet entries
@@ -185,16 +188,39 @@ func (s Pulsar) Consumers(ctx context.Context) (int, error) {
 	return len(stats.Subscriptions[s.Subscription].Consumers), err
 }
 
-// SubscriptionTypes returns the types of the topic's subscriptions, such as "Key_Shared".
-func (s Pulsar) SubscriptionTypes(ctx context.Context) (types []string, err error) {
+// SubscriptionType returns the type of the subscription, such as "Key_Shared", or "" if it does not exist.
+func (s Pulsar) SubscriptionType(ctx context.Context) (string, error) {
 	var stats struct {
 		Subscriptions map[string]struct{ Type string }
 	}
-	err = s.Broker.Admin(ctx, http.MethodGet, s.adminPath(0)+"/stats", nil, &stats)
-	for _, subscription := range stats.Subscriptions {
-		types = append(types, subscription.Type)
+	err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(0)+"/stats", nil, &stats)
+	return stats.Subscriptions[s.Subscription].Type, err
+}
+
+// compactor is the subscription whose position says how far a topic is compacted.
+const compactor = "__compaction"
+
+// LeftOut returns the values that the compacted view of a partition lacks: those that a later message with their key
+// has replaced or deleted, up to the compactor's position.
+func (s Pulsar) LeftOut(ctx context.Context, partition int) (values []string, err error) {
+	s.Subscription = compactor
+	horizon, err := s.position(ctx, partition, false)
+	if err != nil || horizon <= 0 {
+		return nil, err
 	}
-	return types, err
+	cursor := s.Client.Cursor(s.Partition(partition))
+	defer cursor.Close()
+	latest := map[string]string{}
+	err = cursor.Scan(ctx, func(m reference.Message) {
+		if m.Key == "" || wire.Offset(m.Ledger, m.Entry) >= horizon {
+			return
+		}
+		if earlier, isReplaced := latest[m.Key]; isReplaced {
+			values = append(values, earlier)
+		}
+		latest[m.Key] = s.Form.Value(m.Payload)
+	})
+	return values, err
 }
 
 // Retention returns the policies by which messages leave the topic, as JSON under their names in the admin API. It omits

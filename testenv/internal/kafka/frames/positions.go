@@ -123,7 +123,7 @@ func assignedIn(assignment []byte) (partitions []tally.Partition) {
 // noteBatches records the offsets of the whole batches from their headers, which are never compressed. A message set
 // from before Kafka 0.11 has only its last offset there.
 func noteBatches(c *tally.Conn, at tally.Partition, batches []byte) {
-	const lengthAt, headerBytes, magicAt, lastDeltaAt = 8, 12, 16, 23
+	const lengthAt, headerBytes, magicAt, lastDeltaAt, countAt = 8, 12, 16, 23, 57
 	for len(batches) > magicAt {
 		end := headerBytes + int64(binary.BigEndian.Uint32(batches[lengthAt:]))
 		if end <= magicAt || end > int64(len(batches)) {
@@ -132,8 +132,13 @@ func noteBatches(c *tally.Conn, at tally.Partition, batches []byte) {
 		switch offset := int64(binary.BigEndian.Uint64(batches)); {
 		case batches[magicAt] < 2:
 			c.DeliverRange(at, 0, offset)
+			c.NoteThinned(at, 0, offset)
 		case end >= lastDeltaAt+4:
-			c.DeliverRange(at, offset, offset+int64(binary.BigEndian.Uint32(batches[lastDeltaAt:])))
+			delta := int64(binary.BigEndian.Uint32(batches[lastDeltaAt:]))
+			c.DeliverRange(at, offset, offset+delta)
+			if end >= countAt+4 && int64(binary.BigEndian.Uint32(batches[countAt:])) <= delta {
+				c.NoteThinned(at, offset, offset+delta)
+			}
 		}
 		batches = batches[end:]
 	}

@@ -33,6 +33,19 @@ func (r *produceRequest) SetVersion(version int16) {
 // Append stores records with acks=all, and returns the broker's throttle time. Unless the client is
 // idempotent, a retry may store them twice.
 func (c *Client) Append(ctx context.Context, topic string, partition int, records []Record) (throttle time.Duration, err error) {
+	receipt, err := c.AppendAt(ctx, topic, partition, records)
+	return receipt.Throttle, err
+}
+
+// Receipt is the broker's response to a batch.
+type Receipt struct {
+	// Offset is that of the first record, or negative if the broker has not reported it.
+	Offset   int64
+	Throttle time.Duration
+}
+
+// AppendAt is like [Client.Append], and also returns where the records are stored.
+func (c *Client) AppendAt(ctx context.Context, topic string, partition int, records []Record) (Receipt, error) {
 	if !c.Idempotent {
 		return c.produce(ctx, topic, partition, nil, kmsg.RecordBatch{ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1}, records)
 	}
@@ -40,10 +53,10 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 	for {
 		p, err := c.acquireProducer(ctx, at)
 		if err != nil {
-			return 0, err
+			return Receipt{}, err
 		}
 		header := kmsg.RecordBatch{ProducerID: p.id, ProducerEpoch: p.epoch, FirstSequence: p.next[at]}
-		throttle, err = c.produce(ctx, topic, partition, nil, header, records)
+		receipt, err := c.produce(ctx, topic, partition, nil, header, records)
 		if p.next[at] += int32(len(records)); err != nil {
 			p.next[at] = -1 // The batch may be stored, now or later, so no sequence number is safe.
 		}
@@ -51,7 +64,7 @@ func (c *Client) Append(ctx context.Context, topic string, partition int, record
 		c.producers = append(c.producers, p)
 		c.mu.Unlock()
 		if !lacksEarlierBatches(header, err) {
-			return throttle, err
+			return receipt, err
 		}
 	}
 }
@@ -87,7 +100,9 @@ func (c *Client) acquireProducer(ctx context.Context, at target) (producer, erro
 	return p, err
 }
 
-func (c *Client) produce(ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record) (throttle time.Duration, err error) {
+func (c *Client) produce(
+	ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record,
+) (receipt Receipt, err error) {
 	request := &produceRequest{header: header, records: records, ProduceRequest: kmsg.ProduceRequest{
 		TransactionID: id, Acks: -1, TimeoutMillis: int32(requestLimit.Milliseconds()),
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(partition)}}}},
@@ -97,14 +112,14 @@ func (c *Client) produce(ctx context.Context, topic string, partition int, id *s
 		if len(results) == 0 {
 			return errNoPartition
 		}
-		throttle = time.Duration(r.ThrottleMillis) * time.Millisecond
+		receipt = Receipt{Offset: results[0].BaseOffset, Throttle: time.Duration(r.ThrottleMillis) * time.Millisecond}
 		err := kerr.ErrorForCode(results[0].ErrorCode)
 		if lacksEarlierBatches(header, err) {
 			return poll.Stop(err)
 		}
 		return err
 	})
-	return throttle, err
+	return receipt, err
 }
 
 // Fence takes over a transactional ID, which aborts its open transaction. It returns the header of the new epoch's batches.

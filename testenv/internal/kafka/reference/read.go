@@ -14,6 +14,15 @@ import (
 // commitMarker is the key of the control record that commits a transaction.
 var commitMarker = []byte{0, 0, 0, 1}
 
+// Gap is a range of offsets without a record, as compaction leaves it. To is exclusive.
+type Gap struct{ From, To int64 }
+
+// Layout has the offsets of a partition that have no record: those below Start, and those of the later Gaps.
+type Layout struct {
+	Start int64
+	Gaps  []Gap
+}
+
 // log holds what has been read from a partition.
 type log struct {
 	// start is the log's start offset, if records were deleted. A fetch returns the whole batch in which it lies.
@@ -21,13 +30,16 @@ type log struct {
 	next      int64
 	committed []Record
 	open      map[int64][]Record // by producer ID
+	gaps      []Gap
 }
 
 func (l *log) add(b batch) {
 	b.records = slices.DeleteFunc(b.records, func(r Record) bool { return r.Offset < l.start })
-	switch {
-	case b.next <= l.next:
+	if b.next <= l.next {
 		return
+	}
+	l.noteGaps(b)
+	switch {
 	case b.attributes&control != 0:
 		if bytes.HasPrefix(first(b.records).Key, commitMarker) {
 			l.committed = append(l.committed, l.open[b.producer]...)
@@ -39,6 +51,20 @@ func (l *log) add(b batch) {
 		l.committed = append(l.committed, b.records...)
 	}
 	l.next = b.next
+}
+
+// noteGaps records the missing offsets before and inside a batch. A compacted batch keeps its first and last offset.
+func (l *log) noteGaps(b batch) {
+	next := l.next
+	for _, r := range b.records {
+		if r.Offset > next {
+			l.gaps = append(l.gaps, Gap{next, r.Offset})
+		}
+		next = max(next, r.Offset+1)
+	}
+	if b.next > next {
+		l.gaps = append(l.gaps, Gap{next, b.next})
+	}
 }
 
 func (l *log) drain(read func(Record)) {
@@ -53,7 +79,7 @@ func (l *log) drain(read func(Record)) {
 // fetch, it reads past a transaction that the client under test has left open.
 func (c *Client) Read(ctx context.Context, topic string, partition int, markerWait time.Duration) ([]Record, error) {
 	var records []Record
-	if err := c.Scan(ctx, topic, partition, markerWait, func(r Record) { records = append(records, r) }); err != nil {
+	if _, err := c.Scan(ctx, topic, partition, markerWait, func(r Record) { records = append(records, r) }); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
@@ -62,7 +88,7 @@ func (c *Client) Read(ctx context.Context, topic string, partition int, markerWa
 
 // Scan calls read for each record that [Client.Read] would return, and keeps only those of open transactions. A
 // transaction's records arrive when it commits, so offsets may decrease.
-func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWait time.Duration, read func(Record)) error {
+func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWait time.Duration, read func(Record)) (Layout, error) {
 	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
 	isOpen := func() bool {
 		for _, records := range l.open {
@@ -75,14 +101,14 @@ func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWa
 	for end < 0 || l.next < end || isOpen() {
 		watermark, err := c.fetch(ctx, topic, partition, &l, 100)
 		if err != nil {
-			return err
+			return Layout{}, err
 		}
 		l.drain(read)
 		if end < 0 || watermark < end {
 			end = watermark
 		}
 	}
-	return nil
+	return Layout{Start: l.start, Gaps: l.gaps}, nil
 }
 
 func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log, waitMillis int32) (watermark int64, err error) {

@@ -1,6 +1,9 @@
 package tally
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // maxRuns bounds the memory for the fetches of all partitions.
 const maxRuns = 100_000
@@ -27,6 +30,8 @@ type partitions struct {
 
 type partitionLog struct {
 	runs []Run
+	// thinned has the delivered batches that may lack some of their offsets.
+	thinned []Run
 	// end follows the highest offset that was delivered.
 	end int64
 	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
@@ -61,9 +66,10 @@ func (c *Conn) updateLog(p Partition, change func(*Tally, *partitionLog)) {
 		if k.logs[p] == nil {
 			k.logs[p] = &partitionLog{groups: map[string]*position{}}
 		}
-		before := len(k.logs[p].runs)
-		change(t, k.logs[p])
-		k.runs += len(k.logs[p].runs) - before
+		l := k.logs[p]
+		before := len(l.runs) + len(l.thinned)
+		change(t, l)
+		k.runs += len(l.runs) + len(l.thinned) - before
 	})
 }
 
@@ -123,6 +129,17 @@ func (c *Conn) DeliverRange(p Partition, first, last int64) {
 		}
 		l.latest().To = max(l.latest().To, last+1)
 		l.end = max(l.end, last+1)
+	})
+}
+
+// NoteThinned notes that a batch with the offsets first to last may lack some of them, as after a compaction.
+func (c *Conn) NoteThinned(p Partition, first, last int64) {
+	c.updateLog(p, func(_ *Tally, l *partitionLog) {
+		if n := len(l.thinned) - 1; n >= 0 && l.thinned[n].From <= first && first <= l.thinned[n].To {
+			l.thinned[n].To = max(l.thinned[n].To, last+1)
+			return
+		}
+		l.thinned = append(l.thinned, Run{From: first, To: last + 1})
 	})
 }
 
@@ -191,6 +208,21 @@ func (d Demand) Trail(offset int64) (trail Trail) {
 		}
 	}
 	return trail
+}
+
+// Holds reports whether the consumer has certainly received an offset, and has not asked for it again.
+func (d Demand) Holds(offset int64) bool {
+	isAround := func(r Run) bool { return r.From <= offset && offset < r.To }
+	return d.Trail(offset).IsHeld && !slices.ContainsFunc(d.Thinned, isAround)
+}
+
+// HasMet reports whether the consumer holds an offset, or has chosen to jump over it.
+func (d Demand) HasMet(offset int64) bool { return d.Holds(offset) || d.Trail(offset).To > 0 }
+
+// Omits reports whether the broker's responses have taken the consumer past an offset, and may have lacked it.
+func (d Demand) Omits(offset int64) bool {
+	isPassed := len(d.Runs) > 0 && d.Runs[0].From <= offset && offset < d.Offset
+	return isPassed && !d.HasMet(offset)
 }
 
 // TrailOf returns the trail of a message that the broker has dispatched. The client no longer holds a message from

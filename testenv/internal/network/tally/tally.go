@@ -157,6 +157,7 @@ type Tally struct {
 	// sent counts the messages that were sent to each topic, without the retries of [Reading.Resent].
 	sent      map[string]int64
 	consumers map[consumer]*consumerState
+	modes     map[Source][]Mode
 	kafka     partitions
 	// deadline is that of the test's latest wait, and cutShort counts the errors that such deadlines have caused.
 	deadline time.Time

@@ -160,7 +160,12 @@ func (c *counter) noteEffect(name string, command wire.Command) (confirm func())
 		c.CloseConsumer(command.Uint(wire.Handle))
 	case "SUBSCRIBE":
 		c.Resume()
-		confirm = c.noteSubscription(command)
+		subscribe := c.noteSubscription(command)
+		source, mode := modeOf(command)
+		confirm = func() {
+			subscribe()
+			c.NoteMode(source, mode)
+		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
 		c.Resume()
 	case "ACK":
@@ -242,6 +247,17 @@ func (c *counter) noteSubscription(command wire.Command) (confirm func()) {
 		}
 	}
 	return func() {}
+}
+
+// modeOf reads a SUBSCRIBE. The source of a reader has no group.
+func modeOf(command wire.Command) (tally.Source, tally.Mode) {
+	const readsCompacted = 11
+	source := tally.Source{Topic: wire.FullName(command.Text(wire.Topic))}
+	if isDurable := !command.HasUint(wire.SubscribeDurable) || command.Uint(wire.SubscribeDurable) != 0; isDurable {
+		source.Group = command.Text(wire.SubscribeName)
+	}
+	kind := nameOf(command.Uint(wire.SubscribeType), "Exclusive", "Shared", "Failover", "Key_Shared")
+	return source, tally.Mode{Type: kind, ReadsCompacted: command.Uint(readsCompacted) != 0}
 }
 
 func (c *counter) noteFlow(command wire.Command) {

@@ -1,0 +1,391 @@
+package acceptance
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/apache/pulsar-client-go/pulsar/log"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// delivery is a message as a consumer of any broker has it.
+type delivery struct {
+	value       []byte
+	acknowledge func()
+}
+
+// bug is what a consumer does with the n-th message after the fault.
+type bug struct {
+	// checks are those that notice the bug. A correct consumer has none.
+	checks []string
+	// budget is short only where the case has to wait until it expires.
+	budget time.Duration
+	handle func(c *plantedConsumer, n int, d delivery)
+}
+
+// bugMessages is the number of messages within which each bug shows. It covers two rounds of four keys.
+const bugMessages = 9
+
+var bugs = map[string]bug{
+	"none": {nil, budget, func(c *plantedConsumer, _ int, d delivery) { c.finish(d) }},
+	"drop": {[]string{"consumer/complete"}, 5 * time.Second, func(c *plantedConsumer, n int, d delivery) {
+		if n > 3 {
+			c.orders.Handled(d.value)
+		}
+		d.acknowledge()
+	}},
+	"replay": {[]string{"consumer/no-rewind", "consumer/no-replay"}, budget, func(c *plantedConsumer, n int, d delivery) {
+		if n == 1 {
+			c.orders.Handled(c.first)
+		}
+		c.finish(d)
+	}},
+	"reorder": {[]string{"consumer/order"}, budget, func(c *plantedConsumer, n int, d delivery) {
+		switch n {
+		case 1:
+			c.held = d.value
+		case bugMessages:
+			c.orders.Handled(d.value)
+			c.orders.Handled(c.held)
+		default:
+			c.orders.Handled(d.value)
+		}
+		d.acknowledge()
+	}},
+	"stop": {[]string{"consumer/complete"}, 5 * time.Second, func(*plantedConsumer, int, delivery) {}},
+	"no acknowledgement": {[]string{"consumer/commits"}, 10 * time.Second, func(c *plantedConsumer, _ int, d delivery) {
+		c.orders.Handled(d.value)
+	}},
+}
+
+// plantedConsumer works correctly until it is armed.
+type plantedConsumer struct {
+	bug    bug
+	env    *testenv.Env
+	orders *numbered.Topic
+	// first is the first value that it has handled, and held one that waits.
+	first, held []byte
+	isArmed     atomic.Bool
+	sinceArmed  atomic.Int64
+}
+
+func (c *plantedConsumer) finish(d delivery) {
+	if c.first == nil {
+		c.first = d.value
+	}
+	c.orders.Handled(d.value)
+	d.acknowledge()
+}
+
+func (c *plantedConsumer) receive(d delivery) {
+	if !c.isArmed.Load() {
+		c.finish(d)
+		return
+	}
+	c.bug.handle(c, int(c.sinceArmed.Load())+1, d)
+	c.sinceArmed.Add(1)
+}
+
+// suffer injects a fault into the fed topic's case, and then lets the bug show.
+func (c *plantedConsumer) suffer(fault testenv.Fault) {
+	c.orders.Feed()
+	c.env.Inject(fault)
+	c.isArmed.Store(true)
+	c.orders.Append(bugMessages)
+	c.env.Within("the bug has shown", budget, func(context.Context) error {
+		if c.sinceArmed.Load() < bugMessages {
+			return errors.New("too few messages have arrived")
+		}
+		return nil
+	})
+}
+
+// ownFault is a fault of which the harness knows nothing.
+func ownFault() testenv.Fault {
+	succeed := func(context.Context) error { return nil }
+	return testenv.Fault{Name: "the cache is flushed", Apply: succeed, Bites: succeed, Met: succeed}
+}
+
+// setting is a circumstance for which the checks have an excuse.
+type setting struct {
+	// run creates the topic, starts the consumer, and lets it suffer.
+	run func(t *testing.T, c *plantedConsumer)
+	// hides lists the bugs that may pass, if the result names their check. All others have to fail.
+	hides []string
+}
+
+func (o *outcome) omissions() (all evidence.Omissions) {
+	if text := o.attrs[evidence.OmissionsAttr]; text != "" {
+		require.NoError(o.TB, json.Unmarshal([]byte(text), &all))
+	}
+	return all
+}
+
+func (o *outcome) hasFailed(check string) bool {
+	var failures []evidence.FailedCheck
+	if text := o.attrs["failed_checks"]; text != "" {
+		require.NoError(o.TB, json.Unmarshal([]byte(text), &failures))
+	}
+	return slices.ContainsFunc(failures, func(f evidence.FailedCheck) bool { return f.Check == check })
+}
+
+// cross runs each bug with each setting. The cases mostly wait, so those of a setting run concurrently.
+func cross(t *testing.T, client any, c testenv.Case, settings map[string]setting) {
+	for name, s := range settings {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var cells sync.WaitGroup
+			for name, b := range bugs {
+				cells.Go(func() {
+					t.Run(name, func(t *testing.T) {
+						o := runCase(t, client, func(env *testenv.Env) {
+							consumer := &plantedConsumer{bug: b, env: env}
+							s.run(t, consumer)
+							consumer.orders.RequireHandled(b.budget)
+						}, c)
+						judgeCell(t, o, b, slices.Contains(s.hides, name))
+					})
+				})
+			}
+			cells.Wait()
+		})
+	}
+}
+
+func judgeCell(t *testing.T, o *outcome, b bug, mayPass bool) {
+	t.Logf("%s: %s; %v", o.attrs["verdict"], o.attrs["reason"], o.omissions())
+	switch {
+	case b.checks == nil:
+		o.requireVerdict("recovered", "")
+		assert.Empty(t, o.attrs["warnings"])
+	case mayPass && o.attrs["verdict"] == "recovered":
+		namesCheck := func(omitted evidence.Omission) bool { return slices.Contains(b.checks, omitted.Check) }
+		assert.True(t, slices.ContainsFunc(o.omissions(), namesCheck), "the pass names no excuse\n%s", &o.text)
+	default:
+		o.requireVerdict("not recovered", "")
+		assert.True(t, slices.ContainsFunc(b.checks, o.hasFailed), "another check has failed\n%s", &o.text)
+	}
+}
+
+// onKafka is a case on Kafka. fake is nil if the broker is a real one.
+type onKafka struct {
+	*plantedConsumer
+	t     *testing.T
+	fake  *kfake.Cluster
+	kafka *testenv.Kafka
+	// lastReceived is the offset of the latest message that the consumer is done with.
+	lastReceived *atomic.Int64
+}
+
+func startFake(t *testing.T, c *plantedConsumer, spec numbered.Spec) onKafka {
+	fake, attached := newFake(t, kfake.NumBrokers(1))
+	kafka := c.env.AttachKafka(attached)
+	c.orders = numbered.NewTopic(c.env, kafka, spec)
+	return onKafka{c, t, fake, kafka, new(atomic.Int64)}
+}
+
+func (f onKafka) join(group string, handle func(*kgo.Client, *kgo.Record), options ...kgo.Opt) {
+	options = append(options, kgo.ConsumerGroup(group), kgo.ConsumeTopics(f.orders.Name), kgo.AutoCommitMarks(),
+		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(moment), kgo.FetchMaxWait(time.Second))
+	client, err := newClient(f.t, f.kafka, options...)
+	require.NoError(f.t, err)
+	f.env.CloseAtEnd("the consumer of "+group, client.Close)
+	f.env.Go(func(ctx context.Context) {
+		for ctx.Err() == nil {
+			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { handle(client, r) })
+		}
+	})
+}
+
+func (f onKafka) consume(options ...kgo.Opt) onKafka {
+	f.join(f.orders.Group, func(client *kgo.Client, r *kgo.Record) {
+		f.receive(delivery{r.Value, func() { client.MarkCommitRecords(r) }})
+		f.lastReceived.Store(r.Offset)
+	}, options...)
+	return f
+}
+
+func TestEachBugFailsOrIsNamedByThePassOnKafka(t *testing.T) {
+	t.Parallel()
+	keys := numbered.Spec{Keys: 4}
+	cross(t, kgo.NewClient, testenv.Case{}, map[string]setting{
+		"no excuse": {run: func(t *testing.T, c *plantedConsumer) {
+			c.suffer(startFake(t, c, numbered.Spec{}).consume().kafka.ResetConnections())
+		}},
+		"a fault of the case's own": {run: func(t *testing.T, c *plantedConsumer) {
+			startFake(t, c, numbered.Spec{}).consume().suffer(ownFault())
+		}},
+		"compaction": {run: func(t *testing.T, c *plantedConsumer) {
+			f := startFake(t, c, keys).configure("cleanup.policy", "compact").consume()
+			c.suffer(f.kafka.ResetConnections())
+			c.orders.Append(keys.Keys + 1)
+			f.fake.Compact()
+		}},
+		"compaction and a second group": {hides: []string{"drop"}, run: func(t *testing.T, c *plantedConsumer) {
+			f := startFake(t, c, keys).configure("cleanup.policy", "compact").consume()
+			f.join("auditors", func(*kgo.Client, *kgo.Record) {})
+			c.suffer(f.kafka.ResetConnections())
+			f.fake.Compact()
+		}},
+		"retention": {run: func(t *testing.T, c *plantedConsumer) {
+			f := startFake(t, c, numbered.Spec{}).consume()
+			c.suffer(f.kafka.ResetConnections())
+			require.NoError(t, f.fake.DeleteRecords(c.orders.Name, 0, f.lastReceived.Load()))
+		}},
+		"a start at the end": {run: func(t *testing.T, c *plantedConsumer) {
+			f := startFake(t, c, numbered.Spec{}).consume(kgo.ConsumeStartOffset(kgo.NewOffset().At(1)))
+			c.suffer(f.kafka.ResetConnections())
+		}},
+		"an active fault": {hides: []string{"no acknowledgement"}, run: func(t *testing.T, c *plantedConsumer) {
+			fault := ownFault()
+			fault.Heal = fault.Apply
+			startFake(t, c, numbered.Spec{}).consume().suffer(fault.Lasting())
+		}},
+		"mutual TLS": {run: func(t *testing.T, c *plantedConsumer) {
+			ca := certificates.NewAuthority()
+			server := &tls.Config{Certificates: []tls.Certificate{ca.Server().TLS()}}
+			server.ClientAuth, server.ClientCAs = tls.RequireAndVerifyClientCert, ca.ClientConfig().RootCAs
+			fake, attached := newFake(t, kfake.NumBrokers(1), kfake.TLS(server))
+			attached.TLS = ca.ClientConfig(ca.Client("team"))
+			kafka := c.env.AttachKafka(attached)
+			c.orders = numbered.NewTopic(c.env, kafka, numbered.Spec{})
+			onKafka{c, t, fake, kafka, new(atomic.Int64)}.consume().suffer(kafka.ResetConnections())
+		}},
+	})
+}
+
+func TestEachBugFailsOrIsNamedByThePassOnRealKafka(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	cross(t, kgo.NewClient, testenv.Case{Concurrent: true}, map[string]setting{
+		// An attached broker takes no such fault.
+		"ExpireRecords": {hides: []string{"drop"}, run: func(t *testing.T, c *plantedConsumer) {
+			kafka := c.env.StartKafka(testenv.KafkaSpec{})
+			c.orders = numbered.NewTopic(c.env, kafka, numbered.Spec{})
+			onKafka{c, t, nil, kafka, new(atomic.Int64)}.consume().suffer(kafka.ResetConnections())
+			outage := c.env.Inject(kafka.Cut())
+			c.orders.Append(3)
+			c.env.Inject(kafka.ExpireRecords(c.orders.Name))
+			outage.Heal()
+		}},
+	})
+}
+
+// onPulsar is a case on a real Pulsar, which alone knows a subscription's type and the compacted view.
+type onPulsar struct {
+	*plantedConsumer
+	t      *testing.T
+	broker *testenv.Pulsar
+	client pulsar.Client
+}
+
+func newPulsarCase(t *testing.T, c *plantedConsumer, spec numbered.Spec) onPulsar {
+	broker := c.env.StartPulsar(testenv.PulsarSpec{})
+	c.orders = numbered.NewTopic(c.env, broker, spec)
+	client, err := pulsar.NewClient(pulsar.ClientOptions{URL: broker.ServiceURL(), Logger: log.DefaultNopLogger()})
+	require.NoError(t, err)
+	c.env.CloseAtEnd("the client", client.Close)
+	return onPulsar{c, t, broker, client}
+}
+
+func (p onPulsar) consume(options pulsar.ConsumerOptions) onPulsar {
+	options.Topic, options.SubscriptionName = p.orders.Name, p.orders.Group
+	options.SubscriptionInitialPosition = pulsar.SubscriptionPositionEarliest
+	consumer, err := p.client.Subscribe(options)
+	require.NoError(p.t, err)
+	p.env.Go(func(ctx context.Context) {
+		for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
+			p.receive(delivery{m.Payload(), func() { _ = consumer.Ack(m) }}) // If this fails, the message is redelivered.
+		}
+	})
+	return p
+}
+
+func (p onPulsar) compact() {
+	path := "/admin/v2/persistent/public/default/" + p.orders.Name + "/compaction"
+	require.NoError(p.t, p.broker.Admin(p.env.Context(), http.MethodPut, path, nil, nil))
+	p.env.Within("the topic is compacted", budget, func(ctx context.Context) error {
+		var state struct{ Status string }
+		if err := p.broker.Admin(ctx, http.MethodGet, path, nil, &state); err != nil || state.Status == "SUCCESS" {
+			return err
+		}
+		return errors.New("the status is " + state.Status)
+	})
+}
+
+func TestEachBugFailsOrIsNamedByThePassOnPulsar(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	shared := pulsar.ConsumerOptions{Type: pulsar.Shared}
+	cross(t, pulsar.NewClient, testenv.Case{Concurrent: true}, map[string]setting{
+		"Shared": {hides: []string{"reorder"}, run: func(t *testing.T, c *plantedConsumer) {
+			c.suffer(newPulsarCase(t, c, numbered.Spec{}).consume(shared).broker.ResetConnections())
+		}},
+		"Shared and Ordered": {run: func(t *testing.T, c *plantedConsumer) {
+			newPulsarCase(t, c, numbered.Spec{Ordered: true}).consume(shared).suffer(ownFault())
+		}},
+		"other subscriptions are Shared": {run: func(t *testing.T, c *plantedConsumer) {
+			p := newPulsarCase(t, c, numbered.Spec{}).consume(pulsar.ConsumerOptions{})
+			for topic, name := range map[string]string{c.orders.Name: "auditors", c.env.UniqueName("mails"): c.orders.Group} {
+				_, err := p.client.Subscribe(pulsar.ConsumerOptions{Topic: topic, SubscriptionName: name, Type: pulsar.Shared})
+				require.NoError(t, err)
+			}
+			c.suffer(p.broker.ResetConnections())
+		}},
+		"ReadCompacted": {run: func(t *testing.T, c *plantedConsumer) {
+			p := newPulsarCase(t, c, numbered.Spec{Keys: 4})
+			c.orders.Append(20)
+			p.compact()
+			p.consume(pulsar.ConsumerOptions{ReadCompacted: true}).suffer(p.broker.ResetConnections())
+			p.compact()
+		}},
+	})
+}
+
+func TestRequireHandledWatchesAsLongAsTheSpecSays(t *testing.T) {
+	t.Parallel()
+	// The bug needs more messages than RequireHandled appends unless it watches.
+	late := bug{handle: func(c *plantedConsumer, n int, d delivery) {
+		if n != 20 {
+			c.orders.Handled(d.value)
+		}
+		d.acknowledge()
+	}}
+	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
+		f := startFake(t, &plantedConsumer{bug: late, env: env}, numbered.Spec{WatchFor: 8 * time.Second})
+		f.isArmed.Store(true)
+		f.consume()
+		env.Inject(ownFault())
+		f.orders.RequireHandled(10 * time.Second)
+	})
+	o.requireVerdict("not recovered", "not handled: 20 ")
+}
+
+func TestContradictorySpecIsRejected(t *testing.T) {
+	t.Parallel()
+	for says, spec := range map[string]numbered.Spec{
+		"Spec.Ordered and Spec.AnyOrder": {Ordered: true, AnyOrder: true},
+		"Spec.WatchFor is -1s":           {WatchFor: -time.Second},
+	} {
+		o := runCase(t, kgo.NewClient, func(env *testenv.Env) { startFake(t, &plantedConsumer{env: env}, spec) })
+		o.requireVerdict("environment", says)
+	}
+}

@@ -1,0 +1,133 @@
+package numbered
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// withoutFIFO is why neither the producer nor the consumer of an ordinary RocketMQ topic has to keep the order.
+const withoutFIFO = "RocketMQ promises no order without FIFO"
+
+// judgeStoredOrder checks the order of the producer's messages, and that each key stays in its partition.
+func (t *Topic) judgeStoredOrder(topic *check.Topic) {
+	t.report.T.Helper()
+	switch {
+	case t.spec.AnyOrder:
+		return
+	case t.backend.anyOrder && !t.spec.Ordered:
+		t.skipOrder(check.TopicOrder, withoutFIFO)
+	default:
+		t.judgeOrder(topic, check.TopicOrder, "if the producer promises no order, set AnyOrder in the topic's Spec")
+	}
+	switch {
+	case t.spec.Keys == 0:
+	case t.backend.kind != onKafka:
+		hooks.Of(t.env).Judge.NotApplicable(check.TopicKeyAffinity.ID, "it is a check of Kafka's producers")
+	default:
+		affinity := check.TopicKeyAffinity
+		affinity.Act = "it has chosen several partitions for one key"
+		t.report.Judge(topic, affinity)
+	}
+}
+
+// judgeHandledOrder checks the order in which the consumer has handled the messages.
+func (t *Topic) judgeHandledOrder(topic *check.Topic) {
+	t.report.T.Helper()
+	if t.spec.AnyOrder {
+		return
+	}
+	switch why := t.unordered(); {
+	case why != "" && t.spec.Ordered:
+		t.judgeOrder(topic, check.ConsumerOrder, why+", and only Ordered in the topic's Spec requires it")
+	case why != "":
+		t.skipOrder(check.ConsumerOrder, why)
+	case t.spec.Keys > 0:
+		t.judgeOrder(topic, check.ConsumerOrder, "if the consumer keeps no order within a key, set AnyOrder in the topic's Spec")
+	default:
+		t.judgeOrder(topic, check.ConsumerOrder, "if the consumer is a worker pool, set Keys or AnyOrder in the topic's Spec")
+	}
+}
+
+func (t *Topic) skipOrder(c check.Check, why string) {
+	t.report.T.Helper()
+	hooks.Of(t.env).Judge.NotChecked(c.ID, why+"; set Ordered or AnyOrder")
+}
+
+// judgeOrder checks the order. Its hint is relax only if the order was already violated before the first fault.
+// Otherwise the fault has revealed a bug.
+func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
+	t.report.T.Helper()
+	c.Hint = ""
+	precedesFault := func(v check.Violation) bool { return t.issuedAtFault == 0 || v.ID < t.issuedAtFault }
+	if slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {
+		c.Hint = relax
+	}
+	if c.ID == check.ConsumerOrder.ID {
+		t.judgeWith(topic, c, t.signsOfOrder)
+	} else {
+		t.report.Judge(topic, c)
+	}
+	repeated := placedWhere(topic, func(v *check.View, p check.Placed) bool {
+		isJudged := c.ID == check.ConsumerOrder.ID || p.Caller != history.Reference
+		return isJudged && v.Copies(p.ID) > 1
+	})
+	t.countExcused(c, storedTwice, seq.Map(repeated, func(p check.Placed) history.ID { return p.ID }))
+}
+
+// unordered returns why the broker does not guarantee the order of this group's deliveries, or "".
+func (t *Topic) unordered() string {
+	t.report.T.Helper()
+	types := t.readSubscriptionTypes()
+	switch {
+	case t.backend.anyOrder:
+		return withoutFIFO
+	case t.backend.kind == onKafka && t.backend.hidesDelivered():
+		return "a share group has no order"
+	case slices.Contains(types, "Shared"):
+		return "a Shared subscription has no order"
+	case slices.Contains(types, "Key_Shared") && t.spec.Keys == 0:
+		return "a Key_Shared subscription has no order without Keys"
+	}
+	return ""
+}
+
+// readSubscriptionTypes returns the types that the topic's own subscription has had on Pulsar.
+func (t *Topic) readSubscriptionTypes() []string {
+	t.report.T.Helper()
+	t.noteSubscriptionType()
+	seen := seq.Map(t.modesOf(t.Group), func(m tally.Mode) string { return m.Type })
+	return slices.Concat(t.subscriptionTypes, seen)
+}
+
+// modesOf returns how the links have seen a subscription's consumers ask for this topic. Without a name, it returns
+// that for the topic's readers.
+func (t *Topic) modesOf(subscription string) (modes []tally.Mode) {
+	if t.backend.kind != onPulsar {
+		return nil
+	}
+	for p := range t.backend.partitions {
+		source := tally.Source{Group: subscription, Topic: t.backend.pulsar.Partition(p)}
+		modes = append(modes, hooks.Of(t.env).Leases.Tally().Modes(source)...)
+	}
+	return modes
+}
+
+// noteSubscriptionType records the subscription's type as Pulsar reports it, because TLS hides it from the links. After
+// reloading the topic, the broker knows the type only once a consumer has reconnected.
+func (t *Topic) noteSubscriptionType() {
+	t.report.T.Helper()
+	if t.backend.kind != onPulsar || t.isReadOnly() {
+		return
+	}
+	t.withReference(func(ctx context.Context) error {
+		kind, err := t.backend.pulsar.SubscriptionType(ctx)
+		t.subscriptionTypes = append(t.subscriptionTypes, kind)
+		return err
+	})
+}

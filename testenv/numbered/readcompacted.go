@@ -1,0 +1,90 @@
+package numbered
+
+import (
+	"context"
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// Pulsar's compaction leaves the topic whole. It writes a view with the latest message of each key, which a consumer gets
+// only if it asks for that with ReadCompacted.
+
+// consumerModes returns how the topic's subscription has asked for messages, or else its readers. It returns nil if the
+// links have seen neither.
+func (t *Topic) consumerModes() []tally.Mode {
+	if modes := t.modesOf(t.Group); len(modes) > 0 {
+		return modes
+	}
+	return t.modesOf("")
+}
+
+func (t *Topic) readsCompacted() bool {
+	return slices.ContainsFunc(t.consumerModes(), func(m tally.Mode) bool { return m.ReadsCompacted })
+}
+
+// findLeftOut returns the unhandled messages that the compacted view lacks, and that the consumer has passed without
+// receiving them.
+func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
+	passed := check.Query(topic, passedOver)
+	if len(passed) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	defer cancel()
+	isLeftOut := map[history.ID]bool{}
+	for p := range t.backend.partitions {
+		values, err := t.backend.pulsar.LeftOut(ctx, p)
+		if err != nil { // The wait asks again.
+			return nil
+		}
+		for _, value := range values {
+			isLeftOut[t.find(value)] = true
+		}
+	}
+	requests, dispatched := hooks.Of(t.env).Leases.Tally().Read(), t.dispatched()
+	inEntry := map[int64]int{}
+	for _, records := range topic.Read.Partitions {
+		for _, r := range records {
+			inEntry[r.Offset]++
+		}
+	}
+	leftOut := seq.Filter(passed, func(p check.Placed) bool {
+		// The view keeps a batch as long as it has one of its messages.
+		isReceived := inEntry[p.Offset] == 1 && requests.TrailOf(dispatched[p.Offset]).IsHeld
+		return isLeftOut[p.ID] && !isReceived
+	})
+	return seq.Map(leftOut, func(p check.Placed) history.ID { return p.ID })
+}
+
+// passedOver returns the unhandled messages that precede a handled one in their partition.
+func passedOver(v *check.View) (passed []check.Placed) {
+	waiting := map[int][]check.Placed{}
+	for p := range v.Deliverable() {
+		switch {
+		case p.Handled == 0:
+			waiting[p.Partition] = append(waiting[p.Partition], p)
+		case len(p.Deliveries) > 0:
+			passed = append(passed, waiting[p.Partition]...)
+			delete(waiting, p.Partition)
+		}
+	}
+	return passed
+}
+
+// rejectUnseenMode ends the case without a verdict if ReadCompacted would explain all unhandled messages, and the links
+// could not see whether the consumer uses it.
+func (t *Topic) rejectUnseenMode(topic *check.Topic, unhandled []check.Violation) {
+	t.report.T.Helper()
+	if t.backend.kind != onPulsar || len(t.consumerModes()) > 0 {
+		return
+	}
+	if len(t.findLeftOut(topic)) == len(unhandled) {
+		hooks.Of(t.env).Reject("the consumer lacks only messages that the compacted view of %q leaves out, and the links have not seen "+
+			"whether it uses ReadCompacted: leave out TLS, or set Spec.Keys so high that no key repeats", t.Name)
+	}
+}
