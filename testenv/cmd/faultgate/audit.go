@@ -5,16 +5,15 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
-	"slices"
 	"strings"
 
 	"al.essio.dev/pkg/shellescape"
 	"github.com/spf13/cobra"
-	gomodule "golang.org/x/mod/module"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -61,7 +60,7 @@ func newAudit() *cobra.Command {
 	f.BoolVar(&a.policy.Strict, "strict", false,
 		"fail on every bug except the reported ones of brokers, and on whatever the data does not cover")
 	f.StringSliceVar(&a.policy.Ignore, "ignore", nil,
-		"bug IDs, module paths and brokers that do not fail the audit, and needs that you do not have, such as transactions")
+		"accept bugs by ID, by a need such as transactions, by MODULE@VERSION, or in every version of a module or broker")
 	return c
 }
 
@@ -70,12 +69,8 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
-	for i, name := range a.policy.Ignore {
-		if f := db.Finding(name); f != nil {
-			a.policy.Ignore[i] = f.ID()
-		} else if db.Broker(name) == nil && gomodule.CheckPath(name) != nil && !namesNeed(db, name) {
-			return fmt.Errorf("--ignore %q is not a bug ID, a need, a module path or a broker", name)
-		}
+	if err := ignore.New(a.policy.Ignore...).Validate(db); err != nil {
+		return err
 	}
 	brokers, err := brokerReleases(c, db, a.brokers)
 	if err != nil {
@@ -110,10 +105,6 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 func namesFinding(db findings.Database, text string) bool {
 	_, err := db.Lookup(text)
 	return err == nil || errors.As(err, new(*findings.AmbiguousError))
-}
-
-func namesNeed(db findings.Database, text string) bool {
-	return slices.ContainsFunc(db.Findings(), func(f *findings.Finding) bool { return f.HasNeed(text) })
 }
 
 // brokerReleases returns the versions of --broker by the broker's name. A pair of RocketMQ's versions stands for its broker.

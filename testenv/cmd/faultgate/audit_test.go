@@ -62,7 +62,7 @@ func TestAuditListsTheWorstBugFirstAndItsUpgradePasses(t *testing.T) {
 
 	out, _ := says(t, results.ExitFailed, "audit", "./...")
 	summary, list, _ := strings.Cut(out, "\nBLOCKS")
-	assert.Contains(t, summary, "go get "+upgrade.Module+"@"+upgrade.Version)
+	assert.Contains(t, list, "go get "+upgrade.Module+"@"+upgrade.Version)
 	assert.Regexp(t, `^loss tested v1.20.7 With `+worst.Needs+": "+worst.Title, strings.Join(strings.Fields(list), " "))
 	assert.Regexp(t, `\nresult +impact +confidence +fix +bug \(ID\)$`, summary)
 	assert.Equal(t, 1, strings.Count(out, "go get"))
@@ -302,6 +302,7 @@ func TestAuditRejectsInvalidInput(t *testing.T) {
 	auditedModule(t, "", "empty/go.mod", "", "branch/go.mod", "module x\nrequire github.com/IBM/sarama main", "go.sum", "")
 	for _, args := range [][]string{
 		{"missing"}, {"empty"}, {"branch"}, {"go.sum"}, {""}, {".", "."}, {"-ignore", "kafkatxn/typo"}, {"-ignore", "transaction"},
+		{"-ignore", "github.com/IBM/sarama@v1.45"}, {"-ignore", "github.com/IBM/sarama@"}, {"-ignore", "sarama@v1.45.1"},
 		{"-broker", "nats=2.10.0"}, {"-broker", "kafka"}, {"-broker", "kafka=3.9"}, {"-broker", "kafka=3.9.2,4.0.0"},
 		{"-broker", "kafka=apache/kafka:3.9.2"}, {"-broker", "kafka=3.9.2", "-broker", "kafka=4.0.0"}, {"-broker", "kafka=3.9.2", "missing"},
 	} {

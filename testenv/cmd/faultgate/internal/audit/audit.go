@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -27,6 +28,9 @@ type Dependency struct {
 	// Error is why the version could not be determined.
 	Error string `json:"error,omitempty"`
 }
+
+// builtVersion returns the release, fork or directory that is built, or "" if that is unknown.
+func (d Dependency) builtVersion() string { return cmp.Or(d.Replacement, d.Version) }
 
 // Coverage is how a version relates to the tested versions.
 type Coverage string
@@ -49,6 +53,8 @@ type Report struct {
 	ExitCode  int      `json:"exit_code"`
 	Clients   []Client `json:"clients"`
 	Brokers   []Client `json:"brokers,omitempty"`
+	// Ignored has the values of -ignore, each with the bugs and the gaps in coverage that would otherwise fail the audit.
+	Ignored ignore.List `json:"ignored,omitempty"`
 
 	db         findings.Database
 	policy     Policy
@@ -68,6 +74,8 @@ type Client struct {
 	Ignored  bool   `json:"ignored,omitempty"`
 	// Upgrade is the recommended version. It is nil unless that is newer and fixes a finding.
 	Upgrade *Upgrade `json:"upgrade,omitempty"`
+	// SaferUpgrade is an older release than Upgrade that lacks bugs for which the gate blocks Upgrade, or nil.
+	SaferUpgrade *Upgrade `json:"safer_upgrade,omitempty"`
 	// LineUpgrade is the oldest release in the broker's release line that has no blocking bug and fixes the most findings.
 	// It is nil if no such release fixes any.
 	LineUpgrade *Upgrade `json:"line_upgrade,omitempty"`
@@ -79,6 +87,8 @@ type Client struct {
 	Findings       []Finding `json:"findings"`
 
 	product *findings.Product
+	// ignoredBy is the value of -ignore that names the whole client or broker, or empty.
+	ignoredBy string
 }
 
 // Finding is a bug as it applies to one version.
@@ -120,6 +130,8 @@ type Finding struct {
 	Blocking bool `json:"blocking"`
 
 	source *findings.Finding
+	// hiddenBy is the value of -ignore that keeps the bug from blocking, or empty.
+	hiddenBy string
 }
 
 // auditor holds the input of an audit.
@@ -128,13 +140,14 @@ type auditor struct {
 	dependencies []Dependency
 	brokers      map[string]string
 	policy       Policy
+	ignored      ignore.List
 }
 
 // Run audits the dependencies and the brokers. brokers maps names to versions. Results and their findings are sorted
 // worst first.
 func Run(db findings.Database, dependencies []Dependency, brokers map[string]string, policy Policy) *Report {
-	a := auditor{db, dependencies, brokers, policy}
-	r := &Report{Clients: []Client{}, db: db, policy: policy}
+	a := auditor{db, dependencies, brokers, policy, ignore.New(policy.Ignore...)}
+	r := &Report{Clients: []Client{}, Ignored: a.ignored, db: db, policy: policy}
 	for _, d := range dependencies {
 		r.Clients = append(r.Clients, a.examine(db.Client(d.Module), d))
 	}
@@ -149,7 +162,8 @@ func Run(db findings.Database, dependencies []Dependency, brokers map[string]str
 			return worstFirst(a.Findings[0], b.Findings[0])
 		})
 	}
-	r.incomplete = policy.incomplete(r)
+	r.incomplete = seq.Filter(policy.uncovered(r), func(c Client) bool { return !c.Ignored })
+	r.recordHidden()
 	r.ExitCode = r.exitCode()
 	return r
 }
@@ -165,7 +179,8 @@ func (r *Report) count(matches func(Finding) bool) (n int) {
 
 func (a auditor) examine(p *findings.Product, d Dependency) Client {
 	c := Client{Dependency: d, Coverage: NoData, Findings: []Finding{}, product: p}
-	c.Ignored = slices.Contains(a.policy.Ignore, d.Module)
+	c.ignoredBy = a.ignored.Product(p, d.Module, d.builtVersion())
+	c.Ignored = c.ignoredBy != ""
 	if d.Error != "" {
 		c.Coverage = Unresolved
 		return c
@@ -188,6 +203,7 @@ func (a auditor) examine(p *findings.Product, d Dependency) Client {
 	}
 	slices.SortStableFunc(c.Findings, worstFirst)
 	c.Upgrade, c.NearestPassing = a.recommendedUpgrade(&c), a.nearestPassing(&c)
+	c.SaferUpgrade = a.saferUpgrade(&c)
 	if c.NearestPassing != "" {
 		c.NearestUpgrade = a.upgradeTo(&c, c.NearestPassing)
 	}
@@ -251,7 +267,7 @@ func (a auditor) inherited(p *findings.Product, fork Dependency) []Finding {
 		f = a.describe(f, base)
 		f.Confidence = findings.Possible
 		f.Reproduce = f.source.CommandForFork(fork.Module, fork.Base, fork.Replacement, a.brokerOf(p))
-		a.judge(&f, base)
+		a.judge(&f, Dependency{Module: fork.Module, Version: fork.Base, Replacement: fork.Replacement})
 		all = append(all, f)
 	}
 	slices.SortStableFunc(all, worstFirst)

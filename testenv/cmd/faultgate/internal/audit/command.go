@@ -7,6 +7,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -29,7 +30,7 @@ func (r *Report) needsCommand(v View) string {
 		arguments = append(arguments, "-broker "+b.Module+"="+b.Version)
 	}
 	for _, name := range seq.Distinct(slices.Concat(r.policy.Ignore, needs)) {
-		arguments = append(arguments, "-ignore "+shellescape.Quote(name))
+		arguments = append(arguments, ignore.Flag(name))
 	}
 	if v.Dir != "" {
 		arguments = append(arguments, shellescape.Quote(v.Dir))

@@ -3,7 +3,6 @@ package audit
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -11,31 +10,30 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// list prints the blocks of all clients and brokers, and then the notes of each.
-func (p *printer) list(r *Report) {
-	blocked := seq.Filter(r.results(), func(c Client) bool { return c.count(Finding.blocks) > 0 })
-	rest := seq.Filter(r.results(), func(c Client) bool { return c.count(Finding.blocks) == 0 })
-	for i, c := range blocked {
-		p.line("\n%s", c.name())
-		if i < len(blocked)-1 {
-			p.table(seq.Filter(c.Findings, Finding.blocks))
-		} else { // The last table of blocks continues with its notes.
-			p.notes(c, seq.Filter(c.Findings, Finding.blocks))
-		}
-	}
-	for _, c := range slices.Concat(blocked[:max(len(blocked)-1, 0)], rest) {
-		if c.count(Finding.blocks) < len(c.Findings) {
+// blocking prints the rows of the bugs that fail the audit.
+func (p *printer) blocking(r *Report) {
+	for _, c := range r.results() {
+		if rows := seq.Filter(c.Findings, Finding.blocks); len(rows) > 0 {
 			p.line("\n%s", c.name())
-			p.notes(c, nil)
+			p.table(rows)
 		}
 	}
 }
 
-// notes prints the given rows, and a row for each reproduced bug that does not block and needs nothing special. A bug also
-// has a row if it is specific to the audited broker, is ignored by its ID, or has a fix that a fork may lack. The other
-// bugs are only counted.
-func (p *printer) notes(c Client, rows []Finding) {
-	var special, unmet, ignored, reported, possible []Finding
+// list prints the notes of each client and broker.
+func (p *printer) list(r *Report) {
+	for _, c := range r.results() {
+		if c.count(Finding.blocks) < len(c.Findings) {
+			p.line("\n%s", c.name())
+			p.notes(c)
+		}
+	}
+}
+
+// notes prints a row for each reproduced bug that does not block and needs nothing special. A bug also has a row if it is
+// specific to the audited broker, is ignored by its ID, or has a fix that a fork may lack. The other bugs are only counted.
+func (p *printer) notes(c Client) {
+	var rows, special, unmet, ignored, reported, possible []Finding
 	for _, f := range c.Findings {
 		mayBeInFork := c.Coverage == Replaced && f.Reproduced
 		ignoredByID := f.Ignored && !c.Ignored && f.IgnoredNeed == ""

@@ -50,7 +50,7 @@ func TestIgnoredNeedAcceptsOnlyTheBugsThatCannotOccurWithoutIt(t *testing.T) {
 func TestBugsOfAnIgnoredNeedAreCounted(t *testing.T) {
 	text := unwrapped(audited(t, "franz-go=v1.20.6", Policy{Ignore: []string{"transactions"}}), View{})
 	assert.Contains(t, text, "Ignored, by what they need: transactions: 6 (2 loss)")
-	assert.NotContains(t, text, "kafkatxn/commit-killed-after")
+	assert.NotContains(t, text, "(kafkatxn/commit-killed-after)", "it has no row")
 }
 
 var ignoreFlag = regexp.MustCompile(`-ignore (\S+)`)
@@ -87,7 +87,7 @@ func TestCommandOfTheSummaryKeepsTheArgumentsOfTheAudit(t *testing.T) {
 	}{
 		{"sarama=v1.60.2", Policy{}, "", "faultgate audit -ignore Producer.Idempotent github.com"},
 		{"sarama=v1.60.2 kafka=3.9.2", Policy{}, "my orders", "audit -broker kafka=3.9.2 -ignore Producer.Idempotent 'my orders' github"},
-		{"sarama=v1.60.2", Policy{Ignore: []string{"share groups"}}, "", "audit -ignore 'share groups' -ignore Producer.Idempotent github"},
+		{"sarama=v1.60.2", Policy{Ignore: []string{"share groups"}}, "", "audit -ignore 'share groups' -ignore Producer.Idempotent What"},
 		{"kafka=3.9.2", Policy{Strict: true}, "", "faultgate audit -strict -broker kafka=3.9.2 -ignore idempotence Kafka"},
 	} {
 		assert.Contains(t, unwrapped(audited(t, tt.versions, tt.policy), View{Dir: tt.dir}), tt.want)

@@ -14,7 +14,7 @@ type Policy struct {
 	// Strict fails on every listed bug except unreproduced broker bugs, and on every client or broker that the data
 	// does not cover.
 	Strict bool
-	// Ignore lists finding IDs, needs, module paths and broker names that never fail the audit.
+	// Ignore has the values of -ignore, which package ignore describes.
 	Ignore []string
 }
 
@@ -33,9 +33,9 @@ const (
 // judge sets the fields of a finding that depend on the policy and on the other audited versions.
 func (a auditor) judge(f *Finding, d Dependency) {
 	bug := f.source
-	ignores := func(name string) bool { return name != "" && slices.Contains(a.policy.Ignore, name) }
+	ignoredBy := a.ignored.Accepts(bug, d.Module, d.builtVersion())
 	f.IgnoredNeed = cmp.Or(seq.Map(a.policy.Ignore, bug.NeedNamed)...)
-	f.Ignored = ignores(d.Module) || ignores(f.ID) || ignores(bug.ReplacedBy) || f.IgnoredNeed != ""
+	f.Ignored = ignoredBy != ""
 	f.ClientsLack = a.clientsLack(bug)
 
 	// A bug that needs certain brokers blocks only if such a broker is audited too.
@@ -44,7 +44,9 @@ func (a auditor) judge(f *Finding, d Dependency) {
 	if upgradeFixes {
 		f.Exempt = a.exemption(f, d.Version)
 	}
-	f.Blocking = !f.Ignored && !bug.ReportedOfBroker() && (a.policy.Strict || upgradeFixes && f.Exempt == "")
+	wouldBlock := !bug.ReportedOfBroker() && (a.policy.Strict || upgradeFixes && f.Exempt == "")
+	f.Blocking = wouldBlock && !f.Ignored
+	f.hiddenBy = seq.When(wouldBlock, ignoredBy)
 }
 
 func (a auditor) exemption(f *Finding, version string) Exemption {
@@ -104,13 +106,13 @@ func (a auditor) clientsLack(bug *findings.Finding) string {
 	return findings.Enumerate(seq.Distinct(lacking))
 }
 
-// incomplete returns the clients and brokers that the data does not cover well enough for a pass.
-func (p Policy) incomplete(r *Report) []Client {
+// uncovered returns the clients and brokers that the data does not cover well enough for a pass.
+func (p Policy) uncovered(r *Report) []Client {
 	// If the build also has a supported library, a module without data is usually its wrapper or plugin.
 	supported := slices.ContainsFunc(r.Clients, func(c Client) bool { return c.Coverage != NoData })
 	return seq.Filter(r.results(), func(c Client) bool {
 		switch {
-		case c.Ignored, c.Coverage == Covered:
+		case c.Coverage == Covered:
 			return false
 		case c.Coverage == Newer:
 			return p.Strict
@@ -119,6 +121,18 @@ func (p Policy) incomplete(r *Report) []Client {
 		}
 		return true
 	})
+}
+
+// recordHidden notes what would have failed the audit without each value of -ignore.
+func (r *Report) recordHidden() {
+	for _, c := range r.results() {
+		for _, f := range c.Findings {
+			r.Ignored.Hide(f.hiddenBy, f.ID+" ("+f.Impact+")")
+		}
+	}
+	for _, c := range r.policy.uncovered(r) {
+		r.Ignored.Hide(c.ignoredBy, "the missing coverage of "+c.name())
+	}
 }
 
 func (r *Report) exitCode() int {

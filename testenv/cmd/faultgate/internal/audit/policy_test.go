@@ -114,7 +114,7 @@ func TestEachOfferedReleaseFixesSomethingAndPasses(t *testing.T) {
 		for _, version := range versions {
 			r := audited(t, name+"="+version, Policy{})
 			c := r.results()[0]
-			for _, u := range []*Upgrade{c.Upgrade, c.LineUpgrade} {
+			for _, u := range []*Upgrade{c.Upgrade, c.SaferUpgrade, c.LineUpgrade} {
 				if u != nil {
 					assert.Positive(t, u.Fixes, c.name())
 					assert.NotEqual(t, results.ExitFailed, exitCode(u.Version), "%s to %s", c.name(), u.Version)
@@ -179,7 +179,7 @@ func TestUpgradeThatFixesNothingIsNotOffered(t *testing.T) {
 func TestIncompleteAuditNamesWhatWasNotAudited(t *testing.T) {
 	for versions, want := range map[string]string{
 		"kafka=99.0.0 sarama=v1.62.0": "Kafka 99.0.0 was not audited, because there is no data for it. " +
-			"To accept that, pass -ignore kafka.",
+			"To accept that until the version changes, pass: -ignore kafka@99.0.0 ",
 		"example.com/bus=v1.0.0":         "example.com/bus v1.0.0 was not audited",
 		"example.com/orders=unresolved":  "example.com/orders may have clients that were not audited",
 		"sarama=fork-of-v1.62.0":         "github.com/IBM/sarama is replaced by code that was not audited",
@@ -234,5 +234,5 @@ func TestEachAddedBugIsNamedOnceWithItsImpact(t *testing.T) {
 		}
 	}
 	assert.Contains(t, unwrapped(audited(t, "pulsar-client-go=v0.14.0", Policy{}), View{}),
-		"Nearest: v0.19.0 is the nearest release that passes Adds 2 of the bugs named above (1 stall, 1 leak).")
+		"Adds 2 of the bugs named above (1 stall, 1 leak). Nearest: v0.19.0 is the nearest release that passes")
 }

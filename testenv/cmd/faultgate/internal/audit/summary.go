@@ -123,7 +123,7 @@ func (c *Client) notes() (notes []string) {
 func (p *printer) pairs(r *Report, broker Client) {
 	for _, c := range r.Clients {
 		if n := c.count(func(f Finding) bool { return f.known() && f.Pair == broker.name() }); n > 0 {
-			p.paragraph("Client bugs:", fmt.Sprintf("%s has %s with this broker, listed below", c.name(), evidence.Plural(n, "bug")))
+			p.paragraph("Client bugs:", fmt.Sprintf("%s has %s with this broker", c.name(), evidence.Plural(n, "bug")))
 		}
 	}
 }

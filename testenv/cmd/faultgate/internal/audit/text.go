@@ -7,6 +7,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -31,23 +32,30 @@ type View struct {
 	Dir string
 }
 
-// Text returns the verdict and the upgrades, and then the bugs.
+// Text returns the verdict, the blocking bugs, the upgrades, and then the other bugs.
 func (r *Report) Text(v View) string {
 	p := printer{View: v}
 	if len(r.results()) == 0 {
 		p.line("%s requires no Kafka, Pulsar or RocketMQ client.", r.Module)
+		p.hidden(r)
 		p.detailed(r)
 		return p.String()
 	}
 	p.line("%s", render.Wrap(r.conclusion(), render.Limit(p.Width), "  "))
-	if command := r.needsCommand(v); command != "" {
-		p.line("You can also accept bugs by what they need. In this command, keep only the features that you do not use:\n%s", command)
+	p.acceptGaps(r)
+	showsDetails := v.All || len(v.Show) > 0
+	if !showsDetails {
+		p.blocking(r)
 	}
+	if command := r.needsCommand(v); command != "" {
+		p.line("\nYou can also accept bugs by what they need. In this command, keep only the features that you do not use:\n%s", command)
+	}
+	p.hidden(r)
 	p.line("")
 	for _, c := range r.results() {
 		p.summary(r, c)
 	}
-	if v.All || len(v.Show) > 0 {
+	if showsDetails {
 		p.detailed(r)
 	} else {
 		p.list(r)
@@ -76,8 +84,31 @@ func (r *Report) conclusion() string {
 		return fmt.Sprintf("Failed: %s. To accept a bug, pass -ignore ID.", evidence.Plural(blocking, "blocking bug"))
 	}
 	gaps := seq.Map(r.incomplete, func(c Client) string { return c.name() + " " + coverageGaps[c.Coverage] })
-	names := seq.Distinct(seq.Map(r.incomplete, func(c Client) string { return c.Module }))
-	return fmt.Sprintf("Incomplete: %s. To accept that, pass -ignore %s.", findings.Enumerate(gaps), strings.Join(names, ","))
+	return "Incomplete: " + findings.Enumerate(gaps) + "."
+}
+
+// acceptGaps prints the flags that accept an incomplete audit, but no later version. A module graph that cannot be
+// loaded has no version, so a flag for it would hide every later client.
+func (p *printer) acceptGaps(r *Report) {
+	var flags []string
+	for _, c := range r.incomplete {
+		if version := c.builtVersion(); version != "" {
+			flags = append(flags, ignore.Flag(ignore.At(c.Module, version)))
+		}
+	}
+	if len(flags) > 0 && r.ExitCode != results.ExitFailed {
+		p.line("To accept that until the version changes, pass:\n%s", wrapCommand(flags, render.Limit(p.Width)))
+	}
+}
+
+// hidden prints what each value of -ignore has kept from failing the audit.
+func (p *printer) hidden(r *Report) {
+	if len(r.Ignored) > 0 {
+		p.line("\nWhat each -ignore has hidden:")
+	}
+	for _, v := range r.Ignored {
+		p.line("%s", render.Wrap("  "+v.String(), render.Limit(p.Width), "    "))
+	}
 }
 
 var coverageGaps = map[Coverage]string{

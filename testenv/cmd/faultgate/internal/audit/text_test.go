@@ -16,6 +16,9 @@ func TestBlocksOfAllProductsComeFirstAndSayWhatTheyNeed(t *testing.T) {
 	rows := resultOfRow.FindAllString(r.Text(View{}), -1)
 	assert.Equal(t, r.count(Finding.blocks), slices.Index(rows, "note "))
 	assert.True(t, slices.IsSorted(rows), rows)
+	text := r.Text(View{})
+	assert.Equal(t, 4, strings.Count(text[:strings.Index(text, "BLOCKS")], "\n"), "the verdict, a blank line, the name and the headings")
+	assert.Less(t, strings.LastIndex(text, "BLOCKS"), strings.Index(text, "Upgrade:"))
 	assert.Contains(t, unwrapped(r, View{}), "With transactions: A transaction that is reported as aborted was committed")
 	assert.Contains(t, unwrapped(r, View{}), "With a message TTL, and readers or non-durable subscriptions: A reader skips")
 }

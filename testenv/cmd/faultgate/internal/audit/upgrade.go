@@ -22,6 +22,8 @@ type Upgrade struct {
 	Fixes int `json:"fixes"`
 	// Introduces lists the known bugs of this version that the audited version does not have.
 	Introduces []Finding `json:"introduces,omitempty"`
+	// GateBlocks has the IDs of the known bugs for which faultgate compare blocks the upgrade.
+	GateBlocks []string `json:"gate_blocks,omitempty"`
 }
 
 // upgradeTo returns the bugs that an upgrade to version fixes and introduces.
@@ -29,6 +31,7 @@ func (a auditor) upgradeTo(c *Client, version string) *Upgrade {
 	p := c.product
 	u := &Upgrade{Module: cmp.Or(p.Module, c.Module), Version: version, Tested: slices.Contains(p.Tested(), version)}
 	u.Fixes = c.count(fixedBy(version))
+	u.GateBlocks = a.gateBlocks(c, u.Module, version)
 	upgraded := Dependency{Module: u.Module, Version: version}
 	for _, f := range a.bugsOf(p, upgraded) {
 		if f.known() && f.source.Affects(c.Version) == findings.Unaffected {
@@ -130,7 +133,7 @@ func (p *printer) nearestPassing(c Client) {
 	}
 	p.paragraph("Nearest:", u.Version+" is the nearest release that passes"+seq.When(!u.Tested, "; it has not been tested"))
 	if !slices.ContainsFunc(p.offered, func(other *Upgrade) bool { return other.Version == u.Version }) {
-		p.introduced(u)
+		p.consequences(u)
 	}
 }
 
@@ -138,14 +141,22 @@ func (p *printer) clientUpgrade(c Client) {
 	if c.Upgrade == nil {
 		return
 	}
-	p.field("Upgrade:", "go get "+c.Upgrade.Module+"@"+c.Upgrade.Version)
+	label := "Upgrade:"
+	if p.avoidGate(c) {
+		label = "Or:"
+	}
+	p.goGet(label, c, c.Upgrade)
+	p.consequences(c.Upgrade)
+}
+
+func (p *printer) goGet(label string, c Client, u *Upgrade) {
+	p.field(label, "go get "+u.Module+"@"+u.Version)
 	if c.Pinned {
 		p.paragraph("", "Also remove the replace directive that pins "+c.Version+".")
 	}
-	if c.Upgrade.Module != c.Module {
+	if u.Module != c.Module {
 		p.paragraph("", "The module has moved: change your imports too.")
 	}
-	p.introduced(c.Upgrade)
 }
 
 // brokerUpgrades prints the upgrades that are worth offering.
@@ -207,7 +218,7 @@ func (p *printer) brokerUpgrade(label string, c Client, u *Upgrade, role string)
 	if u.Version == c.product.Recommended {
 		p.paragraph("", c.product.DescribeUntested())
 	}
-	p.introduced(u)
+	p.consequences(u)
 }
 
 // introduced prints the bugs that an upgrade adds and that the audited clients can meet, each with its impact. A broker's

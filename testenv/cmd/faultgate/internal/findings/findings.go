@@ -95,7 +95,8 @@ type Finding struct {
 	Introduced string
 	// Since is the oldest version known to be affected, if the first affected version is unknown.
 	Since string
-	// Feature is the first version with the feature that the bug needs. Older ones are not affected.
+	// Feature is the first version with the feature that the bug needs. Older ones are not affected. Set it even if it
+	// equals Introduced, because the gate does not block an upgrade for a bug of a feature that the base lacks.
 	Feature string
 	// Unaffected lists releases without the bug that the other data would mark as affected, either because a backport
 	// brought the bug into several release lines, or because the case fails there from another bug.

@@ -6,6 +6,9 @@
 package ignore
 
 import (
+	"cmp"
+	"fmt"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -85,9 +88,9 @@ func At(name, version string) string {
 
 // Module returns the value that names a module in a version (see [At]). With an empty version, it returns only a value
 // that names all versions.
-func (l List) Module(path, version string) string {
+func (l List) Module(module, version string) string {
 	return l.find(func(value string) bool {
-		return gomodule.MatchPrefixPatterns(value, path) || version != "" && value == At(path, version)
+		return gomodule.MatchPrefixPatterns(value, module) || version != "" && value == At(module, version)
 	})
 }
 
@@ -96,10 +99,55 @@ func (l List) Broker(name, version string) string {
 	return l.find(func(value string) bool { return value == name || value == At(name, version) })
 }
 
+// Product returns the value that names a client or broker in a version. name is the module path or the broker's name.
+// p is nil for a module without data.
+func (l List) Product(p *findings.Product, name, version string) string {
+	if p != nil && p.Module == "" {
+		return l.Broker(name, version)
+	}
+	return l.Module(name, version)
+}
+
+// Accepts returns the value that accepts a bug in a version of its client or broker.
+func (l List) Accepts(bug *findings.Finding, name, version string) string {
+	return cmp.Or(l.Bug(bug), l.Product(bug.Product(), name, version))
+}
+
 // Bug returns the value that names a bug by a present or former ID, by the ID of the bug that replaces it, or by a need.
 func (l List) Bug(bug *findings.Finding) string {
 	replacement := seq.Find(bug.Product().Findings, func(f *findings.Finding) bool { return f.ID() == bug.ReplacedBy })
 	return l.find(func(value string) bool {
 		return bug.HasID(value) || replacement != nil && replacement.HasID(value) || bug.HasNeed(value)
 	})
+}
+
+// Validate returns an error for a value that can name neither a bug nor a module nor a broker. The name of a user's case
+// is among those, so compare does not validate its values.
+func (l List) Validate(db findings.Database) error {
+	for _, v := range l {
+		name, version, hasVersion := strings.Cut(v.Text, "@")
+		isBroker, isModule := db.Broker(name) != nil, gomodule.CheckPath(name) == nil
+		namesBug := func(bug *findings.Finding) bool { return bug.HasID(v.Text) || bug.HasNeed(v.Text) }
+		switch {
+		case slices.ContainsFunc(db.Findings(), namesBug):
+		case !hasVersion && (isBroker || isModule || isPattern(name)):
+		case isBroker && version != "", isModule && isModuleVersion(version):
+		case isModule:
+			return fmt.Errorf("--ignore %q: the version must be complete, as in %s", v.Text, At(name, "v1.2.0"))
+		default:
+			return fmt.Errorf("--ignore %q is not a bug ID, a need, a module path, MODULE@VERSION or a broker", v.Text)
+		}
+	}
+	return nil
+}
+
+func isPattern(text string) bool {
+	_, err := path.Match(text, "")
+	return err == nil && strings.ContainsAny(text, "*?[")
+}
+
+// isModuleVersion reports whether [At] can write a text as the version of a module.
+func isModuleVersion(text string) bool {
+	release := text[strings.LastIndex(text, "@")+1:]
+	return text == localVersion || release != "" && release == gomodule.CanonicalVersion(release)
 }

@@ -1,6 +1,7 @@
 package ignore
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -67,4 +68,35 @@ func TestHidingChangesNoCopy(t *testing.T) {
 	assert.Equal(t, List{{Text: "a"}, {Text: "b"}}, original)
 	assert.Equal(t, "-ignore a: nothing", changed[0].String())
 	assert.Equal(t, "-ignore b: one; two", changed[1].String())
+}
+
+func TestAuditAcceptsEachValueThatTheGateSuggests(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	for _, value := range []string{
+		"pulsarquota/self-heal", "a recreated topic", "kafka", "kafka@3.9.2", "example.com/bus", "example.com/*", "*.corp.example.com",
+		"example.com/bus@v1.2.0", "example.com/bus@v2.0.0+incompatible", "example.com/bus@v0.0.0-20250101000000-0123456789ab",
+		At("example.com/bus", "example.com/fork@v1.2.0"), At("example.com/bus", "../bus"),
+	} {
+		require.NoError(t, New(value).Validate(db), value)
+	}
+	for _, value := range []string{"pulsarquota/typo", "kafka@", "example.com/bus@latest", "example.com/*@v1.2.0", "example.com/["} {
+		require.ErrorContains(t, New(value).Validate(db), value)
+	}
+}
+
+func FuzzValue(f *testing.F) {
+	db, err := findings.Load()
+	require.NoError(f, err)
+	for _, seed := range []string{"example.com/bus@v1.2.0", "[", "@", "a@b@c", "transactions"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, value string) {
+		const module = "example.com/bus"
+		l := New(value)
+		_ = l.Validate(db)
+		if strings.HasPrefix(value, module+"@v") && !strings.Contains(value, ",") {
+			assert.Empty(t, l.Module(module, ""), "a version never names the whole module")
+		}
+	})
 }

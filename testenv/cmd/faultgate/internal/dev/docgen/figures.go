@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
@@ -45,15 +46,23 @@ func findingCounts(db findings.Database) string {
 		len(reproduced), clients, len(db)-clients, open, byDesign)
 }
 
-// auditSample returns the summary and the first rows of an audit.
+// auditSample returns the first rows and the advice of an audit.
 func auditSample(db findings.Database) string {
 	const broker, shownRows = "3.9.2", 3
 	client := audit.Dependency{Module: "github.com/twmb/franz-go", Version: "v1.22.3"}
 	text := audit.Run(db, []audit.Dependency{client}, map[string]string{"kafka": broker}, audit.Policy{}).Text(audit.View{})
-	if rows := auditRow.FindAllStringIndex(text, shownRows+1); len(rows) > shownRows {
-		text = text[:rows[shownRows][0]]
+	var shown []string
+	for _, paragraph := range strings.Split(text, "\n\n") {
+		rows := auditRow.FindAllStringIndex(paragraph, shownRows+1)
+		if len(rows) > 0 && !strings.Contains(paragraph, "\nBLOCKS ") {
+			break
+		}
+		if len(rows) > shownRows {
+			paragraph = paragraph[:rows[shownRows][0]] + "..."
+		}
+		shown = append(shown, paragraph)
 	}
-	return "```console\n$ faultgate audit -broker kafka=" + broker + "\n" + text + "...\n```\n"
+	return "```console\n$ faultgate audit -broker kafka=" + broker + "\n" + strings.Join(shown, "\n\n") + "\n...\n```\n"
 }
 
 var auditRow = regexp.MustCompile(`(?m)^(BLOCKS|note) `)

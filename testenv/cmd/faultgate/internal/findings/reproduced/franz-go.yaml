@@ -512,6 +512,7 @@
       impact: stall
       needs: [share groups]
       introduced: v1.21.0
+      feature: v1.21.0
       description: >-
         The coordinator of a share group moves, and its former broker stays up. The consumer keeps sending its heartbeats
         there, and each gets `NOT_COORDINATOR`. It still gets records at first, but the new coordinator removes it from the
@@ -525,6 +526,7 @@
       impact: stall
       needs: [share groups]
       introduced: v1.21.0
+      feature: v1.21.0
       description: >-
         The leader of a partition dies, and another broker takes over. The share consumer keeps dialing the dead broker, and
         finds the new leader only at its next periodic refresh of the metadata. The case lowers `MetadataMinAge`, so that no

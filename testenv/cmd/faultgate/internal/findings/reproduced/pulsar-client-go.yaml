@@ -218,6 +218,7 @@
       impact: stall
       needs: ["`EnableZeroQueueConsumer`"]
       introduced: v0.13.0
+      feature: v0.13.0
       description: >-
         A consumer with `EnableZeroQueueConsumer` is waiting in `Receive` when the broker restarts or the topic is unloaded.
         It reconnects, but `Receive` never returns and no error is reported.
@@ -279,6 +280,7 @@
       impact: duplicates
       needs: [transactions]
       introduced: v0.11.0
+      feature: v0.11.0
       description: >-
         A producer sends a message in a transaction, and aborts the transaction. Consumers get the message anyway, so a
         transaction that is retried takes effect twice. No fault is needed. The test uses Pulsar 4.2.4 and a producer
@@ -301,6 +303,7 @@
       impact: stall
       needs: [transactions]
       introduced: v0.11.0
+      feature: v0.11.0
       description: >-
         A producer with batching, which is the default, commits a transaction and then sends a message without one. That
         message carries the ID of the ended transaction, which the broker then treats as open again. The send succeeds,

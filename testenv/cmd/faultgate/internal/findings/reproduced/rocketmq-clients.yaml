@@ -94,6 +94,7 @@
       impact: stall
       needs: [push consumers]
       introduced: v5.1.3
+      feature: v5.1.3
       description: >-
         The proxy's response to a FIFO push consumer is lost while the connection stays open, and the call times out. The
         consumer retries with a new attempt ID, so it does not get those messages. A proxy of 5.4.0 or later keeps renewing
@@ -117,6 +118,7 @@
       impact: loss
       needs: [push consumers, FIFO groups]
       introduced: v5.1.3
+      feature: v5.1.3
       seen: {case: rocketmqtest/dead-letter/rocketmq-clients-fifo, with: v5.1.3, check: consumer/dead-letter, symptom: stall}
       description: >-
         A push consumer exhausts a message's retries, and the call that forwards it to the dead-letter queue fails once. The
@@ -155,6 +157,7 @@
       impact: errors
       needs: [push consumers]
       introduced: v5.1.3
+      feature: v5.1.3
       description: >-
         The secret key of a running push consumer is changed on the brokers. The proxy rejects the consumer as unauthorized,
         and the client retries every 20 ms for each queue. It does so for every rejection except `TOO_MANY_REQUESTS`. The
@@ -174,6 +177,7 @@
       impact: order
       needs: [push consumers, FIFO groups]
       introduced: v5.1.3
+      feature: v5.1.3
       description: >-
         The listener returns `FAILURE` for a message, and later messages of the same message group were received in the same
         batch. The consumer passes those to the listener before it retries the failed one, so the messages 0 to 3 are

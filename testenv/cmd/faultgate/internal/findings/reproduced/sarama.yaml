@@ -298,6 +298,7 @@
       impact: stall
       needs: ["`Producer.Idempotent`"]
       introduced: v1.20.0
+      feature: v1.20.0
       description: >-
         The broker rejects a batch of several messages with a retriable error, such as `NOT_ENOUGH_REPLICAS`, until
         `Producer.Retry.Max` is used up. With `Producer.Idempotent`, only the first message gets an error. The others never

@@ -1,0 +1,82 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+// gateBlocks returns the IDs of the bugs for which the gate, with the audit's -ignore, blocks an upgrade to a release. The
+// worst bug is first.
+func (a auditor) gateBlocks(c *Client, module, release string) (ids []string) {
+	for _, r := range c.product.Regressions(c.Version, release, a.brokerOf(c.product)) {
+		if a.ignored.Accepts(r.Bug, module, release) == "" {
+			ids = append(ids, r.Bug.ID())
+		}
+	}
+	return ids
+}
+
+// saferUpgrade returns the upgrade for which the gate has the least to block, if that is less than for the recommended
+// one, and otherwise nil. The release has to fix something and to pass the audit. The newest release wins a tie.
+func (a auditor) saferUpgrade(c *Client) *Upgrade {
+	if c.Upgrade == nil || c.isBroker() { // A broker's first offer is the upgrade within its line.
+		return nil
+	}
+	lenient := a
+	lenient.policy.Strict = false // Few releases pass a strict audit.
+	best, blocks := "", c.Upgrade.GateBlocks
+	for _, release := range slices.Backward(c.product.Releases()) {
+		if len(blocks) == 0 || results.ByVersion(release, c.Version) <= 0 {
+			break
+		}
+		ids := a.gateBlocks(c, c.Upgrade.Module, release)
+		if a.areMilder(ids, blocks) && c.gain(release) > 0 && !lenient.blocks(c, release) {
+			best, blocks = release, ids
+		}
+	}
+	if best == "" {
+		return nil
+	}
+	return a.upgradeTo(c, best)
+}
+
+// areMilder compares two lists of bugs, each with the worst bug first, by their first differing impact and then by length.
+func (a auditor) areMilder(ids, others []string) bool {
+	harm := func(x, y string) int { return findings.ByImpact(a.db.Finding(y).Impact, a.db.Finding(x).Impact) }
+	return slices.CompareFunc(ids, others, harm) < 0
+}
+
+// avoidGate prints what comes before a recommended upgrade that the gate blocks: a safer upgrade, or else the advice to
+// keep a version that passes. It reports whether it has printed anything.
+func (p *printer) avoidGate(c Client) bool {
+	blocks := c.Upgrade.GateBlocks
+	switch u := c.SaferUpgrade; {
+	case u != nil:
+		avoided := seq.Filter(blocks, func(id string) bool { return !slices.Contains(u.GateBlocks, id) })
+		p.goGet("Upgrade:", c, u)
+		p.paragraph("", "This is the nearest release that passes without "+findings.Enumerate(avoided)+".")
+		p.consequences(u)
+	case len(blocks) > 0 && c.Coverage == Covered && c.count(Finding.blocks) == 0:
+		p.paragraph("Keep:", c.Version+" passes, and avoids "+findings.Enumerate(blocks)+".")
+	default:
+		return false
+	}
+	return true
+}
+
+// consequences prints whether the gate blocks an upgrade, and the bugs that the upgrade adds.
+func (p *printer) consequences(u *Upgrade) {
+	if ids := u.GateBlocks; len(ids) > 0 {
+		const text = "The gate (faultgate compare) will block this upgrade for %s. To accept that, pass:"
+		p.paragraph("", fmt.Sprintf(text, evidence.Plural(len(ids), "known bug")))
+		p.field("", strings.Join(seq.Map(ids, ignore.Flag), "\n"+strings.Repeat(" ", labelWidth)))
+	}
+	p.introduced(u)
+}

@@ -1,0 +1,78 @@
+package findings
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+func TestGateBlocksOnlyForABugThatBreaksACaseOfTheBase(t *testing.T) {
+	db, err := Load()
+	require.NoError(t, err)
+	for _, tt := range []struct{ why, product, base, head, broker, want string }{
+		{"an open loss", "pulsar-client-go", "v0.19.0", "v0.21.0", "", "pulsarconsumer/resubscribe-lost"},
+		{"an inferred version", "pulsar-client-go", "v0.19.0", "v0.20.0", "", "pulsarconsumer/resubscribe-lost"},
+		{"both have it", "pulsar-client-go", "v0.20.0", "v0.21.0", "", ""},
+		{"a fixed stall", "pulsar-client-go", "v0.11.1", "v0.12.0", "", "pulsarquota/self-heal"},
+		{"only episodes show it", "pulsar-client-go", "v0.11.0", "v0.11.1", "", ""},
+		{"the feature is new", "pulsar-client-go", "v0.12.1", "v0.13.0", "", ""},
+		{"the feature is new", "franz-go", "v1.20.7", "v1.21.0", "", ""},
+		{"the feature is new", "rocketmq-clients", "v5.1.2", "v5.1.3", "", ""},
+		{"a panic", "rocketmq-client-go", "v2.1.1", "v2.1.2", "", "rocketmqclients/async-outage"},
+		{"it fails in some runs", "franz-go", "v1.21.7", "v1.22.0", "", ""},
+		{"no broker is named", "franz-go", "v1.19.5", "v1.20.0", "", ""},
+		{"another broker", "franz-go", "v1.19.5", "v1.20.0", "3.9.2", ""},
+		{"its broker", "franz-go", "v1.19.5", "v1.20.0", "4.4.0", "kafkametadata/recreated-topic-producer"},
+		{"a claim shows it", "sarama", "v1.45.0", "v1.45.1", "", "sarama/leaderless-partition-late"},
+		{"its case failed before", "sarama", "v1.48.0", "v1.48.1", "", ""},
+		{"it spreads to all producers", "sarama", "v1.50.3", "v1.60.0", "", "kafkaclients/stalled-idempotent-batch"},
+		{"a broker's bug", "Kafka", "3.9.2", "4.0.0", "", "kafkaconsumer/pending-offsets"},
+		{"a harmless broker", "Kafka", "3.9.2", "4.4.0", "", ""},
+	} {
+		p := seq.Find(db, func(p *Product) bool { return p.Name == tt.product })
+		ids := seq.Map(p.Regressions(tt.base, tt.head, tt.broker), func(r Regression) string { return r.Bug.ID() })
+		assert.Equal(t, tt.want, Enumerate(ids), tt)
+	}
+}
+
+func TestBugExplainsOnlyItsRecordedFailure(t *testing.T) {
+	db, err := Load()
+	require.NoError(t, err)
+	const lost, quota, closed = "pulsarconsumer/resubscribe-lost", "pulsarquota/self-heal", "pulsarexclusive/closed-while-reconnecting"
+	const client = "github.com/apache/pulsar-client-go"
+	byCheck := []results.Combination{{Client: "v0.21.0", Check: "consumer/complete", Symptom: evidence.Stall}}
+	byText := []results.Combination{{Client: "v0.18.0", Fails: "it sends again"}}
+	failure := func(check string, symptom evidence.Symptom) evidence.FailedCheck {
+		return evidence.FailedCheck{Check: check, Symptom: symptom, Claim: "it sends again"}
+	}
+	wrapper := func(claim, library string) results.Cell {
+		return results.Cell{Case: "tests/" + claim + "/bus", ClaimID: claim, Subject: "bus", Client: "example.com/bus", BuiltOn: library}
+	}
+	seen := db.Finding(quota).Seen
+	for _, tt := range []struct {
+		why, bug string
+		run      results.Cell
+		failed   evidence.FailedCheck
+		listed   []results.Combination
+		want     bool
+	}{
+		{"as listed", lost, results.Cell{Case: lost}, failure("consumer/complete", evidence.Stall), byCheck, true},
+		{"another check", lost, results.Cell{Case: lost}, failure("consumer/commits", evidence.Stall), byCheck, false},
+		{"another symptom", lost, results.Cell{Case: lost}, failure("consumer/complete", evidence.Panic), byCheck, false},
+		{"another case", lost, results.Cell{Case: "tests/restart"}, failure("consumer/complete", evidence.Stall), byCheck, false},
+		{"listed by its text", quota, results.Cell{Case: quota}, failure("sends", evidence.Stall), byText, true},
+		{"a loss in that wait", quota, results.Cell{Case: quota}, failure("sends", evidence.Loss), byText, false},
+		{"no check is listed", quota, results.Cell{Case: quota}, failure("sends", evidence.Stall), []results.Combination{{}}, false},
+		{"a wrapper's claim", quota, wrapper(seen.Claim(), client+" v0.18.0"), failure(seen.Check, seen.Symptom), nil, true},
+		{"another library", quota, wrapper(seen.Claim(), "example.com/other v0.18.0"), failure(seen.Check, seen.Symptom), nil, false},
+		{"another claim", quota, wrapper("broker-killed", client+" v0.18.0"), failure(seen.Check, seen.Symptom), nil, false},
+		{"another bug", closed, wrapper(seen.Claim(), client+" v0.18.0"), failure(seen.Check, seen.Symptom), nil, false},
+	} {
+		assert.Equal(t, tt.want, db.Finding(tt.bug).Explains(&tt.run, tt.failed, tt.listed), tt.why)
+	}
+}
