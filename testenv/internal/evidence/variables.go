@@ -15,6 +15,10 @@ const EndAt = "FAULTGATE_END_AT"
 // has failed, to distinguish a late recovery from none. The check fails either way.
 const Overtime = "FAULTGATE_OVERTIME"
 
+// SameVersions is the environment variable that a comparison sets to 1 if only the user's code has changed. A failure then
+// suggests neither an upgrade nor a test of the library.
+const SameVersions = "FAULTGATE_SAME_VERSIONS"
+
 // Selection is the environment variable in which faultgate passes the user's selection of cases to the tests. A slow
 // claim runs if the value has its name.
 const Selection = "FAULTGATE_SELECTION"

@@ -40,8 +40,23 @@ type CheckCount struct {
 }
 
 func (n CheckCount) String() string {
-	n.example.Warning = false // A comparison counts a warning like any other failure.
-	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.example.Label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
+	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
+}
+
+// label names the failure. It avoids the symptom "violation", which says no more than "failure", but reads like a reason
+// to block even if both sides have it.
+func (n CheckCount) label() string {
+	f := n.example
+	isViolation := f.Symptom == evidence.Violation
+	switch {
+	case f.Warning && (isViolation || f.Symptom == ""):
+		return "warning in " + f.Check
+	case f.Warning:
+		return fmt.Sprintf("warning in %s (%s)", f.Check, f.Symptom)
+	case isViolation:
+		f.Symptom = "failure"
+	}
+	return f.Label()
 }
 
 // listsSometimes reports whether the run's versions are known to have this failure intermittently.

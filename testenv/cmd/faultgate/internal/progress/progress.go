@@ -157,7 +157,7 @@ func (d *Display) Report(p results.Progress) {
 	case p.WaitsFor != "":
 		d.waits = append(d.waits, wait{test, evidence.OneLine(render.ProgressLine(p))})
 		return
-	case p.Cell != nil && p.MustFail && p.Cell.Outcome() == results.Failed:
+	case p.MustFail && failsAsAControl(p.Cell):
 		d.cases.done++ // The result says whether the failure is the expected one.
 		if d.Verbose {
 			_ = d.print(fmt.Sprintf("done %6.1fs the control of %s\n", p.Elapsed, evidence.OneLine(p.Cell.Case)))
@@ -187,6 +187,12 @@ func (d *Display) count(c *results.Cell) {
 	} else {
 		d.cases.done++
 	}
+}
+
+// failsAsAControl reports whether a run has ended in a way that can prove that its case detects a bug. A case that is cut
+// off from its broker may have no verdict, only because it has noticed that the client did not recover.
+func failsAsAControl(c *results.Cell) bool {
+	return c != nil && (c.Outcome() == results.Failed || c.ReasonKind == evidence.RecoveryNotSeen)
 }
 
 func isFailure(p results.Progress) bool {

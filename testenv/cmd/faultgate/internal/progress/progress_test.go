@@ -109,6 +109,16 @@ func TestFailureThatAControlExpectsIsNotShownAsOne(t *testing.T) {
 	}
 }
 
+func TestControlWithoutAVerdictIsAFailureUnlessItHasNoticedTheStall(t *testing.T) {
+	for kind, isShown := range map[evidence.ReasonKind]bool{evidence.RecoveryNotSeen: false, evidence.BeforeFault: true} {
+		var out strings.Builder
+		control := ended("p/stalls", "fail", evidence.Environment)
+		control.MustFail, control.Cell.ReasonKind = true, kind
+		New(&out, func() int { return 0 }).Report(control)
+		require.Equal(t, isShown, strings.HasPrefix(out.String(), "fail"), out.String())
+	}
+}
+
 func TestLongStepShowsThatItContinues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
