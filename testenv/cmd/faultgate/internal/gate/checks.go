@@ -47,6 +47,7 @@ func (n CheckCount) String() string {
 // to block even if both sides have it.
 func (n CheckCount) label() string {
 	f := n.example
+	f.Warning = f.Warning && n.weight() == tolerated // A warning that counts against the head is a failure like any other.
 	isViolation := f.Symptom == evidence.Violation
 	switch {
 	case f.Warning && (isViolation || f.Symptom == ""):
