@@ -104,12 +104,12 @@ func (c *Client) notes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("older than the oldest tested version, %s, so more bugs may be missing", c.OldestTested))
 	case c.Coverage == Newer:
 		notes = append(notes, fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
-	case c.isBroker() && !slices.Contains(c.product.Tested(), c.Version):
+	case c.isBroker() && !slices.Contains(c.product.TestedReleases(), c.Version):
 		note := "not tested"
-		if !slices.Contains(c.product.Releases(), c.Version) {
+		if c.product.LacksRelease(c.Version) {
 			note += ", and not known to be a release"
 		}
-		notes = append(notes, note+"; the tested versions are "+strings.Join(c.product.Tested(), ", "))
+		notes = append(notes, note+"; the tested versions are "+strings.Join(c.product.TestedReleases(), ", "))
 	}
 	if !c.product.CompilesWith(c.Version) {
 		notes = append(notes, "not all cases compile with this version, so some bugs have no command that reproduces them")

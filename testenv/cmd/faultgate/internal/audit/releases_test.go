@@ -1,0 +1,20 @@
+package audit
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+func TestOnlyAVersionThatTheListOfReleasesShouldHaveIsDoubted(t *testing.T) {
+	for broker, note := range map[string]string{
+		"kafka=3.2.0":  "not tested; the tested versions are 0.8.2.1, 1.0.0, 2.4.1, 2.7.2, 2.8.2, 3.0.2, ",
+		"kafka=1.1.1":  "not tested; ",
+		"kafka=3.6.1":  "not tested; ",
+		"kafka=3.6.9":  "not tested, and not known to be a release; ",
+		"pulsar=3.1.9": "not tested, and not known to be a release; ",
+	} {
+		assert.Contains(t, unwrapped(audited(t, broker, Policy{}), View{}), note, broker)
+	}
+	assert.NotContains(t, unwrapped(audited(t, "kafka=3.2.3", Policy{}), View{}), "the tested versions are")
+}
