@@ -83,26 +83,41 @@ type StaleUse struct {
 	// Request is the name of the latest one.
 	Request string
 	Count   int
-	// For is the time from the first rejection to the latest request.
+	// For is the time from the first of them to the latest.
 	For time.Duration
 
-	rejected time.Time
+	// rounds counts the requests that have followed the previous round by at least settleFor.
+	rounds           int
+	first, lastRound time.Time
 }
 
-// IsPersistent reports whether the member has had the time to notice the rejection, so that these were not just its
-// requests in flight.
-func (u StaleUse) IsPersistent() bool { return u.Count >= 3 && u.For > Pause }
+// IsPersistent reports whether the member has kept sending for long enough to notice the rejection. Its requests in
+// flight do not show that, and neither does a burst of requests that have waited for a connection.
+func (u StaleUse) IsPersistent() bool { return u.rounds >= 3 && u.For > Pause }
+
+func (u *StaleUse) note(request string, now time.Time) {
+	if u.Count == 0 {
+		u.first = now
+	}
+	if now.Sub(u.lastRound) >= settleFor {
+		u.lastRound = now
+		u.rounds++
+	}
+	u.Request = request
+	u.For = now.Sub(u.first)
+	u.Count++
+}
 
 // SetRevoked notes whether the broker has rejected a member's generation, or has granted it.
 func (c *Conn) SetRevoked(generation string, revoked bool) {
-	c.update(func(t *Tally, now time.Time) {
+	c.update(func(t *Tally, _ time.Time) {
 		if t.revoked == nil || len(t.revoked) > maxKeys {
 			t.revoked = map[string]*StaleUse{}
 		}
 		if !revoked {
 			delete(t.revoked, generation)
 		} else if t.revoked[generation] == nil {
-			t.revoked[generation] = &StaleUse{rejected: now}
+			t.revoked[generation] = new(StaleUse)
 		}
 	})
 }
@@ -114,8 +129,8 @@ func (c *Conn) UseGeneration(generation string, kind Kind) (revoked bool) {
 		if revoked = use != nil; !revoked {
 			return
 		}
-		use.Request, use.For = kind.Name, now.Sub(use.rejected)
-		if use.Count++; use.IsPersistent() && use.For > t.summary.Stale.For {
+		use.note(kind.Name, now)
+		if use.IsPersistent() && use.For > t.summary.Stale.For {
 			t.summary.Stale = *use
 		}
 	})
