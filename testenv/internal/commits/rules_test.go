@@ -271,6 +271,10 @@ func TestWhatAFaultHasProvokedIsNoRhythm(t *testing.T) {
 	}
 }
 
+func TestDebtDoesNotCallRedeliveriesNew(t *testing.T) {
+	assert.Contains(t, Debt{Of: "the group", Messages: 380, Redeliveries: 69}.String(), "311 new and 69 redelivered messages of the group")
+}
+
 func TestDebtSaysWhetherCommitsHaveStoppedOrLag(t *testing.T) {
 	const before = "h0 h1 h2 h3 c1 h4 h5 c2 fault h6 wait "
 	const uncovered = "2 new messages of partition 0 in 5s, and what it has committed covers none of them; "

@@ -92,6 +92,8 @@ type Debt struct {
 	// Messages counts the uncommitted messages. The consumer was seen at work from First to Last, which may be zero.
 	Messages    int64
 	First, Last time.Time
+	// Redeliveries is the part of Messages that the consumer had got before.
+	Redeliveries int64
 	// Advances counts the readings since First at which the position covered more messages, and Advanced those messages.
 	// Lag counts the handled messages that were not committed when the fault began.
 	Advances      int
@@ -192,8 +194,12 @@ func (d Debt) IsOverdue(deadline time.Time) bool {
 }
 
 func (d Debt) String() string {
-	text := fmt.Sprintf("the consumer has got %d new messages of %s in %v, and what it has committed covers none of them",
-		d.Messages, d.Of, d.Last.Sub(d.First).Round(time.Second))
+	got := fmt.Sprintf("%d new messages", d.Messages)
+	if d.Redeliveries > 0 {
+		got = fmt.Sprintf("%d new and %d redelivered messages", max(0, d.Messages-d.Redeliveries), d.Redeliveries)
+	}
+	text := fmt.Sprintf("the consumer has got %s of %s in %v, and what it has committed covers none of them",
+		got, d.Of, d.Last.Sub(d.First).Round(time.Second))
 	if d.Advances == 0 {
 		return fmt.Sprintf("%s; %v", text, d.Rhythm)
 	}

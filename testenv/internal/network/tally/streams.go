@@ -24,6 +24,8 @@ type Stream struct {
 	// Delivered counts the delivered messages. Acknowledged records Delivered's count at each acknowledgement or, for a
 	// Kafka consumer group, the sum of its committed offsets.
 	Delivered, Acknowledged Series
+	// Repeated counts those of the deliveries whose message had been delivered before.
+	Repeated Series
 }
 
 // Message is a message that a client has received.
@@ -81,7 +83,7 @@ func (t *Tally) Streams() (all []Stream) {
 	defer t.mu.Unlock()
 	for _, s := range t.streams {
 		if len(s.Acknowledged) > 0 {
-			all = append(all, Stream{s.Source, slices.Clone(s.Delivered), slices.Clone(s.Acknowledged)})
+			all = append(all, Stream{s.Source, slices.Clone(s.Delivered), slices.Clone(s.Acknowledged), slices.Clone(s.Repeated)})
 		}
 	}
 	slices.SortFunc(all, func(a, b Stream) int { return cmp.Compare(a.Group+a.Topic, b.Group+b.Topic) })
@@ -151,6 +153,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 		s := t.stream(source)
 		s.Delivered.add(now, 1)
 		if earlier, again := s.acknowledged[id]; again {
+			s.Repeated.add(now, 1)
 			t.noteReplay(earlier, now)
 			earlier.Deliveries++
 			earlier.IsRepeatedUnasked = true
@@ -159,6 +162,9 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			return
 		}
 		earlier, again := s.open[id]
+		if again {
+			s.Repeated.add(now, 1)
+		}
 		// IDs are ordered positions only on brokers without a redelivery timer.
 		if !again && hidden == 0 && id < s.highest && !t.summary.Forgets {
 			t.summary.Overtaken++

@@ -247,6 +247,7 @@ func TestPulsarResponsesAreMatchedToTheirCommands(t *testing.T) {
 	} {
 		counted := exchange(t, pulsarframes.Tally, subscribe, messages, command(wire.Ack, tt.ack), messages)
 		assert.Equal(t, tt.replays, counted.Read().Replays, name)
+		assert.EqualValues(t, 2, counted.Streams()[0].Repeated.Count(), name)
 	}
 	ack, seek := command(wire.Ack, wire.Fields{}.WithBytes(3, id(2))), command(28, wire.Fields{})
 	assert.Equal(t, 1, exchange(t, pulsarframes.Tally, subscribe, messages, append(ack, seek...), messages).Read().SoughtReplays)
