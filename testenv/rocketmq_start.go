@@ -209,7 +209,7 @@ func (r *RocketMQ) route() {
 func (r *RocketMQ) tapCalls(l *link.Link, proxyConfig map[string]string) link.Inspector {
 	leases := r.holder.leases
 	layers := leases.Tap(l, rocketmq.Tally, link.Unchanged)
-	if !leases.ReadsTLS(proxyConfig) {
+	if !leases.ReadsDefaultTLS(proxyConfig) {
 		return layers
 	}
 	return rewrite.TLSOfClients(layers, rocketmq.LinkTLS)

@@ -70,6 +70,12 @@ func (s *Set) Tap(at *link.Link, decode tally.Decoder, layers link.Inspector) li
 // ReadsTLS reports whether the links terminate TLS, so that the harness can read the requests to check a client's
 // recovery. It returns false if configs contain TLS settings, because those settings are part of what the case tests.
 func (s *Set) ReadsTLS(configs ...map[string]string) bool {
+	return s.ReadsDefaultTLS(configs...) && !s.o.Case.Client.IsNone
+}
+
+// ReadsDefaultTLS is like [Set.ReadsTLS], for a broker whose clients use TLS without being asked to. It also holds in a
+// case about the broker, which has not chosen TLS as its subject.
+func (s *Set) ReadsDefaultTLS(configs ...map[string]string) bool {
 	for _, config := range configs {
 		for key := range config {
 			if name := strings.ToLower(key); strings.Contains(name, "ssl") || strings.Contains(name, "tls") {
@@ -77,8 +83,7 @@ func (s *Set) ReadsTLS(configs ...map[string]string) bool {
 			}
 		}
 	}
-	c := s.o.Case
-	return s.o.Tally != nil && !c.OfSuite && !c.Client.IsNone
+	return s.o.Tally != nil && !s.o.Case.OfSuite
 }
 
 // Watch returns a function that reads the links' counters to measure the effect of a fault. It must be called before the

@@ -5,6 +5,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 func FuzzRequestsOfKafkaNodes(f *testing.F) {
@@ -24,4 +27,11 @@ func FuzzRequestsOfKafkaNodes(f *testing.F) {
 			assert.True(t, isRequestOfKafkaNode(append(frame, 0xff)), "later bytes change nothing")
 		}
 	})
+}
+
+func TestCaseAboutABrokerReadsOnlyTLSThatItHasNotChosen(t *testing.T) {
+	s := NewSet(Options{Case: &subject.Case{Client: subject.Client{IsNone: true}}, Tally: new(tally.Tally)})
+	assert.True(t, s.ReadsDefaultTLS())
+	assert.False(t, s.ReadsDefaultTLS(map[string]string{"tlsTestModeEnable": "false"}))
+	assert.False(t, s.ReadsTLS())
 }
