@@ -158,6 +158,7 @@ func (j *Judge) mayContinue(c Check, f failure) bool {
 func (j *Judge) classify(c Check, claim string, err error) (found []failure, end error) {
 	behind := slices.ContainsFunc(j.failures.roots(), func(f failure) bool { return f.Symptom == evidence.Stall && c.dependsOn(f) })
 	look := sync.OnceValue(func() sight { return j.look(c, err) })
+	unsupported := sync.OnceValue(j.describeUnsupported)
 	for _, s := range symptomsOf(err, behind) {
 		if !slices.Contains(evidence.Symptoms, s) {
 			return nil, evidence.Environmentf(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
@@ -169,6 +170,9 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
 		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
 		f.Traffic = j.describeTraffic(f)
+		if f.Follows == "" && s.Conclusive() {
+			f.Observed += unsupported()
+		}
 		if f.Follows == "" {
 			f.activities, f.Calls, f.Exception = look().activities, look().lines, look().exception
 		}

@@ -116,6 +116,17 @@ func (j *Judge) asIncompatibility(err error) error {
 	return err
 }
 
+// describeUnsupported returns a suffix for what a conclusive failure has observed, or "". It names a request that a broker
+// does not support, which [Judge.asIncompatibility] leaves out for such a failure.
+func (j *Judge) describeUnsupported() string {
+	for _, l := range j.leases.All() {
+		if rejection := l.Rejection(j.scope.Context(), 1); rejection != "" {
+			return "; " + rejection
+		}
+	}
+	return ""
+}
+
 func (j *Judge) pair(l *lease.Lease) string {
 	release := cmp.Or(l.Upgraded().Release, l.Plan().Release())
 	module, version := j.c.Library()
