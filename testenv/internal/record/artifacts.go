@@ -100,9 +100,9 @@ func AddTimeline(b *evidence.Bundle, timeline *evidence.Timeline) {
 }
 
 func (r *Record) addRequests(b *evidence.Bundle) {
-	if log := &r.leases.Tally().Log; !log.IsEmpty() {
+	if requests := r.leases.Tally(); !requests.Log.IsEmpty() {
 		b.Add(requestlog.FileName, "the clients' requests and their outcomes, on the timeline's clock",
-			func(_ context.Context, w io.Writer) error { return log.Write(w, r.timeline.Started()) })
+			func(_ context.Context, w io.Writer) error { return requests.WriteLog(w, r.timeline.Started()) })
 	}
 }
 

@@ -123,23 +123,18 @@ func assignedIn(assignment []byte) (partitions []tally.Partition) {
 // noteBatches records the offsets of the whole batches from their headers, which are never compressed. A message set
 // from before Kafka 0.11 has only its last offset there.
 func noteBatches(c *tally.Conn, at tally.Partition, batches []byte) {
-	const lengthAt, headerBytes, magicAt, lastDeltaAt, countAt = 8, 12, 16, 23, 57
-	for len(batches) > magicAt {
-		end := headerBytes + int64(binary.BigEndian.Uint32(batches[lengthAt:]))
-		if end <= magicAt || end > int64(len(batches)) {
-			return
-		}
-		switch offset := int64(binary.BigEndian.Uint64(batches)); {
-		case batches[magicAt] < 2:
+	const lastDeltaAt, countAt = 23, 57
+	for batch := range wholeBatches(batches) {
+		switch offset := int64(binary.BigEndian.Uint64(batch)); {
+		case batch[magicAt] < 2:
 			c.DeliverRange(at, 0, offset)
 			c.NoteThinned(at, 0, offset)
-		case end >= lastDeltaAt+4:
-			delta := int64(binary.BigEndian.Uint32(batches[lastDeltaAt:]))
+		case len(batch) >= lastDeltaAt+4:
+			delta := int64(binary.BigEndian.Uint32(batch[lastDeltaAt:]))
 			c.DeliverRange(at, offset, offset+delta)
-			if end >= countAt+4 && int64(binary.BigEndian.Uint32(batches[countAt:])) <= delta {
+			if len(batch) >= countAt+4 && int64(binary.BigEndian.Uint32(batch[countAt:])) <= delta {
 				c.NoteThinned(at, offset, offset+delta)
 			}
 		}
-		batches = batches[end:]
 	}
 }

@@ -3,7 +3,6 @@ package requestlog
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,12 +33,6 @@ func (l *Log) IsEmpty() bool {
 	return l.lastConn == 0
 }
 
-// Write writes the requests that have ended.
-func (l *Log) Write(w io.Writer, origin time.Time) error {
-	_, err := io.WriteString(w, l.Text(nil, origin))
-	return err
-}
-
 // Text returns the log as a table. Its times count from origin. pending begins with the oldest.
 func (l *Log) Text(pending []Pending, origin time.Time) string {
 	var text strings.Builder
@@ -60,7 +53,7 @@ func (l *Log) textLines(pending []Pending, origin time.Time) (all []textLine) {
 		note(m.at, "%s", printable(m.text))
 	}
 	if l.dropped.lines > 0 {
-		note(l.dropped.first, "the log is full, so %d lines from here to %s are left out: those furthest from a fault and from its ends",
+		note(l.dropped.first, "the log is full, so %d lines from here to %s are left out; it keeps those around faults",
 			l.dropped.lines, seconds(l.dropped.last, origin))
 	}
 	if l.unlisted > 0 {
@@ -112,7 +105,7 @@ func (run *line) text(origin time.Time) string {
 		seq.When(run.redeliveries > 0, fmt.Sprint(run.redeliveries, run.key.redeliveryUnit(run.redeliveries))),
 		seq.When(r.Throttle > 0, fmt.Sprint("throttled for up to ", r.Throttle)),
 		printable(r.Values),
-		seq.When(run.key.isOfWitness, "by the witness"),
+		seq.When(run.key.isOfWitness, "by the fresh client of env.Witness"),
 	)
 	return fmt.Sprintf(lineFormat, seconds(run.first, origin), last, strconv.FormatInt(run.count, 10), conn, dash(run.key.node),
 		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), outcome)

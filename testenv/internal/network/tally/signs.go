@@ -99,7 +99,7 @@ func (r Reading) FinalRejection(w Window) (request, clause string) {
 	for _, e := range r.Errors {
 		at := e.Latest().At
 		if e.Code.Final && !e.isRoutine(w) && at.After(w.Ended) && r.named(e.Kind.Name).Succeeded.Before(at.Add(settleFor)) {
-			const format = "the broker has rejected the client's last %s with %s, and no witness has repeated that request"
+			const format = "the broker has rejected the client's last %s with %s, and no fresh client has repeated that request"
 			return e.Kind.Name, fmt.Sprintf(format, e.Kind.Name, e.Code.Name)
 		}
 	}
