@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -14,7 +15,10 @@ func (j *Judge) describeTraffic(f failure) string {
 	if j.c.IsEpisode() || f.Symptom == evidence.Panic || evidence.IsOfHarness(f.err) {
 		return ""
 	}
-	return j.leases.Tally().Rows(waitBegan(f.err))
+	signs := signsIn(f.err)
+	return j.leases.Tally().Rows(requestlog.Failure{
+		Origin: j.record.Timeline().Started(), WaitBegan: waitBegan(f.err), Topic: signs.Topic, Partition: signs.Partition,
+	})
 }
 
 // waitBegan returns when the wait began that has just failed. It returns the zero time for the check of a workload, which

@@ -236,7 +236,7 @@ func halfOpenConsumer(t testing.TB) {
 func TestPollsThatFailAreNoEmptyPolls(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t, row{"a consumer outlives its proxy", outlivesProxy, "client",
-		says("does not send Telemetry", `(ReceiveMessage|Heartbeat).* \d+ got `), says("gets none")})
+		says("does not send Telemetry", `(ReceiveMessage|Heartbeat) .*\n.* \d+ got `), says("gets none")})
 }
 
 // outlivesProxy has a consumer that does not send its settings to a proxy that has restarted.

@@ -91,11 +91,11 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 			says("position set back: ", "it has sent a commit of an offset below an earlier one"), says("Repeats", "evicted")},
 		row{"a held commit arrives late", commitIsHeld, "", says("no-stale-commit excuses .* has overwritten a later one"), nil},
 		row{"a queueing producer is rejected for good", sendsAreRejected, "unknown",
-			says(`\[check requests/work-again\]`, `producer +Produce .* \d+ got NOT_ENOUGH_REPLICAS, the last \ds ago`,
+			says(`\[check requests/work-again\]`, `Produce .*\n.*\d+ got NOT_ENOUGH_REPLICAS, the last at `,
 				"next: .* -try-upgrades"), nil},
 		row{"an earlier send succeeds late", earlierSendSucceedsLate, "unknown", says(`\[check requests/work-again\]`), nil},
-		row{"an old password", oldPassword(false), "client", says(`got SASL_AUTHENTICATION_FAILED, the last \ds ago`), nil},
-		row{"an old password with TLS", oldPassword(true), "client", says(`got SASL_AUTHENTICATION_FAILED, the last \ds ago`), nil},
+		row{"an old password", oldPassword(false), "client", says(`got SASL_AUTHENTICATION_FAILED, the last at `), nil},
+		row{"an old password with TLS", oldPassword(true), "client", says(`got SASL_AUTHENTICATION_FAILED, the last at `), nil},
 		row{"a new certificate", newCertificate, "", says("work-again is not checked"), nil},
 		row{"an old certificate", oldCertificate, "", says("cannot see the messages inside this TLS", "work-again is not checked"), nil},
 	)
@@ -239,7 +239,7 @@ func TestClientsGetTheBrokersPresentCertificateFromTheLinks(t *testing.T) {
 func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
 		row{"heartbeats go to another coordinator", heartbeatsFail(kerr.NotCoordinator), "unknown",
-			says(`\[check requests/work-again\]`, `ConsumerGroupHeartbeat.* \d+ got NOT_COORDINATOR`), nil},
+			says(`\[check requests/work-again\]`, `ConsumerGroupHeartbeat .*(\n.*){1,2} \d+ got NOT_COORDINATOR`), nil},
 		row{"heartbeats find no coordinator", heartbeatsFail(kerr.CoordinatorNotAvailable), "unknown",
 			says("keeps sending ConsumerGroupHeartbeat, and keeps getting COORDINATOR_NOT_AVAILABLE"), nil},
 		row{"a share consumer", shareConsumer(""), "", says("order is not checked", "holds .*position never goes back"), nil},
@@ -420,11 +420,11 @@ func TestRocketMQVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
 		row{"asynchronous sends overtake each other", sendsAsynchronously, "", says("topic/order is not checked"), nil},
 		row{"failed acknowledgements cause duplicates", ignoresFailedAcknowledgements(false), "client",
-			says("duplicated: ", `AckMessage.* \d+ got the gRPC status Unavailable`), nil},
+			says("duplicated: ", `AckMessage .*(\n.*){1,2} \d+ got the gRPC status Unavailable`), nil},
 		row{"an acknowledgement is applied, and its message dropped", dropsMessageAfterFailedAcknowledgement, "client",
 			says("lost: .*consumer/complete"), nil},
 		row{"a lasting fault rejects every acknowledgement", acknowledgementsAreRejected, "",
-			says(`rejected \(warning\)`, `AckMessage.* \d+ got INVALID_RECEIPT_HANDLE`), nil},
+			says(`rejected \(warning\)`, `AckMessage .*(\n.*){1,2} \d+ got INVALID_RECEIPT_HANDLE`), nil},
 		row{"a consumer drops those duplicates", ignoresFailedAcknowledgements(true), "", nil, says("warning +check failed")},
 	)
 }

@@ -32,13 +32,13 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown",
 			says(`handled: .*2 missing by now: 4 to 5`), nil},
 		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown",
-			says(`handled: .*5 missing by now: 4 to 8`, `ListOffsets \S+ \(latest\).* new: 1`), nil},
+			says(`handled: .*5 missing by now: 4 to 8`, `ListOffsets \(latest\) .* 0 +1 +[\d.]+s`), nil},
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
 			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
 		row{"fetches return nothing", fetchesReturnNothing, "unknown",
-			says("handled: +no message since the fault; the last was 3", "consumer +Fetch .*last stable offset 3"), nil},
+			says("handled: +no message since the fault; the last was 3", `Fetch .*(\n.*){0,2}last stable offset 3`), nil},
 		row{"a consumer leaves one partition paused", pausesPartition, "client",
-			says("it does not fetch partition 1, which is assigned to it", `consumer +Fetch \S+/1, kafka-1`), nil},
+			says("it does not fetch partition 1, which is assigned to it", `\n +Fetch +1 +\d+ +\d+ +[\d.]+s`), nil},
 		row{"a consumer stops polling", stopsPolling(false), "client", says(`it has not asked for messages for \d+s`), nil},
 		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
 		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message \d+ again`), nil},
@@ -424,13 +424,13 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE .* new: 1`), nil},
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE .* 0 +1 +[\d.]+s`), nil},
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",
-			says("handled: .*5 missing by now: 1 to 5", "SUBSCRIBE .*initial position Latest"), nil},
+			says("handled: .*5 missing by now: 1 to 5", `SUBSCRIBE .*(\n.*)?initial position Latest`), nil},
 		row{"a consumer seeks ahead", seeksToNow, "unknown",
-			says("lost: ", `handled: .*\d+ missing by now: \d+ to \d+`, `SEEK .* new: 1`), nil},
+			says("lost: ", `handled: .*\d+ missing by now: \d+ to \d+`, `SEEK .* 0 +1 +[\d.]+s`), nil},
 		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
 	)
 }
@@ -507,7 +507,7 @@ func replacesConsumer(unsubscribes bool) func(testing.TB) {
 func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t, row{"the polls of an empty topic", pollsEmptyTopic, "unknown",
-		says("observed: .*MESSAGE_NOT_FOUND", "ReceiveMessage .*none got messages"),
+		says("observed: .*MESSAGE_NOT_FOUND", `ReceiveMessage .*(\n.*){1,2}none got messages`),
 		says("(observed|responsible): .*ILLEGAL_POLLING_TIME")})
 }
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
@@ -63,17 +63,19 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 			func(_ *Log, c *Conn) { repeat(c, commit, 3, Result{}) },
 			func(_ *Log, c *Conn) { repeat(c, with(commit, func(s *Subject) { s.Group = "audit" }), 10, Result{}) },
 			[]string{
-				"audit OffsetCommit orders/0, kafka-1 new: 10, the last 1s ago",
-				"billing OffsetCommit orders/0, kafka-1 3 before the fault, the last 11s ago; none since",
+				"request group before fault since last at",
+				"OffsetCommit audit 0 10 12.0s",
+				"OffsetCommit billing 3 0 2.0s",
 			},
 		},
 		"one of two fetchers stops": {
 			func(_ *Log, c *Conn) { repeat(c, fetch, 2, got) },
 			func(l *Log, _ *Conn) { repeat(l.Open("kafka-1", new(connection)), fetch, 10, Result{}) },
 			[]string{
-				"connection 1 Fetch orders/0, kafka-1 2 before the fault, the last 11s ago; none since; " +
-					"last seen: position 7, high watermark 9",
-				"connection 2 Fetch orders/0, kafka-1 new: 10, the last 1s ago; none got messages",
+				"request connection before fault since last at position",
+				"Fetch 2 0 10 11.0s -",
+				"none got messages",
+				"Fetch 1 2 0 1.0s 7 high watermark 9",
 			},
 		},
 		"a fetcher reconnects": {
@@ -83,9 +85,11 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				c.Close()
 				repeat(l.Open("kafka-1", new(connection)), fetch, 2, got)
 			},
-			[]string{"consumer Fetch orders/0, kafka-1 2 before the fault; 3 since, the last 1s ago; " +
-				"1 got no response before the connection ended, 2s ago; 2 got messages, the last 1s ago; " +
-				"last seen without an error: position 7, high watermark 9"},
+			[]string{
+				"request before fault since last at position",
+				"Fetch 2 3 3.0s 7",
+				"1 got no response before the connection ended at 2.0s; 2 got no error, the last at 3.0s",
+			},
 		},
 		"an error ends": {
 			func(_ *Log, c *Conn) { repeat(c, send, 1, Result{Error: "EARLIER"}) },
@@ -93,8 +97,11 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				repeat(c, send, 2, Result{Error: "NOT_LEADER"})
 				repeat(c, send, 1, Result{Throttle: time.Minute})
 			},
-			[]string{"producer Produce orders/0, kafka-1 1 before the fault; 3 since, the last 1s ago; " +
-				"2 got NOT_LEADER, the last 2s ago; 1 got no error, 1s ago; throttled for 1m0s, 1s ago"},
+			[]string{
+				"request before fault since last at",
+				"Produce 1 3 3.0s",
+				"2 got NOT_LEADER, the last at 2.0s; 1 got no error at 3.0s; throttled for 1m0s at 3.0s",
+			},
 		},
 		"a commit in flight is rejected": {
 			func(l *Log, c *Conn) {
@@ -107,9 +114,12 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				pending = append(pending, c.Ask(commit, Offset(18)))
 				time.Sleep(2 * time.Second)
 			},
-			[]string{"billing OffsetCommit orders/0, kafka-1 2 before the fault; 1 since, 2s ago; 1 in flight at the fault; " +
-				"1 got UNKNOWN_MEMBER_ID, 2s ago, at position 17; 1 without a response, the oldest sent 2s ago, at position 18; " +
-				"last seen without an error: position 11"},
+			[]string{
+				"request before fault since last at position",
+				"OffsetCommit 2 1 0.0s 11",
+				"1 got UNKNOWN_MEMBER_ID at 0.0s, at position 17; 1 in flight at the fault",
+				"1 without a response, the oldest sent at 0.0s, at position 18",
+			},
 		},
 		"a redelivery is not the latest message": {
 			func(*Log, *Conn) {},
@@ -117,14 +127,20 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				repeat(c, fetch, 1, Result{HasMessages: true, Redeliveries: 5, Position: Offset(3)})
 				repeat(c, fetch, 1, got)
 			},
-			[]string{"consumer Fetch orders/0, kafka-1 new: 2, the last 1s ago; 2 got messages, the last 1s ago; " +
-				"5 messages marked as redelivered, the last 2s ago; last seen: position 7, high watermark 9"},
+			[]string{
+				"request before fault since last at position",
+				"Fetch 0 2 1.0s 7 high watermark 9",
+				"5 messages marked as redelivered, the last at 0.0s",
+			},
 		},
 		"an error precedes the fault": {
 			func(_ *Log, c *Conn) { repeat(c, commit, 2, Result{Error: ConnectionEnded}) },
 			func(_ *Log, c *Conn) { repeat(c, commit, 1, Result{Error: ConnectionEnded}) },
-			[]string{"billing OffsetCommit orders/0, kafka-1 2 before the fault; 1 since, 1s ago; " +
-				"1 got no response before the connection ended, 1s ago, as did 2 before the fault"},
+			[]string{
+				"request before fault since last at",
+				"OffsetCommit 2 1 2.0s",
+				"1 got no response before the connection ended at 2.0s; so did 2 before the fault",
+			},
 		},
 		"a lock is rejected before and since": {
 			func(_ *Log, c *Conn) { repeat(c, lock, 1, Result{Error: "no lock"}) },
@@ -133,8 +149,11 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				repeat(c, with(lock, func(s *Subject) { s.Partition = "1" }), 1, Result{})
 				time.Sleep(15 * time.Second)
 			},
-			[]string{"billing LOCK_BATCH_MQ orders/0, kafka-1 1 before the fault; 1 since, 17s ago; " +
-				"1 got no lock, 17s ago, as did 1 before the fault"},
+			[]string{
+				"request before fault since last at",
+				"LOCK_BATCH_MQ 1 1 1.0s",
+				"1 got no lock at 1.0s; so did 1 before the fault",
+			},
 		},
 		"a lookup hangs": {
 			func(_ *Log, c *Conn) { repeat(c, lookup, 1, Result{}) },
@@ -142,7 +161,11 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				pending = append(pending, c.Ask(lookup, Position{}))
 				time.Sleep(20 * time.Second)
 			},
-			[]string{"client Metadata, kafka-1 1 before the fault; 1 since, 20s ago; 1 without a response, the oldest sent 20s ago"},
+			[]string{
+				"request before fault since last at",
+				"Metadata 1 1 1.0s",
+				"1 without a response, the oldest sent at 1.0s",
+			},
 		},
 		"lookups work, or fail as before": {
 			func(_ *Log, c *Conn) {
@@ -159,7 +182,17 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 				repeat(c, Subject{Request: "SUBSCRIBE", Group: "billing", Options: "Latest", Role: Start}, 1, Result{})
 			},
 			func(*Log, *Conn) {},
-			[]string{"billing SUBSCRIBE (Latest), kafka-1 1 before the fault, 1s ago; none since"},
+			[]string{
+				"request before fault since last at",
+				"SUBSCRIBE (Latest) 1 0 0.0s",
+			},
+		},
+		"offsets were looked up before the fault": {
+			func(_ *Log, c *Conn) {
+				repeat(c, Subject{Request: "ListOffsets", Options: "latest", Role: Start}, 1, Result{})
+			},
+			func(*Log, *Conn) {},
+			nil,
 		},
 		"a witness sends": {
 			func(*Log, *Conn) {},
@@ -172,11 +205,12 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := new(Log)
 			c := l.Open("kafka-1", new(connection))
+			origin := time.Now()
 			pending = nil
 			tt.before(l, c)
 			l.BeginFault("a kill")
 			tt.after(l, c)
-			assert.Equal(t, tt.want, squeezed(l.Rows(pending, time.Time{})), name)
+			assert.Equal(t, tt.want, squeezed(l.Rows(pending, Failure{Origin: origin})), name)
 		})
 	}
 }
@@ -185,12 +219,13 @@ func TestRowsOfACaseWithoutAFaultHaveTheSendsBeforeItsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := new(Log)
 		c := l.Open("", new(connection))
+		origin := time.Now()
 		repeat(c, send, 1, Result{})
 		wait := time.Now()
 		repeat(c, Subject{Request: "ListOffsets", Options: "latest", Role: Start}, 2, Result{Position: Offset(3)})
 		assert.Equal(t, []string{
-			"client ListOffsets (latest) 2, the last 1s ago; last seen: position 3", "producer Produce orders/0 1, 3s ago",
-		}, squeezed(l.Rows(nil, wait)))
+			"request count last at position", "ListOffsets (latest) 2 2.0s 3", "Produce 1 0.0s -",
+		}, squeezed(l.Rows(nil, Failure{Origin: origin, WaitBegan: wait})))
 	})
 }
 
@@ -202,10 +237,76 @@ func TestManyPartitionsDoNotHideARareRequest(t *testing.T) {
 		c.Ask(with(send, func(s *Subject) { s.Partition = fmt.Sprint(p) }), Position{}).End(Result{Error: "NOT_LEADER"})
 	}
 	c.Ask(Subject{Request: "SEEK"}, Position{}).End(Result{})
-	rows := squeezed(l.Rows(nil, time.Time{}))
-	require.Len(t, rows, 4)
-	assert.Contains(t, rows[0], "SEEK")
-	assert.Contains(t, rows[3], "48 more")
+	rows := l.Rows(nil, Failure{})
+	assert.Equal(t, 2, strings.Count(rows, "Produce"))
+	assert.Contains(t, rows, "SEEK")
+	assert.Contains(t, rows, "48 more")
+}
+
+func TestRowsOfTheFailingPartitionComeFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, origin := new(Log), time.Now()
+		c := l.Open("kafka-1", new(connection))
+		work := func(seconds int, topics ...string) {
+			for range seconds {
+				for _, s := range []Subject{send, fetch, commit} {
+					for p := range 10 * len(topics) {
+						s.Topic, s.Partition = topics[p/10], fmt.Sprint(p%10)
+						c.Ask(s, Offset(57)).End(Result{HasMessages: s.Role == Receive})
+					}
+				}
+				time.Sleep(time.Second)
+			}
+		}
+		work(1, "setup")
+		work(10, "orders")
+		l.BeginFault("a kill")
+		work(10, "orders")
+		f := Failure{Origin: origin, Topic: "orders", Partition: "7"}
+		want := []string{
+			"request       topic   partition  before fault  since  last at  position",
+			"Fetch         orders  7          10            10     20.0s    57",
+			"Produce       orders  7          10            10     20.0s    57",
+			"OffsetCommit  orders  7          10            10     20.0s    57",
+		}
+		assert.Equal(t, append(want, "Fetch         orders  0          10            10     20.0s    57"),
+			strings.Split(l.Rows(nil, f), "\n")[:5], "rows that ended long before the fault come last")
+		l.EndFault("a kill", false)
+		work(1, "a", "b", "c")
+		assert.Equal(t, want, strings.Split(l.Rows(nil, f), "\n")[:4], "new rows displace none")
+	})
+}
+
+func TestSharedPartitionIsLeftOutOnlyIfItIsTheFailures(t *testing.T) {
+	l := new(Log)
+	l.Open("", new(connection)).Ask(fetch, Position{}).End(Result{})
+	assert.NotContains(t, l.Rows(nil, Failure{Topic: "orders", Partition: "0"}), "partition")
+	assert.Contains(t, l.Rows(nil, Failure{Topic: "orders", Partition: "1"}), "partition")
+}
+
+func TestRowsFitTheirWidthAndKeepTheirFacts(t *testing.T) {
+	const topic, failure = "persistent://public/shop-un3cdyax/orders-x5cmdwli-billing-sgusy6qw-DLQ", "ProducerBlockedQuotaExceededException"
+	for _, padding := range []string{"", strings.Repeat("é", 200)} {
+		l, origin := new(Log), time.Now()
+		l.BeginFault("a kill")
+		for i, request := range []string{"REDELIVER_UNACKNOWLEDGED_MESSAGES", "SEEK" + padding} {
+			n := fmt.Sprint(i, padding)
+			s := Subject{Request: request, Group: "billing-sgusy6qw" + n, Topic: topic + n, Partition: n, Options: "filter paid || due" + padding}
+			c := l.Open("pulsar-"+n, new(connection))
+			c.Ask(s, Entry(1<<40, 1<<40)).End(Result{Values: "a value" + padding})
+			c.Ask(s, Entry(1<<40, 1<<40)).End(Result{Error: failure + padding})
+		}
+		rows := l.Rows(nil, Failure{Origin: origin})
+		for line := range strings.SplitSeq(rows, "\n") {
+			assert.LessOrEqual(t, widthOf(line), tableWidth, line)
+		}
+		assert.True(t, evidence.Line{Label: "traffic", Text: rows}.IsTable())
+		if padding == "" {
+			for _, fact := range []string{topic + "1", failure, "billing-sgusy6qw1", "pulsar-1", "filter paid || due", "a value"} {
+				assert.Contains(t, rows, fact)
+			}
+		}
+	}
 }
 
 func TestLinesCollapseRunsAndShowTheFault(t *testing.T) {

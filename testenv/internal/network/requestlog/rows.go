@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -14,6 +14,8 @@ import (
 const (
 	// A message has at most maxRows rows. At most maxAlike of them differ only in their node or partition.
 	maxRows, maxAlike = 8, 2
+	// reservedRows of them go to the failure's partition first.
+	reservedRows = 5
 	// quiet exceeds the interval between a running client's heartbeats, fetches or retries.
 	quiet = 6 * time.Second
 	// longestPoll exceeds the time for which a broker holds a poll.
@@ -40,38 +42,55 @@ type row struct {
 	waiting      int
 	waitingSince time.Time
 	waitingAt    Position
-	who          string
-	rank         rank
+	// connection is empty unless several connections send these fetches.
+	connection string
+	rank       rank
+	// isOfFailure says that the requests are about the partition of the [Failure].
+	isOfFailure bool
+}
+
+// Failure is what the rows need to know about a failure.
+type Failure struct {
+	// Origin is the start of the timeline's clock. WaitBegan is zero unless a wait has failed.
+	Origin, WaitBegan time.Time
+	// Topic and Partition say where the first bad message is. They are empty if that is not known.
+	Topic, Partition string
 }
 
 // view has the times to which rows refer.
-type view struct{ faulted, wait, now time.Time }
+type view struct {
+	Failure
+	faulted, now time.Time
+}
 
 // Rows returns a table of the requests that fail, are new or have stopped since the first fault, and of those that carry
-// messages. It returns "" if there are none. Without a fault, the short series of requests that ended before the
-// failed wait began have the lowest rank. The requests of a witness never count. pending begins with the oldest.
-func (l *Log) Rows(pending []Pending, waitBegan time.Time) string {
+// messages, the most telling first. It returns "" if there are none. Without a fault, the short series of requests that
+// ended before the failed wait began have the lowest rank. The requests of a witness never count. pending begins with
+// the oldest.
+func (l *Log) Rows(pending []Pending, f Failure) string {
 	l.mu.Lock()
-	v, rows, unlisted := view{l.faulted, waitBegan, time.Now()}, l.rows(pending), l.unlisted
+	v := view{Failure: f, faulted: l.faulted, now: time.Now()}
+	rows := l.rows(pending)
+	unlisted := l.unlisted
 	l.mu.Unlock()
 	for _, r := range rows {
+		// The requests of an unpartitioned topic, and those to RocketMQ's proxy, name no partition.
+		r.isOfFailure = f.Topic != "" && r.Topic == f.Topic && (r.Partition == f.Partition || r.Partition == "")
 		r.rank = v.rank(r)
 	}
 	rows = slices.DeleteFunc(rows, func(r *row) bool { return r.rank == hidden })
-	chosen := choose(rows)
-	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	for _, r := range chosen {
-		_, _ = fmt.Fprintf(table, "%s\t%s\t%s\n", r.who, seq.Join(", ", r.label(), printable(r.node)), v.describe(r))
+	if len(rows) == 0 {
+		return ""
 	}
-	_ = table.Flush() // A builder never fails.
+	chosen := choose(rows)
+	lines := v.table(chosen, rows)
 	if more := len(rows) - len(chosen); more > 0 {
-		fmt.Fprintf(&text, "and %d more in %s, which -artifacts keeps\n", more, FileName)
+		lines = append(lines, fmt.Sprintf("and %d more in %s, which -artifacts keeps", more, FileName))
 	}
 	if unlisted > 0 {
-		fmt.Fprintf(&text, "the log is full, so %d requests are not counted\n", unlisted)
+		lines = append(lines, fmt.Sprintf("the log is full, so %d requests are not counted", unlisted))
 	}
-	return strings.TrimSuffix(text.String(), "\n")
+	return strings.Join(lines, "\n")
 }
 
 // rows returns a copy of the streams. The fetches of one partition make one row, unless several open connections send them.
@@ -88,19 +107,19 @@ func (l *Log) rows(pending []Pending) (all []*row) {
 	}
 	rows, ofStream := map[streamKey]*row{}, map[*stream]*row{}
 	for key, s := range l.streams {
-		who := key.sender()
+		connection := ""
 		switch {
 		case key.isOfWitness:
 			continue
 		case fetchers[shared(key)] < 2:
 			key.conn = 0
 		case key.conn == 0:
-			who = "closed connections"
+			connection = "closed"
 		default:
-			who = fmt.Sprint("connection ", key.conn)
+			connection = strconv.Itoa(key.conn)
 		}
 		if rows[key] == nil {
-			rows[key] = &row{streamKey: key, who: who}
+			rows[key] = &row{streamKey: key, connection: connection}
 			all = append(all, rows[key])
 		}
 		rows[key].add(s.totals)
@@ -119,16 +138,12 @@ func (l *Log) rows(pending []Pending) (all []*row) {
 	return all
 }
 
-// sender names the group of a request or, if it has none, the kind of client that sends it.
-func (s Subject) sender() string {
-	return cmp.Or(printable(s.Group), map[Role]string{Send: "producer", Receive: "consumer"}[s.Role], "client")
-}
-
 func (v view) rank(r *row) rank {
 	e := v.latestError(r)
 	isRejected := isRejection(e.name)
 	keepsFailing := isRejected && (e.last.After(r.succeeded.last) || v.now.Sub(e.last) < quiet)
-	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.wait) && r.asked.last.Sub(r.asked.first) < time.Second
+	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.WaitBegan) && r.asked.last.Sub(r.asked.first) < time.Second
+	isOld := !v.faulted.IsZero() && r.asked.since == 0
 	isOfQueue := r.Group != "" && r.Partition != "" // A consumer that gets no lock reads nothing, and retries rarely.
 	switch {
 	case keepsFailing && isOfQueue:
@@ -140,6 +155,11 @@ func (v view) rank(r *row) rank {
 	case keepsFailing, v.isOverdue(r), v.isThrottled(r):
 		return failing
 	case r.Role == Lookup:
+		return hidden
+	case r.Role == Start && isOld && !isRejected: // A subscription's type and start position last.
+		if r.Group != "" && r.Options != "" {
+			return background
+		}
 		return hidden
 	case r.Role == Other && (r.asked.since > 0 || v.faulted.IsZero()), r.Role == Start && r.Options != "":
 		return isNew
@@ -153,6 +173,8 @@ func (v view) rank(r *row) rank {
 		return background
 	case r.asked.before == 0 && r.Role != Heartbeat:
 		return isNew
+	case isOld && r.waiting == 0 && v.faulted.Sub(r.asked.last) > quiet && !r.isOfFailure:
+		return background
 	case r.waiting == 0 && v.now.Sub(r.asked.last) > quiet:
 		return stopped
 	case r.Role != Heartbeat:
@@ -179,99 +201,50 @@ func (v view) isOverdue(r *row) bool {
 	return r.waiting > 0 && (waited > longestPoll || waited > quiet && !r.isPoll())
 }
 
-// choose returns the rows with the highest ranks, in the order of their senders.
-func choose(rows []*row) (chosen []*row) {
-	byName := func(a, b *row) int {
-		return cmp.Or(cmp.Compare(a.who, b.who), cmp.Compare(a.label(), b.label()), cmp.Compare(a.node, b.node))
+// isTelling reports whether a row shows the work of the clients in the failure's partition.
+func (r *row) isTelling() bool { return r.isOfFailure && r.rank < background }
+
+// place orders the rows: those that fail, then those of the failure's partition, and then the others.
+func (r *row) place() int {
+	switch {
+	case r.rank == failing && r.isOfFailure:
+		return 0
+	case r.rank == failing:
+		return 1
+	case r.isTelling():
+		return 2
 	}
+	return 3
+}
+
+// choose returns the rows to show, the most telling first.
+func choose(rows []*row) []*row {
 	slices.SortFunc(rows, func(a, b *row) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.Role, a.Role), byName(a, b))
+		return cmp.Or(
+			cmp.Compare(a.place(), b.place()), cmp.Compare(a.rank, b.rank), cmp.Compare(b.Role, a.Role), cmp.Compare(a.Group, b.Group),
+			cmp.Compare(a.label(), b.label()), cmp.Compare(a.node, b.node), cmp.Compare(a.connection, b.connection),
+		)
 	})
+	isChosen := map[*row]bool{}
+	for _, r := range rows {
+		if r.isTelling() && len(isChosen) < reservedRows {
+			isChosen[r] = true
+		}
+	}
 	type kind struct {
-		who, request, topic, options string
-		rank                         rank
+		group, connection, request, topic, options string
+		rank                                       rank
 	}
 	// Each kind of row gets its place before any kind gets a second one.
 	for limit := 1; limit <= maxAlike; limit++ {
 		alike := map[kind]int{}
 		for _, r := range rows {
-			k := kind{r.who, r.Request, r.Topic, r.Options, r.rank}
-			if alike[k]++; alike[k] == limit && len(chosen) < maxRows {
-				chosen = append(chosen, r)
+			k := kind{r.Group, r.connection, r.Request, r.Topic, r.Options, r.rank}
+			alike[k]++
+			if (alike[k] == limit || r.isTelling()) && len(isChosen) < maxRows {
+				isChosen[r] = true
 			}
 		}
 	}
-	slices.SortFunc(chosen, byName)
-	return chosen
+	return seq.Filter(rows, func(r *row) bool { return isChosen[r] })
 }
-
-// describe returns the counts, times and values of a row.
-func (v view) describe(r *row) string {
-	var parts []string
-	add := func(format string, args ...any) { parts = append(parts, fmt.Sprintf(format, args...)) }
-	switch asked := r.asked; {
-	case v.faulted.IsZero():
-		add("%s", v.counted(asked.before, "", asked.last))
-	case asked.since == 0:
-		add("%s; none since", v.counted(asked.before, " before the fault", asked.last))
-	case asked.before == 0:
-		add("new: %s", v.counted(asked.since, "", asked.last))
-	default:
-		add("%d before the fault; %s", asked.before, v.counted(asked.since, " since", asked.last))
-	}
-	errs := v.errorsOf(r)
-	if r.inFlight > 0 && (len(errs) > 0 || r.isPoll()) { // The outcomes include theirs.
-		add("%d in flight at the fault", r.inFlight)
-	}
-	for _, e := range errs[:min(len(errs), 2)] {
-		earlier := seq.When(!v.faulted.IsZero() && e.before > 0, fmt.Sprintf(", as did %d before the fault", e.before))
-		add("%s%s%s", v.counted(v.recent(e.events), " got "+e.name, e.last), e.position.phrase(", at position "), earlier)
-	}
-	switch delivered, succeeded := v.recent(r.delivered), v.recent(r.succeeded); {
-	case r.isPoll() && delivered > 0:
-		add("%s", v.counted(delivered, " got messages", r.delivered.last))
-	case r.isPoll() && v.recent(r.asked) > 0:
-		add("none got messages")
-	case len(errs) > 0 && succeeded > 0:
-		add("%s", v.counted(succeeded, " got no error", r.succeeded.last))
-	}
-	if n := v.recent(r.redelivered); n > 0 {
-		add("%s", v.counted(n, r.redeliveryUnit(n), r.redelivered.last))
-	}
-	if r.waiting > 0 && v.now.Sub(r.waitingSince) > time.Second {
-		add("%d without a response, the oldest sent %s%s", r.waiting, v.ago(r.waitingSince), r.waitingAt.phrase(", at position "))
-	}
-	if v.isThrottled(r) {
-		add("throttled for %v, %s", r.throttle, v.ago(r.throttled))
-	}
-	switch values := seq.Join(", ", r.position.phrase("position "), printable(r.values)); {
-	case values == "":
-	case len(r.errors) > 0:
-		add("last seen without an error: %s", values)
-	default:
-		add("last seen: %s", values)
-	}
-	return strings.Join(parts, "; ")
-}
-
-// phrase returns the position after some words, or "" if there is none.
-func (p Position) phrase(words string) string {
-	return seq.When(p.isSet, words+p.String())
-}
-
-// recent returns the count since the fault, or the whole count if there is no fault.
-func (v view) recent(e events) int64 {
-	if v.faulted.IsZero() {
-		return e.before
-	}
-	return e.since
-}
-
-func (v view) counted(n int64, what string, last time.Time) string {
-	if n == 1 {
-		return fmt.Sprintf("1%s, %s", what, v.ago(last))
-	}
-	return fmt.Sprintf("%d%s, the last %s", n, what, v.ago(last))
-}
-
-func (v view) ago(t time.Time) string { return fmt.Sprint(v.now.Sub(t).Round(time.Second), " ago") }

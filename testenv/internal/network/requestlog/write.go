@@ -151,5 +151,7 @@ func shorten(text string, limit int) string {
 	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:limit/2]+"..."+text[len(text)-limit/2:], "")
+	const ellipsis = "..."
+	end := (limit - len(ellipsis)) / 2
+	return strings.ToValidUTF8(text[:end]+ellipsis+text[len(text)-end:], "")
 }

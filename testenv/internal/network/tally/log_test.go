@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -19,6 +20,7 @@ import (
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/requestlog"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
@@ -33,7 +35,7 @@ const secret = "s3cret"
 func logOf(t *testing.T, counted *tally.Tally) (lines []string) {
 	var text strings.Builder
 	require.NoError(t, counted.WriteLog(&text, time.Now()))
-	require.NotContains(t, text.String()+counted.Rows(time.Time{}), secret)
+	require.NotContains(t, text.String()+counted.Rows(requestlog.Failure{}), secret)
 	for _, line := range slices.Collect(strings.Lines(text.String()))[1:] {
 		fields := strings.Fields(line[len("   0.000s    0.000s "):])
 		lines = append(lines, strings.Join(fields[4:], " "))
@@ -298,8 +300,8 @@ func TestNoKafkaErrorIsLoggedAsOK(t *testing.T) {
 
 func TestRowSaysThatTLSHidesTheRequests(t *testing.T) {
 	for _, decode := range decoders {
-		assert.Contains(t, exchange(t, decode, []byte{link.TLSHandshake, 3, 1, 0, 5}).Rows(time.Time{}), "TLS, which hides")
-		assert.Contains(t, exchange(t, decode, []byte("GET / HTTP/1.1")).Rows(time.Time{}), "unreadable bytes")
+		assert.Contains(t, exchange(t, decode, []byte{link.TLSHandshake, 3, 1, 0, 5}).Rows(requestlog.Failure{}), "it hides the requests")
+		assert.Contains(t, exchange(t, decode, []byte("GET / HTTP/1.1")).Rows(requestlog.Failure{}), "unreadable bytes")
 	}
 }
 
@@ -363,6 +365,8 @@ func FuzzDecoders(f *testing.F) {
 		w.Up.Pass(up)
 		w.Down.Pass(down)
 		require.NoError(t, counted.WriteLog(new(strings.Builder), time.Now()))
-		assert.LessOrEqual(t, strings.Count(counted.Rows(time.Time{}), "\n"), 10)
+		for line := range strings.SplitSeq(counted.Rows(requestlog.Failure{Origin: time.Now()}), "\n") {
+			assert.LessOrEqual(t, utf8.RuneCountInString(line), 89, line)
+		}
 	})
 }

@@ -243,10 +243,10 @@ func (t *Tally) AwaitsReceipt() bool {
 }
 
 // Rows returns the result of [requestlog.Log.Rows] for the requests so far.
-func (t *Tally) Rows(waitBegan time.Time) string {
+func (t *Tally) Rows(f requestlog.Failure) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.Log.Rows(t.pendingParts(), waitBegan)
+	return t.Log.Rows(t.pendingParts(), f)
 }
 
 // WriteLog writes the log of the requests so far. Its times count from origin.

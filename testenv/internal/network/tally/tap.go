@@ -156,11 +156,11 @@ func (c *Conn) end() {
 // stopReading is called for bytes that the decoder cannot read.
 func (c *Conn) stopReading() {
 	c.unreadable = true
-	what := "unreadable bytes, after which the connection is not logged"
+	what, effect := "unreadable bytes", "the rest of the connection is not logged"
 	if c.isEncrypted {
-		what = "TLS, which hides the connection's requests"
+		what, effect = "TLS", "it hides the requests of its connection"
 	}
-	c.Note(Kind{Name: what}, requestlog.Subject{}, requestlog.Result{})
+	c.Note(Kind{Name: what}, requestlog.Subject{Options: effect}, requestlog.Result{})
 	c.loseTrack()
 	c.closeLog()
 	c.update(func(t *Tally, _ time.Time) { t.summary.Unreadable = true })

@@ -81,7 +81,7 @@ func TestSendAwaitsItsReceiptUntilItsConnectionEnds(t *testing.T) {
 	assert.True(t, counted.AwaitsReceipt())
 	c.end()
 	assert.False(t, counted.AwaitsReceipt())
-	assert.Contains(t, counted.Rows(time.Time{}), "1 got no response before the connection ended")
+	assert.Contains(t, counted.Rows(requestlog.Failure{}), "1 got no response before the connection ended")
 }
 
 func TestWhatAFaultDropsIsNoSuccessInTheLog(t *testing.T) {
@@ -90,7 +90,7 @@ func TestWhatAFaultDropsIsNoSuccessInTheLog(t *testing.T) {
 		c := counted.connect(link.Condition{DropsResponses: true})
 		c.exchange(kinds["send"], "")
 		c.Note(Kind{Name: "MESSAGE", Role: Receive}, requestlog.Subject{Options: requestlog.FromBroker}, requestlog.Result{})
-		assert.Contains(t, counted.Rows(time.Time{}), "1 got a response that the fault dropped")
-		assert.Contains(t, counted.Rows(time.Time{}), "1 got a command that the fault dropped")
+		assert.Contains(t, counted.Rows(requestlog.Failure{}), "1 got a response that the fault dropped")
+		assert.Contains(t, counted.Rows(requestlog.Failure{}), "1 got a command that the fault dropped")
 	})
 }
