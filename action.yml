@@ -21,7 +21,7 @@ inputs:
   base-broker:
     description: its version before the change, such as kafka=3.9.2, to gate an upgrade of the broker
   ignore:
-    description: modules whose changes need no verdict, separated by commas, as in GOPRIVATE
+    description: values of -ignore, separated by commas, such as the ID of a known bug, a need, MODULE@VERSION or a module
   strict:
     description: true also blocks on changes, and on failures that were seen once
     default: "false"

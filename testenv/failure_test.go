@@ -435,6 +435,22 @@ func TestWrapperFailureNamesBothSuspects(t *testing.T) {
 	}
 }
 
+func TestFailureOffersNoOtherVersionIfOnlyTheCodeHasChanged(t *testing.T) {
+	for value, offers := range map[string]bool{"": true, "1": false} {
+		t.Setenv(evidence.SameVersions, value)
+		c := Case{Name: "orders/leader-killed/bus", Client: franzClient, Help: "https://example.com/help"}
+		d, _ := afterFault(t, c, func(e *Env) {
+			e.c.OfSuite = true
+			stallConsumer(e)
+		})
+		require.Equal(t, offers, strings.Contains(d.text(), "test the library alone"), d.text())
+
+		older := Client{Module: "github.com/stretchr/testify", Symbol: require.True} // brokerfault does not know its newest release.
+		d, _ = afterFault(t, Case{Name: "orders/unlisted", Client: older}, func(e *Env) { e.Recovers("it reads", time.Minute, times) })
+		require.Equal(t, offers, strings.Contains(d.text(), "-try-upgrades"), d.text())
+	}
+}
+
 func TestFailureQuotesTheBrokersNewException(t *testing.T) {
 	const record = "2026-01-02 03:04:05,678 ERROR [t] A - x\n"
 	old, fresh := record+"a.OldException: b\n", record+"a.NewException: c\n"

@@ -38,7 +38,7 @@ on:
         description: "its version before the change, as kafka=3.9.2, to judge an upgrade of the broker"
         type: string
       ignore:
-        description: modules whose changes need no verdict, separated by commas, as in GOPRIVATE
+        description: values of -ignore, separated by commas, such as the ID of a known bug, a need, MODULE@VERSION or a module
         type: string
       fail-fast:
         description: stop at the first confirmed regression

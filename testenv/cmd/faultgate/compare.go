@@ -61,6 +61,7 @@ func newCompare() *cobra.Command {
 			"With --base-broker it compares two versions or images of a broker, and rolls a cluster from one to the other.\n" +
 			"It also runs the sweep and random episodes of each changed client. Cases, trials and schedules whose\n" +
 			"results differ are repeated on both sides, and a regression is printed as soon as it is confirmed.\n" +
+			"An upgrade that adds a reproduced bug is blocked too, also with --own; the result prints the flag that accepts it.\n" +
 			"Other differences are listed as changes. With --within it runs the most valuable tests that fit that time.\n" +
 			"It exits with 0 to allow, 1 to block, and 3 if a changed client or broker, or a case, has no verdict.",
 		Args: noArguments,
@@ -81,7 +82,7 @@ func newCompare() *cobra.Command {
 	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
 	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
 	f.StringSliceVar(&p.ignored, "ignore", nil,
-		"accept known bugs by ID or need, and changes of MODULE@VERSION, or of every version of MODULE, without a verdict")
+		"accept known bugs by ID or need; leave MODULE@VERSION or every version of MODULE untested; with --own, give up the case of this name")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
 	return c
 }
@@ -128,8 +129,9 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	defer remove()
 	var at about
 	sc := &changes.Scope{
-		Suite: s, Brokers: upgrades, Own: p.own, OwnCode: p.own && p.base != "", Known: gate.Known{Ignored: ignore.New(p.ignored...)},
+		Suite: s, Brokers: upgrades, SameBrokers: shared, Own: p.own, OwnCode: p.own && p.base != "",
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, Pattern: p.named,
+		Known:    gate.Known{Ignored: ignore.New(p.ignored...)},
 		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
@@ -223,6 +225,9 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 	plan, err := sc.Plan(c.Context())
 	if err != nil {
 		return exitEnvironment(c, err)
+	}
+	if sc.HasSameVersions() {
+		s.AddEnv(evidence.SameVersions + "=1")
 	}
 	if p.episodes.Budget == 0 {
 		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration), slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
@@ -320,7 +325,7 @@ func (p *compare) refused(c *cobra.Command, sc *changes.Scope, at about, err err
 		Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}},
 	}
 	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
-	if none.Blocks() { // A retraction needs no test.
+	if none.Blocks() { // A retraction or a known bug needs no test.
 		none.Subject = sc.Subject()
 		return p.printComparison(c, at, none, results.NewReport())
 	}

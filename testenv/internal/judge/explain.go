@@ -118,6 +118,7 @@ func (j *Judge) hint(f failure) string {
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
 	case j.c.Client.IsProgram:
 		hints = append(hints, "usual causes: "+j.c.Help)
+	case hasSameVersions() && (alone != "" || bug):
 	case alone != "":
 		hints = append(hints, "test the library alone; if it passes, the cause is in the wrapper or its settings: "+alone)
 	case bug:

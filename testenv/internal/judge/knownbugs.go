@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -209,8 +210,11 @@ func (j *Judge) libraryCommand() string {
 }
 
 // tryUpgrades returns the command that looks for an upgrade that ends a failure. It returns "" if no upgrade can be the
-// remedy, because each side that may be at fault has its newest known release.
+// remedy, because each side that may be at fault has its newest known release, or because only the user's code has changed.
 func (j *Judge) tryUpgrades(atFault evidence.Blame) string {
+	if hasSameVersions() {
+		return ""
+	}
 	module, version := j.c.Library()
 	mayBeClient := atFault != evidence.Broker && module != "" && !knownbugs.IsNewest(module, version)
 	mayBeBroker := atFault != evidence.Client && slices.ContainsFunc(j.leases.All(), func(l *lease.Lease) bool {
@@ -221,3 +225,6 @@ func (j *Judge) tryUpgrades(atFault evidence.Blame) string {
 	}
 	return j.record.TryUpgrades()
 }
+
+// hasSameVersions reports whether the test runs in a comparison in which only the user's code has changed.
+func hasSameVersions() bool { return os.Getenv(evidence.SameVersions) == "1" }

@@ -120,7 +120,7 @@ func (sc *Scope) baseDir(ctx context.Context) (string, error) {
 // changesOnlyTests reports whether the change has nothing that is shipped: no code, and no version of a broker or of
 // any module of a service.
 func (sc *Scope) changesOnlyTests(ctx context.Context) (bool, error) {
-	if !sc.onlyTestFiles || sc.hasIgnored || len(sc.changed)+len(sc.untested)+len(sc.imports)+len(sc.Brokers) > 0 {
+	if !sc.onlyTestFiles || !sc.HasSameVersions() {
 		return false, nil
 	}
 	services, err := sc.services(ctx)

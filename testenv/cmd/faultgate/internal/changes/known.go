@@ -67,7 +67,7 @@ func (sc *Scope) addKnownBugs(product *findings.Product, base, head string) {
 		return
 	}
 	for _, f := range product.Findings {
-		bug := gate.KnownBug{ID: f.ID(), Product: product.Name, Impact: f.Impact, Title: f.Title}
+		bug := knownBug(f)
 		switch before, after := f.Affects(base), f.Affects(head); {
 		case before == findings.Unaffected && after.Known():
 			sc.Known.Adds = append(sc.Known.Adds, bug)

@@ -31,6 +31,8 @@ type Scope struct {
 	Base, Head *buildlist.Module
 	// Brokers are the broker upgrades.
 	Brokers upgrade.Upgrades
+	// SameBrokers are the versions that the user has named for both sides.
+	SameBrokers []suite.Broker
 	// Own runs the user's cases, and OwnCode also compares their source.
 	Own, OwnCode bool
 	// Quick, FailFast and Within are copied to the [comparison.Plan].
@@ -58,8 +60,8 @@ type Scope struct {
 	imports []importChange
 	// untested are the changed clients that cannot get a verdict.
 	untested []gate.Untested
-	// hasIgnored reports whether --ignore accepted a change.
-	hasIgnored bool
+	// ignored are the changed clients that --ignore accepts.
+	ignored []clientChange
 	// code reports whether the source of the user's own cases, or of what they test, changed.
 	code bool
 	// codeFiles are the changed files, if git knows them.
@@ -106,6 +108,7 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 	}
 	for _, step := range []func(context.Context) error{
 		sc.findKnown, sc.findHiddenChanges, sc.findImports, sc.findChangedCode, sc.listCases, sc.keepBuildableImports,
+		sc.findRegressions,
 	} {
 		if err == nil {
 			err = step(ctx)
@@ -140,13 +143,18 @@ func (sc *Scope) IsEmpty() bool {
 	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.code
 }
 
+// HasSameVersions reports whether both sides have the same clients, brokers and other modules.
+func (sc *Scope) HasSameVersions() bool {
+	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.ignored)+len(sc.Brokers) == 0
+}
+
 // Unchanged returns the clients under test that both sides have. It returns an error if there are none and no change
 // was ignored.
 func (sc *Scope) Unchanged() (same suite.Set, err error) {
 	for _, ch := range sc.same {
 		same.Clients = append(same.Clients, ch.head.clients()...)
 	}
-	if same.IsZero() && !sc.hasIgnored {
+	if same.IsZero() && len(sc.ignored) == 0 {
 		err = fmt.Errorf("none of the clients under test in common: %s", strings.Join(sc.tested, ", "))
 	}
 	return same, err
@@ -219,7 +227,7 @@ func (sc *Scope) classify(changes []clientChange) error {
 				sc.Note(module + " has no cases, so it is not tested on the new broker; compare --own runs your tests of it")
 			}
 		case ignoredBy != "":
-			sc.hasIgnored = true
+			sc.ignored = append(sc.ignored, ch)
 			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+ch.untested("").String())
 			sc.Note(ch.note("--ignore names it"))
 		case ch.head == nil:

@@ -58,7 +58,7 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	// The head may have the cases that --case excludes.
 	matching := onBase.Matching(sc.Pattern)
 	t.Head.Listed = slices.Concat(sc.cases, seq.Filter(onBase, func(e results.Entry) bool { return !matching.Named(e.Case) }))
-	t.IsPartial = sc.isPartial || sc.hasIgnored
+	t.IsPartial = sc.isPartial || len(sc.ignored) > 0
 	t.OnlyTests, err = sc.changesOnlyTests(ctx)
 	return t, err
 }

@@ -74,6 +74,8 @@ type Change struct {
 	listedForBoth    bool
 	forked           bool
 	uncompiledOnBase bool
+	// headBugs is [Known.OfHead]. accepted has those that --ignore accepts, once for each failure that they cause.
+	headBugs, accepted []HeadBug
 	// gap is why the test is left out, if it is. isGivenUp means that the head may leave it out.
 	gap       Gap
 	isGivenUp bool
@@ -157,7 +159,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 				k.test = "" // go test numbers the concurrent runs of a trial.
 			}
 			if at[k] == nil {
-				at[k] = &Change{Case: cell.Case, Test: cell.Test}
+				at[k] = &Change{Case: cell.Case, Test: cell.Test, headBugs: p.Known.OfHead}
 				order = append(order, at[k])
 			}
 			set(at[k], &cell)
@@ -172,6 +174,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		ch.failNewHangs()
 		ch.Base, ch.Head = ch.BaseRuns.summarize(), ch.HeadRuns.summarize()
 		ch.Checks = countChecks(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts())
+		ch.dropAccepted()
 		ch.markShared(p.Shared)
 		if p.ListedForHead[ch.Case] {
 			ch.markPredicted()
@@ -187,6 +190,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		default:
 			ch.Kind = ch.kind()
 		}
+		c.creditBugs(ch)
 		if ch.Kind == Unchanged && ch.bound().Cost != "" {
 			continue // That bound is only the comparison's estimate.
 		}
@@ -323,10 +327,10 @@ func (c *Comparison) sort() {
 	})
 }
 
-// Blocks reports whether a regression is confirmed, the head is retracted, or Strict is set and there is a difference
-// or a failure that was seen once.
+// Blocks reports whether a regression is confirmed or known, the head is retracted, or Strict is set and there is a
+// difference or a failure that was seen once.
 func (c *Comparison) Blocks() bool {
-	return c.has(Regressed) || len(c.Retracted) > 0 || c.blocksAsStrict()
+	return c.has(Regressed) || len(c.Blocking)+len(c.Retracted) > 0 || c.blocksAsStrict()
 }
 
 func (c *Comparison) blocksAsStrict() bool {

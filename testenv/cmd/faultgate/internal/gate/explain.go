@@ -138,6 +138,9 @@ func (c *Comparison) Closing() string {
 	if c.noFaultMet() && !c.Blocks() {
 		parts = append(parts, noFaultMet)
 	}
+	if len(c.Blocking) > 0 {
+		parts = append(parts, "blocked by "+evidence.Plural(len(c.Blocking), "known bug")+", which -ignore can accept")
+	}
 	if len(c.Retracted) > 0 {
 		parts = append(parts, "the head is retracted")
 	}

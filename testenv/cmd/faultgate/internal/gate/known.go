@@ -15,7 +15,11 @@ import (
 type Known struct {
 	// Retracted lists the head's versions that their authors have retracted. Any retraction blocks.
 	Retracted []Retraction `json:"retracted,omitempty"`
-	// Adds are the listed bugs that only head has, and Fixes those that only base has. They do not affect the decision.
+	// Blocking lists the known bugs for which the change is blocked.
+	Blocking []KnownBug `json:"blocking_known_bugs,omitempty"`
+	// OfHead has the bugs that may explain a failure of the head.
+	OfHead []HeadBug `json:"-"`
+	// Adds are the listed bugs that only head has, and Fixes those that only base has.
 	Adds  []KnownBug `json:"adds_known_bugs,omitempty"`
 	Fixes []KnownBug `json:"fixes_known_bugs,omitempty"`
 	// Ignored has the values of --ignore, and what each has hidden.
@@ -43,6 +47,14 @@ type KnownBug struct {
 
 func (b KnownBug) String() string {
 	return fmt.Sprintf("%s: %s (%s)", b.Product, strings.ReplaceAll(b.Title, "`", ""), b.Impact)
+}
+
+// Brief returns the bug's ID and impact.
+func (b KnownBug) Brief() string { return b.ID + " (" + b.Impact + ")" }
+
+// WithFlag returns the bug, and on a second line the flag that accepts it.
+func (b KnownBug) WithFlag() string {
+	return fmt.Sprintf("%v\nto accept it, pass %s", b, ignore.Flag(b.ID))
 }
 
 // SharedBug is a known, intermittent data bug that both versions of a client have. It can hit any case, so a

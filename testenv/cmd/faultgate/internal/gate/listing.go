@@ -39,7 +39,7 @@ func (p Policy) gap(ch Change) Gap {
 	hasPassed := slices.ContainsFunc(ch.HeadRuns.cells, (*results.Cell).Holds)
 	isListed := ch.Head.Fails() && ch.headFailsAsListed()
 	switch {
-	case isAbsent && !ch.uncompiledOnBase, hasPassed, ch.Kind == Changed:
+	case isAbsent && !ch.uncompiledOnBase, hasPassed, ch.Kind == Changed, ch.failsOnlyAsAccepted():
 		return ""
 	case ch.Base.IsNotRun() && !isAbsent && !ch.Undecided():
 		return SkippedByBase

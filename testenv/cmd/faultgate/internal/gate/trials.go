@@ -75,6 +75,7 @@ func (r Runs) observed() []*results.Cell {
 func (ch *Change) judgeTrial() {
 	base, head := ch.BaseRuns.observed(), ch.HeadRuns.observed()
 	ch.Checks = countChecks(base, head)
+	ch.dropAccepted()
 	ch.Base, ch.Head = cmp.Or(worstVerdict(base), ch.Base), cmp.Or(worstVerdict(head), ch.Head)
 	failures := slices.DeleteFunc(slices.Clone(ch.Checks), ch.isCost)
 	switch n := ch.strongest(); {

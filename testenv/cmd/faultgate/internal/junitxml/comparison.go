@@ -45,6 +45,10 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 		result := &junit.Result{Message: legal("retracted: " + r.String()), Type: "retracted"}
 		others.AddTestcase(named("", r.Module, junit.Testcase{Failure: result}))
 	}
+	for _, b := range c.Blocking {
+		result := &junit.Result{Message: legal("known bug: " + b.String()), Type: "known bug", Data: legal(b.WithFlag())}
+		others.AddTestcase(named(b.Product, b.ID, junit.Testcase{Failure: result}))
+	}
 	for _, d := range c.Differences {
 		result := &junit.Result{Message: legal(render.ChangesHeading + ": " + d.String()), Type: string(gate.Changed)}
 		t := junit.Testcase{Skipped: result}

@@ -30,9 +30,11 @@ func Sections(c *gate.Comparison) []Section {
 }
 
 func knownSections(k gate.Known) []Section {
+	others := seq.Filter(k.Adds, func(b gate.KnownBug) bool { return !slices.Contains(k.Blocking, b) })
 	return slices.DeleteFunc([]Section{
 		{"retracted by the author", seq.Map(k.Retracted, gate.Retraction.String), len(k.Retracted)},
-		{"known bugs that this adds", seq.Map(k.Adds, gate.KnownBug.String), 4},
+		{"known bugs that block this", seq.Map(k.Blocking, gate.KnownBug.WithFlag), len(k.Blocking)},
+		{seq.When(len(k.Blocking) > 0, "other ") + "known bugs that this adds", seq.Map(others, gate.KnownBug.String), 4},
 		{"known bugs that this fixes", seq.Map(k.Fixes, gate.KnownBug.String), 2},
 		ignoredSection(k.Ignored),
 	}, func(s Section) bool { return len(s.Lines) == 0 })
