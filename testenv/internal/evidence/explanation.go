@@ -118,6 +118,9 @@ func (r Result) Explain() Explanation {
 		next = first.Next
 	} else {
 		x.Headline = strings.TrimSuffix(r.What()+": "+r.Reason, ": ")
+		if r.Kind == NotStarted { // The cause, the advice and the log each get a line, which [OneLine] may have joined.
+			x.Headline = strings.ReplaceAll(x.Headline, "; ", ";\n")
+		}
 		x.Add("fault", r.Fault)
 		x.Add("responsible", cmp.Or(r.Responsible, string(r.AtFault)))
 		if r.Verdict == Environment {

@@ -172,7 +172,7 @@ func TestRealMavenDownloadsOnlyFromTheUsersRepositories(t *testing.T) {
 				_, err = cache.Jars(t.Context(), fixtureRelease(missing.version))
 				require.Zero(t, foreignRequests.Load())
 				require.ErrorIs(t, err, dist.ErrNotThere)
-				require.ErrorContains(t, err, "\nfixture:"+missing.module+":"+missing.version+";\n")
+				require.ErrorContains(t, err, "\nmissing: fixture:"+missing.module+":"+missing.version+";\n")
 			}
 		})
 	}

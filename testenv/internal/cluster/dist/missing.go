@@ -41,7 +41,7 @@ var (
 )
 
 // missingError returns what Maven's output says is missing from its repositories, or nil if it failed for another reason.
-// Its lines end with punctuation, because reports join them.
+// Its lines end with semicolons, at which a report restores them.
 func missingError(b Distribution, out []byte) error {
 	failure := errorText(out)
 	missing := missingArtifacts(failure)
@@ -52,7 +52,7 @@ func missingError(b Distribution, out []byte) error {
 		// Maven's default settings block a POM's repository with http, and report that as a failure. Any other
 		// repository is the user's, and may have the artifact.
 		if !strings.Contains(failure, "Blocked mirror for repositories") {
-			return fmt.Errorf("the repository %q does not have\n%s;\nthe download from the next one, %q, failed;\n"+
+			return fmt.Errorf("the repository %q does not have %s;\nthe download from the next one, %q, failed;\n"+
 				"ask for another version, or check the network and the mirrors in Maven's settings.xml", failed.first, failed.artifact, failed.from)
 		}
 		missing = []Coordinate{failed.artifact}
@@ -62,7 +62,7 @@ func missingError(b Distribution, out []byte) error {
 	}
 	// A release is identified by its parent POM if that is imported, and otherwise by the broker's own artifact.
 	if named := slices.Concat(b.Imports, b.Artifacts); len(named) > 0 && slices.Contains(missing, named[0]) {
-		return notThereError(fmt.Sprintf("this version does not exist in Maven's repositories, which have no\n%s;\n"+
+		return notThereError(fmt.Sprintf("this version does not exist in Maven's repositories;\nmissing: %s;\n"+
 			"check the version, and the mirrors in Maven's settings.xml", named[0]))
 	}
 	advice := b.Fallback.Advice
@@ -73,7 +73,7 @@ func missingError(b Distribution, out []byte) error {
 	if len(missing) > maxMissing {
 		names = append(names, fmt.Sprintf("and %d more", len(missing)-maxMissing))
 	}
-	return notThereError(fmt.Sprintf("a part of this version is missing from Maven's repositories:\n%s;\n%s",
+	return notThereError(fmt.Sprintf("a part of this version is missing from Maven's repositories;\nmissing: %s;\n%s",
 		strings.Join(names, ",\n"), advice))
 }
 

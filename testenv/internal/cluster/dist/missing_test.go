@@ -51,7 +51,7 @@ var failuresOfMaven = map[string]struct {
 }{
 	"no broker": {
 		kafka440, "[ERROR] Could not find artifact org.apache.kafka:kafka_2.13:jar:4.4.0 in central\n",
-		[]string{doesNotExist, "no\norg.apache.kafka:kafka_2.13:4.4.0;", "tested release is 4.3.2;"}, true,
+		[]string{doesNotExist, "\nmissing: org.apache.kafka:kafka_2.13:4.4.0;", "tested release is 4.3.2;"}, true,
 	},
 	"no broker, cached": {
 		kafka440, "[ERROR] org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in https://example.com during a previous attempt\n",
@@ -69,7 +69,7 @@ var failuresOfMaven = map[string]struct {
 	"no native library": {
 		kafka440, "[WARNING] The POM for org.apache.kafka:kafka_2.13:jar:4.4.0 was not found in x\n" +
 			"[ERROR] Could not find artifact io.netty:epoll:jar:linux-x86_64:4.1.9.Final in central\n",
-		[]string{isIncomplete, "\nio.netty:epoll:4.1.9.Final;"}, true,
+		[]string{isIncomplete, "\nmissing: io.netty:epoll:4.1.9.Final;"}, true,
 	},
 	"no proxy": {
 		rocketMQ531, unresolvedModules("", "namesrv", "proxy"),
@@ -84,7 +84,7 @@ var failuresOfMaven = map[string]struct {
 	"the first repository is unreachable": {pulsar302, outputOfFailedTransfer("central"), []string{"check the network, and proxy"}, false},
 	"a further repository is unreachable": {
 		pulsar302, outputOfFailedTransfer("central", "other"),
-		[]string{`"central" does not have`, "\norg.apache.pulsar:managed-ledger:3.0.2;", `"other", failed`}, false,
+		[]string{`"central" does not have org.apache.pulsar:managed-ledger:3.0.2`, `"other", failed`}, false,
 	},
 	"the first repository is unreachable, after a foreign one": {
 		pulsar302, outputOfFailedTransfer(nowhere, "central"), []string{"check the network, and proxy"}, false,
