@@ -1,0 +1,50 @@
+package tally_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
+)
+
+func TestOnlyAWholeBatchProvesTheDeliveryOfAnOffset(t *testing.T) {
+	// fetch asks for an offset, and gets a batch that spans five offsets from first, and has that many records.
+	fetch := func(offset, first int64, records int32) [][]byte {
+		batch := kmsg.RecordBatch{FirstOffset: first, Length: 49, Magic: 2, LastOffsetDelta: 4, NumRecords: records}
+		asked := kmsg.FetchRequestTopic{Topic: "t", Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset}}}
+		got := kmsg.FetchResponseTopic{Topic: "t", Partitions: []kmsg.FetchResponseTopicPartition{{RecordBatches: batch.AppendTo(nil)}}}
+		return [][]byte{
+			kafkaRequest(&kmsg.FetchRequest{Topics: []kmsg.FetchRequestTopic{asked}}),
+			kafkaResponse(&kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{got}}),
+		}
+	}
+	for name, tt := range map[string]struct {
+		frames [][]byte
+		// These are about offset 7.
+		holds, hasMet, omits bool
+	}{
+		"its batch is whole":           {frames: fetch(5, 5, 5), holds: true, hasMet: true},
+		"its batch is compacted":       {frames: fetch(5, 5, 4), omits: true},
+		"the response begins after it": {frames: fetch(5, 10, 5), omits: true},
+		"it is gone at the next fetch": {frames: slices.Concat(fetch(5, 5, 5), fetch(5, 10, 5)), omits: true},
+		"the consumer jumps over it":   {frames: slices.Concat(fetch(0, 0, 5), fetch(10, 10, 5)), hasMet: true},
+		"the consumer begins after it": {frames: fetch(10, 10, 5)},
+		"the consumer is before it":    {frames: fetch(0, 0, 5)},
+	} {
+		d := exchange(t, kafkaframes.Tally, tt.frames...).Demand("g", tally.Partition{Topic: "t"})
+		assert.Equal(t, []bool{tt.holds, tt.hasMet, tt.omits}, []bool{d.Holds(7), d.HasMet(7), d.Omits(7)}, name)
+	}
+}
+
+func TestPullsCountOnlyForTheirOwnGroupAndTopic(t *testing.T) {
+	pull := sized(sized([]byte(`{"code":11,"extFields":{"topic":"orders","consumerGroup":"billing"}}`)))
+	counted := exchange(t, rocketmqframes.Tally, pull, sized(sized([]byte(`{"flag":1}`))))
+	assert.True(t, counted.OnlyPulls(tally.Source{Group: "billing", Topic: "orders"}))
+	assert.False(t, counted.OnlyPulls(tally.Source{Group: "audit", Topic: "orders"}))
+	assert.False(t, counted.OnlyPulls(tally.Source{Group: "billing", Topic: "mails"}))
+}
