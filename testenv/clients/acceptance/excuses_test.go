@@ -311,9 +311,13 @@ func (p onPulsar) consume(options pulsar.ConsumerOptions) onPulsar {
 	options.SubscriptionInitialPosition = pulsar.SubscriptionPositionEarliest
 	consumer, err := p.client.Subscribe(options)
 	require.NoError(p.t, err)
+	acknowledge := consumer.Ack
+	if options.ReadCompacted { // The position has to pass the messages that the view leaves out.
+		acknowledge = consumer.AckCumulative
+	}
 	p.env.Go(func(ctx context.Context) {
 		for m, err := consumer.Receive(ctx); err == nil; m, err = consumer.Receive(ctx) {
-			p.receive(delivery{m.Payload(), func() { _ = consumer.Ack(m) }}) // If this fails, the message is redelivered.
+			p.receive(delivery{m.Payload(), func() { _ = acknowledge(m) }}) // If this fails, the message is redelivered.
 		}
 	})
 	return p
@@ -354,7 +358,8 @@ func TestEachBugFailsOrIsNamedByThePassOnPulsar(t *testing.T) {
 			p := newPulsarCase(t, c, numbered.Spec{Keys: 4})
 			c.orders.Append(20)
 			p.compact()
-			p.consume(pulsar.ConsumerOptions{ReadCompacted: true}).suffer(p.broker.ResetConnections())
+			// After a reconnect, Pulsar 3.0.2 would deliver the view again (apache/pulsar#21074).
+			p.consume(pulsar.ConsumerOptions{ReadCompacted: true}).suffer(ownFault())
 			p.compact()
 		}},
 	})

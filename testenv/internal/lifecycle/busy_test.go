@@ -65,11 +65,16 @@ func (p polling) run(t testing.TB) {
 	})
 	if p.hasSibling {
 		sibling, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.ConsumeTopics(orders.Name),
-			kgo.ConsumerGroup(env.UniqueName("audit")))
+			kgo.ConsumerGroup(env.UniqueName("audit")), kgo.AutoCommitInterval(time.Second))
 		require.NoError(t, err)
 		env.CloseAtEnd("the other consumer", sibling.Close)
 		env.Within("the other group commits", healthyBudget, func(ctx context.Context) error {
 			return errors.Join(sibling.PollFetches(ctx).Err(), sibling.CommitUncommittedOffsets(ctx))
+		})
+		env.Go(func(ctx context.Context) {
+			for ctx.Err() == nil {
+				sibling.PollFetches(ctx)
+			}
 		})
 	}
 	if p.burst > 0 {
