@@ -53,7 +53,8 @@ func missingError(b Distribution, out []byte) error {
 		// repository is the user's, and may have the artifact.
 		if !strings.Contains(failure, "Blocked mirror for repositories") {
 			return fmt.Errorf("the repository %q does not have %s;\nthe download from the next one, %q, failed;\n"+
-				"ask for another version, or check the network and the mirrors in Maven's settings.xml", failed.first, failed.artifact, failed.from)
+				"ask for another version, or check the network and the mirrors in Maven's settings.xml",
+				failed.first, failed.artifact, failed.from)
 		}
 		missing = []Coordinate{failed.artifact}
 	}

@@ -94,7 +94,8 @@ var failuresOfMaven = map[string]struct {
 		[]string{isIncomplete, "managed-ledger:3.0.2;"}, true,
 	},
 	"the user's repository is blocked": {
-		pulsar302, outputOfFailedTransfer("blocker") + "[ERROR] Blocked mirror for repositories: [company]\n", []string{"Blocked mirror"}, false,
+		pulsar302, outputOfFailedTransfer("blocker") + "[ERROR] Blocked mirror for repositories: [company]\n",
+		[]string{"Blocked mirror"}, false,
 	},
 	"many modules": {
 		rocketMQ531, unresolvedModules("", "a", "b", "c", "d", "e", "f", "g"), []string{"rocketmq-e:5.3.1,\nand 2 more;"}, true,

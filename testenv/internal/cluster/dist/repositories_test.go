@@ -31,7 +31,8 @@ func TestMirrorsKeepTheUsersRepositoriesAndReplaceAllOthers(t *testing.T) {
 		{ID: nowhere, Of: "*,!my repo,!blocker,!two,!central,!two", URL: nowhereURL},
 	}, found.mirrors())
 
-	require.Equal(t, "/a/settings.xml", parseConfiguration("[DEBUG] Reading installation settings from '/a/settings.xml'\n").installationSettings)
+	found = parseConfiguration("[DEBUG] Reading installation settings from '/a/settings.xml'\n")
+	require.Equal(t, "/a/settings.xml", found.installationSettings)
 }
 
 // settingsWithMirrors maps the text of a settings.xml to the result, in which NEW stands for the added mirror.
