@@ -73,7 +73,10 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 		}
 		return nil
 	case j.faults.Clock.Tightest.Budget == 0:
-		j.NotChecked(evidence.RequestsCheck, "the case claims no recovery")
+		// The case may end with the errors that it requires. If no request keeps failing, the check holds anyway.
+		if progress, broken := j.leases.Tally().Read().Progress(j.window(), budget); progress != tally.Working {
+			j.NotChecked(evidence.RequestsCheck, broken.Kind.Name+" keeps failing, but the case claims no recovery")
+		}
 	default:
 		if broken, isOverdue := j.awaitRequests(max(budget, j.settings.Scaled(CommitLimit))); broken.Count() > 0 {
 			return j.failRequests(broken, !isOverdue || !j.faults.Strict)

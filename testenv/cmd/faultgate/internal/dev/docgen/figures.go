@@ -42,7 +42,7 @@ func findingCounts(db findings.Database) string {
 	byDesign := seq.Count(reproduced, func(f *findings.Finding) bool { return f.Status() == "by-design" })
 	clients := seq.Count(db, func(p *findings.Product) bool { return p.Module != "" })
 	return fmt.Sprintf("brokerfault has reproduced %d [bugs and unsafe defaults](docs/reference/findings.md) "+
-		"in %d Go clients and %d brokers. No released fix is known for %d of them, not counting the %d that are by design.\n",
+		"in %d Go clients and %d brokers. Of these, %d have no known released fix, and another %d are by design.\n",
 		len(reproduced), clients, len(db)-clients, open, byDesign)
 }
 
