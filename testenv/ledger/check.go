@@ -149,9 +149,9 @@ func (e *Error) empty() bool {
 // Error returns how many messages there are of each kind, and the first five of them.
 func (e *Error) Error() string { return e.text("acknowledged but lost") }
 
-// Behind is like [Error.Error], but calls missing messages "not yet consumed" instead of "lost". Use it for a reader
-// that has not reached the end.
-func (e *Error) Behind() string { return e.text("acknowledged but not yet consumed") }
+// Behind is like [Error.Error], but calls missing messages "not consumed" instead of "lost". Use it for a reader
+// that may not have reached the end.
+func (e *Error) Behind() string { return e.text("acknowledged but not consumed") }
 
 func (e *Error) text(missing string) string {
 	var kinds []string

@@ -112,11 +112,11 @@ func (t *Topic) judgeAcknowledgements(topic *check.Topic, budget time.Duration) 
 		return
 	}
 	t.group.hasGap = len(left) > 0
-	t.report.Conclude(c, t.describeGap(left, time.Since(began)))
+	t.report.Conclude(c, t.describeGap(topic, left, time.Since(began)))
 }
 
 // describeGap returns the error about the messages that have stayed unacknowledged during a wait, or nil.
-func (t *Topic) describeGap(left []check.Placed, waited time.Duration) error {
+func (t *Topic) describeGap(topic *check.Topic, left []check.Placed, waited time.Duration) error {
 	if len(left) == 0 {
 		return nil
 	}
@@ -125,9 +125,9 @@ func (t *Topic) describeGap(left []check.Placed, waited time.Duration) error {
 	for _, id := range seq.Set(seq.Map(left, func(p check.Placed) history.ID { return p.ID })) {
 		all.add(id, "")
 	}
-	const format = "after %v, handled messages are still not acknowledged, although later ones are: %v; the oldest is %d (partition %d, %s)"
+	const format = "after %v, handled messages are still not acknowledged, although later ones are: %v; the oldest is #%d (partition %d, %s)"
 	position := t.history.Promises().Position(oldest.Offset)
 	err := fmt.Errorf(format, waited.Round(time.Second), all, oldest.ID, oldest.Partition, position)
-	signs := omission("it has handled message %d, and has not tried to acknowledge it since its delivery", oldest.ID)
-	return judge.WithSigns(t.withHandled(signs), err)
+	signs := omission("it has handled message #%d, and has not tried to acknowledge it since its delivery", oldest.ID)
+	return judge.WithSigns(t.withHandled(t.aboutMessage(signs, topic, oldest.ID)), err)
 }

@@ -43,7 +43,7 @@ func (f *forgetter) fault() testenv.Fault {
 
 func (f *forgetter) isNamed(t *testing.T, reported map[string]string) {
 	assert.Contains(t, reported["warnings"], "consumer/acknowledges")
-	assert.Contains(t, reported["warnings"], fmt.Sprintf("the oldest is %d (", f.number.Load()))
+	assert.Contains(t, reported["warnings"], fmt.Sprintf("the oldest is #%d (", f.number.Load()))
 }
 
 func TestPulsarMessageMustNotStayUnacknowledged(t *testing.T) {

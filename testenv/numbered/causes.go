@@ -20,7 +20,7 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 		position, isEarly := o.EarlyCommit(m.Partition, m.Offset)
 		isOfClient := f.partitions[m.Partition].demand.Highest >= position
 		if isEarly && isOfClient && f.trail(m).IsHeld {
-			const format = "%w; the client has committed offset %d of partition %d while message %d, at offset %d, was not handled"
+			const format = "%w; the client has committed offset %d of partition %d while message #%d, at offset %d, was not handled"
 			return &evidence.CausedError{
 				Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
 				Cause: evidence.EarlyCommit, Fix: "commit or mark the offset of a message only after it has been handled",

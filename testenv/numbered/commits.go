@@ -241,7 +241,8 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 			c.Symptom = evidence.Stall
 			t.report.Conclude(c, judge.WithSigns(t.signsOfDebt(debt), errors.New(debt.String())))
 		} else if latest.IsUnproven(since) {
-			owners.Judge.NotChecked(commits.ID, "the group had no pattern of commits before the fault, and has committed no new message")
+			const why = "the group had no pattern of commits before the fault, and has committed no new message"
+			owners.Judge.NotChecked(commits.ID, why)
 		}
 	}
 	owners.EndIf(owners.Judge.RequireRequests(since, budget))

@@ -88,7 +88,7 @@ func (t *Topic) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict.Sign
 	if copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id }); len(copies) == 1 {
 		s = t.facts(topic).ofRepeat(copies[0], handled)
 	}
-	return t.withHandled(s)
+	return t.withHandled(t.aboutMessage(s, topic, id))
 }
 
 func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
@@ -97,7 +97,11 @@ func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 	})
 	i := slices.IndexFunc(later, func(p check.Placed) bool { return p.ID == id })
 	overtaken := seq.Filter(later[:i], func(p check.Placed) bool { return p.Partition == later[i].Partition })
-	return t.withHandled(t.facts(topic).ofOrder(later[i], overtaken))
+	s := t.aboutMessage(t.facts(topic).ofOrder(later[i], overtaken), topic, id)
+	s.Handled = describeArrivals(placedWhere(topic, func(_ *check.View, p check.Placed) bool {
+		return p.Partition == later[i].Partition && p.Handled > 0
+	}), id)
+	return s
 }
 
 func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
@@ -108,7 +112,11 @@ func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
 			return p.Partition == debt.Partition && p.Handled > 0 && !p.Below(position)
 		})
 	}
-	return t.withHandled(t.facts(topic).ofDebt(uncommitted))
+	s := t.facts(topic).ofDebt(uncommitted)
+	if len(uncommitted) > 0 {
+		s = t.aboutMessage(s, topic, uncommitted[0].ID)
+	}
+	return t.withHandled(s)
 }
 
 // awaitSigns returns the first evidence that a rule finds within settleFor. Sends in flight can hide a difference

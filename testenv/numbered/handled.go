@@ -1,14 +1,18 @@
 package numbered
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -21,35 +25,64 @@ func (t *Topic) withHandled(s verdict.Signs) verdict.Signs {
 	return s
 }
 
-// describeHandled returns the line "handled". missing must be sorted.
+// describeHandled returns the line "handled". missing has the messages that were not handled at the time limit, in order.
+// It leaves them out of the handled ones even if they have arrived since, so that all lines of a failure agree.
 func (t *Topic) describeHandled(missing []history.ID) string {
-	p := period{name: "in all", to: time.Since(t.group.began)}
+	p := period{name: "in all", shift: t.group.began.Sub(hooks.Of(t.env).Record.Timeline().Started())}
 	if faults := t.group.Faults(); len(faults) > 0 {
 		p.name, p.from = "since the fault", faults[0].Began.Sub(t.group.began)
 		if len(faults) > 1 {
 			p.name = "since the first fault"
 		}
 	}
-	return p.describeHandled(t.history.EventsOf(history.Handled)) + describeMissing(missing)
-}
-
-// stillMissing returns the unhandled messages in order: the required ones, and any others of a read that were sent before
-// the event asOf. The read may be nil.
-func (t *Topic) stillMissing(read *check.Topic, asOf int, required map[history.ID]bool) []history.ID {
-	return history.Query(t.history, func(s *history.State) (missing []history.ID) {
-		for id := range s.All().IDs() {
-			if r := s.Record(id); r.Handled == 0 && (required[id] || read != nil && read.Copies(id) > 0 && r.Call <= asOf) {
-				missing = append(missing, id)
+	inTime := func(yield func(history.Event) bool) {
+		for e := range t.history.EventsOf(history.Handled) {
+			if _, isLate := slices.BinarySearch(missing, e.First); !isLate && !yield(e) {
+				return
 			}
 		}
-		return missing
-	})
+	}
+	return p.describeHandled(inTime) + describeMissing(missing)
 }
 
-// period is a part of a history, by the times of its events.
+// describeArrivals returns the line "handled" for a failure of order. messages has the handled ones of a partition, by
+// their offsets. The list begins shortly before the message first.
+func describeArrivals(messages []check.Placed, first history.ID) string {
+	arrivals := make([]int, len(messages))
+	for i := range arrivals {
+		arrivals[i] = i
+	}
+	slices.SortFunc(arrivals, func(a, b int) int { return cmp.Compare(messages[a].Handled, messages[b].Handled) })
+	var runs []span
+	var sizes []int
+	start := 0
+	for n, i := range arrivals {
+		id := messages[i].ID
+		if n == 0 || arrivals[n-1] != i-1 {
+			runs = append(runs, span{first: id})
+			sizes = append(sizes, 0)
+		}
+		last := len(runs) - 1
+		runs[last].last = id
+		sizes[last]++
+		if id == first {
+			start = max(0, last-1)
+		}
+	}
+	end := min(len(runs), start+maxRanges)
+	list := ranges{shown: runs[start:end]}
+	for _, size := range sizes[end:] {
+		list.omitted += size
+	}
+	return fmt.Sprintf("partition %d in this order: %s%v", messages[0].Partition, seq.When(start > 0, "..., "), list)
+}
+
+// period is the part of a history from a time on.
 type period struct {
-	name     string
-	from, to time.Duration
+	name string
+	from time.Duration
+	// shift converts the time of an event to the timeline's clock.
+	shift time.Duration
 }
 
 // handling is how often a message was handled before a period, and in it.
@@ -94,7 +127,7 @@ func (p period) describeHandled(events iter.Seq[history.Event]) string {
 	if got.messages > 0 {
 		text = fmt.Sprintf("%s %s: %v", evidence.Plural(got.messages, "message"), p.name, got)
 	}
-	return fmt.Sprintf("%s; the last was %d, %v ago", text, last.First, max(0, p.to-last.At).Round(time.Second))
+	return fmt.Sprintf("%s; the last was #%d, at %s", text, last.First, evidence.Seconds((last.At + p.shift).Milliseconds()))
 }
 
 func describeMissing(missing []history.ID) string {
@@ -105,7 +138,7 @@ func describeMissing(missing []history.ID) string {
 	for _, id := range missing {
 		all.add(id, "")
 	}
-	return fmt.Sprintf("; %d missing by now: %v", len(missing), all)
+	return fmt.Sprintf("; %s missing: %v", evidence.Plural(len(missing), "message"), all)
 }
 
 // ranges lists rising numbers. It has the first maxRanges ranges, and counts the messages of all.
@@ -136,9 +169,9 @@ func (r ranges) String() string {
 	var parts []string
 	for _, s := range r.shown {
 		if s.first == s.last {
-			parts = append(parts, fmt.Sprintf("%d%s", s.first, s.remark))
+			parts = append(parts, fmt.Sprintf("#%d%s", s.first, s.remark))
 		} else {
-			parts = append(parts, fmt.Sprintf("%d to %d%s", s.first, s.last, s.remark))
+			parts = append(parts, fmt.Sprintf("#%d to #%d%s", s.first, s.last, s.remark))
 		}
 	}
 	if r.omitted > 0 {

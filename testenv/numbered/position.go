@@ -197,7 +197,7 @@ func (t *Topic) judgeReplays(topic *check.Topic, o commits.Observation) bool {
 	position := t.history.Promises().Position
 	const what = "messages came again although the broker had confirmed their commit"
 	err := check.Listing(what, seq.Map(replayed, func(r commits.Repeat) string {
-		return fmt.Sprintf("%d (partition %d, %s)", r.Number, r.Partition, position(r.Offset))
+		return fmt.Sprintf("#%d (partition %d, %s)", r.Number, r.Partition, position(r.Offset))
 	}))
 	return t.report.Conclude(c, judge.WithSigns(t.signsOfRepeat(topic, history.ID(replayed[0].Number)), err))
 }

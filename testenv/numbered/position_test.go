@@ -86,7 +86,8 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 		return err
 	}
 	keep := func(context.Context, *kadm.Client, *numbered.Topic) error { return nil }
-	fromStart := kgo.AdjustFetchOffsetsFn(func(_ context.Context, at map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+	type positions = map[string]map[int32]kgo.Offset
+	fromStart := kgo.AdjustFetchOffsetsFn(func(_ context.Context, at positions) (positions, error) {
 		for _, partitions := range at {
 			partitions[0] = kgo.NewOffset().AtStart()
 		}

@@ -217,7 +217,7 @@ func describeStarts(v *check.View, missing history.ID) (starts []string) {
 	const maxListed = 3
 	for p, records := range v.Read.Partitions {
 		if len(records) > 0 && records[0].ID > missing && records[0].Offset > 0 && len(starts) < maxListed {
-			const format = "partition %d now begins at %s, with message %d"
+			const format = "partition %d now begins at %s, with message #%d"
 			starts = append(starts, fmt.Sprintf(format, p, v.Position(records[0].Offset), records[0].ID))
 		}
 	}

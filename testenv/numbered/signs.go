@@ -74,7 +74,7 @@ func omission(format string, args ...any) verdict.Signs {
 }
 
 func unhandled(m check.Placed) verdict.Signs {
-	return omission("it has received message %d, and has not handled it", m.ID)
+	return omission("it has received message #%d, and has not handled it", m.ID)
 }
 
 func partitionOf(m check.Placed) int { return m.Partition }
@@ -165,13 +165,13 @@ func (f facts) ofRepeat(m check.Placed, handled int) verdict.Signs {
 	case handled < 2, trail.Deliveries == 0, f.usesRetries:
 		return verdict.Signs{}
 	case handled > trail.Deliveries:
-		return act("it has handled message %d more often (%d times) than its group has received it (%d)", m.ID, handled, trail.Deliveries)
+		return act("it has handled message #%d more often (%d times) than its group has received it (%d)", m.ID, handled, trail.Deliveries)
 	case trail.IsRepeatedUnasked || f.requests.HasFailed(f.window, tally.Acknowledge):
 		return verdict.Signs{}
 	case f.kind == onKafka && !f.hides:
-		return omission("it has fetched message %d again", m.ID)
+		return omission("it has fetched message #%d again", m.ID)
 	}
-	return omission("it has handled message %d again, and no acknowledgement of its earlier delivery had succeeded", m.ID)
+	return omission("it has handled message #%d again, and no acknowledgement of its earlier delivery had succeeded", m.ID)
 }
 
 // ofSetback returns the evidence about a committed position that went back.
@@ -194,7 +194,7 @@ func (f facts) ofOrder(m check.Placed, overtaken []check.Placed) verdict.Signs {
 	if f.hides || f.requests.Consumers[f.group] > 1 || early.Deliveries != 1 || !seq.All(overtaken, cameFirst) {
 		return verdict.Signs{}
 	}
-	return omission("it has received message %d in order, and has handled it before an earlier one", m.ID)
+	return omission("it has received message #%d in order, and has handled it before an earlier one", m.ID)
 }
 
 // ofDebt returns the evidence about a group whose commits cover no new message. uncommitted has the oldest message that
@@ -213,7 +213,7 @@ func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 		return omission("it keeps handling messages, and has sent no commit for %v", f.idleSince(asked))
 	case hasPartial, f.kind == onPulsar && r.HasFailed(f.window, tally.Acknowledge):
 	case len(uncommitted) > 0 && f.trail(uncommitted[0]).IsOwed:
-		return omission("it has handled message %d, and has not tried to commit it since its delivery", uncommitted[0].ID)
+		return omission("it has handled message #%d, and has not tried to commit it since its delivery", uncommitted[0].ID)
 	}
 	return verdict.Signs{}
 }

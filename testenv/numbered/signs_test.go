@@ -105,7 +105,7 @@ func (rows accusations) run(t *testing.T, rule func(facts) verdict.Signs) {
 	}
 }
 
-const holdsFive = "it has received message 5, and has not handled it"
+const holdsFive = "it has received message #5, and has not handled it"
 
 func TestLossIsTheClientsIfItHasReceivedOrSkippedTheMessage(t *testing.T) {
 	replaced := func(isAtEnd bool, source tally.Source, lastStored history.ID) change {
@@ -204,19 +204,19 @@ func TestStallIsTheClientsIfNothingKeepsItFromAsking(t *testing.T) {
 
 func TestRepeatIsTheClientsIfItHasCausedIt(t *testing.T) {
 	again, once := fetched(0, 9), got(5, tally.Message{Deliveries: 1})
-	const handledTwice = "it has handled message 5 more often (2 times) than its group has received it (1)"
+	const handledTwice = "it has handled message #5 more often (2 times) than its group has received it (1)"
 	accusations{
 		"Kafka has delivered it once":      {factsOf(onKafka, fetched(0, 9)), handledTwice},
 		"Pulsar has delivered it once":     {factsOf(onPulsar, once), handledTwice},
 		"it may come from the retry topic": {factsOf(onPulsar, once, usesRetries), ""},
 		"the links have seen no delivery":  {factsOf(onKafka), ""},
-		"it is fetched again":              {factsOf(onKafka, fetched(0, 9), again, committed(9, 9)), "it has fetched message 5 again"},
+		"it is fetched again":              {factsOf(onKafka, fetched(0, 9), again, committed(9, 9)), "it has fetched message #5 again"},
 		"its commit is not confirmed":      {factsOf(onKafka, fetched(0, 9), again, committed(3, 9)), ""},
 		"commits fail after the fault":     {factsOf(onKafka, fetched(0, 9), again, failed(commit, tally.Code{}, 30, 30)), ""},
 		"it had been acknowledged":         {factsOf(onPulsar, got(5, tally.Message{Deliveries: 2, IsRepeatedUnasked: true})), ""},
 		"it had not been acknowledged then": {
 			factsOf(onRocketMQ, got(5, tally.Message{Deliveries: 2})),
-			"it has handled message 5 again, and no acknowledgement of its earlier delivery had succeeded",
+			"it has handled message #5 again, and no acknowledgement of its earlier delivery had succeeded",
 		},
 	}.run(t, func(f facts) verdict.Signs { return f.ofRepeat(placed(5)[0], 2) })
 }
@@ -234,7 +234,7 @@ func TestSetbackIsTheClientsIfItsOwnGroupHasAskedForIt(t *testing.T) {
 }
 
 func TestOrderIsTheClientsIfItHasReceivedTheMessagesInOrder(t *testing.T) {
-	const swapped = "it has received message 5 in order, and has handled it before an earlier one"
+	const swapped = "it has received message #5 in order, and has handled it before an earlier one"
 	in := func(id int64, second int) change { return got(id, tally.Message{Deliveries: 1, Delivered: at(second)}) }
 	shared := func(f *facts) { f.requests.Consumers = map[string]int{"billing": 2} }
 	accusations{
@@ -248,7 +248,7 @@ func TestOrderIsTheClientsIfItHasReceivedTheMessagesInOrder(t *testing.T) {
 }
 
 func TestDebtIsTheClientsIfItDoesNotTryToCommit(t *testing.T) {
-	const untried = "it has handled message 5, and has not tried to commit it since its delivery"
+	const untried = "it has handled message #5, and has not tried to commit it since its delivery"
 	commits, owed := succeeded(commit, 39), got(5, tally.Message{Deliveries: 1, IsOwed: true})
 	waits := entry(tally.Entry{Kind: commit, Asked: at(30), Unanswered: at(30)})
 	accusations{

@@ -163,7 +163,7 @@ func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 		spec   numbered.Spec
 		handle func(topic *numbered.Topic, value string)
 	}{
-		"loss": {expectation{"consumer/complete", testenv.Loss, "not handled: 8 "}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
+		"loss": {expectation{"consumer/complete", testenv.Loss, "not handled: #8 "}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
 			if value != "8" {
 				topic.Handled([]byte(value))
 			}
@@ -171,7 +171,7 @@ func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 		"order": {expectation{"consumer/order", testenv.Order, "delivered before 8"}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
 			topic.Handled([]byte(cmp.Or(map[string]string{"8": "9", "9": "8"}[value], value)))
 		}},
-		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: 8 "}, numbered.Spec{ExactlyOnce: true}, func(topic *numbered.Topic, value string) {
+		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: #8 "}, numbered.Spec{ExactlyOnce: true}, func(topic *numbered.Topic, value string) {
 			topic.Handled([]byte(value))
 			if value == "8" {
 				topic.Handled([]byte(value))

@@ -3,6 +3,7 @@ package numbered
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,10 +27,11 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	for _, v := range result.Violations {
 		missing[v.ID] = true
 	}
-	asOf := t.history.Now()
 	passed := t.lookAhead(missing)
-	defer func() { // The line has the age of the last message, and the questions to the broker take seconds.
-		explained = judge.WithSigns(verdict.Signs{Handled: t.describeHandled(t.stillMissing(passed.topic, asOf, missing))}, explained)
+	defer func() { // The questions to the broker take seconds, in which further messages are handled.
+		required := slices.Sorted(maps.Keys(missing))
+		signs := t.aboutMessage(verdict.Signs{Handled: t.describeHandled(required)}, passed.topic, required[0])
+		explained = judge.WithSigns(signs, explained)
 	}()
 	err = t.considerHandler(passed, missing, err)
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""

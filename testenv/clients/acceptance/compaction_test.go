@@ -107,7 +107,7 @@ func TestCompactionExcusesOnlyWhatItHasRemoved(t *testing.T) {
 			require.NoError(c.t, c.producer.EndTransaction(c.env.Context(), kgo.TryAbort))
 			c.orders.RequireStored()
 		}},
-		"retention": {"not recovered", "not stored: 1, 2", func(c compactedCase) {
+		"retention": {"not recovered", "not stored: #1, #2", func(c compactedCase) {
 			c.configure("cleanup.policy", "compact,delete")
 			c.send(12, 0)
 			require.NoError(c.t, c.fake.DeleteRecords(c.orders.Name, 0, 3))

@@ -169,6 +169,7 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 		j.describe(&f.FailedCheck, c, err)
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
 		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
+		f.Message = signsIn(err).Message
 		f.Traffic = j.describeTraffic(f)
 		if f.Follows == "" && s.Conclusive() {
 			f.Observed += unsupported()

@@ -24,15 +24,15 @@ func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
 	runRows(t,
 		row{"a correct producer", producesToCompacted(promptly, ""), "",
 			says(`topic/no-loss excuses \d+ messages?: ` + excused), says("acknowledged early")},
-		row{"a producer drops the latest of a key", producesToCompacted(promptly, "20"), "client", says("not stored: 20\n"), nil},
+		row{"a producer drops the latest of a key", producesToCompacted(promptly, "20"), "client", says("not stored: #20\n"), nil},
 		row{"a producer drops what is not compacted yet", producesToCompacted(never, "7"), "client",
-			says("not stored: 7\n"), says(excused)},
+			says("not stored: #7\n"), says(excused)},
 		row{"a producer drops what a later message would replace", producesToCompacted(promptly, "2"), "client",
 			says("too few offsets are missing"), nil},
 		row{"a correct consumer is late", consumesCompacted(promptly, nil), "",
 			says(`consumer/complete excuses \d+ messages?: ` + excused), nil},
 		row{"a consumer drops what is not compacted yet", consumesCompacted(never, func(r *kgo.Record) bool { return r.Offset == 7 }),
-			"client", says("lost: ", `not handled: 8 \(`), says(excused)},
+			"client", says("lost: ", `not handled: #8 \(`), says(excused)},
 		row{"a consumer stops polling", stopsPollingCompacted, "client",
 			says("stalled: ", "the topic has the settings cleanup.policy=compact\n"), nil},
 	)
@@ -41,10 +41,10 @@ func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
 func TestRemovedMessagesAreCountedAndAccuseNobody(t *testing.T) {
 	runRows(t,
 		row{"the retention is too short", outlivesRetention, "unknown",
-			says("lost: ", `not handled: 1, 2, 3, 4 and \d+ more; the topic no longer has them \(2[01] in all\)`,
+			says("lost: ", `not handled: #1, #2, #3, #4 and \d+ more; the topic no longer has them \(2[01] in all\)`,
 				"retention.ms=1000"), nil},
 		row{"a consumer deletes what it has dropped", dropsAndDeletes, "unknown",
-			says("lost: ", "not handled: 8[ ;]", "a client of the case has sent DeleteRecords"), nil},
+			says("lost: ", "not handled: #8[ ;]", "a client of the case has sent DeleteRecords"), nil},
 	)
 }
 

@@ -49,8 +49,8 @@ type Signs struct {
 	Unexplained string
 	// CaseOmission is an omission of the case's own code, which counts in a case without a client under test.
 	CaseOmission string
-	// Handled is [evidence.FailedCheck.Handled]. It names no side.
-	Handled string
+	// Message and Handled are the fields of [evidence.FailedCheck]. They name no side.
+	Message, Handled string
 	// Topic and Partition say where the first bad message is, so that the failure shows those requests first. They name no side.
 	Topic, Partition string
 }
@@ -61,7 +61,7 @@ func (s Signs) Or(other Signs) Signs {
 		ClientAct: cmp.Or(s.ClientAct, other.ClientAct), BrokerAct: cmp.Or(s.BrokerAct, other.BrokerAct),
 		Omission: cmp.Or(s.Omission, other.Omission), Unexplained: cmp.Or(s.Unexplained, other.Unexplained),
 		CaseOmission: cmp.Or(s.CaseOmission, other.CaseOmission), Handled: cmp.Or(s.Handled, other.Handled),
-		Topic: cmp.Or(s.Topic, other.Topic), Partition: cmp.Or(s.Partition, other.Partition),
+		Message: cmp.Or(s.Message, other.Message), Topic: cmp.Or(s.Topic, other.Topic), Partition: cmp.Or(s.Partition, other.Partition),
 	}
 }
 

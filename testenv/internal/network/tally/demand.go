@@ -61,6 +61,8 @@ type Demand struct {
 	// Runs has the fetches in order. It is empty unless they are the choices of one consumer at a time, and no other group
 	// reads the partition, because a fetch does not name its group.
 	Runs []Run
+	// Batches has the latest deliveries of those runs, each with its time.
+	Batches []Run
 	// Thinned has the parts of the runs whose batches may lack offsets.
 	Thinned []Run
 	// HasGroup says that the group has sent a request about the partition. Confirmed is then its latest successful commit,
@@ -93,6 +95,7 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 	isSoleGroup := d.HasGroup && len(l.groups) == 1
 	if !l.isMixed && (isSoleGroup || len(l.groups) == 0) {
 		d.Runs = slices.Clone(l.runs)
+		d.Batches = slices.Clone(l.batches)
 		d.Thinned = slices.Clone(l.thinned)
 	}
 	if isSoleGroup && slices.Contains(k.assignment, p) {

@@ -32,13 +32,15 @@ type partitionLog struct {
 	runs []Run
 	// thinned has the delivered batches that may lack some of their offsets.
 	thinned []Run
+	// batches has the latest deliveries, each with its time.
+	batches []Run
 	// end follows the highest offset that was delivered.
 	end int64
 	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
 	asked   time.Time
 	fetcher *Conn
-	// isMixed says that the runs are not the choices of one consumer: two connections have fetched concurrently, or a
-	// response has told a consumer to leave its offset.
+	// isMixed says that the runs are not the choices of one consumer: two connections have fetched concurrently, a
+	// new one has fetched after the member had left its group, or a response has told a consumer to leave its offset.
 	isMixed bool
 	groups  map[string]*position
 }
@@ -108,7 +110,8 @@ func (c *Conn) TopicName(id [16]byte) (name string) {
 func (c *Conn) Fetch(p Partition, offset int64) {
 	c.updateLog(p, func(t *Tally, l *partitionLog) {
 		hasRival := l.fetcher != c && t.kafka.fetchers[l.fetcher] && l.fetcher.node == c.node
-		l.isMixed = l.isMixed || hasRival
+		isOfStranger := l.fetcher != c && len(l.groups) > 0 && t.hasLeftGroup()
+		l.isMixed = l.isMixed || hasRival || isOfStranger
 		l.asked, l.fetcher = time.Now(), c
 		t.kafka.fetchers[c] = true
 		for _, at := range l.groups {
@@ -120,15 +123,41 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 	})
 }
 
-// DeliverRange notes a batch with the offsets first to last.
+// batchGap is the time within which adjacent batches count as one delivery.
+const batchGap = 50 * time.Millisecond
+
+// noteBatch records a delivery. A batch may begin before the offset that was asked for, which the consumer then skips.
+func (l *partitionLog) noteBatch(batch Run) {
+	batch.From = max(batch.From, l.latest().From)
+	if n := len(l.batches) - 1; n >= 0 && l.batches[n].To == batch.From && batch.Began.Sub(l.batches[n].Began) < batchGap {
+		l.batches[n].To = batch.To
+		return
+	}
+	l.batches = appendBounded(l.batches, batch)
+}
+
+// hasLeftGroup reports whether the clients have sent LeaveGroup, and no JoinGroup since.
+func (t *Tally) hasLeftGroup() bool {
+	asked := map[string]time.Time{}
+	for kind, e := range t.entries {
+		asked[kind.Name] = e.Asked
+	}
+	return asked["LeaveGroup"].After(asked["JoinGroup"])
+}
+
+// DeliverRange notes a batch with the offsets first to last, unless a fault drops the response.
 func (c *Conn) DeliverRange(p Partition, first, last int64) {
 	c.countDelivered(last - first + 1)
+	if c.link.Condition().DropsResponses {
+		return
+	}
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
 		if r := l.latest(); r == nil || first > r.To {
 			l.runs = append(l.runs, Run{first, first, time.Now(), false})
 		}
 		l.latest().To = max(l.latest().To, last+1)
 		l.end = max(l.end, last+1)
+		l.noteBatch(Run{From: first, To: last + 1, Began: time.Now()})
 	})
 }
 

@@ -1,0 +1,144 @@
+package numbered
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// nameOf returns a message's number as a failure shows it, so that it looks like neither a count nor an offset.
+func nameOf(id history.ID) string { return "#" + id.String() }
+
+// named returns violations whose texts begin with the names of their messages.
+func named(violations []check.Violation) []check.Violation {
+	violations = slices.Clone(violations)
+	for i, v := range violations {
+		violations[i].Text = nameOf(v.ID) + strings.TrimPrefix(v.Text, v.ID.String())
+	}
+	return violations
+}
+
+// step is something that has happened to a message.
+type step struct {
+	at   time.Time
+	what string
+}
+
+// maxSteps bounds the line "message". It keeps the first steps and the last one.
+const maxSteps = 7
+
+// aboutMessage adds the line "message", the history of a failure's first message, and its partition. It does
+// nothing unless the read has that message once.
+func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID) verdict.Signs {
+	if topic == nil {
+		return s
+	}
+	copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id })
+	if len(copies) != 1 {
+		return s
+	}
+	m := copies[0]
+	s.Topic, s.Partition = t.Name, strconv.Itoa(m.Partition)
+	f := t.facts(topic)
+	steps := f.stepsOf(m)
+	for e := range t.history.EventsOf(history.Sent, history.Handled) {
+		switch {
+		case id < e.First || int(id-e.First) >= e.N:
+		case e.Kind == history.Sent:
+			steps = append(steps, step{t.group.began.Add(e.At), "sent"})
+		default:
+			steps = append(steps, step{t.group.began.Add(e.At), "handled"})
+		}
+	}
+	if !t.hidesAcknowledgements() {
+		steps = append(steps, stepsOfPosition(t.group.Readings(), m, t.history.Promises().Position)...)
+	}
+	s.Message = nameOf(id) + " " + describeSteps(steps, hooks.Of(t.env).Record.Timeline().Started())
+	return s
+}
+
+// stepsOf returns what the links have seen of a message. It is empty if they cannot attribute that to the group.
+func (f facts) stepsOf(m check.Placed) (steps []step) {
+	trail := f.trail(m)
+	if f.kind == onKafka && !f.hides {
+		if trail.Deliveries == 0 && trail.To == 0 {
+			return nil
+		}
+		return stepsOfFetches(f.partitions[m.Partition].demand, m.Offset)
+	}
+	if trail.Deliveries == 0 {
+		return nil
+	}
+	got := f.dispatched[m.Offset]
+	if f.kind == onRocketMQ {
+		got = f.dispatched[int64(m.ID)]
+	}
+	what := "delivered"
+	if got.Deliveries > 1 {
+		what = fmt.Sprintf("delivered %d times, once", got.Deliveries)
+	}
+	steps = append(steps, step{got.Delivered, what})
+	switch {
+	case !got.Acknowledged.IsZero():
+		steps = append(steps, step{got.Acknowledged, "acknowledged"})
+	case f.kind == onPulsar && f.requests.Resumed.After(got.Delivered) && len(f.requests.Groups) == 1:
+		steps = append(steps, step{f.requests.Resumed, "a SUBSCRIBE or a request for redelivery"})
+	}
+	return steps
+}
+
+// stepsOfFetches returns the deliveries of an offset, and the fetches that have jumped over it in either direction.
+func stepsOfFetches(d tally.Demand, offset int64) (steps []step) {
+	for _, batch := range d.Batches {
+		if batch.From <= offset && offset < batch.To {
+			steps = append(steps, step{batch.Began, "delivered"})
+		}
+	}
+	for i, r := range d.Runs {
+		if i > 0 && r.IsAsked && (d.Runs[i-1].To <= offset) != (r.From <= offset) {
+			steps = append(steps, step{r.Began, fmt.Sprintf("a fetch from offset %d", r.From)})
+		}
+	}
+	return steps
+}
+
+// stepsOfPosition returns the readings at which the group's position had passed a message, or had gone back behind it.
+func stepsOfPosition(readings []commits.Reading, m check.Placed, format func(int64) string) (steps []step) {
+	isCommitted := false
+	for _, r := range readings {
+		position := r.Offsets[m.Partition]
+		switch {
+		case position < 0, m.Below(r.Offsets) == isCommitted:
+			continue
+		case isCommitted:
+			steps = append(steps, step{r.At, "position back to " + format(position)})
+		default:
+			steps = append(steps, step{r.At, "committed up to " + format(position)})
+		}
+		isCommitted = !isCommitted
+	}
+	return steps
+}
+
+// describeSteps lists steps in order, on the clock that began at origin.
+func describeSteps(steps []step, origin time.Time) string {
+	slices.SortStableFunc(steps, func(a, b step) int { return a.at.Compare(b.at) })
+	var parts []string
+	for _, s := range steps {
+		parts = append(parts, s.what+" at "+evidence.Seconds(s.at.Sub(origin).Milliseconds()))
+	}
+	if omitted := len(parts) - maxSteps; omitted > 1 {
+		parts = slices.Replace(parts, maxSteps-1, len(parts)-1, fmt.Sprintf("%d more events", omitted))
+	}
+	return strings.Join(parts, "; ")
+}
