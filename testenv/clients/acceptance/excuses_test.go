@@ -381,7 +381,7 @@ func TestRequireHandledWatchesAsLongAsTheSpecSays(t *testing.T) {
 		env.Inject(ownFault())
 		f.orders.RequireHandled(10 * time.Second)
 	})
-	o.requireVerdict("not recovered", "not handled: 20 ")
+	o.requireVerdict("not recovered", "not handled: #20 ")
 }
 
 func TestContradictorySpecIsRejected(t *testing.T) {
