@@ -82,7 +82,7 @@ func newCompare() *cobra.Command {
 	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
 	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
 	f.StringSliceVar(&p.ignored, "ignore", nil,
-		"accept known bugs by ID or need; leave MODULE@VERSION or every version of MODULE untested; with --own, give up the case of this name")
+		"accept known bugs by ID or need; leave MODULE@VERSION, or all of MODULE, untested; with --own, give up the named case")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
 	return c
 }

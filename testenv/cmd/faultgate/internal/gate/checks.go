@@ -43,21 +43,27 @@ func (n CheckCount) String() string {
 	return fmt.Sprintf("%s: base %d of %d runs, head %d of %d", n.label(), n.Base, n.BaseRuns, n.Head, n.HeadRuns)
 }
 
-// label names the failure. It avoids the symptom "violation", which says no more than "failure", but reads like a reason
-// to block even if both sides have it.
+// label names the failure. A warning that counts against the head is a failure like any other.
 func (n CheckCount) label() string {
 	f := n.example
-	f.Warning = f.Warning && n.weight() == tolerated // A warning that counts against the head is a failure like any other.
-	isViolation := f.Symptom == evidence.Violation
 	switch {
-	case f.Warning && (isViolation || f.Symptom == ""):
+	case !f.Warning || n.weight() > tolerated:
+		return n.failure().Label()
+	case f.Symptom == evidence.Violation || f.Symptom == "":
 		return "warning in " + f.Check
-	case f.Warning:
-		return fmt.Sprintf("warning in %s (%s)", f.Check, f.Symptom)
-	case isViolation:
+	}
+	return fmt.Sprintf("warning in %s (%s)", f.Check, f.Symptom)
+}
+
+// failure returns the example as a comparison shows a failure. The symptom "violation" says no more than "failure", but
+// reads like a reason to block even if both sides have it.
+func (n CheckCount) failure() evidence.FailedCheck {
+	f := n.example
+	f.Warning = false
+	if f.Symptom == evidence.Violation {
 		f.Symptom = "failure"
 	}
-	return f.Label()
+	return f
 }
 
 // listsSometimes reports whether the run's versions are known to have this failure intermittently.

@@ -104,11 +104,11 @@ func (c *Comparison) excuseOtherReleases(brokers []string) {
 		}
 		if release, is := strings.CutPrefix(ch.Head.ClaimID, protocolPrefix); is {
 			c.Changes[i].Kind = Changed
-			failure := cmp.Or(ch.heaviest().label(), "no start")
+			failure := cmp.Or(ch.heaviest().failure().String(), "no start")
 			c.addDifference(ch, "with the request versions of "+release, "working", "failing ("+failure+")")
 		} else if seq.All(ch.Checks, func(n CheckCount) bool { return n.Check == check.ProtocolAdmin.ID }) && len(ch.Checks) > 0 {
 			c.Changes[i].Kind = Changed
-			c.addDifference(ch, "admin calls", "working", "failing ("+ch.heaviest().label()+")")
+			c.addDifference(ch, "admin calls", "working", "failing ("+ch.heaviest().failure().String()+")")
 		}
 	}
 	c.sort()

@@ -44,7 +44,8 @@ func knownSections(k gate.Known) []Section {
 func IgnoredLines(l ignore.List) []string { return seq.Map(l, ignore.Value.String) }
 
 func ignoredSection(l ignore.List) Section {
-	return Section{"what each -ignore has hidden", IgnoredLines(l), len(l)}
+	lines := seq.Map(IgnoredLines(l), func(text string) string { return Wrap(text, Limit(0)-len("  - "), "") })
+	return Section{"what each -ignore has hidden", lines, len(l)}
 }
 
 // IgnoredText lists what each value of --ignore has hidden, for a result without any case. It returns "" if l is empty.
