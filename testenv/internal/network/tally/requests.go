@@ -30,6 +30,8 @@ type Request struct {
 	// parts has one element for each subject. It begins in first, because most requests have only one.
 	parts []part
 	first [1]part
+	// alone is the queue of its ID until another request shares that, which spares most requests an allocation.
+	alone [1]*Request
 }
 
 type part struct {
@@ -85,7 +87,11 @@ func (c *Conn) Await(id ID, kind Kind, respond Responder) *Request {
 	}
 	q := &Request{conn: c, id: id, kind: kind, asked: time.Now(), respond: respond}
 	q.parts = q.first[:0]
-	c.open[id] = append(c.open[id], q)
+	queue := c.open[id]
+	if queue == nil {
+		queue = q.alone[:0]
+	}
+	c.open[id] = append(queue, q)
 	c.awaited++
 	c.countTransfer(kind)
 	isCounted := c.link.IsOfClient() && !kind.IsUncounted

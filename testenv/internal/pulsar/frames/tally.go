@@ -80,6 +80,8 @@ type counter struct {
 	unconfirmed map[tally.ID]batch
 	// response is the broker's command that is being read.
 	response wire.Command
+	// sendResponder is endSend, which is bound once and not for each send.
+	sendResponder tally.Responder
 }
 
 type batch struct {
@@ -101,6 +103,7 @@ func Tally(conn *tally.Conn) (up, down tally.Reader) {
 		Conn: conn, subjects: subjects{map[uint64]requestlog.Subject{}, map[uint64]requestlog.Subject{}},
 		consumers: map[uint64]subscription{}, producers: map[uint64]string{}, unconfirmed: map[tally.ID]batch{},
 	}
+	c.sendResponder = c.endSend
 	parsed := func(note func(name string, command wire.Command)) tally.Reader {
 		return tally.Whole(read, func(frame []byte, _ framing.Frame) {
 			if command, err := wire.Parse(frame); err == nil {
@@ -120,7 +123,7 @@ func (c *counter) noteRequest(name string, command wire.Command) {
 	confirm := c.noteEffect(name, command)
 	switch id := requestIDs[name]; {
 	case name == "SEND":
-		c.Await(sendOf(command), kind, c.endSend).About(subject, at)
+		c.Await(sendOf(command), kind, c.sendResponder).About(subject, at)
 	case name == "CONNECT":
 		c.Await(handshake, kind, c.endHandshake).About(subject, at)
 	case id != 0 && command.HasUint(id):

@@ -24,10 +24,12 @@ type locks struct {
 }
 
 // locksIn returns the queues that a whole, valid request locks or unlocks. Other requests have none.
-func locksIn(name string, frame []byte) (l locks) {
-	if name == lockQueues || name == unlockQueues {
-		_ = json.Unmarshal(frame[headerEnd(frame):], &l) // malformed fields are left out
+func locksIn(name string, frame []byte) locks {
+	if name != lockQueues && name != unlockQueues {
+		return locks{}
 	}
+	var l locks
+	_ = json.Unmarshal(frame[headerEnd(frame):], &l) // malformed fields are left out
 	return l
 }
 
