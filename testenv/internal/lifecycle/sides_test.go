@@ -424,7 +424,8 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
 		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message", `UNSUBSCRIBE .* 0 +1 +[\d.]+s`), nil},
+			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message",
+				`UNSUBSCRIBE .* 0 +1 +[\d.]+s`), nil},
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",

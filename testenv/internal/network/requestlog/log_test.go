@@ -291,7 +291,9 @@ func TestRowsFitTheirWidthAndKeepTheirFacts(t *testing.T) {
 		l.BeginFault("a kill")
 		for i, request := range []string{"REDELIVER_UNACKNOWLEDGED_MESSAGES", "SEEK" + padding} {
 			n := fmt.Sprint(i, padding)
-			s := Subject{Request: request, Group: "billing-sgusy6qw" + n, Topic: topic + n, Partition: n, Options: "filter paid || due" + padding}
+			s := Subject{
+				Request: request, Group: "billing-sgusy6qw" + n, Topic: topic + n, Partition: n, Options: "filter paid || due" + padding,
+			}
 			c := l.Open("pulsar-"+n, new(connection))
 			c.Ask(s, Entry(1<<40, 1<<40)).End(Result{Values: "a value" + padding})
 			c.Ask(s, Entry(1<<40, 1<<40)).End(Result{Error: failure + padding})
@@ -388,7 +390,8 @@ func TestFullLogKeepsTheTimeAroundEachFault(t *testing.T) {
 			}
 			text := l.Text(nil, origin)
 			for _, second := range faults {
-				assert.Equal(t, 3*partitions, strings.Count(text, fmt.Sprint("ERROR_AT_", second, "s")), "the fault at %d of %v", second, faults)
+				kept := strings.Count(text, fmt.Sprint("ERROR_AT_", second, "s"))
+				assert.Equal(t, 3*partitions, kept, "the fault at %d of %v", second, faults)
 			}
 			if len(faults) == 1 {
 				assert.Equal(t, 3*partitions, strings.Count(text, "second 29;"), "before the fault")

@@ -50,7 +50,8 @@ var uncounted = []string{"GET_SCHEMA", "GET_OR_CREATE_SCHEMA", "GET_TOPICS_OF_NA
 func kindOf(command string) tally.Kind {
 	return tally.Kind{
 		Name: command, Role: roles[command], OneWay: command == "FLOW", Directs: command == "LOOKUP",
-		MayBeIgnored: command == "SEND" || command == "CONNECT", SharesID: command == "SEND", IsUncounted: slices.Contains(uncounted, command),
+		MayBeIgnored: command == "SEND" || command == "CONNECT", SharesID: command == "SEND",
+		IsUncounted: slices.Contains(uncounted, command),
 	}
 }
 
