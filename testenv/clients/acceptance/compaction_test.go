@@ -88,6 +88,13 @@ func TestCompactionExcusesOnlyWhatItHasRemoved(t *testing.T) {
 			c.orders.RequireStored()
 			c.orders.RequireStored()
 		}},
+		"a strict case of a correct producer": {"recovered", "excused 8 messages in topic/no-loss (compaction", func(c compactedCase) {
+			c.env.Strict()
+			c.send(12, 0)
+			c.orders.Append(1)
+			c.fake.Compact()
+			c.orders.RequireStored()
+		}},
 		"a drop before the cleaner has run": {"not recovered", tooFew, func(c compactedCase) {
 			c.send(12, 2)
 			c.orders.RequireStored()
