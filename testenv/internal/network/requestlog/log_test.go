@@ -307,6 +307,9 @@ func TestRowsFitTheirWidthAndKeepTheirFacts(t *testing.T) {
 			for _, fact := range []string{topic + "1", failure, "billing-sgusy6qw1", "pulsar-1", "filter paid || due", "a value"} {
 				assert.Contains(t, rows, fact)
 			}
+			rows = l.Rows(nil, Failure{Origin: origin, Topic: topic + "0", Partition: "0"})
+			assert.NotContains(t, rows, topic+"0", "the failure's topic takes no line")
+			assert.Contains(t, rows, topic+"1")
 		}
 	}
 }

@@ -15,8 +15,9 @@ import (
 
 const (
 	// tableWidth is what remains of 120 columns after the indentation of go test and of a failure's label.
-	tableWidth = 89
-	gutter     = "  "
+	tableWidth   = 89
+	gutter       = "  "
+	topicHeading = "topic"
 	// A request's cell has its options if it then has at most shortRequest columns. No real name exceeds longRequest.
 	shortRequest, longRequest = 30, 33
 	// maxErrorsShown is how many errors a row names, the latest first.
@@ -39,7 +40,7 @@ func (v view) columns(all []*row) []column {
 	ofFailure := new(row)
 	ofFailure.Topic, ofFailure.Partition = v.Topic, v.Partition
 	for _, c := range []column{
-		{"topic", func(r *row) string { return printable(r.Topic) }, 4},
+		{topicHeading, func(r *row) string { return printable(r.Topic) }, 4},
 		{"partition", func(r *row) string { return shorten(printable(r.Partition), 6) }, 0},
 		{"group", func(r *row) string { return printable(r.Group) }, 3},
 		{"node", func(r *row) string { return printable(r.node) }, 1},
@@ -143,13 +144,15 @@ func indented(facts []string) (lines []string) {
 	return lines
 }
 
-// remarks returns what a row's cells have no room for, and the values of its latest success.
+// remarks returns what a row's cells have no room for, and the values of its latest success. The failure's topic
+// goes without saying.
 func (v view) remarks(r *row, spilled []column) (facts []string) {
 	if _, fits := r.withOptions(); !fits {
 		facts = append(facts, printable(r.Options))
 	}
 	for _, c := range spilled {
-		if text := c.cell(r); text != "" {
+		isImplied := c.heading == topicHeading && r.Topic == v.Topic
+		if text := c.cell(r); text != "" && !isImplied {
 			facts = append(facts, c.heading+" "+text)
 		}
 	}
