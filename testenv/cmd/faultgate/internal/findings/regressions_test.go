@@ -1,6 +1,8 @@
 package findings
 
 import (
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -75,4 +77,20 @@ func TestBugExplainsOnlyItsRecordedFailure(t *testing.T) {
 	} {
 		assert.Equal(t, tt.want, db.Finding(tt.bug).Explains(&tt.run, tt.failed, tt.listed), tt.why)
 	}
+}
+
+func TestNoKnownBugBlocksAHarmlessUpgradeOfTheBenchmark(t *testing.T) {
+	db, err := Load()
+	require.NoError(t, err)
+	table, err := os.ReadFile("../../../../testdata/regressions.tsv")
+	require.NoError(t, err)
+	harmless := 0
+	for line := range strings.Lines(string(table)) {
+		if row := strings.Split(line, "\t"); row[0] == "clean" {
+			module, base, head := row[1], row[2], row[3]
+			assert.Empty(t, db.Client(module).Regressions(base, head, ""), "%s %s", module, head)
+			harmless++
+		}
+	}
+	assert.Positive(t, harmless)
 }
