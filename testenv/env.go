@@ -66,7 +66,8 @@ func newEnv(t testing.TB, c Case) *Env {
 		e.t, e.c.OfSuite = suite.TB, true
 	}
 	owners := new(hooks.Owners)
-	e.scope = scope.New(hooks.With(panicking.LabelRun(e.t.Name(), e.t.Context()), owners), e.t.Helper, func(step string, took time.Duration, err error) {
+	labelled := panicking.LabelRun(e.t.Name(), e.t.Context())
+	e.scope = scope.New(hooks.With(labelled, owners), e.t.Helper, func(step string, took time.Duration, err error) {
 		e.t.Helper()
 		e.judge.NoteCleanup(step, took, err)
 	})

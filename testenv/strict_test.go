@@ -19,21 +19,21 @@ func TestStrictForbidsWarningsAndSkips(t *testing.T) {
 		steps         []func(*Env)
 		verdict, kind string
 	}{
-		"a warning":                     {[]func(*Env){warns}, "recovered", ""},
-		"a warning of a strict case":    {[]func(*Env){strict(), warns}, "not recovered", "wait-failed"},
-		"a warning of a strict check":   {[]func(*Env){strict("producer/closes"), warns}, "not recovered", "wait-failed"},
-		"a warning of another check":    {[]func(*Env){strict("producer/sends"), other, warns}, "recovered", ""},
-		"a warning before the call":     {[]func(*Env){warns, strict()}, "environment", "bad-scenario"},
-		"a strict check that holds":     {[]func(*Env){strict("producer/closes"), holds}, "recovered", ""},
-		"a skip":                        {[]func(*Env){holds, skips}, "recovered", ""},
-		"a skip in a strict case":       {[]func(*Env){strict(), holds, skips}, "environment", "check-skipped"},
-		"a skip of a strict check":      {[]func(*Env){strict("producer/closes"), holds, skips}, "environment", "check-skipped"},
-		"a skip of another check":       {[]func(*Env){strict("consumer/rejoins"), holds, skips}, "recovered", ""},
-		"a check that cannot apply":     {[]func(*Env){strict(), holds, cannotApply}, "recovered", ""},
-		"excused messages":              {[]func(*Env){strict(), holds, excuses}, "recovered", ""},
-		"a misspelled ID":               {[]func(*Env){strict("producer/close"), warns}, "environment", "bad-scenario"},
-		"an invalid ID":                 {[]func(*Env){strict("It closes"), holds}, "environment", "bad-scenario"},
-		"a second call adds to the IDs": {[]func(*Env){strict("producer/closes"), strict("fault/met"), warns}, "not recovered", "wait-failed"},
+		"a warning":                   {[]func(*Env){warns}, "recovered", ""},
+		"a warning of a strict case":  {[]func(*Env){strict(), warns}, "not recovered", "wait-failed"},
+		"a warning of a strict check": {[]func(*Env){strict("producer/closes"), warns}, "not recovered", "wait-failed"},
+		"a warning of another check":  {[]func(*Env){strict("producer/sends"), other, warns}, "recovered", ""},
+		"a warning before the call":   {[]func(*Env){warns, strict()}, "environment", "bad-scenario"},
+		"a strict check that holds":   {[]func(*Env){strict("producer/closes"), holds}, "recovered", ""},
+		"a skip":                      {[]func(*Env){holds, skips}, "recovered", ""},
+		"a skip in a strict case":     {[]func(*Env){strict(), holds, skips}, "environment", "check-skipped"},
+		"a skip of a strict check":    {[]func(*Env){strict("producer/closes"), holds, skips}, "environment", "check-skipped"},
+		"a skip of another check":     {[]func(*Env){strict("consumer/rejoins"), holds, skips}, "recovered", ""},
+		"a check that cannot apply":   {[]func(*Env){strict(), holds, cannotApply}, "recovered", ""},
+		"excused messages":            {[]func(*Env){strict(), holds, excuses}, "recovered", ""},
+		"a misspelled ID":             {[]func(*Env){strict("producer/close"), warns}, "environment", "bad-scenario"},
+		"an invalid ID":               {[]func(*Env){strict("It closes"), holds}, "environment", "bad-scenario"},
+		"two calls":                   {[]func(*Env){strict("producer/closes"), strict("fault/met"), warns}, "not recovered", "wait-failed"},
 	} {
 		d, _ := afterFault(t, Case{}, func(e *Env) {
 			for _, step := range c.steps {

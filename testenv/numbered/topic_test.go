@@ -163,20 +163,22 @@ func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 		spec   numbered.Spec
 		handle func(topic *numbered.Topic, value string)
 	}{
-		"loss": {expectation{"consumer/complete", testenv.Loss, "not handled: #8 "}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
-			if value != "8" {
-				topic.Handled([]byte(value))
-			}
-		}},
+		"loss": {expectation{"consumer/complete", testenv.Loss, "not handled: #8 "},
+			numbered.Spec{}, func(topic *numbered.Topic, value string) {
+				if value != "8" {
+					topic.Handled([]byte(value))
+				}
+			}},
 		"order": {expectation{"consumer/order", testenv.Order, "delivered before 8"}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
 			topic.Handled([]byte(cmp.Or(map[string]string{"8": "9", "9": "8"}[value], value)))
 		}},
-		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: #8 "}, numbered.Spec{ExactlyOnce: true}, func(topic *numbered.Topic, value string) {
-			topic.Handled([]byte(value))
-			if value == "8" {
+		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: #8 "},
+			numbered.Spec{ExactlyOnce: true}, func(topic *numbered.Topic, value string) {
 				topic.Handled([]byte(value))
-			}
-		}},
+				if value == "8" {
+					topic.Handled([]byte(value))
+				}
+			}},
 	} {
 		tt.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(testenv.KafkaSpec{Brokers: 3})

@@ -242,6 +242,6 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	DiskFull:      {"the test environment: a disk is full", ""},
 	OutOfTime:     {"the time limit of go test", "raise -timeout"},
 
-	CheckSkipped:    {"the case: it requires a check that could not run", "remove that reason, or pass Strict only the checks that it needs"},
+	CheckSkipped:    {"the case: it requires a check that could not run", "remove that reason, or name the checks for Strict"},
 	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }

@@ -257,7 +257,8 @@ func outlivesProxy(t testing.TB) {
 func TestLatePollIsNoFinalRejection(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t,
-		row{"a consumer hangs after one late poll", pollsLate(true), "client", says("the poll was late"), says("no fresh client has repeated")},
+		row{"a consumer hangs after one late poll", pollsLate(true), "client",
+			says("the poll was late"), says("no fresh client has repeated")},
 		row{"every poll is late", pollsLate(false), "unknown", says("keeps getting ILLEGAL_POLLING_TIME"), nil},
 	)
 }

@@ -146,7 +146,9 @@ func (i *Injection) Meeting() Meeting {
 	case i.Met():
 		m.Met, m.Effects = true, []string{"was affected by it, as the fault's own test of that shows"}
 	case !m.Visible:
-		m.Visible, m.Advice = true, "the fault's function Met, which looks for its effect, has not succeeded either, so make the client use what the fault is about"
+		m.Visible = true
+		m.Advice = "the fault's function Met, which looks for its effect, has not succeeded either, " +
+			"so make the client use what the fault is about"
 	}
 	return m
 }

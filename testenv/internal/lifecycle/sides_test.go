@@ -316,7 +316,8 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 		row{"a member keeps its rejected generation", zombieMember{keeps: 10 * time.Second}.run, "",
 			says(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`), nil},
 		row{"a member drops its rejected generation soon", zombieMember{keeps: time.Second}.run, "", nil, says(zombie)},
-		row{"a strict case forbids that", zombieMember{keeps: 10 * time.Second, isStrict: true}.run, "client", says(zombie), says(`\(warning\)`)},
+		row{"a strict case forbids that", zombieMember{keeps: 10 * time.Second, isStrict: true}.run, "client",
+			says(zombie), says(`\(warning\)`)},
 		row{"the warning stays beside a failure", zombieMember{keeps: 10 * time.Second, fails: true}.run, "unknown",
 			says(`also: +zombie member \(warning\).*stop handling the buffered ones`), nil},
 	)

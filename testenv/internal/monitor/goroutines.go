@@ -87,7 +87,8 @@ func outermost(text string, n int) (functions []string) {
 
 // StacksOfTest reads the goroutines with a test's label from a profile in text form.
 func StacksOfTest(profile, test string) []Stack {
-	return slices.DeleteFunc(Owner(panicking.TestLabel).Stacks(profile), func(s Stack) bool { return !s.HasLabel(panicking.TestLabel, test) })
+	labelled := Owner(panicking.TestLabel).Stacks(profile)
+	return slices.DeleteFunc(labelled, func(s Stack) bool { return !s.HasLabel(panicking.TestLabel, test) })
 }
 
 // HasLabel reports whether the goroutines with this stack have a pprof label.

@@ -145,13 +145,14 @@ func TestHoldsWantsOneSuccess(t *testing.T) {
 
 // Most clients return when their context ends, even if they are permanently stalled.
 func TestClientThatStopsInTheMiddleDoesNotHold(t *testing.T) {
+	const neither = "held 10s of 10s (7 attempts): neither of the last two attempts was done after 7.4s: "
 	for name, test := range map[string]struct {
 		busy time.Duration // how long the last probes take
 		own  error         // the client's error when its context ends; nil means the context's error
 		want string
 	}{
-		"it waits for ever":                       {busy: time.Hour, want: "held 10s of 10s (7 attempts): neither of the last two attempts was done after 7.4s: context deadline exceeded"},
-		"it waits for ever, and has its own word": {busy: time.Hour, own: errRefused, want: "held 10s of 10s (7 attempts): neither of the last two attempts was done after 7.4s: message send timeout"},
+		"it waits for ever":                       {busy: time.Hour, want: neither + "context deadline exceeded"},
+		"it waits for ever, and has its own word": {busy: time.Hour, own: errRefused, want: neither + "message send timeout"},
 		"it was only slow":                        {busy: 9 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {

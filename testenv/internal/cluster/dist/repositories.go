@@ -129,7 +129,8 @@ func (c *Cache) checkSettingsApply(ctx context.Context, b Distribution, mvn, dir
 // inspect asks Maven for its configuration, which depends on variables, wrappers and the activation of profiles. Maven
 // runs offline, and needs no plugin.
 func (c *Cache) inspect(ctx context.Context, b Distribution, mvn, dir string, flags ...string) (configuration, error) {
-	args := slices.Concat([]string{mvn, "-B", "-X", "--offline", "-Dstyle.color=never", "-f", emptyPOMFile}, flags, []string{InspectionGoal})
+	command := []string{mvn, "-B", "-X", "--offline", "-Dstyle.color=never", "-f", emptyPOMFile}
+	args := slices.Concat(command, flags, []string{InspectionGoal})
 	out, err := c.output(ctx, args, dir)
 	if ctx.Err() != nil {
 		return configuration{}, fmt.Errorf("get the jars of %s: stopped: %w", b, context.Cause(ctx))

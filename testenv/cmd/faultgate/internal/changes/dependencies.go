@@ -144,7 +144,8 @@ func (sc *Scope) services(ctx context.Context) ([]service, error) {
 // addImports adds to sc.imports the candidate modules that the client imports and whose versions differ.
 func (sc *Scope) addImports(ctx context.Context, s service, client clientChange, candidates []string) error {
 	candidates = slices.DeleteFunc(slices.Clone(candidates), func(m string) bool {
-		return slices.Contains(sc.tested, m) || slices.ContainsFunc(slices.Concat(client.base, client.head), func(d dependency) bool { return d.module == m })
+		isModule := func(d dependency) bool { return d.module == m }
+		return slices.Contains(sc.tested, m) || slices.ContainsFunc(slices.Concat(client.base, client.head), isModule)
 	})
 	if len(candidates) == 0 {
 		return nil

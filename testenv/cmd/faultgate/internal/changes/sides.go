@@ -40,7 +40,9 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 		case len(sc.cases.Of(ch.module())) == 0:
 			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
 		case ch.differs() && slices.Equal(before, after):
-			sc.untested = append(sc.untested, ch.untested("this repository does not track the directory, so its state at the base is unknown; faultgate run tests its current state"))
+			const why = "this repository does not track the directory, so its state at the base is unknown; " +
+				"faultgate run tests its current state"
+			sc.untested = append(sc.untested, ch.untested(why))
 		default:
 			testable = append(testable, ch)
 			t.Base.Clients, t.Head.Clients = append(t.Base.Clients, before...), append(t.Head.Clients, after...)
