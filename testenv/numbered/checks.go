@@ -36,12 +36,16 @@ const (
 // causes a warning, unless [Spec.OnlyQueues] is set.
 // To find the end of the topic, each read appends a message to each partition.
 //
+// A message of Next that is neither stored nor reported within 45 seconds causes a warning if later ones are acknowledged.
+// If a fault is active, or may have ended the producer, the result only counts it.
+//
 // On a compacted Kafka topic, a message may be missing if only later messages with its key or a tombstone remain, and
 // its partition lacks an offset for it. The result counts such messages.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
 	t.checked = true
+	defer t.coverProducer()
 	t.requireNewAcknowledgement()
 	topic := t.appendAndRead(t.messages.Read)
 	if topic == nil {
@@ -71,6 +75,7 @@ func (t *Topic) RequireStored() {
 	}
 	t.judgeWith(topic, t.noDuplicates(), t.signsOfRepeatedSends)
 	t.judgeStoredOrder(topic)
+	t.judgeUnreported(topic)
 }
 
 func (t *Topic) noDuplicates() check.Check {
@@ -162,6 +167,7 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		return
 	}
 	defer t.takeWitness()()
+	defer t.coverConsumer(topic)
 	t.judgePhantoms(topic)
 	topic = t.restoreHandled(topic)
 	t.countUnplaced(topic)

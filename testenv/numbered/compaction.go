@@ -180,6 +180,7 @@ type survey struct {
 	*check.Topic
 	gaps    gaps
 	demands []tally.Demand
+	earlier earlierDemands
 }
 
 // survey reads a topic that may be compacted. It returns nil for any other topic, and if the read fails.
@@ -213,6 +214,7 @@ func (t *Topic) survey() *survey {
 	}
 	s.Topic = check.Peek(t.history, asOf, partitions)
 	s.demands = t.demands()
+	s.earlier = t.excuses.earlierDemands
 	return s
 }
 
@@ -225,12 +227,44 @@ func (t *Topic) demands() []tally.Demand {
 	return all
 }
 
+// earlierDemands has the group's fetches as the links knew them before each fault. A restarted service may bring a second
+// reader, whose fetches they cannot tell from the group's.
+type earlierDemands [][]tally.Demand
+
+// hasConsumed reports whether the group had received and committed an offset before a fault. It may fetch an uncommitted
+// one again, and find it compacted.
+func (e earlierDemands) hasConsumed(at location) bool {
+	return slices.ContainsFunc(e, func(demands []tally.Demand) bool {
+		d := demands[at.partition]
+		return at.offset < d.Confirmed && d.Holds(at.offset)
+	})
+}
+
+func (t *Topic) keepDemands() {
+	if t.isCompactable() {
+		t.excuses.earlierDemands = append(t.excuses.earlierDemands, t.demands())
+	}
+}
+
 func anyOffset(location) bool { return true }
 
 // mayBeUndelivered reports whether an offset may have been missing when the consumer reached it.
 func (s *survey) mayBeUndelivered(at location) bool {
+	if s.earlier.hasConsumed(at) {
+		return false
+	}
 	d := s.demands[at.partition]
 	return len(d.Runs) == 0 || at.offset < d.Offset && !d.HasMet(at.offset)
+}
+
+// reasonAt returns why a compacted message is excused. at is nil if the message may have been in any partition.
+func (s *survey) reasonAt(at *location) reason {
+	for p, d := range s.demands {
+		if len(d.Runs) == 0 && (at == nil || at.partition == p) {
+			return byUnseenCompaction
+		}
+	}
+	return byCompaction
 }
 
 // findAbsent returns all acknowledged messages that a survey lacks, since they compete for its missing offsets. choose
@@ -308,7 +342,9 @@ func (t *Topic) releaseCompacted(topic *check.Topic, unhandled []check.Violation
 	}
 	if s := t.survey(); s != nil {
 		explained, _ := t.explainUndelivered(s)
-		t.release(check.ConsumerComplete, byCompaction, slices.Concat(explained, t.findOmitted(s)))
+		for _, id := range slices.Concat(explained, t.findOmitted(s)) {
+			t.release(check.ConsumerComplete, s.reasonAt(t.pace.locationOf(id)), []history.ID{id})
+		}
 	}
 }
 

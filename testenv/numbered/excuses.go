@@ -15,16 +15,19 @@ import (
 type reason string
 
 const (
-	byCompaction  reason = "compaction has removed them"
-	byView        reason = "ReadCompacted leaves them out"
-	byExpiry      reason = "ExpireRecords may have removed them"
-	byDiscard     reason = "DeleteTopic or ElectUnclean may have removed them"
-	bySetUp       reason = "they had left the topic before the first fault"
-	beforeStart   reason = "the consumer has begun after them"
-	neverSeen     reason = "no read has found them in the topic"
-	leftTopic     reason = "they have left the topic since they were handled"
-	storedTwice   reason = "they are stored more than once"
-	likeTombstone reason = "their value is empty, as in a tombstone that compaction has removed"
+	byCompaction       reason = "compaction has removed them"
+	byUnseenCompaction reason = "compaction has removed them, perhaps after the consumer had received them"
+	byView             reason = "ReadCompacted leaves them out"
+	byExpiry           reason = "ExpireRecords may have removed them"
+	byDiscard          reason = "DeleteTopic or ElectUnclean may have removed them"
+	bySetUp            reason = "they had left the topic before the first fault"
+	beforeStart        reason = "the consumer has begun after them"
+	neverSeen          reason = "no read has found them in the topic"
+	leftTopic          reason = "they have left the topic since they were handled"
+	storedTwice        reason = "they are stored more than once"
+	staleRepeat        reason = "they were handled again after later messages, which were not repeated"
+	withoutResult      reason = "the producer has reported no result for them"
+	likeTombstone      reason = "their value is empty, as in a tombstone that compaction has removed"
 )
 
 // excuses has the messages that a topic's checks have not required. It belongs to the test's goroutine.
@@ -33,6 +36,8 @@ type excuses struct {
 	released map[history.ID]reason
 	// counted has the messages that the result counts already, since a case may call a check several times.
 	counted map[excusedMessage]bool
+	// earlierDemands is empty unless the topic may be compacted.
+	earlierDemands earlierDemands
 	// tombstones is the number of empty values that it counts.
 	tombstones int
 }
@@ -149,5 +154,9 @@ func (t *Topic) countAcknowledged(topic *check.Topic, c check.Check, reasonOf fu
 	})
 	for _, why := range slices.Sorted(maps.Keys(excused)) {
 		t.countExcused(c, why, excused[why])
+	}
+	if len(excused[byUnseenCompaction]) > 0 {
+		const why = "the links cannot tell whether the consumer had received the compacted messages; set Keys so high that no key repeats"
+		hooks.Of(t.env).Judge.NotChecked(c.ID, why)
 	}
 }

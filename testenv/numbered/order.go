@@ -70,6 +70,7 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	}
 	if c.ID == check.ConsumerOrder.ID {
 		t.judgeWith(topic, c, t.signsOfOrder)
+		t.countStaleRepeats(topic)
 	} else {
 		t.report.Judge(topic, c)
 	}
@@ -78,6 +79,36 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 		return isJudged && v.Copies(p.ID) > 1
 	})
 	t.countExcused(c, storedTwice, seq.Map(repeated, func(p check.Placed) history.ID { return p.ID }))
+}
+
+// countStaleRepeats counts the messages whose last delivery has followed that of a later message, since consumer/order
+// compares only first deliveries. A correct consumer gets such a repeat if a fault drops a single acknowledgement.
+func (t *Topic) countStaleRepeats(topic *check.Topic) {
+	t.report.T.Helper()
+	if t.spec.Ordered || !t.spec.Repeats {
+		t.countExcused(check.ConsumerOrder, staleRepeat, check.Query(topic, staleRepeats))
+	}
+}
+
+func staleRepeats(v *check.View) (stale []history.ID) {
+	for _, records := range v.Read.Partitions {
+		// earliest has, for each key, the earliest of the last deliveries of the later messages.
+		earliest := map[string]int{}
+		for _, r := range slices.Backward(records) {
+			if r.ID == 0 || v.Copies(r.ID) > 1 || len(v.Record(r.ID).Deliveries) == 0 {
+				continue
+			}
+			deliveries := v.Record(r.ID).Deliveries
+			last := deliveries[len(deliveries)-1].At
+			key := r.Texts().OrderKey
+			if later, exists := earliest[key]; !exists || last < later {
+				earliest[key] = last
+			} else if len(deliveries) > 1 {
+				stale = append(stale, r.ID)
+			}
+		}
+	}
+	return stale
 }
 
 // unordered returns why the broker does not guarantee the order of this group's deliveries, or "".

@@ -50,12 +50,12 @@ func (t *Topic) wasStored(v *check.View, id history.ID) bool {
 }
 
 // watchReceived returns a function that reports whether the links had seen, by the time of this call, that a Kafka
-// consumer holds one of the reference client's messages.
+// consumer holds one of the reference client's messages, or had consumed it before a fault.
 func (t *Topic) watchReceived() func(history.ID) bool {
 	demands := t.demands()
 	return func(id history.ID) bool {
 		at := t.pace.locationOf(id)
-		return at != nil && demands[at.partition].Holds(at.offset)
+		return at != nil && (demands[at.partition].Holds(at.offset) || t.excuses.earlierDemands.hasConsumed(*at))
 	}
 }
 

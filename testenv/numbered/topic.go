@@ -93,6 +93,7 @@ type Topic struct {
 	limit    *limit
 	removals removals
 	excuses  excuses
+	coverage coverage
 
 	callers callers
 	// feeding, appended and checked say that the case has called Feed, Append and a check.
@@ -118,7 +119,8 @@ type Topic struct {
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, each fault must affect the client, as in a
-// [testenv.Incident]. The case must end with [Topic.RequireHandled] or [Topic.RequireStored].
+// [testenv.Incident]. The case must end with [Topic.RequireHandled] for a consumer, and [Topic.RequireStored] for a
+// producer. If it uses both and checks one, or injects a fault after the check, the result names what was not checked.
 func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners := hooks.Of(env)
 	test := owners.Test
@@ -164,9 +166,11 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners.Judge.BeforeEachFault(t.rejectExcess)
 	owners.Judge.BeforeFault(t.prepareForFault)
 	owners.Judge.BeforeEachFault(t.noteFault)
+	owners.Judge.BeforeEachFault(t.keepDemands)
 	owners.Judge.AtEnd(t.rejectExcess)
 	owners.Judge.AtEnd(t.judgeAtEnd)
 	owners.Judge.AtEnd(t.noteUnwritten)
+	owners.Judge.AtEnd(t.noteUncovered)
 	env.Go(t.watchPosition)
 	return t
 }
@@ -230,8 +234,8 @@ func (t *Topic) Send(send func(value []byte) error) error {
 	return err
 }
 
-// Next returns the value of a new message for an asynchronous producer. Call done when the send completes, if it ever
-// does. As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next.
+// Next returns the value of a new message for an asynchronous producer. Call done when the send succeeds or fails.
+// As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next.
 func (t *Topic) Next() (value []byte, done func(error)) {
 	return t.issue(queuing, t.sends.begin())
 }
