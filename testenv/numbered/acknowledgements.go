@@ -2,6 +2,7 @@ package numbered
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -48,33 +49,74 @@ func (t *Topic) unitOf(p check.Placed) unit {
 	return unit{p.Partition, p.Offset}
 }
 
-// owed maps each unit that the client has not tried to acknowledge to [tally.Owed.IsPassedOver].
-func (t *Topic) owed() map[unit]bool {
+// owed returns the units that the client has not tried to acknowledge.
+func (t *Topic) owed() map[unit]tally.Owed {
 	partitions := t.messages.Partitions()
 	if t.backend.kind == onRocketMQ {
 		partitions = 1
 	}
-	all := map[unit]bool{}
+	all := map[unit]tally.Owed{}
 	for p := range partitions {
 		for _, m := range hooks.Of(t.env).Leases.Tally().Owed(t.sourceOf(p)) {
 			if m.Body != nil {
 				m.ID = int64(t.find(t.form.Value(m.Body)))
 			}
-			all[unit{p, m.ID}] = m.IsPassedOver
+			all[unit{p, m.ID}] = m
 		}
 	}
 	return all
 }
 
-// passedOver returns the handled messages that the client has left out of its acknowledgements, oldest first.
-func (t *Topic) passedOver(topic *check.Topic) []check.Placed {
-	owed := t.owed()
-	for _, p := range placedWhere(topic, func(_ *check.View, p check.Placed) bool { return isUnhandled(p) }) {
-		delete(owed, t.unitOf(p)) // A batch is acknowledged after its last message.
-	}
-	found := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return owed[t.unitOf(p)] })
+// placedOf returns the stored messages of the units for which has is true, oldest first.
+func (t *Topic) placedOf(topic *check.Topic, has func(unit) bool) []check.Placed {
+	found := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return has(t.unitOf(p)) })
 	slices.SortFunc(found, func(a, b check.Placed) int { return int(a.ID) - int(b.ID) })
 	return found
+}
+
+// arrears has the units that were unacknowledged behind later ones when a fault began.
+type arrears struct {
+	at   time.Time
+	owed map[unit]tally.Owed
+}
+
+// noteArrears precedes each fault, which may clear a debt by making the broker deliver the message again.
+func (t *Topic) noteArrears() {
+	owed := t.owed()
+	maps.DeleteFunc(owed, func(_ unit, m tally.Owed) bool { return !m.IsBehind })
+	if len(owed) > 0 {
+		t.group.arrears = append(t.group.arrears, arrears{time.Now(), owed})
+	}
+}
+
+// lapsed returns the units of the arrears that the consumer had handled by then, and that came again without an attempt to
+// acknowledge them. Each has the time for which its handler had been done.
+func (t *Topic) lapsed(topic *check.Topic, a arrears) map[unit]time.Duration {
+	owed := maps.Clone(a.owed)
+	maps.DeleteFunc(owed, func(_ unit, m tally.Owed) bool { return !hooks.Of(t.env).Leases.Tally().HasLapsed(m) })
+	if len(owed) == 0 {
+		return nil
+	}
+	handled := map[history.ID][]time.Time{}
+	for e := range t.history.EventsOf(history.Handled) {
+		for id := range e.IDs() {
+			handled[id] = append(handled[id], t.group.began.Add(e.At))
+		}
+	}
+	waited := map[unit]time.Duration{}
+	for _, p := range t.placedOf(topic, func(u unit) bool { return owed[u].IsBehind }) {
+		u := t.unitOf(p)
+		var age time.Duration
+		if i := slices.IndexFunc(handled[p.ID], owed[u].Delivered.Before); i >= 0 {
+			age = a.at.Sub(handled[p.ID][i])
+		}
+		if ofBatch, isKnown := waited[u]; isKnown { // A batch is acknowledged after its last message.
+			age = min(age, ofBatch)
+		}
+		waited[u] = age
+	}
+	maps.DeleteFunc(waited, func(_ unit, age time.Duration) bool { return age <= 0 })
+	return waited
 }
 
 // judgeAcknowledgements checks that no handled message stays unacknowledged while later ones are acknowledged. It reads the
@@ -91,20 +133,11 @@ func (t *Topic) judgeAcknowledgements(topic *check.Topic, budget time.Duration) 
 		owners.Judge.NotChecked(c.ID, "the links have not followed every delivery and acknowledgement")
 		return
 	}
-	passed := t.passedOver(topic)
-	stillOwed := func() []check.Placed {
-		owed := t.owed()
-		return seq.Filter(passed, func(p check.Placed) bool {
-			_, isOwed := owed[t.unitOf(p)]
-			return isOwed
-		})
+	limit := max(budget, owners.Settings.Scaled(judge.CommitLimit))
+	left := t.overdueAtFaults(topic, limit)
+	if len(left) == 0 {
+		left = t.awaitAcknowledgements(topic, limit)
 	}
-	began := time.Now()
-	if len(passed) > 0 { // A consumer may delay its acknowledgements, and send them in any order.
-		defer t.feedUntilCommitted()()
-		t.await(max(budget, owners.Settings.Scaled(judge.CommitLimit)), func() bool { return len(stillOwed()) == 0 })
-	}
-	left := stillOwed()
 	if t.spec.ExactlyOnce {
 		c = c.At(check.Required)
 	}
@@ -112,10 +145,74 @@ func (t *Topic) judgeAcknowledgements(topic *check.Topic, budget time.Duration) 
 		return
 	}
 	t.group.hasGap = len(left) > 0
-	t.report.Conclude(c, t.describeGap(topic, left, time.Since(began)))
+	t.report.Conclude(c, t.describeGap(topic, left, limit))
 }
 
-// describeGap returns the error about the messages that have stayed unacknowledged during a wait, or nil.
+// overdueAtFaults returns the messages that had been left out of the acknowledgements for longer than the limit when a fault
+// began. It counts those whose time the fault has cut short.
+func (t *Topic) overdueAtFaults(topic *check.Topic, limit time.Duration) []check.Placed {
+	t.report.T.Helper()
+	isOverdue := map[unit]bool{}
+	isCutShort := map[unit]bool{}
+	for _, a := range t.group.arrears {
+		for u, waited := range t.lapsed(topic, a) {
+			if m := a.owed[u]; waited > limit && (m.IsPassedOver || m.IsNeglected) {
+				isOverdue[u] = true
+			} else {
+				isCutShort[u] = true
+			}
+		}
+	}
+	if len(isOverdue)+len(isCutShort) == 0 {
+		return nil
+	}
+	t.countUnacknowledged(cutShort, t.placedOf(topic, func(u unit) bool { return isCutShort[u] && !isOverdue[u] }))
+	return t.placedOf(topic, func(u unit) bool { return isOverdue[u] })
+}
+
+// awaitAcknowledgements returns the handled messages that the client has left out of its acknowledgements, and still owes
+// after the limit. A consumer may delay its acknowledgements, and send them in any order.
+func (t *Topic) awaitAcknowledgements(topic *check.Topic, limit time.Duration) []check.Placed {
+	t.report.T.Helper()
+	atStart := t.owed()
+	for _, p := range placedWhere(topic, func(_ *check.View, p check.Placed) bool { return isUnhandled(p) }) {
+		delete(atStart, t.unitOf(p)) // A batch is acknowledged after its last message.
+	}
+	behind := t.placedOf(topic, func(u unit) bool { return atStart[u].IsBehind })
+	if len(behind) == 0 {
+		return nil
+	}
+	stillOwed := func(owed map[unit]tally.Owed) []check.Placed {
+		return seq.Filter(behind, func(p check.Placed) bool {
+			_, isOwed := owed[t.unitOf(p)]
+			return isOwed
+		})
+	}
+	defer t.feedUntilCommitted()()
+	t.await(limit, func() bool { return len(stillOwed(t.owed())) == 0 })
+	atEnd := t.owed()
+	overdue := seq.Filter(stillOwed(atEnd), func(p check.Placed) bool {
+		u := t.unitOf(p)
+		return atStart[u].IsPassedOver || atEnd[u].IsPassedOver || atEnd[u].IsNeglected
+	})
+	if len(overdue) == 0 {
+		t.countUnacknowledged(mayBeDeferred, stillOwed(atEnd))
+	}
+	return overdue
+}
+
+// These are the reasons of consumer/acknowledges.
+const (
+	cutShort      reason = "they were unacknowledged behind later ones when a fault began, and were delivered again"
+	mayBeDeferred reason = "they are unacknowledged, but their consumer may be waiting for a timer or a full batch"
+)
+
+func (t *Topic) countUnacknowledged(why reason, messages []check.Placed) {
+	t.report.T.Helper()
+	t.countExcused(check.ConsumerAcknowledges, why, seq.Map(messages, func(p check.Placed) history.ID { return p.ID }))
+}
+
+// describeGap returns the error about the messages that have stayed unacknowledged for that long, or nil.
 func (t *Topic) describeGap(topic *check.Topic, left []check.Placed, waited time.Duration) error {
 	if len(left) == 0 {
 		return nil
@@ -125,9 +222,10 @@ func (t *Topic) describeGap(topic *check.Topic, left []check.Placed, waited time
 	for _, id := range seq.Set(seq.Map(left, func(p check.Placed) history.ID { return p.ID })) {
 		all.add(id, "")
 	}
-	const format = "after %v, handled messages are still not acknowledged, although later ones are: %v; the oldest is #%d (partition %d, %s)"
+	const format = "after %v, handled messages are still not acknowledged, although later ones are: %v; " +
+		"the oldest is #%d (partition %d, %s)"
 	position := t.history.Promises().Position(oldest.Offset)
 	err := fmt.Errorf(format, waited.Round(time.Second), all, oldest.ID, oldest.Partition, position)
-	signs := omission("it has handled message #%d, and has not tried to acknowledge it since its delivery", oldest.ID)
+	signs := omission("it has handled message #%d, and has not tried to acknowledge that delivery", oldest.ID)
 	return judge.WithSigns(t.withHandled(t.aboutMessage(signs, topic, oldest.ID)), err)
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -96,6 +97,50 @@ func TestPulsarMessageMustNotStayUnacknowledged(t *testing.T) {
 		env.Inject(new(forgetter).fault())
 		orders.RequireHandled(30 * time.Second)
 	})
+}
+
+func TestNeitherAnotherInstanceNorAFaultHidesAMissingAcknowledgement(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	// start runs a consumer on a connection of its own for each function, which says whether it acknowledges a message.
+	start := func(env *testenv.Env, instances ...func(number int) bool) (*testenv.Pulsar, *numbered.Topic) {
+		broker := env.StartPulsar(testenv.PulsarSpec{})
+		orders := numbered.NewTopic(env, broker, numbered.Spec{AnyOrder: true})
+		options := pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group, Type: pulsar.Shared}
+		for _, acknowledges := range instances {
+			require.NoError(t, consumePulsar(env, broker, options, func(m pulsar.Message) bool {
+				return acknowledges(orders.Handled(m.Payload()))
+			}))
+		}
+		orders.Feed()
+		return broker, orders
+	}
+	second := new(forgetter)
+	passes(t, "one instance stops acknowledging", pulsar.NewClient, func(env *testenv.Env) {
+		_, orders := start(env, func(int) bool { return true }, func(n int) bool { return !second.forgets(n) && !second.isArmed.Load() })
+		env.Inject(second.fault())
+		orders.RequireHandled(15 * time.Second)
+	}, second.isNamed)
+
+	// The consumer acknowledges the message when it comes again.
+	forgetsOnce := func(f *forgetter, wait, budget time.Duration) func(*testenv.Env) {
+		return func(env *testenv.Env) {
+			var hasForgotten atomic.Bool
+			broker, orders := start(env, func(n int) bool { return !f.forgets(n) || hasForgotten.Swap(true) })
+			env.Inject(f.fault())
+			env.Within("a message is left out", budget, poll.That("none is", hasForgotten.Load))
+			poll.Sleep(env.Context(), wait)
+			env.Inject(broker.ResetConnections())
+			orders.RequireHandled(budget)
+		}
+	}
+	f := new(forgetter)
+	passes(t, "a fault follows after the budget", pulsar.NewClient, forgetsOnce(f, 11*time.Second, 10*time.Second), f.isNamed)
+	passes(t, "a fault follows within the budget", pulsar.NewClient, forgetsOnce(new(forgetter), 3*time.Second, 30*time.Second),
+		func(t *testing.T, reported map[string]string) {
+			assert.Contains(t, reported[evidence.OmissionsAttr], "unacknowledged behind later ones when a fault began")
+			assert.Empty(t, reported["warnings"])
+		})
 }
 
 func TestRocketMQMessageMustNotStayUnacknowledged(t *testing.T) {

@@ -356,6 +356,7 @@ func (t *Topic) noteFault() {
 			t.backlog = topic
 		}
 	}
+	t.noteArrears()
 	t.group.NoteFault()
 }
 

@@ -36,9 +36,13 @@ type group struct {
 	// judgedFaults and judgedRepeats count the faults and redeliveries that have been checked.
 	judgedFaults  int
 	judgedRepeats int64
-	// warnedSetbacks counts the small setbacks that have been reported, and hasGap says that unacknowledged messages have.
-	warnedSetbacks int
-	hasGap         bool
+	// watchedUntil is when the latest watch of [Spec.WatchFor] ended.
+	watchedUntil time.Time
+	// warnedSetbacks counts the small setbacks that have been reported. hasGap says that unacknowledged messages have, and
+	// hasSurplus that repeats without a delivery have.
+	warnedSetbacks     int
+	hasGap, hasSurplus bool
+	arrears            []arrears
 	// excused has the numbers of the messages that the result counts as excused.
 	excused map[int]bool
 
@@ -152,7 +156,8 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 		debug.FreeOSMemory()
 	}
 	g := &t.group
-	o := commits.Observation{Began: g.began, Faults: slices.Clone(g.Faults()), Partitions: make([][]commits.Message, t.messages.Partitions())}
+	o := commits.Observation{Began: g.began, Faults: slices.Clone(g.Faults())}
+	o.Partitions = make([][]commits.Message, t.messages.Partitions())
 	g.mu.Lock()
 	o.Unconfirmed = slices.Clone(g.unconfirmed)
 	o.Unread = slices.Clone(g.unread)
@@ -213,7 +218,7 @@ func (t *Topic) judgeAtEnd() {
 }
 
 // requireCommits waits until the group has committed a message that it handled after since, in each partition in which
-// it committed before the fault, and until the client's other requests work again.
+// it committed before the fault, and until the client's other requests work again. A commit during a watch is not enough.
 func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	t.report.T.Helper()
 	g, owners := &t.group, hooks.Of(t.env)
@@ -230,11 +235,12 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 		return
 	}
 	defer t.feedUntilCommitted()()
+	afterWatch := tally.Later(since, g.watchedUntil)
 	if !t.backend.hidesDelivered() { // Otherwise only the links show the acknowledgements.
 		var latest commits.Observation
-		debt, isOverdue := owners.Judge.AwaitCommits(since, budget, func() []commits.Debt {
+		debt, isOverdue := owners.Judge.AwaitCommits(afterWatch, budget, func() []commits.Debt {
 			latest = t.observeCommits()
-			return latest.Debts(since)
+			return latest.Debts(afterWatch)
 		})
 		if isOverdue {
 			c := check.ConsumerCommits.Saying(commits.Claim)
@@ -245,7 +251,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 			owners.Judge.NotChecked(commits.ID, why)
 		}
 	}
-	owners.EndIf(owners.Judge.RequireRequests(since, budget))
+	owners.EndIf(owners.Judge.RequireRequests(afterWatch, budget))
 }
 
 // feedUntilCommitted feeds the topic until stop is called, because a consumer may commit only after a number of messages.

@@ -51,7 +51,7 @@ func (t *Topic) feed(ctx context.Context) {
 	feeders.Wait()
 }
 
-// feedFor returns after a time, during which the topic is fed.
+// feedFor watches the consumer for a time, during which the topic is fed.
 func (t *Topic) feedFor(d time.Duration) {
 	t.report.T.Helper()
 	if d == 0 {
@@ -65,6 +65,7 @@ func (t *Topic) feedFor(d time.Duration) {
 	} else {
 		t.feed(ctx)
 	}
+	t.group.watchedUntil = time.Now()
 }
 
 // maxEncoded is how many values of a partition are in memory during an append.

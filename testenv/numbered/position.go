@@ -29,7 +29,48 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	for _, s := range o.Resets() {
 		t.excuse(check.ConsumerNoStaleCommit, s.Excuse.String(), seq.Map(o.Uncommitted(s), numberOf))
 	}
+	if !t.spec.ExactlyOnce {
+		t.judgeSurplus(topic, o)
+	}
 	return true
+}
+
+// judgeSurplus accounts for the repeats that no commit forbids, and no redelivery explains. It warns if they have become the
+// consumer's habit.
+func (t *Topic) judgeSurplus(topic *check.Topic, o commits.Observation) {
+	t.report.T.Helper()
+	repeated := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 1 })
+	if len(repeated) == 0 || t.group.hasSurplus {
+		return
+	}
+	f := t.facts(topic)
+	received := map[int]int{}
+	if !f.usesRetries { // The retry topic delivers too.
+		for _, p := range repeated {
+			received[int(p.ID)] = f.trail(p).Deliveries
+		}
+	}
+	for _, messages := range o.Partitions {
+		for i, m := range messages {
+			messages[i].Received = received[m.Number]
+		}
+	}
+	c := check.ConsumerNoReplay
+	steady := o.SteadySurplus()
+	if len(steady) == 0 {
+		t.excuse(c, "they were handled again, and the links cannot confirm a further delivery", seq.Map(o.Surplus(), numberOf))
+		return
+	}
+	t.group.hasSurplus = true
+	var all ranges
+	for _, m := range steady {
+		all.add(history.ID(m.Number), "")
+	}
+	c = c.At(check.Advisory).Saying("the consumer does not keep handling messages more often than it receives them")
+	c.Hint = "look for a handler that is registered again at each start; if the repeats are meant, set Repeats in the topic's Spec"
+	err := fmt.Errorf("the last %d messages of partition %d were all handled again without a further delivery: %v",
+		len(steady), steady[0].Partition, all)
+	t.report.Conclude(c, judge.WithSigns(t.signsOfRepeat(topic, history.ID(steady[0].Number)), err))
 }
 
 func numberOf(m commits.Message) int { return m.Number }

@@ -32,9 +32,11 @@ func passes(t *testing.T, name string, client any, steps func(*testenv.Env), ver
 	})
 }
 
-func namesTheReset(t *testing.T, reported map[string]string) {
-	assert.Contains(t, reported[evidence.OmissionsAttr], commits.Undone.String())
-	assert.Empty(t, reported["warnings"])
+func namesExcuse(excuse commits.Excuse) func(*testing.T, map[string]string) {
+	return func(t *testing.T, reported map[string]string) {
+		assert.Contains(t, reported[evidence.OmissionsAttr], excuse.String())
+		assert.Empty(t, reported["warnings"])
+	}
 }
 
 // ownFault returns a one-shot fault about which the harness knows nothing.
@@ -114,8 +116,8 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 			orders.RequireHandled(30 * time.Second)
 		}
 	}
-	passes(t, "the offsets are reset", kgo.NewClient, restart(resetTo(3)), namesTheReset)
-	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), namesTheReset)
+	passes(t, "the offsets are reset", kgo.NewClient, restart(resetTo(3)), namesExcuse(commits.Anonymous))
+	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), namesExcuse(commits.Undone))
 	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
 	setBack.run(t, "the consumer replays", kgo.NewClient, concurrent, restart(keep, fromStart))
 }
@@ -134,5 +136,5 @@ func TestOwnFaultThatResetsACursorExcusesTheReplay(t *testing.T) {
 			return broker.Admin(ctx, http.MethodPost, path, nil, nil)
 		}))
 		orders.RequireHandled(30 * time.Second)
-	}, namesTheReset)
+	}, namesExcuse(commits.Undone))
 }

@@ -42,7 +42,8 @@ type Spec struct {
 	// is skipped there, and the result says so.
 	Ordered bool
 	// WatchFor is how much longer [Topic.RequireHandled] watches a consumer that has recovered, for a bug that shows late.
-	// The topic is fed meanwhile, and the consumer must handle those messages too. Zero adds nothing to the usual two seconds.
+	// The topic is fed meanwhile, and the consumer must handle those messages too. A group that committed before the fault
+	// must still commit afterward. Zero adds nothing to the usual two seconds.
 	WatchFor time.Duration
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if it was not committed, or if the fault has undone its commit.

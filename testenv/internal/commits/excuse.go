@@ -7,6 +7,7 @@ type Excuse int
 const (
 	None Excuse = iota
 	Undone
+	Anonymous
 	Overwritten
 	Truncated
 	Forgotten
@@ -20,6 +21,7 @@ const (
 var excuses = [...]string{
 	None:        "nothing explains it",
 	Undone:      "the fault has moved the group's position back, without a commit of the client",
+	Anonymous:   "the group's position went back after the fault began, and the links cannot tell whether the client has moved it",
 	Overwritten: "a commit that the fault has delayed has overwritten a later one",
 	Truncated:   "the fault has removed messages that the group had consumed",
 	Forgotten:   "after the fault, the broker has delivered acknowledged messages again",

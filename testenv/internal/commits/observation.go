@@ -46,6 +46,8 @@ type Message struct {
 	Offset            int64
 	Sent              time.Time
 	Handled           []time.Time
+	// Received is how often the links saw the broker deliver it, or zero if they cannot tell.
+	Received int
 	// IsRedelivered says that the broker has delivered it after its acknowledgement, unasked, and as often as it was handled.
 	IsRedelivered bool
 }

@@ -18,7 +18,7 @@ var epoch = time.Unix(0, 0)
 //
 //   - "h3" handles offset 3, and "n3" handles a new message that has replaced those from offset 3 on.
 //   - "c4" reads committed offset 4, and "b4" is the client's commit of offset 4 below an earlier one.
-//   - "o4" is a commit of offset 4 that a later one overtakes.
+//   - "o4" is a commit of offset 4 that a later one overtakes, and "x4" one below an earlier one that names no member.
 //   - "p4" tells the consumer that its position is 4, from which it fetches again all that it has handled.
 //   - "a3" says that the broker has delivered offset 3 again after its acknowledgement.
 //   - "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful response, "unread" that a
@@ -42,6 +42,8 @@ func observe(script string) Observation {
 			o.Readings = append(o.Readings, Reading{After: now.Add(-15 * time.Millisecond), At: now, Offsets: []int64{int64(n)}})
 		case "b":
 			moves.Rewinds = append(moves.Rewinds, tally.Move{Offset: int64(n), At: now})
+		case "x":
+			moves.Anonymous = append(moves.Anonymous, tally.Move{Offset: int64(n), At: now})
 		case "o":
 			moves.Overtaken = append(moves.Overtaken, tally.Move{Offset: int64(n), At: now})
 		case "p":
@@ -106,6 +108,7 @@ func TestRepeatIsExcusedOnlyByEvidenceAboutItsMessage(t *testing.T) {
 		want   map[int]Excuse
 	}{
 		"a reset":                         {"reset c2 h2 h3", map[int]Excuse{2: Undone, 3: Undone}},
+		"a commit without a member":       {"reset x2 c2 h2 h3", map[int]Excuse{2: Anonymous, 3: Anonymous}},
 		"a deleted group":                 {"reset c-1 h0", map[int]Excuse{0: Undone}},
 		"a reset that only the links saw": {"reset p2 h2 h3", map[int]Excuse{2: Undone, 3: Undone}},
 		"a replay under a fault":          {"reset h0 b1 c1", map[int]Excuse{0: None}},
@@ -148,6 +151,10 @@ func TestSetbackIsTheClientsUnlessAFaultExplainsIt(t *testing.T) {
 		"c5 c3 reset":                  {{From: 5, To: 3}},
 		"c5 reset wait c3":             {{From: 5, To: 3}},
 		"c5 reset c3":                  {{From: 5, To: 3, Excuse: Undone}},
+		"c5 reset x3 c3":               {{From: 5, To: 3, Excuse: Anonymous}},
+		"tls c5 reset c3":              {{From: 5, To: 3, Excuse: Anonymous}},
+		"x1 wait c5 reset c3":          {{From: 5, To: 3, Excuse: Undone}},
+		"c5 fault x3 c3":               {{From: 5, To: 3}},
 		"c5 reset b1 c3":               {{From: 5, To: 3}},
 		"b1 wait c5 reset c3":          {{From: 5, To: 3, Excuse: Undone}},
 		"c5 reset c3 b1 c1":            {{From: 5, To: 3, Excuse: Undone}, {From: 3, To: 1}},

@@ -49,13 +49,15 @@ func (o Observation) Setbacks() (found []Setback) {
 // explain fills in the excuse and the size of a setback. The group had reached its former position after reached.
 func (o Observation) explain(s Setback, reached time.Time) Setback {
 	moves := o.movesOf(s.Partition)
-	isAsked := slices.ContainsFunc(moves.Rewinds, func(m tally.Move) bool {
-		return m.Offset <= max(0, s.To) && m.At.After(reached) && m.At.Before(s.At)
-	})
+	isCause := func(m tally.Move) bool { return m.Offset <= max(0, s.To) && m.At.After(reached) && m.At.Before(s.At) }
+	isAsked := slices.ContainsFunc(moves.Rewinds, isCause)
+	mayBeAsked := o.IsUnreadable || slices.ContainsFunc(moves.Anonymous, isCause)
 	isOvertaken := slices.ContainsFunc(moves.Overtaken, func(m tally.Move) bool { return m.Offset == s.To && m.At.Before(s.At) })
 	switch {
 	case o.wasTruncated(s.Partition, s.At):
 		s.Excuse = Truncated
+	case !isAsked && mayBeAsked && o.mayUndo(s):
+		s.Excuse = Anonymous
 	case !isAsked && o.mayUndo(s):
 		s.Excuse = Undone
 	case !isAsked && isOvertaken && o.follows(s.At, func(f Fault) bool { return f.MayDelay }):

@@ -155,8 +155,8 @@ var (
 	})
 	// The broker delivers such a message again, which at-least-once delivery allows.
 	ConsumerAcknowledges = define(Check{
-		ID: "consumer/acknowledges", Level: Advisory, Text: "a handled message is acknowledged if later ones are", Symptom: evidence.Violation,
-		Hint: "acknowledge the message on every path of the handler",
+		ID: "consumer/acknowledges", Level: Advisory, Text: "a handled message is acknowledged if later ones are",
+		Symptom: evidence.Violation, Hint: "acknowledge the message on every path of the handler",
 		Doc: "No handled message stays unacknowledged while later ones are acknowledged (in a case with a numbered topic, on Pulsar, " +
 			"in a share group and with RocketMQ's proxy). With `Spec.ExactlyOnce` it fails the case.",
 	})

@@ -24,9 +24,10 @@ type Resumption struct {
 // Moves has what the links have seen of a group's position in one partition, apart from its steady advance.
 type Moves struct {
 	// Rewinds has the requests with which the client has taken the position back: a member's commits below the position
-	// that the links had last seen, and Pulsar's seeks, whose offset is zero. A commit without a member may be an
-	// operator's, and is left out.
+	// that the links had last seen, and Pulsar's seeks, whose offset is zero.
 	Rewinds []Move
+	// Anonymous has such commits that name no member. They may be the client's or an operator's.
+	Anonymous []Move
 	// Overtaken has the commits that had not succeeded when the next one was sent.
 	Overtaken   []Move
 	Resumptions []Resumption
@@ -51,8 +52,12 @@ func (p *position) noteCommit(commit *Move, isOfMember bool) {
 	if p.pending != nil {
 		p.Overtaken = appendBounded(p.Overtaken, *p.pending)
 	}
-	if isOfMember && commit.Offset < p.latest {
+	switch {
+	case commit.Offset >= p.latest:
+	case isOfMember:
 		p.Rewinds = appendBounded(p.Rewinds, *commit)
+	default:
+		p.Anonymous = appendBounded(p.Anonymous, *commit)
 	}
 	p.pending = commit
 	p.latest = commit.Offset
@@ -87,7 +92,10 @@ func (t *Tally) Moves(group string, p Partition) Moves {
 		return Moves{}
 	}
 	m := l.groups[group].Moves
-	return Moves{Rewinds: slices.Clone(m.Rewinds), Overtaken: slices.Clone(m.Overtaken), Resumptions: slices.Clone(m.Resumptions)}
+	return Moves{
+		Rewinds: slices.Clone(m.Rewinds), Anonymous: slices.Clone(m.Anonymous),
+		Overtaken: slices.Clone(m.Overtaken), Resumptions: slices.Clone(m.Resumptions),
+	}
 }
 
 // Seek notes that a Pulsar consumer has asked to move or delete its subscription.

@@ -53,14 +53,15 @@ func groupExchange(kind byte, offset int64) (kmsg.Request, kmsg.Response) {
 
 func TestMovesShowWhoHasTakenAPositionBack(t *testing.T) {
 	for script, want := range map[string]struct {
-		rewinds, overtaken []int64
-		resumptions        []tally.Resumption
+		rewinds, anonymous, overtaken []int64
+		resumptions                   []tally.Resumption
 	}{
 		"p-1 f0 m3 f5 m9":  {},
 		"m9 m3":            {rewinds: []int64{3}},
 		"m9 p9 m1 m2":      {rewinds: []int64{1}},
 		"m9 p0 m1":         {},
-		"m9 o0 m1":         {},
+		"m9 o0 m1":         {anonymous: []int64{0}},
+		"o3 o9":            {},
 		"x3 m5":            {overtaken: []int64{3}},
 		"f0 p2 m5 f2":      {resumptions: []tally.Resumption{{From: 2, To: 5}}},
 		"f0 p2 f2 f2":      {resumptions: []tally.Resumption{{From: 2, To: 5}}},
@@ -75,6 +76,7 @@ func TestMovesShowWhoHasTakenAPositionBack(t *testing.T) {
 		}
 		offsetOf := func(m tally.Move) int64 { return m.Offset }
 		assert.Equal(t, want.rewinds, seq.Map(got.Rewinds, offsetOf), script)
+		assert.Equal(t, want.anonymous, seq.Map(got.Anonymous, offsetOf), script)
 		assert.Equal(t, want.overtaken, seq.Map(got.Overtaken, offsetOf), script)
 		assert.Equal(t, want.resumptions, got.Resumptions, script)
 	}
@@ -99,5 +101,9 @@ func TestRecordIsPassedOverIfOnlyALaterOneIsAcknowledged(t *testing.T) {
 	// The acknowledgement has no response, and counts as an attempt.
 	counted := exchange(t, kafkaframes.Tally,
 		kafkaRequest(&kmsg.MetadataRequest{Version: 10}), kafkaResponse(named), fetch(), acquired, fetch(1))
-	assert.ElementsMatch(t, []tally.Owed{{ID: 0, IsPassedOver: true}, {ID: 2}}, counted.Owed(orders.Source("billing")))
+	isPassedOver := map[int64]bool{}
+	for _, m := range counted.Owed(orders.Source("billing")) {
+		isPassedOver[m.ID] = m.IsPassedOver
+	}
+	assert.Equal(t, map[int64]bool{0: true, 2: false}, isPassedOver)
 }

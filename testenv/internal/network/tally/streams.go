@@ -145,6 +145,17 @@ func (c *Conn) DeliverBatch(source Source) {
 	})
 }
 
+// Push notes a message that the broker has sent unasked, and does not repeat after a time. If a fault drops it, the
+// client owes nothing.
+func (c *Conn) Push(source Source, id int64) {
+	if c.link.Condition().DropsResponses {
+		c.countDelivered(1)
+		c.DeliverRecords()
+		return
+	}
+	c.Deliver(source, id, nil, 0)
+}
+
 // Deliver notes a message. hidden is the time after which the broker delivers it again, or zero.
 func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duration) {
 	c.countDelivered(1)
@@ -158,7 +169,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			earlier.Deliveries++
 			earlier.IsRepeatedUnasked = true
 			s.acknowledged[id] = earlier
-			s.owe(c, id)
+			s.owe(c, id, now)
 			return
 		}
 		earlier, again := s.open[id]
@@ -182,7 +193,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 		isUnsettled := s.owes(id) || earlier.IsInDoubt
 		m.IsRepeatedUnasked = earlier.IsRepeatedUnasked || again && (!isDue || !isUnsettled)
 		s.open[id] = m
-		s.owe(c, id)
+		s.owe(c, id, now)
 	})
 }
 
@@ -205,7 +216,7 @@ func (c *Conn) Acknowledge(source Source, first, last int64) {
 		s := t.stream(source)
 		s.catchUp(now)
 		ids := slices.Values([]int64{first})
-		s.pay(first, last)
+		s.pay(first, last, now)
 		if first < last {
 			ids = maps.Keys(s.open)
 		}
@@ -221,12 +232,12 @@ func (c *Conn) Acknowledge(source Source, first, last int64) {
 
 // FailToAcknowledge notes an acknowledgement of a message that has got an error, or no response.
 func (c *Conn) FailToAcknowledge(source Source, id int64) {
-	c.update(func(t *Tally, _ time.Time) {
+	c.update(func(t *Tally, now time.Time) {
 		if m, open := t.stream(source).open[id]; open {
 			m.IsInDoubt = true
 			t.stream(source).open[id] = m
 		}
-		t.stream(source).pay(id, id)
+		t.stream(source).pay(id, id, now)
 	})
 }
 

@@ -84,7 +84,7 @@ func (c *Conn) forgetConsumers() {
 		delete(c.tally.kafka.fetchers, c)
 		maps.DeleteFunc(c.tally.consumers, func(at consumer, _ *consumerState) bool { return at.conn == c })
 		for _, s := range c.tally.streams {
-			delete(s.paid, c)
+			s.closeAccount(c)
 		}
 	}
 }

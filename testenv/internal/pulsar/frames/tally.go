@@ -356,7 +356,7 @@ func (c *counter) notePush(name string, command wire.Command) {
 		c.Fail(kindOf("SUBSCRIBE"), tally.Code{Name: name, Redirects: true})
 	case "MESSAGE":
 		if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
-			c.Deliver(s.Source, positionOf(command.Nested(wire.MessageID)), nil, 0)
+			c.Push(s.Source, positionOf(command.Nested(wire.MessageID)))
 		} else {
 			c.DeliverRecords()
 		}
