@@ -33,7 +33,9 @@ func TestStrictForbidsWarningsAndSkips(t *testing.T) {
 		"excused messages":            {[]func(*Env){strict(), holds, excuses}, "recovered", ""},
 		"a misspelled ID":             {[]func(*Env){strict("producer/close"), warns}, "environment", "bad-scenario"},
 		"an invalid ID":               {[]func(*Env){strict("It closes"), holds}, "environment", "bad-scenario"},
-		"two calls":                   {[]func(*Env){strict("producer/closes"), strict("fault/met"), warns}, "not recovered", "wait-failed"},
+		"two calls": {
+			[]func(*Env){strict("producer/closes"), strict("fault/met"), warns}, "not recovered", "wait-failed",
+		},
 	} {
 		d, _ := afterFault(t, Case{}, func(e *Env) {
 			for _, step := range c.steps {

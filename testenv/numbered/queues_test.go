@@ -24,11 +24,13 @@ func TestProducerThatOnlyQueuesFailsOnlyForALoss(t *testing.T) {
 			env.Busy(func() (testenv.Probe, io.Closer, error) {
 				client, err := kgo.NewClient(append(options, kgo.SeedBrokers(kafka.Addresses()...),
 					kgo.DefaultProduceTopic(orders.Name), kgo.ProducerLinger(3*time.Second))...)
-				queue := func(value []byte) error {
-					client.TryProduce(env.Context(), kgo.SliceRecord(value), nil)
-					return nil
+				send := func(context.Context) error {
+					return orders.Send(func(value []byte) error {
+						client.TryProduce(env.Context(), kgo.SliceRecord(value), nil)
+						return nil
+					})
 				}
-				return func(context.Context) error { return orders.Send(queue) }, testenv.Closer(client.Close), err
+				return send, testenv.Closer(client.Close), err
 			}).Rounds(1).Survives(30*time.Second, kafka.Cut().For(6*time.Second))
 			orders.RequireStored()
 		}

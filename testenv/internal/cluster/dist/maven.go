@@ -32,7 +32,7 @@ func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
 	if err := writeProject(dir, b); err != nil {
 		return c.writing(err)
 	}
-	defer os.Remove(filepath.Join(dir, settingsFile))
+	defer func() { _ = os.Remove(filepath.Join(dir, settingsFile)) }()
 	err = c.download(ctx, b, mvn, dir)
 	isExplained := err == nil || errors.Is(err, errThrottled) || errors.Is(err, ErrNotThere)
 	if isExplained || ctx.Err() != nil || c.isolated() {

@@ -166,7 +166,7 @@ func (c *Cache) output(ctx context.Context, args []string, dir string) ([]byte, 
 	if err := os.WriteFile(log, nil, 0o600); err != nil {
 		return nil, c.writing(err)
 	}
-	defer os.Remove(log)
+	defer func() { _ = os.Remove(log) }()
 	limited, cancel := context.WithTimeout(ctx, cmp.Or(c.Limit, defaultLimit))
 	defer cancel()
 	err := c.Run(limited, args, dir, log)

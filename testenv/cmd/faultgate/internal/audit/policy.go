@@ -111,15 +111,16 @@ func (p Policy) uncovered(r *Report) []Client {
 	// If the build also has a supported library, a module without data is usually its wrapper or plugin.
 	supported := slices.ContainsFunc(r.Clients, func(c Client) bool { return c.Coverage != NoData })
 	return seq.Filter(r.results(), func(c Client) bool {
-		switch {
-		case c.Coverage == Covered:
+		switch c.Coverage {
+		case Covered:
 			return false
-		case c.Coverage == Newer:
+		case Newer:
 			return p.Strict
-		case c.Coverage == NoData:
+		case NoData:
 			return p.Strict || c.isBroker() || !supported
+		default:
+			return true
 		}
-		return true
 	})
 }
 
