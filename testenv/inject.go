@@ -88,7 +88,11 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 		e.endIf(e.judge.RequireRunningService()) // The proof may have waited for a service that has exited.
 		e.endIf(e.judge.FaultFailed("inject", f.Name, err))
 	}
-	e.record.SayWait(wait.After(time.Since(began)), "fault", "%s: took effect", f.Name)
+	outcome := "took effect"
+	if serviceHangs {
+		outcome = "the service has not stopped"
+	}
+	e.record.SayWait(wait.After(time.Since(began)), "fault", "%s: %s", f.Name, outcome)
 	if why := e.leases.Standstill(); why != "" {
 		e.Note("%s", why)
 	}

@@ -186,7 +186,7 @@ func swapping(topic *numbered.Topic, distance int) func(value []byte) {
 	}
 }
 
-var outOfOrder = expectation{"consumer/order", testenv.Order, "delivered before"}
+var outOfOrder = expectation{"consumer/order", testenv.Order, "to the handler out of order"}
 
 func TestOrderIsCheckedForEachKey(t *testing.T) {
 	tier.Harness(t)

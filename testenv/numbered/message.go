@@ -34,6 +34,8 @@ type step struct {
 	what string
 }
 
+const sentStep = "sent"
+
 // maxSteps bounds the line "message". It keeps the first steps and the last one.
 const maxSteps = 7
 
@@ -55,7 +57,7 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 		switch {
 		case id < e.First || int(id-e.First) >= e.N:
 		case e.Kind == history.Sent:
-			steps = append(steps, step{t.group.began.Add(e.At), "sent"})
+			steps = append(steps, step{t.group.began.Add(e.At), sentStep})
 		default:
 			steps = append(steps, step{t.group.began.Add(e.At), "handled"})
 		}
@@ -123,7 +125,7 @@ func stepsOfPosition(readings []commits.Reading, m check.Placed, format func(int
 		case isCommitted:
 			steps = append(steps, step{r.At, "position back to " + format(position)})
 		default:
-			steps = append(steps, step{r.At, "committed up to " + format(position)})
+			steps = append(steps, step{r.At, "position moved to " + format(position)})
 		}
 		isCommitted = !isCommitted
 	}
@@ -133,6 +135,10 @@ func stepsOfPosition(readings []commits.Reading, m check.Placed, format func(int
 // describeSteps lists steps in order, on the clock that began at origin.
 func describeSteps(steps []step, origin time.Time) string {
 	slices.SortStableFunc(steps, func(a, b step) int { return a.at.Compare(b.at) })
+	// The harness may record its own send only after the consumer has got the message.
+	if i := slices.IndexFunc(steps, func(s step) bool { return s.what == sentStep }); i > 0 {
+		steps = slices.Delete(steps, i, i+1)
+	}
 	var parts []string
 	for _, s := range steps {
 		parts = append(parts, s.what+" at "+evidence.Seconds(s.at.Sub(origin).Milliseconds()))

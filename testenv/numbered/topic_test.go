@@ -169,7 +169,7 @@ func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 					topic.Handled([]byte(value))
 				}
 			}},
-		"order": {expectation{"consumer/order", testenv.Order, "delivered before 8"}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
+		"order": {expectation{"consumer/order", testenv.Order, "[before #8]"}, numbered.Spec{}, func(topic *numbered.Topic, value string) {
 			topic.Handled([]byte(cmp.Or(map[string]string{"8": "9", "9": "8"}[value], value)))
 		}},
 		"duplicates": {expectation{"consumer/no-replay", testenv.Duplicates, "handled twice: #8 "},

@@ -38,9 +38,9 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	c.Symptom = evidence.Loss
 	switch hides := t.backend.hidesDelivered(); {
 	case hides && t.backend.kind == onKafka && passed.isCommitted:
-		err = fmt.Errorf("%w, although the group's position has passed some of them", err)
+		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
 	case hides && t.backend.kind == onRocketMQ && t.hasAcknowledged(passed):
-		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for some of them", err)
+		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for at least one of them", err)
 	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || t.hasAcknowledgedEntry(passed)):
 		err = fmt.Errorf("%w, although later messages were handled", err)
 	default:

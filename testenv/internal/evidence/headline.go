@@ -44,6 +44,7 @@ var headlines = []headline{
 	{"", "*/released", "leak", "the closed client did not release its resources"},
 	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
 	{"", "resources/*", "leak", "the client's resources grow with every fault"},
+	{Stall, "service/closes", "hang on close", "the service did not stop"},
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
 	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},

@@ -151,7 +151,8 @@ func (r *Runner) Redeploy() fault.Steps {
 			return nil
 		},
 		Heal: func(context.Context) error {
-			if stopped.Swap(nil) != nil {
+			// An instance that hangs gets no successor, which would only hang too.
+			if i := stopped.Swap(nil); i != nil && i.hasReturned() {
 				restarted.Store(&restart{at: time.Now(), connected: r.leases.ClientCounts().Connected})
 				r.start()
 			}

@@ -26,7 +26,7 @@ var (
 	})
 	ConsumerOrder = define(Check{
 		ID: "consumer/order", Text: "records are delivered in the promised order", Symptom: evidence.Order, Stage: Consumed, Rule: deliveredLate,
-		Heading: "delivered out of order",
+		Heading: "passed to the handler out of order",
 		Hint:    "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
 		Doc:     "First deliveries are in the promised order.",
 	})
@@ -124,7 +124,7 @@ func (v *View) unordered() bool { return v.AnyOrder && !v.Reader || v.Truncated 
 // deliveredLate returns the records delivered out of order. It compares first deliveries only, since a group may go back
 // to its committed offset.
 func deliveredLate(v *View) []Violation {
-	return v.inversions("delivered before", func(p Placed) (caller, rank int) {
+	return v.inversions("before", func(p Placed) (caller, rank int) {
 		if v.unordered() || len(p.Deliveries) == 0 || p.Discarded {
 			return 0, 0
 		}

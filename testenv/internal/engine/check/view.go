@@ -147,7 +147,7 @@ func (v *View) inversions(relation string, rankOf func(Placed) (caller, rank int
 		switch l := v.laneOf(p, caller); {
 		case rank == 0 || v.Copies(p.ID) > 1:
 		case rank < highest[l]:
-			found = append(found, v.violation(p, fmt.Sprintf(" [%s %d]", relation, holder[l])))
+			found = append(found, v.violation(p, fmt.Sprintf(" [%s #%d]", relation, holder[l])))
 		default:
 			highest[l], holder[l] = rank, p.ID
 		}
