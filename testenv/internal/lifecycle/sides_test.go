@@ -430,7 +430,7 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"a consumer grants no permits", replacesConsumer(false), "client",
 			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
 		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",
-			says("handled: .*5 messages missing: #1 to #5", `SUBSCRIBE .*(\n.*)?initial position Latest`), nil},
+			says("handled: .*5 messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`), nil},
 		row{"a consumer seeks ahead", seeksToNow, "unknown",
 			says("lost: ", `handled: .*\d+ messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`), nil},
 		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
