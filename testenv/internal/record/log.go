@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"runtime"
@@ -89,7 +90,7 @@ func (r *Record) Format(x evidence.Explanation) string {
 	width := evidence.Columns - r.logIndent()
 	x = x.Fit(width)
 	if r.terse() { // faultgate recognizes a failure by its whole first line.
-		x = x.FitHeadline(width-locationWidth(), width)
+		x = x.FitHeadline(width-cmp.Or(locationWidth(), r.firstLocationWidth), width)
 	}
 	return x.String()
 }
@@ -101,9 +102,8 @@ func (r *Record) logIndent() int {
 }
 
 // locationWidth estimates how many columns the file and line take that go test puts before a message, beyond the
-// indentation of its further lines.
+// indentation of its further lines. It returns 0 if no test file is on the stack, as in a clean-up.
 func locationWidth() int {
-	const usual = len("a_file_with_a_long_name_test.go:100: ") - evidence.LogIndent/2
 	callers := make([]uintptr, 64)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])
 	for {
@@ -112,7 +112,7 @@ func locationWidth() int {
 			return len(fmt.Sprintf("%s:%d: ", path.Base(f.File), f.Line)) - evidence.LogIndent/2
 		}
 		if !more {
-			return usual
+			return 0
 		}
 	}
 }

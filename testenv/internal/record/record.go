@@ -42,6 +42,8 @@ type Record struct {
 	leases   *lease.Set
 	dir      string // of the test's package
 	began    time.Time
+	// firstLocationWidth is the [locationWidth] of the line that has begun the case.
+	firstLocationWidth int
 
 	timeline  *evidence.Timeline
 	held      heldLog
@@ -66,6 +68,7 @@ func New(t Test, c *subject.Case, s *settings.Settings, life *scope.Scope, lease
 		timings: map[Phase]time.Duration{}, counts: map[string]int{}, counters: map[string]func() int{},
 	}
 	r.dir, _ = os.Getwd()
+	r.firstLocationWidth = locationWidth()
 	return r
 }
 

@@ -35,7 +35,7 @@ type Reporter struct {
 	History *history.History
 	// Claim returns the text by which KnownBad entries refer to a check. Nil means the check's Text.
 	Claim func(check.Check) string
-	// RecordName returns a record's name in messages. Nil means its number.
+	// RecordName returns a record's name in messages. Nil means its number, as in "#72".
 	RecordName func(history.ID) string
 }
 

@@ -40,12 +40,10 @@ func (u *Ruling) latest() *check.Result {
 
 // Describe returns the error of a result, with the names of its records. It is nil if the rule holds.
 func (r Reporter) Describe(result check.Result) error {
-	if r.RecordName != nil {
-		result.Violations = slices.Clone(result.Violations)
-		for i, v := range result.Violations {
-			if v.ID != 0 {
-				result.Violations[i].Text = r.RecordName(v.ID) + strings.TrimPrefix(v.Text, v.ID.String())
-			}
+	result.Violations = slices.Clone(result.Violations)
+	for i, v := range result.Violations {
+		if rest, isNumbered := strings.CutPrefix(v.Text, v.ID.String()); isNumbered && v.ID != 0 {
+			result.Violations[i].Text = r.nameOf(v.ID) + rest
 		}
 	}
 	return result.Err()
@@ -66,4 +64,12 @@ func (r Reporter) trace(id history.ID, read int) *evidence.Trace {
 		trace.Record = r.RecordName(id)
 	}
 	return trace
+}
+
+// nameOf returns the name of a record in a failure, which looks like neither a count nor an offset.
+func (r Reporter) nameOf(id history.ID) string {
+	if r.RecordName != nil {
+		return r.RecordName(id)
+	}
+	return "#" + id.String()
 }

@@ -164,11 +164,24 @@ func linesMarkdown(lines []evidence.Line, output string) string {
 
 var labelled = regexp.MustCompile(`^  ([a-z ]+): +`)
 
-// Fit wraps the labelled lines of a report to a terminal's width. A width of 0 means no limit.
+var (
+	sentence = regexp.MustCompile(`^(  - )?\w`)
+	command  = regexp.MustCompile(`\b(faultgate|go get|go test) | --?ignore \S+[@/]`)
+)
+
+// isSentence reports whether a line of a report is a note or the item of a list, and has no command to copy.
+func isSentence(line string) bool { return sentence.MatchString(line) && !command.MatchString(line) }
+
+// Fit wraps the labelled lines and the notes of a report to a width. A width of 0 means no limit. The last line stays
+// whole, because scripts read the result from it.
 func Fit(report string, width int) string {
 	lines := strings.Split(report, "\n")
+	last := strings.Count(strings.TrimRight(report, "\n"), "\n")
 	for i, text := range lines {
 		m := labelled.FindStringSubmatch(text)
+		if isSentence(text) && i < last {
+			lines[i] = Wrap(text, width, "    ")
+		}
 		if m == nil || len(m[0]) != evidence.TextColumn {
 			continue
 		}

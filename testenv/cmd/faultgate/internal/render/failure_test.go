@@ -103,3 +103,9 @@ func TestRowsOfTheTrafficKeepTheirLinesAndSpaces(t *testing.T) {
 	assert.Contains(t, Fit(ReportText(r), 60), "  traffic:     "+first+"\n               "+second+"\n")
 	assert.Contains(t, ReportMarkdown(r), "- **traffic:**\n  ````text\n  "+first+"\n  "+second+"\n  ````\n")
 }
+
+func TestNotesAreWrappedButCommandsAndTheResultAreNot(t *testing.T) {
+	const kept = "next time run faultgate audit -all\nallow: 1 holds, 2 unchanged\n"
+	assert.Equal(t, "the tests never\n    entered it\n  - orders: skipped\n    the order\n"+kept,
+		Fit("the tests never entered it\n  - orders: skipped the order\n"+kept, 20))
+}
