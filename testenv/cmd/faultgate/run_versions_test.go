@@ -422,6 +422,19 @@ func TestChangeOfAWrapperIsTested(t *testing.T) {
 	}
 }
 
+func TestOwnTestsRunIfEmbeddedMarkdownChanges(t *testing.T) {
+	const wrapper = "example.com/pulsarcases/wrapper"
+	tier.Harness(t)
+	wraps(t, wrapper, wrapper, "")
+	writeFiles(t, map[string]string{
+		"wrapper/settings.go": "package wrapper\n\nimport _ \"embed\"\n\n//go:embed settings.md\nvar settings string\n",
+		"wrapper/settings.md": "retry",
+	})
+	repositoryIn(t, ".")
+	writeFiles(t, map[string]string{"wrapper/settings.md": "drop"})
+	require.NotEmpty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes)
+}
+
 // A module "harness" stands for brokerfault, and raises each dependency of the client to v1.2.0. The case fails with
 // v1.0.0 of the codec.
 func TestOwnTestsHaveTheClientsDependenciesOfTheService(t *testing.T) {

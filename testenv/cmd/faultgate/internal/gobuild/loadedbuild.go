@@ -150,7 +150,8 @@ func namedIn(message string, modules []ModuleVersion) []ModuleVersion {
 // Package is a package as go list describes it.
 type Package struct {
 	ImportPath, ForTest, Name, Dir string
-	GoFiles, Imports, Deps         []string
+	GoFiles, EmbedFiles            []string
+	Imports, Deps                  []string
 	Module                         pins.Listed
 	Error                          *struct{ Err string }
 }

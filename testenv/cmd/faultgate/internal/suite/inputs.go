@@ -29,13 +29,14 @@ func (src *source) caseTests(cases results.Catalogue) (tests []string) {
 
 // Inputs returns a function that reports whether the file with an absolute path can affect the cases in set.Dir. Such
 // files are the Go files that their tests are built from, and data files in the same modules, which the code may embed
-// or read. Module files are not among them, because versions are compared separately.
+// or read. Markdown counts only if it is embedded. Module files do not count, because versions are compared separately.
 func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (func(file string) bool, error) {
 	src, err := s.in(set).read(ctx, "-e")
 	if err != nil {
 		return nil, err
 	}
 	built, tested, modules := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	embedded := map[string]bool{}
 	tests := src.caseTests(cases)
 	for _, name := range gobuild.Reachable(tests, func(name string) []string { return src.imported[name].Imports }) {
 		p := src.imported[name]
@@ -49,9 +50,14 @@ func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (f
 		}
 		built[dir], modules[root] = true, true
 		tested[dir] = tested[dir] || slices.Contains(tests, name)
+		for _, file := range p.EmbedFiles {
+			embedded[filepath.Join(dir, file)] = true
+		}
 	}
 	return func(file string) bool {
 		switch dir, name := filepath.Dir(file), filepath.Base(file); {
+		case embedded[file]:
+			return true
 		case strings.HasSuffix(name, "_test.go"):
 			return tested[dir]
 		case strings.HasSuffix(name, ".go"):

@@ -56,7 +56,7 @@ func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
 		return nil, err
 	}
 	defer done()
-	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, flags...)
+	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,EmbedFiles,Imports,Module"}, flags...)
 	packages, err := quiet.ListPackages(ctx, env, flags...)
 	if err != nil {
 		return nil, err
