@@ -62,7 +62,7 @@ func OneLine(text string) string {
 		case line == "":
 			continue
 		case soFar == "":
-		case strings.HasSuffix(soFar, ":"), strings.HasSuffix(soFar, ";"), strings.HasSuffix(soFar, ","):
+		case strings.HasSuffix(soFar, ":"), strings.HasSuffix(soFar, ";"), strings.HasSuffix(soFar, ","), strings.HasSuffix(soFar, "&&"):
 			all.WriteByte(' ')
 		default:
 			all.WriteString("; ")

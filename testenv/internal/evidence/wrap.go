@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -37,11 +38,24 @@ func Wrap(s string, width int, indent string) string {
 	return b.String()
 }
 
-// WrapLines applies [Wrap] to each line of a text, and indents nothing.
+// unbreakable matches the ID of a check in a headline, and a command that begins a line or follows a colon.
+var unbreakable = regexp.MustCompile(`\[check \S+\]|(?:^ *|: )(?:\(cd|go|faultgate|[A-Z_]+=\S+) [^;]*`)
+
+// WrapProse is [Wrap] for a sentence. It keeps a command on one line, so that it can be copied.
+func WrapProse(s string, width int, indent string) string {
+	const boundSpace = "\x00" // A failure's texts are printable.
+	s = unbreakable.ReplaceAllStringFunc(s, func(whole string) string {
+		command := strings.TrimPrefix(whole, ": ")
+		return strings.TrimSuffix(whole, command) + strings.ReplaceAll(command, " ", boundSpace)
+	})
+	return strings.ReplaceAll(Wrap(s, width, indent), boundSpace, " ")
+}
+
+// WrapLines applies [WrapProse] to each line of a text, and indents nothing.
 func WrapLines(text string, width int) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		lines[i] = Wrap(line, width, "")
+		lines[i] = WrapProse(line, width, "")
 	}
 	return strings.Join(lines, "\n")
 }
@@ -58,19 +72,17 @@ func (x Explanation) Fit(width int) Explanation {
 }
 
 // FitHeadline returns the explanation with its headline wrapped to a width, if it does not fit into the room that is left
-// in its first line. The ID of the check stays on one line.
+// in its first line.
 func (x Explanation) FitHeadline(room, width int) Explanation {
-	const tag, unbrokenTag = "[check ", "[check\x00"
-	headline := strings.ReplaceAll(x.Headline, tag, unbrokenTag)
-	firstLine, rest, hasRest := strings.Cut(headline, "\n")
-	firstLine, overflow, overflows := strings.Cut(Wrap(firstLine, room, ""), "\n")
+	firstLine, rest, hasRest := strings.Cut(x.Headline, "\n")
+	firstLine, overflow, overflows := strings.Cut(WrapProse(firstLine, room, ""), "\n")
 	lines := []string{firstLine}
 	if overflows {
-		lines = append(lines, Wrap(strings.ReplaceAll(overflow, "\n", " "), width-TextColumn, ""))
+		lines = append(lines, WrapProse(strings.ReplaceAll(overflow, "\n", " "), width-TextColumn, ""))
 	}
 	if hasRest {
 		lines = append(lines, WrapLines(rest, width-TextColumn))
 	}
-	x.Headline = strings.ReplaceAll(strings.Join(lines, "\n"), unbrokenTag, tag)
+	x.Headline = strings.Join(lines, "\n")
 	return x
 }

@@ -186,7 +186,7 @@ func Fit(report string, width int) string {
 			continue
 		}
 		if l := (evidence.Line{Label: m[1], Text: text[evidence.TextColumn:]}); !l.Verbatim() && !l.IsTable() {
-			lines[i] = Wrap(text, width, strings.Repeat(" ", evidence.TextColumn))
+			lines[i] = evidence.WrapProse(text, width, strings.Repeat(" ", evidence.TextColumn))
 		}
 	}
 	return strings.Join(lines, "\n")
