@@ -74,6 +74,9 @@ func (sc *Scope) addKnownBugs(product *findings.Product, base, head string) {
 			sc.findings.Added = append(sc.findings.Added, f.ShownBy()...)
 		case before != findings.Unaffected && after != findings.Unaffected:
 			sc.findings.Shared = append(sc.findings.Shared, f.Stalls()...)
+			if !before.Known() && after.Known() {
+				sc.Known.MayAdd = append(sc.Known.MayAdd, bug)
+			}
 		case before.Known() && after == findings.Unaffected:
 			sc.Known.Fixes = append(sc.Known.Fixes, bug)
 		}

@@ -32,3 +32,13 @@ func TestFindingsSayWhichCasesCanShowAnUpgrade(t *testing.T) {
 	require.Contains(t, regressed.findings.Added, "pulsarquota/self-heal")
 	require.NotContains(t, regressed.findings.Shared, "pulsarquota/self-heal")
 }
+
+func TestUpgradeNamesABugWhoseFirstVersionIsUnknown(t *testing.T) {
+	db, err := findings.Load()
+	require.NoError(t, err)
+	var sc Scope
+	sc.addKnownBugs(db.Client("github.com/IBM/sarama"), "v1.50.1", "v1.61.0")
+	bug := knownBug(db.Finding("sarama/stale-sequence"))
+	require.Contains(t, sc.Known.MayAdd, bug)
+	require.NotContains(t, sc.Known.Adds, bug)
+}

@@ -22,6 +22,8 @@ type Known struct {
 	// Adds are the listed bugs that only head has, and Fixes those that only base has.
 	Adds  []KnownBug `json:"adds_known_bugs,omitempty"`
 	Fixes []KnownBug `json:"fixes_known_bugs,omitempty"`
+	// MayAdd are the bugs that the head is known to have, and of which that is not known for the base.
+	MayAdd []KnownBug `json:"may_add_known_bugs,omitempty"`
 	// Ignored has the values of --ignore, and what each has hidden.
 	Ignored ignore.List `json:"ignored,omitempty"`
 }

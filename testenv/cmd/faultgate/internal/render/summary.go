@@ -35,6 +35,7 @@ func knownSections(k gate.Known) []Section {
 		{"retracted by the author", seq.Map(k.Retracted, gate.Retraction.String), len(k.Retracted)},
 		{"known bugs that block this", seq.Map(k.Blocking, gate.KnownBug.WithFlag), len(k.Blocking)},
 		{seq.When(len(k.Blocking) > 0, "other ") + "known bugs that this adds", seq.Map(others, gate.KnownBug.String), 4},
+		{"known bugs of the head that the base may have too", seq.Map(k.MayAdd, gate.KnownBug.String), 2},
 		{"known bugs that this fixes", seq.Map(k.Fixes, gate.KnownBug.String), 2},
 		ignoredSection(k.Ignored),
 	}, func(s Section) bool { return len(s.Lines) == 0 })
