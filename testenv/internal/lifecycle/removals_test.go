@@ -202,6 +202,11 @@ func TestRocketMQLossShowsTheRetentionOfItsBroker(t *testing.T) {
 		orders := numbered.NewTopic(env, r, numbered.Spec{})
 		orders.Append(8)
 		orders.Handled([]byte("1"))
+		// The broker indexes a message after it has stored it. A late index would survive the deletion of the topic.
+		require.Eventually(t, func() bool {
+			values, err := orders.Read(env.Context())
+			return err == nil && len(values[0]) == 8
+		}, time.Minute, 50*time.Millisecond)
 		_, err := r.Admin(env.Context(), deleteTopicInBroker, testenv.RocketMQCommand{Fields: map[string]string{"topic": orders.Name}})
 		require.NoError(t, err)
 		require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: orders.Name, Queues: 1}))

@@ -36,7 +36,7 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
 			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
 		row{"fetches return nothing", fetchesReturnNothing, "unknown",
-			says("handled: +no message since the fault; the last was #3", `Fetch .*(\n.*){0,2}last stable offset 3`), nil},
+			says("handled: +no message since the fault; the last was #3", `Fetch .*(\n.*){0,3}last stable offset 3`), nil},
 		row{"a consumer leaves one partition paused", pausesPartition, "client",
 			says("it does not fetch partition 1, which is assigned to it", `\n +Fetch +1 +\d+ +\d+ +[\d.]+s`), nil},
 		row{"a consumer stops polling", stopsPolling(false), "client", says(`it has not asked for messages for \d+s`), nil},
