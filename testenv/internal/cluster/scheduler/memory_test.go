@@ -202,7 +202,8 @@ func TestTestsThatEachNeedASecondClusterExceedTheBudgetOneAtATime(t *testing.T) 
 		for _, s := range []*Scheduler{newProcess(), newProcess()} {
 			first := m.dedicated(s, "T", 500)
 			tests.Go(func() {
-				time.Sleep(time.Second)
+				// A test counts as stuck just before its request is queued. No poll of the budget may fall between the two.
+				time.Sleep(time.Second + budgetEvery/2)
 				second := m.dedicated(s, "T", 500)
 				time.Sleep(10 * time.Second)
 				m.end(first)
