@@ -50,6 +50,7 @@ func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
 		Apply: stray.send,
 		Bites: stray.hangs,
 		Heal:  f.abortMarkers,
+		Met:   committed.hasBeenBlocked,
 	})
 
 	// Expectation: only the read_committed consumer is blocked, for longer than the transaction's timeout. It resumes

@@ -23,7 +23,9 @@ func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T)
 
 	// Fault: a producer dies in a transaction whose timeout is 6 s.
 	const timeout = 6 * time.Second
-	env.Inject(f.dies(timeout))
+	killed := f.dies(timeout)
+	killed.Met = committed.hasBeenBlocked
+	env.Inject(killed)
 	described, err := f.admin.DescribeTransactions(env.Context(), f.id(killedID))
 	require.NoError(t, err)
 	d, err := described.On(f.id(killedID), nil)

@@ -30,6 +30,7 @@ func TestLateBatchBlocksConsumerUntilAbortMarkerReproduces(t *testing.T) {
 		Apply: isSilent, // The batch was already sent.
 		Bites: l.frozen,
 		Heal:  l.abortMarkers,
+		Met:   l.committed.hasBeenBlocked,
 	})
 	marked.Heal()
 	env.Named("the-read-committed-consumer-moves-on-after-the-abort-marker").

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -15,16 +16,19 @@ import (
 type reader struct {
 	name     string
 	consumer *franzkit.Consumer
+	// wasBlocked says that the latest call of an onlyRead probe has succeeded.
+	wasBlocked atomic.Bool
 }
 
 // reader starts a consumer that reads the topic from its beginning, with an isolation level.
 func (f *fixture) reader(name string, level kgo.IsolationLevel) *reader {
-	return &reader{name, f.orders.NewConsumer(name, kgo.FetchIsolationLevel(level), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))}
+	consumer := f.orders.NewConsumer(name, kgo.FetchIsolationLevel(level), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	return &reader{name: name, consumer: consumer}
 }
 
 // reads returns a reader that polls a client.
 func (f *fixture) reads(name string, c *kgo.Client) *reader {
-	return &reader{name, franzkit.Consume(f.env, c)}
+	return &reader{name: name, consumer: franzkit.Consume(f.env, c)}
 }
 
 // hasRead succeeds once the reader has read exactly these values, in this order. Other values, or
@@ -67,7 +71,20 @@ func deviation(got, want []string) testenv.Symptom {
 
 // onlyRead succeeds as long as the reader has read these values and nothing else.
 func (r *reader) onlyRead(want ...string) testenv.Probe {
-	return testenv.NoRetry(r.hasRead(want...))
+	return testenv.NoRetry(func(ctx context.Context) error {
+		err := r.hasRead(want...)(ctx)
+		r.wasBlocked.Store(err == nil)
+		return err
+	})
+}
+
+// hasBeenBlocked succeeds if onlyRead has seen the reader wait behind an open transaction. The links cannot see that
+// effect, because the reader's fetches succeed.
+func (r *reader) hasBeenBlocked(context.Context) error {
+	if !r.wasBlocked.Load() {
+		return fmt.Errorf("%s was not seen to wait for the transaction", r.name)
+	}
+	return nil
 }
 
 // freshReads returns the witness for a reader that gets no records: a new consumer.
@@ -86,7 +103,7 @@ func (f *fixture) witnessReads(ctx context.Context, want []string, as ...kgo.Opt
 	}
 	// Closing a group member may wait for the broker that hangs.
 	defer func() { go c.CloseAllowingRebalance() }()
-	fresh := &reader{"a fresh reader", new(franzkit.Consumer)}
+	fresh := &reader{name: "a fresh reader", consumer: new(franzkit.Consumer)}
 	for ctx.Err() == nil {
 		fresh.consumer.Poll(ctx, c)
 		if err := fresh.hasRead(want...)(ctx); err == nil {
