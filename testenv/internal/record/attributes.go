@@ -58,7 +58,7 @@ func joinLines(checks []evidence.FailedCheck) {
 	}
 }
 
-// ReportSoFar records the failures of a case that runs on, and for how long it has run.
+// ReportSoFar records the failures of a case that continues, and for how long it has run.
 func (r *Record) ReportSoFar(soFar evidence.SoFar) {
 	joinLines(soFar.Failures)
 	joinLines(soFar.Warnings)

@@ -7,7 +7,7 @@ import (
 )
 
 // The remaining checks of a stalled case can take minutes, because each waits for its own budget. A test therefore
-// reports its failures as they occur, and the gate acts on them while the case runs on. A test with an older harness
+// reports its failures as they occur, and the gate acts on them while the case continues. A test with an older harness
 // reports only its end.
 
 // note records a result that a running job has reported. It replaces what the same run has reported before.

@@ -52,7 +52,7 @@ type test struct {
 // concurrently.
 type Collector struct {
 	// Finished, if set, is called for each test that ends, each package that does not build, each test that waits
-	// for other tests to start their brokers, and each case that runs on after a failed check.
+	// for other tests to start their brokers, and each case that continues after a failed check.
 	Finished func(Progress)
 	// Echo, if set, receives the output of the tests.
 	Echo func(line string)
