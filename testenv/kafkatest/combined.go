@@ -129,7 +129,8 @@ func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
 func (d *driver) repeatErrors(r *engine.Run) {
 	requests, responses := testenv.KafkaRequests(kmsg.Produce.Int16()), testenv.KafkaResponses(kmsg.Produce.Int16())
 	second, mayTimeOut := failOnce(responses, kerr.RequestTimedOut), d.countEligible(responses, kerr.RequestTimedOut.Code)
-	if r.Do(engine.Resume); mayTimeOut() == 0 {
+	r.Do(engine.Resume)
+	if mayTimeOut() == 0 {
 		second = failOnce(requests, kerr.NotLeaderForPartition)
 	}
 	r.Do(engine.HidesFailures(engine.Repeat(6, failOnce(requests, kerr.UnknownTopicOrPartition), second)))

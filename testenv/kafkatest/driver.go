@@ -87,7 +87,8 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 func (d *driver) records(values []string) []reference.Record {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {
-		if records[i].Value = d.client.form().Stored(v); d.client.Key != nil {
+		records[i].Value = d.client.form().Stored(v)
+		if d.client.Key != nil {
 			records[i].Key = []byte(d.client.Key(v))
 		}
 		if d.backdated.Load() {

@@ -107,7 +107,8 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 			}
 		}
 		if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
-			if discard(); commit { // A client may reject the abort if the commit may have succeeded.
+			discard()
+			if commit { // A client may reject the abort if the commit may have succeeded.
 				return errors.Join(err, aborted)
 			}
 			return explore.ReplacedError{Err: errors.Join(err, aborted)}

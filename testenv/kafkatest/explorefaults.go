@@ -131,7 +131,8 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 			fault.Fatal, fault.Denies, fault.Forgets = slices.Contains(fatal, f), f.Denies(), f.Forgets()
 			faults = append(faults, fault)
 		}
-		if add("", frames.AllPartitions); f.OfPartition() {
+		add("", frames.AllPartitions)
+		if f.OfPartition() {
 			add("-for-one-partition", frames.FirstPartition)
 		}
 	}

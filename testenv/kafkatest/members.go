@@ -63,7 +63,8 @@ func (d *driver) killMember(r *conformance.Run) {
 	joins := check.ConsumerShares.At(check.Required).Saying("another member joins, reads and commits").Within(90 * time.Second)
 	r.Await(joins, conformance.Succeeds(func(ctx context.Context) (err error) {
 		if m.ID == "" || m.Heartbeat(ctx) != nil {
-			if assigned, err = nil, m.Join(ctx); err == nil {
+			assigned, err = nil, m.Join(ctx)
+			if err == nil {
 				assigned, err = m.Sync(ctx)
 			}
 		}

@@ -205,7 +205,8 @@ func (t *Topic) readForConsumer() *check.Topic {
 	owners := hooks.Of(t.env)
 	faults := owners.Faults.All()
 	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
-	if t.preventsWrites = nil; i < 0 {
+	t.preventsWrites = nil
+	if i < 0 {
 		return t.appendAndRead(t.messages.Read)
 	}
 	limit := lookLimit
@@ -342,7 +343,8 @@ func (t *Topic) prepareForFault() {
 func (t *Topic) noteFault() {
 	owners := hooks.Of(t.env)
 	if history.Query(t.history, hasDeliveries) {
-		if t.countMembers(t.env.Context()); !t.backend.hidesDelivered() {
+		t.countMembers(t.env.Context())
+		if !t.backend.hidesDelivered() {
 			owners.Judge.SkipGroup(t.Group)
 		}
 	}
@@ -352,7 +354,8 @@ func (t *Topic) noteFault() {
 		if err == nil && len(owners.Faults.All()) == 0 {
 			t.removals.beforeFault, t.removals.beforeFaultAsOf = topic.Census, asOf
 		}
-		if t.backlog, t.backlogErr = nil, err; err == nil && countStored(topic, isUnhandled) > 0 {
+		t.backlog, t.backlogErr = nil, err
+		if err == nil && countStored(topic, isUnhandled) > 0 {
 			t.backlog = topic
 		}
 	}

@@ -342,7 +342,8 @@ func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) error {
 	isSettled := func() bool {
 		return hasDuplicate() || !slices.ContainsFunc(owners.Leases.Tally().Messages(t.Group), isDue)
 	}
-	if t.await(owners.Settings.Scaled(check.ConsumerLimit), isSettled); !isSettled() {
+	t.await(owners.Settings.Scaled(check.ConsumerLimit), isSettled)
+	if !isSettled() {
 		return errors.New("redeliveries of unacknowledged messages are still due; shorten their invisible time")
 	}
 	return nil

@@ -87,7 +87,8 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 			break
 		}
 	}
-	if s.topic.appends.note(partition, err); err != nil {
+	s.topic.appends.note(partition, err)
+	if err != nil {
 		s.topic.pace.noteFailed(partition, len(numbers))
 	}
 	return err
@@ -122,7 +123,8 @@ func (l *appendLog) note(partition int, err error) {
 		l.succeeded, l.latest = map[int]bool{}, map[int]error{}
 	}
 	l.succeeded[partition] = l.succeeded[partition] || err == nil
-	if l.latest[partition] = err; err != nil && l.failingSince.IsZero() {
+	l.latest[partition] = err
+	if err != nil && l.failingSince.IsZero() {
 		l.failingSince = time.Now()
 	}
 }

@@ -94,7 +94,8 @@ func (l *sendLog) update(change func(*sends)) sends {
 // begin numbers a new message.
 func (l *sendLog) begin() int64 {
 	return l.update(func(s *sends) {
-		if s.queued++; s.queued <= loopSends && isInBackground() {
+		s.queued++
+		if s.queued <= loopSends && isInBackground() {
 			s.inBackground++
 		}
 	}).queued
@@ -187,7 +188,8 @@ func (t *Topic) requireNewAcknowledgement() {
 			}
 			return
 		}
-		if t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork); !isAtWork() { // It may be in a long back-off.
+		t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork)
+		if !isAtWork() { // It may be in a long back-off.
 			owners.Reject("the producer's loop has sent nothing since it failed with: %v; either it has given up, or the case has "+
 				"stopped it before its recovery: keep it running, or call it with Busy", s.err)
 		}

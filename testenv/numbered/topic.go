@@ -229,7 +229,8 @@ func (t *Topic) Send(send func(value []byte) error) error {
 	value, done := t.issue(caller, n)
 	began := time.Now()
 	err := send(value)
-	if done(err); err == nil {
+	done(err)
+	if err == nil {
 		t.sends.update(func(s *sends) { s.sentAt = began })
 	}
 	return err

@@ -82,7 +82,8 @@ func (t *Topic) explainStall(p overtaking, err error) error {
 		return err
 	}
 	f := t.facts(p.topic)
-	if f.members = t.countConsumers(); f.members > 1 {
+	f.members = t.countConsumers()
+	if f.members > 1 {
 		err = fmt.Errorf("%w; the broker reports that %q has %d consumers", err, t.Group, f.members)
 	}
 	return judge.WithSigns(f.ofDeparture().Or(f.ofStall(p.messages)).Or(verdict.Signs{Unexplained: t.withholding()}), err)

@@ -51,7 +51,8 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 			if err == nil && send == nil {
 				err = traffic.ErrNoSend
 			}
-			if kept.add("the producer", stop); err != nil {
+			kept.add("the producer", stop)
+			if err != nil {
 				kept.closeAll()
 			}
 			return episode.Producer{

@@ -63,7 +63,8 @@ func (d *driver) isFull(address *string) testenv.Probe {
 		if err != nil {
 			return err
 		}
-		if *address = at; now != sent {
+		*address = at
+		if now != sent {
 			sent, since = now, time.Now()
 		}
 		quiet := 500 * time.Millisecond

@@ -30,7 +30,8 @@ func (p *poison) reject(value string) error {
 	if !p.armed.Load() {
 		return nil
 	}
-	if p.value.CompareAndSwap(nil, &value); !p.is(value) {
+	p.value.CompareAndSwap(nil, &value)
+	if !p.is(value) {
 		return nil
 	}
 	p.rejected.Add(1)

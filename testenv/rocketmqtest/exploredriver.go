@@ -30,7 +30,8 @@ type episodeCluster struct{ *driver }
 
 func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 	t.Helper()
-	if c.check(t, env); c.sharesInstance() {
+	c.check(t, env)
+	if c.sharesInstance() {
 		env.Unsupported("episodes run many clients concurrently, which with Remoting needs Client.Instances")
 	}
 	return episodeCluster{newDriver(env, env.StartRocketMQ(c.spec()), c, episodeQueues)}
@@ -49,7 +50,8 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	}
 	p.Client = explore.Bind(e.client.API, func() Cluster {
 		at := e.at()
-		if at.Log = log; e.client.Remoting {
+		at.Log = log
+		if e.client.Remoting {
 			at.NameServer = p.Link(at.NameServer).Address()
 		} else {
 			at.Endpoint = p.Link(at.Endpoint).Address()

@@ -28,7 +28,8 @@ func (w *unionWrapper) wrap(node *avro.SchemaNode, value json.RawMessage) json.R
 	if err != nil {
 		return value
 	}
-	switch node = schema.Root(); {
+	node = schema.Root()
+	switch {
 	case node.Branches != nil:
 		return w.wrapUnion(node, value, fields)
 	case node.Items != nil && items != nil:

@@ -74,7 +74,8 @@ type scanner struct {
 // Write scans text whose records are lines.
 func (s *scanner) Write(text []byte) (int, error) {
 	for line := range bytes.Lines(text) {
-		if s.scan(line); line[len(line)-1] == '\n' {
+		s.scan(line)
+		if line[len(line)-1] == '\n' {
 			s.endRecord()
 		}
 	}

@@ -38,7 +38,8 @@ func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.written += len(p)
-	if t.text = append(t.text, p...); len(t.text) > 2*tailBytes {
+	t.text = append(t.text, p...)
+	if len(t.text) > 2*tailBytes {
 		// The rest of a line might begin in the middle of a secret.
 		_, lines, _ := bytes.Cut(t.text[len(t.text)-tailBytes:], []byte("\n"))
 		t.text = slices.Clone(lines)

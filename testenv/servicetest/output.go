@@ -169,7 +169,8 @@ func (c *callback) reject(name string, immediately bool) testenv.Fault {
 	var hit atomic.Bool
 	healed := make(chan struct{})
 	fail := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if hit.Store(true); !immediately {
+		hit.Store(true)
+		if !immediately {
 			<-healed
 		}
 		w.WriteHeader(http.StatusServiceUnavailable)

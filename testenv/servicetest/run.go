@@ -161,7 +161,8 @@ func (r *run) startBroker(c claim) {
 		r.broker = startRocketMQ(r.env, r.spec)
 	case c.cluster == replicated:
 		k := startKafka(r.env, r.spec, 3)
-		if r.broker = k; c.place != nil {
+		r.broker = k
+		if c.place != nil {
 			c.place(k, r.names)
 		}
 	default:
@@ -212,7 +213,8 @@ func (r *run) newInstance() *instance {
 		r.env.Go(func(ctx context.Context) { i.log.mirror(ctx, filepath.Join(dir, logName+".log")) })
 	}
 	r.env.CloseAtEnd("the service", func() {
-		if i.kill(); i.stdin != nil {
+		i.kill()
+		if i.stdin != nil {
 			i.stdin.close()
 		}
 		_, _ = io.WriteString(r.env.Log(logName), i.log.String())

@@ -298,7 +298,8 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 	if !s.instances[0].process().busy() {
 		one.idle += min(now.Sub(one.sampled), 4*pollInterval)
 	}
-	if one.sampled = now; one.idle > s.scaled(patience) || now.Sub(one.since) > s.scaled(signFor+patience) {
+	one.sampled = now
+	if one.idle > s.scaled(patience) || now.Sub(one.since) > s.scaled(signFor+patience) {
 		return testenv.Permanent(err)
 	}
 	return err

@@ -141,7 +141,8 @@ func shortOutages(r *run) {
 	usual, began := r.connections, time.Now()
 	for round := range rounds {
 		r.reconnect()
-		if r.resumes(); round < firstRounds {
+		r.resumes()
+		if round < firstRounds {
 			usual = max(usual, r.openConnections())
 		}
 		if time.Since(began) > maxTime {
@@ -368,7 +369,8 @@ func freeze(r *run) {
 		Apply: func(context.Context) error { return p.Signal(supervisor.Freeze) },
 		Bites: func(ctx context.Context) error {
 			before := r.broker.links().BytesFromClients()
-			if poll.Sleep(ctx, time.Second); r.broker.links().BytesFromClients() != before {
+			poll.Sleep(ctx, time.Second)
+			if r.broker.links().BytesFromClients() != before {
 				return errors.New("the service still sends")
 			}
 			return nil

@@ -88,7 +88,8 @@ func completeEpisodes(c *cobra.Command, e *suite.Episodes) error {
 		return fmt.Errorf("--budget %v: want a duration of up to 24h, such as 10m", e.Budget)
 	}
 	if !c.Flags().Changed("seed") {
-		if e.Seed = in.ExploreSeed; os.Getenv("BROKERFAULT_EXPLORE_SEED") == "" {
+		e.Seed = in.ExploreSeed
+		if os.Getenv("BROKERFAULT_EXPLORE_SEED") == "" {
 			e.Seed = uint64(rand.Uint32())
 		}
 	}

@@ -236,7 +236,8 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 	_, _ = fmt.Fprintln(s.display, escape.Terminal(note))
 	end := s.display.Begin(len(claims))
 	report := run.Report(ctx)
-	if end(); len(report.Cells) < len(claims) && !report.Interrupted {
+	end()
+	if len(report.Cells) < len(claims) && !report.Interrupted {
 		_, _ = fmt.Fprintf(s.display, "%d claims were not started\n", len(claims)-len(report.Cells))
 	}
 	if slices.Contains(claims, "outage") || slices.Contains(claims, "writes-rejected") || slices.Contains(claims, "broker-killed") {

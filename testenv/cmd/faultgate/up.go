@@ -115,7 +115,8 @@ func (u *upCommand) parseSpec() (err error) {
 	}
 	s := &u.spec
 	name, release, _ := strings.Cut(u.broker, "=")
-	if s.Broker, s.Version, s.Runtime = name, release, u.runtime; settings.IsImage(release) {
+	s.Broker, s.Version, s.Runtime = name, release, u.runtime
+	if settings.IsImage(release) {
 		s.Version, s.Image = "", release
 	}
 	s.Settings, s.Topics = map[string]string{}, map[string]up.Topic{}

@@ -164,7 +164,8 @@ func (o Observation) confirmation(m Message, at time.Time) (since time.Time, pos
 		if r.At.After(at) {
 			break
 		}
-		switch position = r.Offsets[m.Partition]; {
+		position = r.Offsets[m.Partition]
+		switch {
 		case position <= m.Offset:
 			since = time.Time{}
 		case since.IsZero():

@@ -64,7 +64,8 @@ func (o Observation) Rhythm(count func(Reading) int64) Rhythm {
 			}
 			r.Covered = n
 		}
-		if r.Commits = len(batches); r.Commits > provoked {
+		r.Commits = len(batches)
+		if r.Commits > provoked {
 			r.Interval = max(r.Interval, f.Began.Sub(latest))
 			r.Batch = slices.Max(batches[max(0, r.Commits-recentCommits):])
 			return r
@@ -125,7 +126,8 @@ func (o Observation) Debts(since time.Time) (debts []Debt) {
 		hasNoRhythm := d.Rhythm.Commits == 1 && d.Rhythm.IsEnough(openAtFault)
 		if !isPaid && !hasNoRhythm {
 			d.Rhythm.Batch = max(d.Rhythm.Batch, openAtFault)
-			if d.Messages = int64(len(handled)); d.Messages > 0 {
+			d.Messages = int64(len(handled))
+			if d.Messages > 0 {
 				d.First, d.Last = slices.MinFunc(handled, time.Time.Compare), slices.MaxFunc(handled, time.Time.Compare)
 				d.Lag = openAtFault
 				d.Advances, d.Advanced = o.advancesSince(d.First, count)

@@ -92,7 +92,8 @@ func summarize(log io.Reader, before int64, part extract) ([]Complaint, error) {
 	c := complaints{seen: map[string]*Complaint{}, before: before, part: part}
 	for lines, atEnd := bufio.NewReader(log), false; !atEnd; {
 		line, err := lines.ReadString('\n')
-		if atEnd = errors.Is(err, io.EOF); err != nil && !atEnd {
+		atEnd = errors.Is(err, io.EOF)
+		if err != nil && !atEnd {
 			return nil, fmt.Errorf("read the log: %w", err)
 		}
 		c.line(strings.TrimRight(line, "\r\n"))

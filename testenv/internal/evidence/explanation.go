@@ -223,7 +223,8 @@ func (r Result) addKnown(x *Explanation, fix string) {
 	case r.Known.Evidence != "" && r.Known.Open == "" && r.Known.Helps == "" && r.AtFault == Client:
 		fix = "change the client's version; faultgate audit recommends one"
 	}
-	if x.Add("fix", fix); fix == "" {
+	x.Add("fix", fix)
+	if fix == "" {
 		x.Add("open", r.Known.Open)
 	}
 	x.Add("workaround", r.Known.Helps)

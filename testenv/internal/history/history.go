@@ -87,7 +87,8 @@ func (h *History) Send(caller, n int) Span {
 func (h *History) Deliver(member int, value string) (id ID, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if id = h.state.Find(value); id == 0 {
+	id = h.state.Find(value)
+	if id == 0 {
 		h.append(Event{Kind: Delivered, Actor: member, Text: value})
 		return 0, false
 	}

@@ -83,7 +83,8 @@ func (l *eventLog) add(e Event) {
 	block := &l.blocks[len(l.blocks)-1]
 	*block = varints(*block).with(l.shapes.indexOf(s), int64(e.At-l.at), int64(e.First-l.first))
 	l.at, l.first = e.At, e.First
-	if l.length++; l.length%blockSize == 0 {
+	l.length++
+	if l.length%blockSize == 0 {
 		*block = slices.Clone(*block) // This frees the spare capacity.
 	}
 }
@@ -100,7 +101,8 @@ func (l *eventLog) events(fromBlock, toBlock int, wanted func(seq int, kind Kind
 				s := &shapes[numbers.next()]
 				at += time.Duration(numbers.next())
 				first += ID(numbers.next())
-				if seq++; wanted(seq, s.kind) && !yield(s.event(seq, at, first)) {
+				seq++
+				if wanted(seq, s.kind) && !yield(s.event(seq, at, first)) {
 					return
 				}
 			}

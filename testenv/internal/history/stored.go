@@ -35,7 +35,8 @@ func (s Stored) Texts() Texts {
 
 // With returns a copy of the record with the given texts.
 func (s Stored) With(texts Texts) Stored {
-	if s.texts = nil; texts != (Texts{}) {
+	s.texts = nil
+	if texts != (Texts{}) {
 		s.texts = new(texts)
 	}
 	return s

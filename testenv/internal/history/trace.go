@@ -59,7 +59,8 @@ func locate(of Promises, id ID, partitions [][]Stored) (partition int, offset in
 			if r.ID != id {
 				continue
 			}
-			if copies++; copies == 1 {
+			copies++
+			if copies == 1 {
 				partition, offset, where = p, r.Offset, fmt.Sprintf("partition %d, %s", p, of.Position(r.Offset))
 			} else if copies <= 4 {
 				where += fmt.Sprintf("; again in partition %d, %s", p, of.Position(r.Offset))

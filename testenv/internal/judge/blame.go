@@ -212,7 +212,8 @@ func (j *Judge) OfferWitness(w *Witness) {
 func (j *Judge) WithWitness(claim string, probe poll.Probe) (restore func()) {
 	former := j.witness
 	restore = func() { j.witness = former }
-	if j.witness = nil; probe == nil {
+	j.witness = nil
+	if probe == nil {
 		return restore
 	}
 	if !j.faults.AnyActive() {

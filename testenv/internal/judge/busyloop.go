@@ -47,7 +47,8 @@ func (j *Judge) WatchBusyLoops() {
 		for bytes, messages := traffic(); j.scope.Pause(time.Second); {
 			var own, called map[string]string
 			formerBytes, formerMessages := bytes, messages
-			if bytes, messages = traffic(); bytes-formerBytes <= maxQuietBytes && messages-formerMessages <= maxQuietMessages {
+			bytes, messages = traffic()
+			if bytes-formerBytes <= maxQuietBytes && messages-formerMessages <= maxQuietMessages {
 				own, called = client.RunningIn(monitor.RecentProfile())
 			}
 			if len(called) > 0 {

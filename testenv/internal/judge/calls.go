@@ -83,7 +83,8 @@ func callOf(stack []runtime.Frame) (c call, found bool) {
 			c.caller = fmt.Sprintf("%s:%d", path.Base(f.File), f.Line)
 		}
 		if !found && (isMark || isUsers) {
-			if found = true; slices.ContainsFunc(stack[:i], isHarness) {
+			found = true
+			if slices.ContainsFunc(stack[:i], isHarness) {
 				return call{}, false
 			}
 			if i > 0 {

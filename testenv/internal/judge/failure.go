@@ -100,7 +100,8 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 			continue
 		}
 		if blamed.AtFault == "" {
-			if blamed, reason, end = j.blame(f, j.obstacle(f.Symptom, budget > 0)); end != nil {
+			blamed, reason, end = j.blame(f, j.obstacle(f.Symptom, budget > 0))
+			if end != nil {
 				return end
 			}
 		}

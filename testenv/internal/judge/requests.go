@@ -201,7 +201,8 @@ func (j *Judge) backlog(group string) (records int64) {
 	for _, l := range j.leases.All() {
 		if read := l.Plan().Backlog; read != nil {
 			n, err := read(ctx, group)
-			if records += int64(n); err != nil {
+			records += int64(n)
+			if err != nil {
 				j.NotChecked(commits.ID, fmt.Sprintf("read the backlog of %q: %v", group, err))
 			}
 		}

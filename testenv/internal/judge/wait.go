@@ -204,7 +204,8 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		isCutShort := j.leases.Tally().CutShort(deadline)
 		defer j.watchProbe(ctx)()
 		err := runProbe(ctx, probe)
-		if isTooLate = isTooLate || isCutShort(); isTooLate && err != nil && former != nil {
+		isTooLate = isTooLate || isCutShort()
+		if isTooLate && err != nil && former != nil {
 			err = former
 		}
 		if err != nil && j.followsServiceExit(err) {

@@ -22,7 +22,8 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 	j.record.PreserveGoroutines()
 	blamed := verdict.Attribution{Responsible: "unknown: WitnessAfterClose would close the clients, so it does not run for a warning"}
 	if j.witness == nil || !j.witness.Closing {
-		if blamed, _, end = j.blame(found[0], ""); end != nil {
+		blamed, _, end = j.blame(found[0], "")
+		if end != nil {
 			return false, end
 		}
 	}

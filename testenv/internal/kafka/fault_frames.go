@@ -108,7 +108,8 @@ func (c *Cluster) Match(f Frames) (framing.Match, error) {
 		m.Direction = link.Down
 	}
 	if f.Node != nil {
-		if m.Link = c.Link(*f.Node); m.Link == nil {
+		m.Link = c.Link(*f.Node)
+		if m.Link == nil {
 			return m, fmt.Errorf("broker %d is not among the brokers %v", *f.Node, c.IDs())
 		}
 	}

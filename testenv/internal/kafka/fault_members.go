@@ -40,7 +40,8 @@ func (c *Cluster) RemoveBroker(id int) fault.Steps {
 // RotateBrokers replaces every broker with a spare.
 func (c *Cluster) RotateBrokers() fault.Steps {
 	return c.changeMembers(func() (join, leave []int, err error) {
-		if join, leave = c.spares(), c.IDs(); len(join) < len(leave) {
+		join, leave = c.spares(), c.IDs()
+		if len(join) < len(leave) {
 			return nil, nil, fmt.Errorf("each of the brokers %v needs a spare, but the spares are %v: set KafkaSpec.Spares", leave, join)
 		}
 		return join[:len(leave)], leave, nil

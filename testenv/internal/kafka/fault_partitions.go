@@ -169,7 +169,8 @@ func (u *uncleanElection) check(ctx context.Context) error {
 }
 
 func (u *uncleanElection) dropFollower(ctx context.Context) error {
-	if u.follower = u.old.Replicas[0]; u.follower == u.old.Leader {
+	u.follower = u.old.Replicas[0]
+	if u.follower == u.old.Leader {
 		u.follower = u.old.Replicas[1]
 	}
 	if err := AlterTopic(ctx, u.c.AnyAdmin(), u.old.Topic, map[string]string{"min.insync.replicas": "1"}); err != nil {
@@ -262,7 +263,8 @@ func (c *Cluster) elect(ctx context.Context, want Partition, election Election) 
 	return c.await(ctx, func(ctx context.Context) error {
 		var rejected error
 		for _, id := range c.Running() { // with ZooKeeper, only the controller accepts the request
-			if rejected = want.Elect(ctx, c.Admin(id), election); rejected == nil {
+			rejected = want.Elect(ctx, c.Admin(id), election)
+			if rejected == nil {
 				break
 			}
 		}

@@ -117,11 +117,13 @@ func (h *headerReader) Pass(data []byte) {
 			continue
 		}
 		n := copy(h.header[h.filled:], rest)
-		if rest, h.filled = rest[n:], h.filled+n; h.filled < len(h.header) {
+		rest, h.filled = rest[n:], h.filled+n
+		if h.filled < len(h.header) {
 			break
 		}
 		size, key, version := binary.BigEndian.Uint32(h.header[:]), binary.BigEndian.Uint16(h.header[4:]), binary.BigEndian.Uint16(h.header[6:])
-		if h.foreign = size < 8 || size >= framing.MaxFrameBytes || key >= framing.Types || version >= 100; !h.foreign {
+		h.foreign = size < 8 || size >= framing.MaxFrameBytes || key >= framing.Types || version >= 100
+		if !h.foreign {
 			h.requests.add(int16(key), int16(version))
 			h.filled, h.left = 0, int(size)-4
 		}

@@ -54,7 +54,8 @@ func (fs *Faults) NoteHealed(i *Injection) {
 // StartRecovery starts the recovery clock for a fault. event names the occasion, such as "healing".
 func (fs *Faults) StartRecovery(i *Injection, event string) {
 	fs.recovering = i
-	if fs.Clock.Restart(time.Now(), event); i != nil && i.healed {
+	fs.Clock.Restart(time.Now(), event)
+	if i != nil && i.healed {
 		i.Ended = fs.Clock.Start
 	}
 }

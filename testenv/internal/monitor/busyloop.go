@@ -44,13 +44,15 @@ func (b *BusyLoops) Sample(running map[string]string) {
 	}
 	for function := range b.scores {
 		if _, runs := running[function]; !runs {
-			if b.scores[function] -= 2; b.scores[function] <= 0 {
+			b.scores[function] -= 2
+			if b.scores[function] <= 0 {
 				delete(b.scores, function)
 			}
 		}
 	}
 	for function, innermost := range running {
-		if b.scores[function]++; b.scores[function] >= busySamples {
+		b.scores[function]++
+		if b.scores[function] >= busySamples {
 			b.found[function] = fmt.Sprintf("%s (last seen in %s)", function, innermost)
 		}
 	}

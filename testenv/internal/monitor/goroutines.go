@@ -247,7 +247,8 @@ func SharedProfile() string { return shared.Next() }
 func (p *Profiler[T]) Next() T {
 	profile := make(chan T, 1)
 	p.mu.Lock()
-	if p.waiting = append(p.waiting, profile); len(p.waiting) > 1 {
+	p.waiting = append(p.waiting, profile)
+	if len(p.waiting) > 1 {
 		p.mu.Unlock()
 		return <-profile
 	}

@@ -30,7 +30,8 @@ func (r *Record) NewException() (line string) {
 				continue
 			}
 			node, what := n.Name()+l.Suffix(), "this once"
-			if most = found.Count; most > 1 {
+			most = found.Count
+			if most > 1 {
 				what = fmt.Sprintf("%d exceptions like this", most)
 			}
 			line = fmt.Sprintf("%s has logged %s %s: %s", node, what, since, found.Text)

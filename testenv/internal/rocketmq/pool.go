@@ -44,7 +44,8 @@ func (p *Pool) take() net.Conn {
 	defer p.mu.Unlock()
 	for n := len(p.idle) - 1; n >= 0; n-- {
 		conn := p.idle[n]
-		if p.idle = p.idle[:n]; time.Since(conn.since) < maxIdle {
+		p.idle = p.idle[:n]
+		if time.Since(conn.since) < maxIdle {
 			return conn.Conn
 		}
 		_ = conn.Close()

@@ -176,7 +176,8 @@ func (c *container) findBroker(ctx context.Context, nodes []endpoint) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, engineLimit)
 	defer cancel()
-	if c.first = c.look(ctx); ctx.Err() != nil {
+	c.first = c.look(ctx)
+	if ctx.Err() != nil {
 		return fmt.Errorf("look at the processes of the container: %w", ctx.Err())
 	}
 	return nil
@@ -288,7 +289,8 @@ func (c *container) end(ctx context.Context, kills bool) error {
 	isReached := kills || wasStopped
 	if !isReached {
 		p := c.look(grace)
-		if isReached = slices.Contains(p.brokers, "1"); !isReached && c.terminate(grace, p) {
+		isReached = slices.Contains(p.brokers, "1")
+		if !isReached && c.terminate(grace, p) {
 			isReached, deadline = true, time.Now() // The other processes get a second.
 		}
 	}

@@ -92,7 +92,8 @@ func (c *container) readProcesses(output string) (p processes) {
 	})
 	for _, number := range c.ports {
 		port := fmt.Sprintf("%04X", number)
-		if p.owner, p.listens = owners[port]; !p.listens {
+		p.owner, p.listens = owners[port]
+		if !p.listens {
 			break
 		}
 		for _, pid := range listeners[port] {

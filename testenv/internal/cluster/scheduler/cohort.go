@@ -22,10 +22,12 @@ func (l *Lease) Together(ctx context.Context, name string, do func() error) (err
 	b, leads := l.slot, false
 	var s *step
 	l.scheduler.update(func() {
-		if b.sealed, leads = true, b.step == nil; leads {
+		b.sealed, leads = true, b.step == nil
+		if leads {
 			b.step = &step{name: name, gathered: make(chan struct{}), done: make(chan struct{})}
 		}
-		if s = b.step; s.name == name {
+		s = b.step
+		if s.name == name {
 			l.at = s
 			b.gather()
 		}

@@ -72,7 +72,8 @@ func (b Budget) await(ctx context.Context, need Need, urgent bool) (*ticket, Usa
 		if err != nil { // The context may have ended during this attempt, so the previous one says who has the memory.
 			return nil, used, err
 		}
-		if used = now; reserved != nil {
+		used = now
+		if reserved != nil {
 			return reserved, used, nil
 		}
 		if time.Now().After(report) {

@@ -154,7 +154,8 @@ func (s *Scheduler) update(change func()) {
 func (s *Scheduler) dispatch() {
 	for _, b := range s.busy {
 		if b.interrupt != nil && b.cluster == nil {
-			if b.cluster = s.takeIdle(b.Request); b.cluster != nil {
+			b.cluster = s.takeIdle(b.Request)
+			if b.cluster != nil {
 				b.interrupt()
 			}
 		}
@@ -193,7 +194,8 @@ func (s *Scheduler) open(l *Lease) {
 
 func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
-	if l.slot, l.err = b, err; b != nil {
+	l.slot, l.err = b, err
+	if b != nil {
 		b.tests = append(b.tests, l.request.Test)
 		b.changed = time.Now()
 		if b.Cohort != "" {

@@ -117,7 +117,8 @@ type SharedTurn struct {
 func (t *SharedTurn) Join(ctx context.Context, among Turnstile, patience time.Duration, who string, blocked func(Turn)) (leave func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.holders++; t.holders == 1 {
+	t.holders++
+	if t.holders == 1 {
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		t.leave, _ = among.ofRun().enter(ctx, who, blocked)
@@ -125,7 +126,8 @@ func (t *SharedTurn) Join(ctx context.Context, among Turnstile, patience time.Du
 	return func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.holders--; t.holders == 0 && t.leave != nil {
+		t.holders--
+		if t.holders == 0 && t.leave != nil {
 			t.leave()
 		}
 	}

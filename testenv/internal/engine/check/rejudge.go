@@ -44,7 +44,8 @@ func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reas
 	}
 	fails := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current(h.Promises()).Kind == history.CheckFailed })
 	failed := slices.ContainsFunc(all, func(j Judgment) bool { return j.Recorded.Kind == history.CheckFailed })
-	switch verdict = evidence.Verdict(end.Name); {
+	verdict = evidence.Verdict(end.Name)
+	switch {
 	case verdict == evidence.Recovered && fails:
 		return evidence.NotRecovered, "", nil
 	case verdict == evidence.NotRecovered && failed && !fails:

@@ -308,7 +308,8 @@ func mostFrequent(texts []string) (best string) {
 		if text == "" {
 			continue
 		}
-		if counts[text]++; counts[text] > counts[best] {
+		counts[text]++
+		if counts[text] > counts[best] {
 			best = text
 		}
 	}

@@ -22,7 +22,8 @@ func (d *draft) addAimedFault() {
 			fault.At += milliseconds(oneOf(d.r, 0, 2, 8))
 		}
 	}
-	if d.addFault(fault); fault.Who > 1 {
+	d.addFault(fault)
+	if fault.Who > 1 {
 		d.addCall(schedule.Step{From: schedule.Ready, Action: join, Who: fault.Who})
 	}
 	// A request that fails late is still in flight during the calls.

@@ -355,7 +355,8 @@ func (c *consumerRun) handle(m *member, actor int, value string) error {
 	}
 	// A member that has lost its partitions repeats the uncommitted records before it gets to new ones.
 	early := history.Query(c.history, func(s *history.State) bool { return len(s.Record(id).Deliveries) <= progressingDeliveries })
-	if c.history.Append(history.Event{Kind: history.Handled, Actor: actor, Span: history.One(id)}); early && id <= history.ID(c.owed.Load()) {
+	c.history.Append(history.Event{Kind: history.Handled, Actor: actor, Span: history.One(id)})
+	if early && id <= history.ID(c.owed.Load()) {
 		c.advance()
 	}
 	c.wake()
@@ -408,7 +409,8 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 		return topic
 	}
 	// A record that is skipped and committed is lost, which says more than the stall.
-	if c.judge(); topic.Evaluate(check.ConsumerComplete).Err() != nil {
+	c.judge()
+	if topic.Evaluate(check.ConsumerComplete).Err() != nil {
 		c.stalled(check.ConsumerComplete, c.withLastError(cause))
 	}
 	return nil
@@ -448,13 +450,16 @@ func (c *consumerRun) settle() bool {
 		if !poll.Sleep(c.ctx, pause) || !c.await(func() bool { return c.now()-began >= pause-2*tick }) {
 			return false
 		}
-		if unmet = check.ConsumerCommitsAll; c.observeCommits() == nil || topic.Evaluate(unmet).Err() == nil {
-			if unmet = check.ConsumerDeliversOnce; hasOneOwner(probe) {
+		unmet = check.ConsumerCommitsAll
+		if c.observeCommits() == nil || topic.Evaluate(unmet).Err() == nil {
+			unmet = check.ConsumerDeliversOnce
+			if hasOneOwner(probe) {
 				return true
 			}
 		}
 		if pause >= 2*tick {
-			if probe = c.resume(); probe == nil {
+			probe = c.resume()
+			if probe == nil {
 				return false
 			}
 		}

@@ -74,7 +74,8 @@ func (r *run) countError(cost string, err error) bool {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.costs[cost]++; cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
+	r.costs[cost]++
+	if cost == r.plan.Bound.Cost && r.outcome.boundedError == nil {
 		r.outcome.boundedError = err
 	}
 	return cost != costs.Excused
@@ -119,7 +120,8 @@ func (r *run) totalCosts(paths []*Path) costs.Costs {
 		}
 	}
 	if r.denies && total[costs.Excused] == 0 {
-		if total[costs.Quiet] = 1; r.denials.Load() > silentDenials {
+		total[costs.Quiet] = 1
+		if r.denials.Load() > silentDenials {
 			total[costs.Unreported] = 1
 		}
 	}

@@ -184,7 +184,8 @@ func (d *draft) addScatteredFault() {
 }
 
 func (d *draft) addFault(step schedule.Step) {
-	if d.Steps = append(d.Steps, step); step.Action == unread && d.Kind == schedule.Producer { // small records never fill a socket
+	d.Steps = append(d.Steps, step)
+	if step.Action == unread && d.Kind == schedule.Producer { // small records never fill a socket
 		d.Steps = append(d.Steps, after(step, time.Millisecond, schedule.Step{Action: sendLarge, Who: 1, Times: 8}))
 	}
 }
@@ -208,7 +209,8 @@ func (d *draft) drawCall(among []action) schedule.Step {
 }
 
 func (d *draft) addCall(step schedule.Step) {
-	if d.Steps = append(d.Steps, step); step.Action == failHandler || step.Action == blockHandler {
+	d.Steps = append(d.Steps, step)
+	if step.Action == failHandler || step.Action == blockHandler {
 		d.Steps = append(d.Steps, meetHandler(d.r, step)...)
 	}
 	if step.Action == pause && step.For == pastTimeouts { // it outlasts a rebalance

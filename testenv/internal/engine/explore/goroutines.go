@@ -157,7 +157,8 @@ func (r *run) checkReleased(p episode.Promises) {
 		return
 	}
 	origins := seq.Map(left, stack.origin)
-	if slices.Sort(origins); len(origins) > 0 {
+	slices.Sort(origins)
+	if len(origins) > 0 {
 		r.keepStacks(left)
 		detail := strings.Join(slices.Compact(origins), ", ")
 		if r.constructorFailed.Load() {

@@ -27,7 +27,8 @@ func (r *run) persist(step schedule.Step, hit func()) (context.Context, func()) 
 		}()
 	})
 	return ctx, func() {
-		if begin(); time.Since(first) > step.For/3 { // earlier retries are alike whether or not the back-off grows
+		begin()
+		if time.Since(first) > step.For/3 { // earlier retries are alike whether or not the back-off grows
 			r.count(faultRetries, 1)
 		}
 	}
@@ -53,7 +54,8 @@ func (r *run) beginOutage(step schedule.Step, p episode.Promises) {
 		return
 	}
 	for _, l := range path.allLinks() {
-		if l.Cut(); !p.ClosesInOutage {
+		l.Cut()
+		if !p.ClosesInOutage {
 			defer l.Restore()
 		}
 	}

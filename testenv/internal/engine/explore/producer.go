@@ -118,7 +118,8 @@ func (p *producerRun) start() bool {
 		})
 		p.MayLose = p.MayLose || p.Enqueue != nil && p.setup.Fatal
 		p.Others = p.learned[p.plan.Kind].addCalls(p.Others, map[string]bool{flush: p.Flush != nil})
-		if p.latch.anytime = p.CloseAnytime; created && p.ctx.Err() != nil {
+		p.latch.anytime = p.CloseAnytime
+		if created && p.ctx.Err() != nil {
 			p.close()
 		}
 	})
@@ -154,7 +155,8 @@ func (p *producerRun) resume() bool {
 	p.spawn(func() {
 		attempts := 0
 		_ = retry(p.ctx, func() error { // finish reports it
-			if attempts++; p.setup.Fatal && attempts > fatalAttempts {
+			attempts++
+			if p.setup.Fatal && attempts > fatalAttempts {
 				p.countError(fatalErrors, errors.New(p.keepsFailing("a send")()))
 				return nil
 			}
@@ -220,7 +222,8 @@ func (p *producerRun) sendAll(step schedule.Step) {
 	defer turn.Unlock()
 	for i := 0; i < step.Times && p.ctx.Err() == nil; i++ {
 		_ = p.sendOne(step.Who, padding, step.Action == sendSync || p.SendAsync == nil) // the history has it
-		if p.advance(); step.Action == stream {
+		p.advance()
+		if step.Action == stream {
 			poll.Sleep(p.ctx, time.Millisecond)
 		}
 	}
@@ -237,7 +240,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	lane := who
 	if inOrder := p.Ordered && (p.SendAsync != nil && (!wait || p.Send == nil) || p.Enqueue != nil); !inOrder {
 		// A blocking send may overtake those that are buffered, but not the caller's previous blocking send.
-		if lane += schedule.Actors + 1; !wait || p.Enqueue != nil {
+		lane += schedule.Actors + 1
+		if !wait || p.Enqueue != nil {
 			lane = 2*(schedule.Actors+1) + int(p.lanes.Add(1))
 		}
 	}
@@ -268,7 +272,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		if at := accepted.Load(); at != nil && p.Timeout > 0 {
 			p.requirePrompt("SendAsync outlasts its timeout", *at+2*p.Timeout) // a client may look only once in each period
 		}
-		if outcome <- p.resolve("SendAsync", record, err); who > 0 {
+		outcome <- p.resolve("SendAsync", record, err)
+		if who > 0 {
 			p.advance()
 		}
 	})
@@ -279,7 +284,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	p.flushedMu.Lock()
 	p.flushed = append(p.flushed, &flushed)
 	p.flushedMu.Unlock()
-	if left(); !wait {
+	left()
+	if !wait {
 		return nil
 	}
 	select {
@@ -413,7 +419,8 @@ type busyTime struct {
 func (b *busyTime) begin() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.pending++; b.pending == 1 {
+	b.pending++
+	if b.pending == 1 {
 		b.since = time.Now()
 	}
 }

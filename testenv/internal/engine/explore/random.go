@@ -25,7 +25,8 @@ func weighted[T any](r *rand.Rand, values []T, weight func(T) int) T {
 	}
 	left := r.IntN(total)
 	for _, v := range values {
-		if left -= weight(v); left < 0 {
+		left -= weight(v)
+		if left < 0 {
 			return v
 		}
 	}

@@ -55,7 +55,8 @@ func (s *session) playWaves(starting, until context.Context, plan schedule.Sched
 	record := func(o *outcome) {
 		mu.Lock()
 		defer mu.Unlock()
-		if outcomes = append(outcomes, o); o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
+		outcomes = append(outcomes, o)
+		if o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
 			failed++
 		} else if slices.ContainsFunc(o.failures, func(f failure) bool { return !s.warns(f) }) {
 			others++
@@ -70,7 +71,8 @@ func (s *session) playWaves(starting, until context.Context, plan schedule.Sched
 			}
 		}
 		// Another failure may end its episodes before most checks, and leave their clients behind.
-		if episodes.Wait(); failed >= 3 || others >= frequent {
+		episodes.Wait()
+		if failed >= 3 || others >= frequent {
 			return outcomes, 0
 		}
 		admitting = starting

@@ -78,7 +78,8 @@ func (s *session) pursue(suspect costs.Suspect, plan schedule.Schedule, l limits
 			}
 			played = append(played, o.costs)
 		}
-		if next, remains = narrow(suspect, plan, played); !remains {
+		next, remains = narrow(suspect, plan, played)
+		if !remains {
 			return next, false
 		}
 	}

@@ -138,7 +138,8 @@ func (s *search) record(o *outcome) {
 			if s.announce != nil {
 				s.announce(found)
 			}
-			if s.discoveries = append(s.discoveries, found); !known {
+			s.discoveries = append(s.discoveries, found)
+			if !known {
 				s.tasks.Go(func() { s.shrink(found) })
 			}
 		}
@@ -146,7 +147,8 @@ func (s *search) record(o *outcome) {
 }
 
 func (s *search) shrink(f *discovery) {
-	if poll.Sleep(s.drawing, s.shrinkAfter); f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
+	poll.Sleep(s.drawing, s.shrinkAfter)
+	if f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
 		<-s.drawing.Done()
 	}
 	if acquire(s.drawing, s.shrinkers) {
@@ -170,7 +172,8 @@ func (s *search) shrink(f *discovery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
-	if f.plan, f.shrunk = plan, true; s.keep != nil && s.warns(f.failure) {
+	f.plan, f.shrunk = plan, true
+	if s.keep != nil && s.warns(f.failure) {
 		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
 	}
 }

@@ -126,7 +126,8 @@ func (s *session) park(p *Path) {
 	p.cut()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.parked = append(s.parked, p); len(s.parked) > maxParked {
+	s.parked = append(s.parked, p)
+	if len(s.parked) > maxParked {
 		s.work.Go(s.parked[0].close)
 		s.parked = slices.Delete(s.parked, 0, 1)
 	}

@@ -134,7 +134,8 @@ func (v *visit) slowWork() func() {
 	finished := 0
 	return func() {
 		poll.Sleep(v.ctx, <-worker)
-		if finished++; finished <= slowRecords {
+		finished++
+		if finished <= slowRecords {
 			v.worked.Store(time.Now().UnixMilli())
 		}
 		worker <- slowPace
@@ -303,7 +304,8 @@ func (v *visit) receiveWhileGrowing(c *consumption) {
 		return
 	}
 	added := v.topic.Partitions()
-	if v.err = v.suite.Grow(v.ctx, v.topic, v.path); v.err != nil {
+	v.err = v.suite.Grow(v.ctx, v.topic, v.path)
+	if v.err != nil {
 		return
 	}
 	if c.Discovers {

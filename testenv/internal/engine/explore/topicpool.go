@@ -63,7 +63,8 @@ func (p *topicPool) acquire(ctx context.Context, use Use) (*sharedTopic, error) 
 	}
 	t := open[i]
 	t.users++
-	if t.served++; t.served == total {
+	t.served++
+	if t.served == total {
 		open = slices.Delete(open, i, i+1)
 	}
 	p.open[use] = open

@@ -76,7 +76,8 @@ func (g generator) validateCauses() error {
 func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
 	var names, requests []string
 	for _, q := range g.requests {
-		if requests = append(requests, q.Name); q.Name == step.Target() && step.IsFault() {
+		requests = append(requests, q.Name)
+		if q.Name == step.Target() && step.IsFault() {
 			for _, f := range q.Faults {
 				names = append(names, f.Name)
 			}

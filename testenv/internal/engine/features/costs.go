@@ -141,7 +141,8 @@ func (m *codecMeter) round(ctx context.Context, producers []feature.Producer, va
 				for r := range records {
 					records[r] = feature.Record{Topic: m.topic, Value: value}
 				}
-				if errs[i] = traffic.Call("Send", func() error { return p.Send(ctx, records...) }); errs[i] == nil {
+				errs[i] = traffic.Call("Send", func() error { return p.Send(ctx, records...) })
+				if errs[i] == nil {
 					m.sent.Add(recordsPerCall)
 				}
 			}

@@ -139,7 +139,8 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 			c.KnownBad, c.KnownGood = w.subject.KnownBad[sweep.Claim], w.subject.KnownGood[sweep.Claim]
 			env := claims.NewEnv(t, c)
 			w.survey(t, env, found)
-			if w.t.Attr("trials", strconv.Itoa(total)); total == 0 {
+			w.t.Attr("trials", strconv.Itoa(total))
+			if total == 0 {
 				env.Unsupported("not reached: the client makes no request that the trials %v apply to", selectors)
 			}
 		})

@@ -88,7 +88,8 @@ func canBeService(path string) bool { return !IsBrokerfault(path) && !isClientPa
 func enclosing(dir string) string {
 	for !exists(dir, ".git") && !exists(dir, ".hg") && dir != filepath.Dir(dir) {
 		// The go command also ignores a go.mod in the temporary directory.
-		if dir = filepath.Dir(dir); exists(dir, "go.mod") && !workspace.Same(dir, os.TempDir()) {
+		dir = filepath.Dir(dir)
+		if exists(dir, "go.mod") && !workspace.Same(dir, os.TempDir()) {
 			return dir
 		}
 	}

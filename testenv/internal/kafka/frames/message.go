@@ -191,7 +191,8 @@ func fieldOf(s reflect.Value, names ...string) (field reflect.Value) {
 }
 
 func textOf(v reflect.Value) string {
-	if v = reflect.Indirect(v); v.Kind() == reflect.String {
+	v = reflect.Indirect(v)
+	if v.Kind() == reflect.String {
 		return v.String()
 	}
 	return ""

@@ -52,7 +52,8 @@ func OmitBroker(id int32) framing.Editor {
 func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
 	x := decodeRequest(frame)
 	return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
-		if response.Brokers, response.ControllerID = nil, -1; len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
+		response.Brokers, response.ControllerID = nil, -1
+		if len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
 			response.Topics = nil
 		}
 		for i := range response.Topics {
@@ -110,7 +111,8 @@ func OmitLeaderEpochs(frame []byte, take func() bool) *framing.Outcome {
 func FormerCoordinator(former func(coordinator int32) (id, port int32)) framing.Editor {
 	return func(frame []byte, take func() bool) *framing.Outcome {
 		return editResponse(frame, take, func(response *kmsg.FindCoordinatorResponse) (changed bool) {
-			if changed = len(response.Coordinators) == 0 && response.ErrorCode == 0; changed {
+			changed = len(response.Coordinators) == 0 && response.ErrorCode == 0
+			if changed {
 				response.NodeID, response.Port = former(response.NodeID)
 			}
 			for i := range response.Coordinators {

@@ -135,7 +135,8 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest:
 			asked, confirm = generationOf(request), noteCommit(c, request)
 		default:
-			if asked = generationOf(request); kind.Role != tally.Heartbeat {
+			asked = generationOf(request)
+			if kind.Role != tally.Heartbeat {
 				confirm = noteShareRequest(c, request)
 			}
 		}
@@ -184,11 +185,13 @@ func noteProduce(c *tally.Conn, request *kmsg.ProduceRequest) (confirm func(kmsg
 	records := map[tally.Partition]int64{}
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
 		var batch kmsg.RecordBatch
-		if records[at] = 1; batch.ReadFrom(p.FieldByName("Records").Bytes()) != nil || batch.Magic < 2 {
+		records[at] = 1
+		if batch.ReadFrom(p.FieldByName("Records").Bytes()) != nil || batch.Magic < 2 {
 			c.SendUncounted()
 			continue
 		}
-		if records[at] = int64(batch.NumRecords); batch.ProducerID >= 0 {
+		records[at] = int64(batch.NumRecords)
+		if batch.ProducerID >= 0 {
 			c.Sequence(at.Topic, fmt.Sprint(at, batch.ProducerID, batch.ProducerEpoch), int64(batch.FirstSequence), records[at])
 		} else {
 			c.Send(at.Topic, records[at])

@@ -99,7 +99,8 @@ func retry[R kmsg.Response](ctx context.Context, c *Client, to target, request k
 		if last != nil && err != nil && ctx.Err() != nil {
 			return fmt.Errorf("%w; before that: %w", err, last)
 		}
-		if last = err; err == nil || poll.IsStopped(err) || !poll.Sleep(ctx, pause) {
+		last = err
+		if err == nil || poll.IsStopped(err) || !poll.Sleep(ctx, pause) {
 			return err
 		}
 	}
@@ -133,7 +134,8 @@ func (c *Client) lookUp(ctx context.Context, to target) (id int, err error) {
 		err = once(ctx, c, target{}, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &to.name}}}, func(r *kmsg.MetadataResponse) error {
 			for _, t := range r.Topics {
 				for _, p := range t.Partitions {
-					if id = int(p.Leader); int(p.Partition) == to.partition && id >= 0 {
+					id = int(p.Leader)
+					if int(p.Partition) == to.partition && id >= 0 {
 						return nil
 					}
 				}

@@ -57,7 +57,8 @@ func (c *Client) AppendAt(ctx context.Context, topic string, partition int, reco
 		}
 		header := kmsg.RecordBatch{ProducerID: p.id, ProducerEpoch: p.epoch, FirstSequence: p.next[at]}
 		receipt, err := c.produce(ctx, topic, partition, nil, header, records)
-		if p.next[at] += int32(len(records)); err != nil {
+		p.next[at] += int32(len(records))
+		if err != nil {
 			p.next[at] = -1 // The batch may be stored, now or later, so no sequence number is safe.
 		}
 		c.mu.Lock()

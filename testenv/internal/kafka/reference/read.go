@@ -148,7 +148,8 @@ func (c *Client) Follow(ctx context.Context, topic string, partition int, t *Tai
 	}
 	for end := int64(-1); end < 0 || t.log.next < end; {
 		watermark, err := c.fetch(ctx, topic, partition, &t.log, 0)
-		if t.log.drain(read); err != nil {
+		t.log.drain(read)
+		if err != nil {
 			return err
 		}
 		if end < 0 || watermark < end {

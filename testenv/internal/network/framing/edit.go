@@ -63,7 +63,8 @@ func (d *direction) wantsWhole(frameType int) bool {
 
 // edit passes a whole frame through the followers and the first editor that wants it.
 func (d *direction) edit(frameType int, frame []byte) {
-	if frame = d.follow(frame); len(frame) == 0 {
+	frame = d.follow(frame)
+	if len(frame) == 0 {
 		return
 	}
 	for _, rule := range d.conn.rules.editors(frameType, d.is) {

@@ -22,7 +22,8 @@ func (l *Link) swapPorts(former *Link) (_ *Link, err error) {
 	if err = former.SetDown(true); err == nil {
 		err = l.changeHost(func(h *host) {
 			old, next := h.port.Load(), former.host.port.Load()
-			if moved = old.state != accepting; moved {
+			moved = old.state != accepting
+			if moved {
 				old.handle, next.handle = next.handle, old.handle
 				h.port.Store(next)
 				former.host.port.Store(old)

@@ -88,7 +88,8 @@ func (l *Link) follow(ctx context.Context, refused int64) {
 		}
 		// Brokers log connections, so a live target is probed only after a client failed to reach it.
 		before := refused
-		if refused = l.counts.refused.Load(); refused == before && !l.host.down.Load() {
+		refused = l.counts.refused.Load()
+		if refused == before && !l.host.down.Load() {
 			continue
 		}
 		listens := l.targetListens(ctx)

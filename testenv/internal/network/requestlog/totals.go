@@ -75,7 +75,8 @@ func (t *totals) conclude(r Result, now time.Time, isSinceFault bool) {
 		return
 	}
 	t.succeeded.note(now, isSinceFault)
-	if t.position = r.Position.or(t.position); r.Values != "" {
+	t.position = r.Position.or(t.position)
+	if r.Values != "" {
 		t.values = r.Values
 	}
 }

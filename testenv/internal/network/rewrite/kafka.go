@@ -30,7 +30,8 @@ func Kafka(routes Routes) Func {
 	return func(frame []byte) []byte {
 		rewritten, cloned := frame, false
 		for rest := frame; ; {
-			if _, rest, _ = bytes.Cut(rest, []byte(loopback)); len(rest) < 4 {
+			_, rest, _ = bytes.Cut(rest, []byte(loopback))
+			if len(rest) < 4 {
 				return rewritten
 			}
 			if port, ok := ports[binary.BigEndian.Uint32(rest)]; ok {

@@ -94,7 +94,8 @@ func (s *stream) decrypt(from *tls.Conn, through link.Filter, to *tls.Conn) {
 	buffer := make([]byte, 16<<10)
 	for err := error(nil); err == nil; {
 		var n int
-		if n, err = from.Read(buffer); n > 0 {
+		n, err = from.Read(buffer)
+		if n > 0 {
 			through.Pass(buffer[:n])
 		}
 	}

@@ -36,7 +36,8 @@ func (t *Tally) SentTo(name string) (messages int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for topic, n := range t.sent {
-		if topic, _, _ = strings.Cut(topic, "-partition-"); topic == name || strings.HasSuffix(topic, "/"+name) {
+		topic, _, _ = strings.Cut(topic, "-partition-")
+		if topic == name || strings.HasSuffix(topic, "/"+name) {
 			messages += n
 		}
 	}
@@ -126,7 +127,8 @@ func (c *Conn) SetRevoked(generation string, revoked bool) {
 func (c *Conn) UseGeneration(generation string, kind Kind) (revoked bool) {
 	c.update(func(t *Tally, now time.Time) {
 		use := t.revoked[generation]
-		if revoked = use != nil; !revoked {
+		revoked = use != nil
+		if !revoked {
 			return
 		}
 		use.note(kind.Name, now)

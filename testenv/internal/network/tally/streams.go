@@ -181,7 +181,8 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			t.summary.Overtaken++
 		}
 		s.highest = max(s.highest, id)
-		if t.remembered += messageBytes + len(body); t.remembered > maxRemembered {
+		t.remembered += messageBytes + len(body)
+		if t.remembered > maxRemembered {
 			t.summary.Forgets = true
 			return
 		}
@@ -199,7 +200,8 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 
 func (t *Tally) noteReplay(m Message, now time.Time) {
 	r := &t.summary
-	if r.Replays++; r.Sought.After(m.Acknowledged) {
+	r.Replays++
+	if r.Sought.After(m.Acknowledged) {
 		r.SoughtReplays++
 	}
 	// A redelivery may have crossed the acknowledgement, or may have been due before it.

@@ -210,7 +210,8 @@ func (c *Conn) FailByDeadline(kind Kind, code Code, deadline time.Time) {
 	const transit = 500 * time.Millisecond
 	isOfWait := false
 	c.update(func(t *Tally, _ time.Time) {
-		if isOfWait = !t.deadline.IsZero() && deadline.Sub(t.deadline).Abs() < transit; isOfWait {
+		isOfWait = !t.deadline.IsZero() && deadline.Sub(t.deadline).Abs() < transit
+		if isOfWait {
 			t.cutShort++
 		}
 	})

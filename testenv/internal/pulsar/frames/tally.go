@@ -245,7 +245,8 @@ func (c *counter) noteSubscription(command wire.Command) (confirm func()) {
 		c.consumers[id] = subscription{Source: source, shared: kind == shared || kind == keyShared}
 		isAtEnd := command.Uint(initialPosition) == latest
 		return func() {
-			if c.Subscribe(id, source, isAtEnd); c.consumers[id].hasPermits {
+			c.Subscribe(id, source, isAtEnd)
+			if c.consumers[id].hasPermits {
 				c.GrantPermits(id)
 			}
 		}

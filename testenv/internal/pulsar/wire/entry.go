@@ -97,7 +97,8 @@ type Decoder struct {
 func (d *Decoder) Decode(entry []byte) ([]Item, error) {
 	if HasChecksum(entry) {
 		want := binary.BigEndian.Uint32(entry[len(checksumMagic):])
-		if entry = entry[checksumEnd:]; checksum(entry) != want {
+		entry = entry[checksumEnd:]
+		if checksum(entry) != want {
 			return nil, fmt.Errorf("%w: wrong checksum", ErrMalformed)
 		}
 	}
@@ -106,7 +107,8 @@ func (d *Decoder) Decode(entry []byte) ([]Item, error) {
 		return nil, fmt.Errorf("%w: truncated metadata", ErrMalformed)
 	}
 	if meta.Uint(metaChunks) > 1 {
-		if body, ok = d.assemble(meta, body); !ok {
+		body, ok = d.assemble(meta, body)
+		if !ok {
 			return nil, nil
 		}
 	}

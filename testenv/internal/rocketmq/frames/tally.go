@@ -76,7 +76,8 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	}
 	if name == send { // A batch counts as one message.
 		fields := h.ExtFields
-		if c.Send(cmp.Or(fields["topic"], fields["b"]), 1); h.Code == sendBatch || cmp.Or(fields["batch"], fields["m"]) == "true" {
+		c.Send(cmp.Or(fields["topic"], fields["b"]), 1)
+		if h.Code == sendBatch || cmp.Or(fields["batch"], fields["m"]) == "true" {
 			c.SendUncounted()
 		}
 		confirm = func() { c.Confirm(1) }

@@ -43,7 +43,8 @@ func Count(logs ...string) []Kind {
 	for _, log := range logs {
 		read := 0
 		for line := range strings.Lines(log) {
-			if read++; read > maxLines {
+			read++
+			if read > maxLines {
 				break
 			}
 			if kind := kindOf(line[:min(len(line), maxLineBytes)]); kind.Text != "" {

@@ -226,7 +226,8 @@ func (a auditor) brokerOf(p *findings.Product) string {
 func (a auditor) bugsOf(p *findings.Product, d Dependency) (all []Finding) {
 	broker := a.brokerOf(p)
 	for _, bug := range p.Findings {
-		if bug = bug.On(broker); bug == nil {
+		bug = bug.On(broker)
+		if bug == nil {
 			continue
 		}
 		f := Finding{

@@ -19,7 +19,8 @@ func (r *Report) needsCommand(v View) string {
 	for _, c := range r.results() {
 		needs = append(needs, seq.Map(seq.Filter(c.Findings, Finding.blocks), Finding.needToOffer)...)
 	}
-	if needs = slices.DeleteFunc(needs, func(need string) bool { return need == "" }); len(needs) == 0 {
+	needs = slices.DeleteFunc(needs, func(need string) bool { return need == "" })
+	if len(needs) == 0 {
 		return ""
 	}
 	arguments := []string{"faultgate audit"}

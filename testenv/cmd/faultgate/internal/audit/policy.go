@@ -75,7 +75,8 @@ func (a auditor) everyFixAddsLoss(bug *findings.Finding, version string) bool {
 		if other.Impact != "loss" || !other.Reproduced() || a.clientsLack(other) != "" {
 			continue
 		}
-		if other = other.On(a.brokerOf(p)); other != nil && !other.Affects(version).Known() {
+		other = other.On(a.brokerOf(p))
+		if other != nil && !other.Affects(version).Known() {
 			losses = append(losses, other)
 		}
 	}

@@ -73,7 +73,8 @@ func (c *commit) read(ctx context.Context, path string) ([]byte, error) {
 			if err != nil {
 				return nil, err
 			}
-			if target = filepath.FromSlash(target); !filepath.IsAbs(target) {
+			target = filepath.FromSlash(target)
+			if !filepath.IsAbs(target) {
 				target = filepath.Join(c.top, filepath.FromSlash(at), "..", target)
 			}
 			path = filepath.Join(target, filepath.FromSlash(strings.TrimPrefix(rel, at)))

@@ -20,7 +20,8 @@ func (m *Module) InPlace() bool {
 	}
 	found := false
 	_ = filepath.WalkDir(m.Dir(), func(file string, _ fs.DirEntry, _ error) error {
-		if found = strings.HasSuffix(file, ".go"); found {
+		found = strings.HasSuffix(file, ".go")
+		if found {
 			return fs.SkipAll
 		}
 		return nil

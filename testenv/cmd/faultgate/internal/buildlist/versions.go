@@ -92,7 +92,8 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 		incomplete = errors.Join(l.missing...)
 		if incomplete == nil {
 			// Without -e the go command prints the reason.
-			if _, incomplete = m.list(ctx, in, work, nowhere); incomplete == nil {
+			_, incomplete = m.list(ctx, in, work, nowhere)
+			if incomplete == nil {
 				incomplete = errors.New("the go command printed no result")
 			}
 		}

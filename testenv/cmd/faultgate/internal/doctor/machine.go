@@ -51,12 +51,14 @@ func look(parent context.Context) *machine {
 	all.Go(func() { m.engine, m.noEngine = container.Look(parent, m.settings.BaseImage) })
 	all.Go(func() { m.java, m.noJava = process.FindJava(ctx) })
 	all.Go(func() {
-		if m.maven.path, m.maven.err = dist.FindMaven(); m.maven.err == nil {
+		m.maven.path, m.maven.err = dist.FindMaven()
+		if m.maven.err == nil {
 			m.maven.version, m.maven.err = dist.CheckMaven(ctx, m.maven.path)
 		}
 	})
 	all.Go(func() {
-		if m.goTool.path, m.goTool.err = exec.LookPath("go"); m.goTool.err == nil {
+		m.goTool.path, m.goTool.err = exec.LookPath("go")
+		if m.goTool.err == nil {
 			m.goTool.version, m.goTool.err = firstLine(ctx, m.goTool.path, "version")
 			m.goTmpDir, _ = firstLine(ctx, m.goTool.path, "env", "GOTMPDIR")
 			m.toolchain, _ = firstLine(ctx, m.goTool.path, "env", "GOTOOLCHAIN")

@@ -43,7 +43,8 @@ func find(text []byte) File {
 		size := 0
 		if from[0] == '{' || from[0] == '[' {
 			var d Document
-			if d, size = parse(from, line); size > 0 {
+			d, size = parse(from, line)
+			if size > 0 {
 				f.Documents = append(f.Documents, d)
 			}
 			if d.Err != nil {
@@ -52,7 +53,8 @@ func find(text []byte) File {
 		}
 		if size == 0 {
 			f.Beside = cmp.Or(f.Beside, line)
-			if size = bytes.IndexByte(from, '\n'); size < 0 {
+			size = bytes.IndexByte(from, '\n')
+			if size < 0 {
 				return f
 			}
 		}

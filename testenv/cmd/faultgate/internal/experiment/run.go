@@ -75,7 +75,8 @@ func (e *experiment) countToday(db findings.Database, all *results.Report) {
 
 func (e *experiment) countUpgrade(side Step, all *results.Report) {
 	u, a := e.upgrades[side], e.attempt(side)
-	if a.NotTested = u.whyNotApplied(all); a.NotTested != "" {
+	a.NotTested = u.whyNotApplied(all)
+	if a.NotTested != "" {
 		return
 	}
 	for _, r := range split(all) {

@@ -109,7 +109,8 @@ func brokerUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.
 	if order := semver.Compare(versionrange.OfBroker(u.From), versionrange.OfBroker(u.To)); order >= 0 {
 		return u, results.Attempt{NoUpgrade: u.isCurrent(order)}
 	}
-	if u.To = product.TestedRecommendation(); semver.Compare(versionrange.OfBroker(u.From), versionrange.OfBroker(u.To)) >= 0 {
+	u.To = product.TestedRecommendation()
+	if semver.Compare(versionrange.OfBroker(u.From), versionrange.OfBroker(u.To)) >= 0 {
 		const text = "brokerfault could not run the recommended %s %s; try it with -broker"
 		return u, results.Attempt{NotTested: fmt.Sprintf(text, u.Name, product.Recommended)}
 	}

@@ -84,7 +84,8 @@ func Retraction(ctx context.Context, c ModuleVersion) (string, error) {
 	// The module cache can stand in for the proxy. It may lack the latest release, so only a retraction counts.
 	if cache, errCache := outside.RunWith(ctx, env, "env", "GOMODCACHE"); errCache == nil {
 		proxy := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(cache, "cache", "download"))}
-		if reason, errCache = retraction(ctx, outside, append(env, "GOPROXY="+proxy.String()), c); errCache == nil && reason != "" {
+		reason, errCache = retraction(ctx, outside, append(env, "GOPROXY="+proxy.String()), c)
+		if errCache == nil && reason != "" {
 			return reason, nil
 		}
 	}

@@ -144,7 +144,8 @@ func (r *Report) whyMissing(pkg, test string) string {
 // before a compiler's errors, such as "# example.com/orders".
 func FirstLine(output string) string {
 	for line := range strings.Lines(output) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "# ") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "# ") {
 			return line
 		}
 	}

@@ -253,7 +253,8 @@ func (t *test) say(line string) {
 	if t.name == "" && strings.HasPrefix(line, "Usage of ") && len(t.output) > 0 {
 		t.refused = t.output[len(t.output)-1]
 	}
-	if t.output = append(t.output, line); len(t.output) > tailLines {
+	t.output = append(t.output, line)
+	if len(t.output) > tailLines {
 		t.output = slices.Delete(t.output, 0, 1)
 	}
 }

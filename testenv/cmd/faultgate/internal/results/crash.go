@@ -54,7 +54,8 @@ func (c *Collector) attribute(p *test) {
 		return
 	}
 	cr.traceback = parseTraceback(cr.lines)
-	if cr.suspects = c.suspects(p); len(cr.suspects) == 0 {
+	cr.suspects = c.suspects(p)
+	if len(cr.suspects) == 0 {
 		return
 	}
 	c.crashes = append(c.crashes, cr)

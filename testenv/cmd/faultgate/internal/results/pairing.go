@@ -42,7 +42,8 @@ func subtestOf(test string) string {
 // PairWith makes a comparison pair a cell of the base with the test that pairs has for it (see [PairTests]). A subtest
 // that only runs have, such as one that is named after a broker's version, follows its function.
 func (c *Cell) PairWith(pairs map[string]string) {
-	if c.pairedAs = pairs[c.Test]; c.pairedAs != "" {
+	c.pairedAs = pairs[c.Test]
+	if c.pairedAs != "" {
 		return
 	}
 	function, subtest, _ := strings.Cut(c.Test, "/")

@@ -62,7 +62,8 @@ func (r *Report) OtherReleases(failed Cell, side evidence.Blame) (own Attempt, p
 		}
 		runs[release(c)] = a
 	}
-	if own = runs[release(failed)]; own.Passed > 0 {
+	own = runs[release(failed)]
+	if own.Passed > 0 {
 		return Attempt{}, nil
 	}
 	for _, version := range slices.SortedFunc(maps.Keys(runs), ByVersion) {
@@ -113,7 +114,8 @@ func (c *Cell) noteExperiment(result string, keepsSide bool) {
 		if f.Follows != "" {
 			continue
 		}
-		if f.Next = ""; keepsSide {
+		f.Next = ""
+		if keepsSide {
 			f.Responsible = seq.Join("; ", result, cmp.Or(f.Responsible, string(c.AtFault)))
 			continue
 		}

@@ -153,7 +153,8 @@ var errTypographic = errors.New(`a typographic quote or dash, which would be pas
 // textOf returns a value as it is written, so 1.10 and 007 are unchanged. It also restores a bare {brokers}, which YAML
 // reads as a mapping.
 func textOf(n *yaml.Node) (string, error) {
-	switch n = resolved(n); {
+	n = resolved(n)
+	switch {
 	case n.ShortTag() == "!!null":
 		return "", nil
 	case n.Kind == yaml.ScalarNode && n.Style == 0 && typographic.MatchString(n.Value):

@@ -68,7 +68,8 @@ func (c *converter) line(line string) {
 }
 
 func (c *converter) end(err error) {
-	if c.test = ""; err == nil {
+	c.test = ""
+	if err == nil {
 		c.emit(results.Event{Action: "pass"})
 		return
 	}

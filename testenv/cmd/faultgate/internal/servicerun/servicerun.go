@@ -108,7 +108,8 @@ func (r Run) run(ctx context.Context, events *converter) error {
 	_ = json.NewEncoder(stdin).Encode(r.Service) // If it has exited, its output says why.
 	for lines := bufio.NewReader(stdout); err == nil; {
 		var line string
-		if line, err = lines.ReadString('\n'); line != "" {
+		line, err = lines.ReadString('\n')
+		if line != "" {
 			events.line(line)
 		}
 	}

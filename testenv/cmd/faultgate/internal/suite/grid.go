@@ -67,7 +67,8 @@ func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report
 		limit = MaxRuns(ctx, s.Env)
 		// Brokerfault's cases mostly wait, unlike its sweeps and episodes.
 		if limit == 1 && s.builtin && !s.SuitesOnly {
-			if limit = MaxSides(ctx, s.Env); limit > 1 {
+			limit = MaxSides(ctx, s.Env)
+			if limit > 1 {
 				s = s.BesideAnother()
 			}
 		}

@@ -37,7 +37,8 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 	} else if !errors.Is(errStat, fs.ErrNotExist) {
 		err = cmp.Or(err, errStat)
 	}
-	if report = s.Run(ctx, set); err == nil {
+	report = s.Run(ctx, set)
+	if err == nil {
 		err = keep(cache, s, set, report)
 	}
 	if err != nil {

@@ -107,7 +107,8 @@ func findWrapper(ctx context.Context, name string, modules []*pins.Module) (w sc
 		for _, p := range found {
 			clients = append(clients, p.clients...)
 		}
-		if clients = seq.Set(clients); BrokerOf(clients) == "" {
+		clients = seq.Set(clients)
+		if BrokerOf(clients) == "" {
 			return w, "", fmt.Errorf("%s uses clients of several brokers, %s: name one of its packages, or a library, with --client",
 				name, strings.Join(clients, " and "))
 		}

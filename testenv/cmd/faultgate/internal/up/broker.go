@@ -176,7 +176,8 @@ func (b *Broker) keepEvidence() {
 func (b *Broker) readValues() error {
 	all, values := b.cluster.values(), map[string]string{"registry": b.registry}
 	for _, name := range b.spec.placeholders() {
-		if values[name] = all[name]; slices.Contains(placeholders.InFiles, name) {
+		values[name] = all[name]
+		if slices.Contains(placeholders.InFiles, name) {
 			values[name] = filepath.Join(b.dir, name+".pem")
 			if err := renameio.WriteFile(values[name], []byte(all[name]), 0o600); err != nil {
 				return fmt.Errorf("write {%s}: %w", name, err)

@@ -47,7 +47,8 @@ func ParseRequest(line string) (r Request, err error) {
 	words := strings.Fields(strings.ReplaceAll(line, "=", " "))
 	for i := 0; i < len(words); i++ {
 		name, isFlag := strings.CutPrefix(words[i], "-")
-		switch name = strings.TrimPrefix(name, "-"); {
+		name = strings.TrimPrefix(name, "-")
+		switch {
 		case !isFlag && r.Fault == "":
 			r.Fault = words[i]
 			continue
@@ -59,7 +60,8 @@ func ParseRequest(line string) (r Request, err error) {
 		case i+1 == len(words):
 			return r, fmt.Errorf("%s has no value", words[i])
 		}
-		switch i++; name {
+		i++
+		switch name {
 		case "node":
 			r.Node = Word(words[i])
 		case "within":

@@ -22,7 +22,8 @@ type Tally struct {
 
 func (t *Tally) add(effects []string) {
 	t.misses = 0
-	if t.Injected++; len(effects) > 0 {
+	t.Injected++
+	if len(effects) > 0 {
 		t.Hit, t.Effects = t.Hit+1, effects
 	}
 }

@@ -62,7 +62,8 @@ func registryKey(config dockercfg.Config, domain string) string {
 // currentContext returns the name and the engine of the current Docker context, which Colima and
 // similar tools set. The host is empty for the default context, and for one that cannot be read.
 func currentContext() (name, host string) {
-	if name = os.Getenv("DOCKER_CONTEXT"); name == "" {
+	name = os.Getenv("DOCKER_CONTEXT")
+	if name == "" {
 		config, _ := dockercfg.LoadDefaultConfig()
 		name = config.CurrentContext
 	}

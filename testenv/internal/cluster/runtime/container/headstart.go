@@ -67,7 +67,8 @@ func (n *node) classFlags(main string) []string {
 func (n *node) withHeadStart(l broker.Launch) broker.Launch {
 	if !n.begun && l.Makes != "" {
 		var made map[string][]byte
-		if made, n.copied = n.heads.Setup(l.MadeFrom); n.copied {
+		made, n.copied = n.heads.Setup(l.MadeFrom)
+		if n.copied {
 			l.Files = maps.Clone(l.Files)
 		}
 		for name, content := range made {
