@@ -85,7 +85,9 @@ func (h *holder) AttachKafka(a Attached) (*Kafka, error) {
 	if err != nil {
 		return nil, err
 	}
-	k.control.Target, k.control.Attached, k.control.Created = k.nodes, k.nodes.Attached(), &k.nodes.Attached().Created
+	k.control.Target = k.nodes
+	k.control.Attached = k.nodes.Attached()
+	k.control.Created = &k.nodes.Attached().Created
 	k.control.Version = k.nodes.Attached().KafkaRelease()
 	k.openReference()
 	return k, nil

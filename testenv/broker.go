@@ -24,7 +24,10 @@ type (
 	holderType  = hooks.HolderType[holder] //nolint:unused // Broker embeds it.
 )
 
-func (b *Broker) bind(nodes *lease.Selection) { b.nodes, b.handle = nodes, hooks.NewHandle(nodes) }
+func (b *Broker) bind(nodes *lease.Selection) {
+	b.nodes = nodes
+	b.handle = hooks.NewHandle(nodes)
+}
 
 func (b *Broker) selection() *lease.Selection {
 	if b == nil {

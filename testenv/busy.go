@@ -210,7 +210,8 @@ func (c *BusyClient) Recovers(budget time.Duration) {
 	c.takeWitness()
 	c.client.ObserveFromNow(e.faults.MayDelayCalls())
 	check := NamedCheck{e, c.check()}
-	check.check.SteadySince, check.check.SteadyFor = c.client.StreakBegan, busy.SteadyFor
+	check.check.SteadySince = c.client.StreakBegan
+	check.check.SteadyFor = busy.SteadyFor
 	if r := check.awaitRecovery(recoversClaim, budget, c.client.Steady); r != nil {
 		c.confirm(r, r.Start.Add(r.Budget))
 	}

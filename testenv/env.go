@@ -63,7 +63,8 @@ func New(t testing.TB, c Case) *Env {
 func newEnv(t testing.TB, c Case) *Env {
 	e := &Env{t: t, c: c.private()}
 	if suite, is := t.(hooks.Suite); is {
-		e.t, e.c.OfSuite = suite.TB, true
+		e.t = suite.TB
+		e.c.OfSuite = true
 	}
 	owners := new(hooks.Owners)
 	labelled := panicking.LabelRun(e.t.Name(), e.t.Context())
@@ -83,7 +84,8 @@ func newEnv(t testing.TB, c Case) *Env {
 	options := lease.Options{Name: e.t.Name(), Case: e.c, Settings: &e.settings, Scope: e.scope, Progress: progress, Helper: e.t.Helper}
 	options.Tally = new(tally.Tally)
 	e.holder = newHolder(options, e.endIf)
-	e.holder.skip, e.holder.isVerbose = e.Unsupported, testing.Verbose
+	e.holder.skip = e.Unsupported
+	e.holder.isVerbose = testing.Verbose
 	e.leases = e.holder.leases
 	e.busy = busy.NewSet(e.scope, e.leases)
 	e.record = record.New(e.t, e.c, &e.settings, e.scope, e.leases)

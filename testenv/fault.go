@@ -102,14 +102,16 @@ func (t *followUpTimer) start() (stop func()) {
 // to compensate for it. The clock of [Env.Recovers] starts at the injection, and clients have to recover while the
 // fault is active.
 func (f Fault) Lasting() Fault {
-	f.lasting, f.duration = f.Heal != nil, 0
+	f.lasting = f.Heal != nil
+	f.duration = 0
 	return f
 }
 
 // For returns the fault with a duration: [Env.Inject] keeps it active for d after it has taken effect, heals it, and
 // only then returns. BROKERFAULT_SCALE does not change the duration.
 func (f Fault) For(d time.Duration) Fault {
-	f.duration, f.lasting = d, false
+	f.duration = d
+	f.lasting = false
 	return f
 }
 
@@ -142,7 +144,10 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 }
 
 func (f Fault) with(s fault.Steps) Fault {
-	f.Apply, f.Bites, f.Heal, f.effect = s.Apply, s.Proof, s.Heal, s.Effect
+	f.Apply = s.Apply
+	f.Bites = s.Proof
+	f.Heal = s.Heal
+	f.effect = s.Effect
 	return f
 }
 

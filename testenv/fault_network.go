@@ -46,7 +46,8 @@ func (b *Broker) CutToClients() Fault {
 // delayed.
 func (b *Broker) Latency(d time.Duration) Fault {
 	f := b.onLinks(fmt.Sprintf("the links to %s add %v of latency", b.nodes.Name(), d), b.nodes.Latency(d))
-	f.BitesWithin, f.slows = 2*min(max(d, 0), lease.MaxLatency)+30*time.Second, true
+	f.BitesWithin = 2*min(max(d, 0), lease.MaxLatency) + 30*time.Second
+	f.slows = true
 	return f
 }
 

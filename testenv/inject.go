@@ -73,7 +73,8 @@ func (e *Env) prepareForFault() {
 // applyAndProve returns a fault that has taken effect, or ends the test.
 func (e *Env) applyAndProve(f Fault) *Injected {
 	e.t.Helper()
-	wait, began := evidence.Begun(f.Name, e.settings.Scaled(f.budget())), time.Now()
+	wait := evidence.Begun(f.Name, e.settings.Scaled(f.budget()))
+	began := time.Now()
 	e.record.BeginFault(wait, e.faults.Latest() == nil, "injecting")
 	e.record.NoteInHistory(history.Injected, f.Name)
 	e.leases.Tally().Log.BeginFault(f.Name)
@@ -175,7 +176,8 @@ func (i *Injected) Heal() {
 	if !i.life.IsActive() {
 		return
 	}
-	wait, began := evidence.Begun(i.life.Name, e.settings.Scaled(lease.HealLimit)), time.Now()
+	wait := evidence.Begun(i.life.Name, e.settings.Scaled(lease.HealLimit))
+	began := time.Now()
 	defer e.record.Announce("the healing of a fault (" + i.life.Name + ")")()
 	e.record.Trace(wait, "heal", "%s: healing", i.life.Name)
 	e.judge.NoteChanceToRecover()

@@ -39,7 +39,8 @@ func (h *holder) StartKafka(spec KafkaSpec) (*Kafka, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.Version, spec.Image = version, image
+	spec.Version = version
+	spec.Image = image
 	spec.Brokers = cmp.Or(spec.Brokers, 1)
 	k := newKafka(h)
 	k.control.Version = spec.Version
@@ -147,7 +148,8 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 			next := spec
 			next.Config = c.On(spec.Config)
 			if c.Version != "" {
-				next.Version, next.Image = c.Version, c.Image
+				next.Version = c.Version
+				next.Image = c.Image
 			}
 			return k.plan(next)
 		},

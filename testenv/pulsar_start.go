@@ -37,7 +37,8 @@ func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
 	if err != nil {
 		return nil, err
 	}
-	spec.Version, spec.Image = version, image
+	spec.Version = version
+	spec.Image = image
 	if spec.Brokers == 0 && !pulsar.HasStandalone(version) {
 		spec.Brokers = 1
 	}
@@ -125,7 +126,8 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 			next := spec
 			next.Config = c.On(spec.Config)
 			if c.Version != "" {
-				next.Version, next.Image = c.Version, c.Image
+				next.Version = c.Version
+				next.Image = c.Image
 			}
 			return p.plan(next)
 		},

@@ -106,7 +106,8 @@ func (r *RocketMQ) Intercept() *Relay {
 	}
 	if r.intercepted == nil {
 		proxy := func() (string, error) { return r.nodes.Direct(rocketmq.Proxy, rocketmq.GRPCPort) }
-		relay, l := r.openRelay(proxy), r.nodes.Links()[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
+		relay := r.openRelay(proxy)
+		l := r.nodes.Links()[rocketmq.Proxy+"/"+rocketmq.GRPCPort]
 		l.Forward(func() (string, error) { return relay.Address(), nil })
 		r.intercepted = relay
 		r.holder.Scope.CloseAtEnd("the link to the relay", func() { l.Forward(proxy) }) // A later test may reuse this link.

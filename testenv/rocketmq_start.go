@@ -94,7 +94,9 @@ func (s *RocketMQSpec) pick(h *holder) error {
 			"start rocketmq: the test asks for BrokerVersion %q, but all parts of the image %q have one version: leave one of them out",
 			s.BrokerVersion, image)
 	}
-	s.Version, s.BrokerVersion, s.Image = version, version, image
+	s.Version = version
+	s.BrokerVersion = version
+	s.Image = image
 	return nil
 }
 
@@ -161,7 +163,9 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 			next.Config = c.On(spec.Config)
 			switch {
 			case c.Image != "":
-				next.Version, next.BrokerVersion, next.Image = c.Version, c.Version, c.Image
+				next.Version = c.Version
+				next.BrokerVersion = c.Version
+				next.Image = c.Image
 			case c.Version != "":
 				next.Version, next.BrokerVersion = rocketmq.Versions(c.Version, "")
 				next.Image = ""

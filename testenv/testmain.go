@@ -25,10 +25,13 @@ const unlimited = 1000
 
 func schedulerLimits() scheduler.Limits {
 	limits := scheduler.DefaultLimits()
-	limits.Exclusive, limits.Dedicated = 3, unlimited
+	limits.Exclusive = 3
+	limits.Dedicated = unlimited
 	if maxBrokers > 0 {
 		// All parallel tests have begun, so only a sequential one can still ask for an idle cluster.
-		limits.Exclusive, limits.Dedicated, limits.IdleTime = maxBrokers, maxBrokers, 5*time.Second
+		limits.Exclusive = maxBrokers
+		limits.Dedicated = maxBrokers
+		limits.IdleTime = 5 * time.Second
 	} else if f := flag.Lookup("test.parallel"); f != nil {
 		tests, _ := strconv.Atoi(f.Value.String())
 		limits.Exclusive = max(limits.Exclusive, tests)

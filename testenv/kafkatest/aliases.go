@@ -7,7 +7,8 @@ import (
 
 // aliases maps check IDs to the wait texts of earlier releases, which users' KnownBad entries may still use.
 var aliases = func() conformance.Aliases {
-	streams, partitions := []string{"orders", "invoices", "recreated orders"}, []string{"partition 0", "partition 1"}
+	streams := []string{"orders", "invoices", "recreated orders"}
+	partitions := []string{"partition 0", "partition 1"}
 	isStored := append(
 		each("what was acknowledged of ", streams, " is stored "+"once and in order"),
 		each("what was acknowledged of ", streams, " is stored "+"in order")...)

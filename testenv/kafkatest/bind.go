@@ -25,7 +25,8 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	if c.Produce != nil {
 		bound.Produce = func() (conformance.Send, func(), error) {
 			at := d.at("producer", 1)
-			at.tuning, at.topic = tuning, &d.offered
+			at.tuning = tuning
+			at.topic = &d.offered
 			if d.oneSeed {
 				at.Addresses = at.Addresses[:1]
 			}
@@ -37,7 +38,8 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 	if c.Consume != nil && !d.kafka.Before(0, 9) {
 		bound.Consume = func(ctx context.Context, handle func(string) error) error {
 			at := d.at("consumer", d.consumerSeed)
-			at.tuning, at.topic = tuning, &offeredTopic{name: d.topic}
+			at.tuning = tuning
+			at.topic = &offeredTopic{name: d.topic}
 			if uses == conformance.HandlerErrors {
 				return c.TryConsume(ctx, at, d.group, d.topic, handle)
 			}

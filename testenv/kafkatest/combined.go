@@ -127,8 +127,10 @@ func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {
 // repeatErrors fails Produce requests with two alternating errors. The second is a timeout only if requests wait for
 // the followers.
 func (d *driver) repeatErrors(r *engine.Run) {
-	requests, responses := testenv.KafkaRequests(kmsg.Produce.Int16()), testenv.KafkaResponses(kmsg.Produce.Int16())
-	second, mayTimeOut := failOnce(responses, kerr.RequestTimedOut), d.countEligible(responses, kerr.RequestTimedOut.Code)
+	requests := testenv.KafkaRequests(kmsg.Produce.Int16())
+	responses := testenv.KafkaResponses(kmsg.Produce.Int16())
+	second := failOnce(responses, kerr.RequestTimedOut)
+	mayTimeOut := d.countEligible(responses, kerr.RequestTimedOut.Code)
 	r.Do(engine.Resume)
 	if mayTimeOut() == 0 {
 		second = failOnce(requests, kerr.NotLeaderForPartition)
@@ -138,7 +140,8 @@ func (d *driver) repeatErrors(r *engine.Run) {
 
 // countEligible counts the frames that can get an error code, by applying a fault that never fires.
 func (d *driver) countEligible(frames testenv.KafkaFrames, code int16) func() int {
-	never, ctx := d.kafka.Fail(frames.Only(math.MaxInt), code), d.env.Context()
+	never := d.kafka.Fail(frames.Only(math.MaxInt), code)
+	ctx := d.env.Context()
 	d.require(never.Apply(ctx))
 	return func() int {
 		missed, _ := errors.AsType[framing.Missed](never.Bites(ctx))
@@ -175,7 +178,8 @@ func holdRequests(key kmsg.Key) func(*driver) testenv.Fault {
 // the obstacle does not affect every client.
 func withObstacle(obstacle, f testenv.Fault) testenv.Fault {
 	both := obstacle.Then(f.Apply)
-	both.Name, both.Bites = f.Name+", and "+obstacle.Name, f.Bites
+	both.Name = f.Name + ", and " + obstacle.Name
+	both.Bites = f.Bites
 	if f.Heal != nil {
 		both.Heal = func(ctx context.Context) error { return errors.Join(f.Heal(ctx), obstacle.Heal(ctx)) }
 	}
@@ -201,7 +205,9 @@ func (d *driver) moveAll() testenv.Fault { return d.MoveLeaders(topicPartitions)
 // to another topic makes the producer refresh its metadata meanwhile.
 func (d *driver) moveInFlight(r *engine.Run) {
 	d.requireSeveralTopics()
-	invoices, produce, metadata := d.env.UniqueName("invoices"), kmsg.Produce.Int16(), kmsg.Metadata.Int16()
+	invoices := d.env.UniqueName("invoices")
+	produce := kmsg.Produce.Int16()
+	metadata := kmsg.Metadata.Int16()
 	d.pinned = d.replicas(d.next(d.pinned[0]))
 	d.require(d.kafka.CreateTopicOn(d.env.Context(), invoices, d.pinned))
 	r.Inject(d.kafka.Hold(testenv.KafkaResponses(produce).Only(1)))

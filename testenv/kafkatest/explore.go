@@ -40,7 +40,8 @@ func (c Client) explorer() explore.Suite {
 func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	promises := episode.Promises{Releases: true}
 	offer := func(at Cluster, s episode.Setup) Cluster {
-		at.tuning, at.topic = tuning, &offeredTopic{name: s.Topic}
+		at.tuning = tuning
+		at.topic = &offeredTopic{name: s.Topic}
 		return at
 	}
 	if c.Produce != nil {

@@ -72,7 +72,9 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 func (c Client) episodesOn(t testing.TB, env *testenv.Env, k *testenv.Kafka) explore.Driver {
 	t.Helper()
 	e := &episodeCluster{env: env, kafka: k, client: c, reference: &reference.Client{Brokers: k.AdminAddresses, Idempotent: true}}
-	e.idleTopic, e.outputTopic, e.versions = env.UniqueName("idle"), env.UniqueName("output"), frames.NewVersionCache()
+	e.idleTopic = env.UniqueName("idle")
+	e.outputTopic = env.UniqueName("output")
+	e.versions = frames.NewVersionCache()
 	e.versions.Use()
 	e.createShared = sync.OnceValue(func() error {
 		return errors.Join(
@@ -110,7 +112,8 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	})
 	consumer := p.Consumer
 	p.Consumer = func(s episode.Setup, app episode.Application) (episode.Consumer, error) {
-		s.IdleTopic, s.OutputTopic = e.idleTopic, e.outputTopic
+		s.IdleTopic = e.idleTopic
+		s.OutputTopic = e.outputTopic
 		return consumer(s, app)
 	}
 	return p, nil

@@ -19,7 +19,8 @@ import (
 
 // episodeRequests adds the faults of the cluster to those of the request table.
 func episodeRequests() []explore.Request {
-	w, all := explore.Weights, requestTable().Episodes(addEpisodeFaults)
+	w := explore.Weights
+	all := requestTable().Episodes(addEpisodeFaults)
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producer
 	// episodes use this fault.
 	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Faults: []explore.Fault{
@@ -128,7 +129,9 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
 				return framing.Edit(f.Editor(partition))
 			})
-			fault.Fatal, fault.Denies, fault.Forgets = slices.Contains(fatal, f), f.Denies(), f.Forgets()
+			fault.Fatal = slices.Contains(fatal, f)
+			fault.Denies = f.Denies()
+			fault.Forgets = f.Forgets()
 			faults = append(faults, fault)
 		}
 		add("", frames.AllPartitions)

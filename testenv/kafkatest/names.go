@@ -68,7 +68,8 @@ func (d *driver) takeNames() {
 
 func (d *driver) WrongTopic() error {
 	if d.requested == nil {
-		d.requested, d.watchedSince = d.kafka.WatchTopics(), time.Now()
+		d.requested = d.kafka.WatchTopics()
+		d.watchedSince = time.Now()
 	}
 	topics := d.requested()
 	if len(topics) == 0 || slices.Contains(topics, d.topic) || time.Since(d.watchedSince) < watchFor {

@@ -42,7 +42,8 @@ func (c Client) startTrial(t testing.TB, env *testenv.Env, faults sweep.Trial) f
 	t.Helper()
 	spec, uses := testenv.KafkaSpec{}, conformance.Feature(0)
 	if slices.ContainsFunc(faults, func(s sweep.Step) bool { return s.Request == trial.Cluster }) {
-		spec, uses = threeBrokers, conformance.LeaderMoves
+		spec = threeBrokers
+		uses = conformance.LeaderMoves
 	}
 	spec.Security = c.Security
 	c.form().Check(env)

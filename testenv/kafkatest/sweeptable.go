@@ -43,8 +43,10 @@ var unanswered = map[kmsg.Key]sweep.Phase{
 }
 
 func addSweepFaults(q *request, key kmsg.Key) {
-	sent, responses := testenv.KafkaRequests(key.Int16()), testenv.KafkaResponses(key.Int16())
-	q.Recovers, q.Retried = key == kmsg.Metadata, key == kmsg.Produce
+	sent := testenv.KafkaRequests(key.Int16())
+	responses := testenv.KafkaResponses(key.Int16())
+	q.Recovers = key == kmsg.Metadata
+	q.Retried = key == kmsg.Produce
 	// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
 	q.Unmetered = key == kmsg.SyncGroup
 	q.Count = func(d *driver) int { return d.kafka.Requests(key.Int16()) }

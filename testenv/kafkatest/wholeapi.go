@@ -27,12 +27,14 @@ func (c Client) hasOwnAPI() bool {
 // callWholeAPI exercises the client's whole API on three brokers, so that the client has to divide its requests.
 func (d *driver) callWholeAPI(r *engine.Run) {
 	at := func() Cluster { return d.at("client", 1) }
-	api, s := engine.BindWholeAPI(d.client.API, at), episode.Setup{Topic: d.topic, Group: d.group}
+	api := engine.BindWholeAPI(d.client.API, at)
+	s := episode.Setup{Topic: d.topic, Group: d.group}
 	if transactor := d.client.API.Transactor; transactor != nil {
 		api.Transactor = func(s episode.Setup) (episode.Producer, error) { return transactor(at(), s) }
 	}
 	topics, groups := d.prepareAdmin(r)
-	s.IdleTopic, s.OutputTopic = d.env.UniqueName("idle"), d.env.UniqueName("output")
+	s.IdleTopic = d.env.UniqueName("idle")
+	s.OutputTopic = d.env.UniqueName("output")
 	for _, topic := range []string{s.IdleTopic, s.OutputTopic} {
 		d.require(d.kafka.CreateTopicOn(d.env.Context(), topic, d.placement(0)))
 	}
@@ -60,7 +62,8 @@ func (d *driver) prepareAdmin(r *engine.Run) (topics, groups []string) {
 	// Names that end in consecutive digits have consecutive hashes, so each group has a different coordinator.
 	prefix := d.env.UniqueName("admin-group") + "-"
 	for i := range count {
-		topics, groups = append(topics, d.env.UniqueName("admin")), append(groups, prefix+strconv.Itoa(i))
+		topics = append(topics, d.env.UniqueName("admin"))
+		groups = append(groups, prefix+strconv.Itoa(i))
 	}
 	for i, topic := range topics {
 		d.require(d.kafka.CreateTopicOn(d.env.Context(), topic, d.placements(partitions)...))

@@ -84,12 +84,14 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.F
 	b := backend{kind: onKafka, partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
 	client := store.KafkaClient(env, k)
 	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys, Headers: spec.Headers}}
-	b.store, b.hidesDelivered = s, func() bool { return false }
+	b.store = s
+	b.hidesDelivered = func() bool { return false }
 	b.kafka = s.Kafka
 	b.hasReplicas = len(k.IDs()) > 1
 	if !k.Before(4, 1) {
 		s.kind = new(atomic.Value)
-		b.store, b.hidesDelivered = s, s.isShared
+		b.store = s
+		b.hidesDelivered = s.isShared
 		if !hooks.OfBroker(k).IsAttached() {
 			// Only a share group needs this, and a broker that rejects it has none.
 			if kafka.ShareFromStart(env.Context(), slices.Collect(maps.Values(k.AdminAddresses()))[0], spec.Group) == nil {
@@ -134,7 +136,8 @@ func retentionOnKafka(ctx context.Context, k *testenv.Kafka, topic string) map[s
 // tryReference tests the reference client with two appends to a temporary topic, because a case might otherwise first use
 // that client after its fault.
 func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka, withKeys bool) error {
-	s.Topic, s.Keys = env.UniqueName(s.Topic+"-trial"), nil
+	s.Topic = env.UniqueName(s.Topic + "-trial")
+	s.Keys = nil
 	if withKeys { // A broker that compacts its topics rejects records without keys.
 		s.Keys = func(number string) string { return number }
 	}
@@ -200,7 +203,8 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 }
 
 func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
-	ctx, topic := env.Context(), testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
+	ctx := env.Context()
+	topic := testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
 	if spec.FIFO {
 		topic.Type = "FIFO"
 	}

@@ -352,9 +352,11 @@ func (t *Topic) noteFault() {
 		asOf := t.history.Now()
 		topic, err := t.readWithoutAppending(lookLimit)
 		if err == nil && len(owners.Faults.All()) == 0 {
-			t.removals.beforeFault, t.removals.beforeFaultAsOf = topic.Census, asOf
+			t.removals.beforeFault = topic.Census
+			t.removals.beforeFaultAsOf = asOf
 		}
-		t.backlog, t.backlogErr = nil, err
+		t.backlog = nil
+		t.backlogErr = err
 		if err == nil && countStored(topic, isUnhandled) > 0 {
 			t.backlog = topic
 		}
@@ -404,7 +406,8 @@ func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 	ofBacklog := seq.Count(missed, func(id history.ID) bool { return t.appended && id > t.beforeBacklog })
 	if ofBacklog > 0 {
 		c := check.ConsumerStarts.At(check.Advisory).Saying("the consumer begins with the backlog of Append")
-		c.Symptom, c.Hint = evidence.Violation, "to require these messages, leave out Feed"
+		c.Symptom = evidence.Violation
+		c.Hint = "to require these messages, leave out Feed"
 		err := fmt.Errorf("it has begun after %s, which the case therefore does not require", evidence.Plural(ofBacklog, "message"))
 		t.report.Conclude(c, judge.Unexplained("with Feed, a consumer may begin at the end of the topic", err))
 	}
@@ -413,13 +416,15 @@ func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 // handledUpTo returns the offset in each partition below which all messages are handled.
 func handledUpTo(topic *check.Topic) []int64 {
 	return check.Query(topic, func(v *check.View) []int64 {
-		offsets, ended := make([]int64, len(v.Read.Partitions)), map[int]bool{}
+		offsets := make([]int64, len(v.Read.Partitions))
+		ended := map[int]bool{}
 		for p := range v.Deliverable() {
 			switch {
 			case ended[p.Partition]:
 			case p.Handled == 0:
 				// The messages of a Pulsar batch share an offset.
-				offsets[p.Partition], ended[p.Partition] = min(offsets[p.Partition], p.Offset), true
+				offsets[p.Partition] = min(offsets[p.Partition], p.Offset)
+				ended[p.Partition] = true
 			default:
 				offsets[p.Partition] = p.Offset + 1
 			}

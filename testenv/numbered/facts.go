@@ -25,7 +25,8 @@ func (t *Topic) facts(topic *check.Topic) facts {
 		return f
 	}
 	counted := owners.Leases.Tally()
-	f.dispatched, f.usesRetries = t.dispatched(), counted.SentTo(t.Name+"-"+t.Group+"-RETRY") > 0
+	f.dispatched = t.dispatched()
+	f.usesRetries = counted.SentTo(t.Name+"-"+t.Group+"-RETRY") > 0
 	f.partitions = make([]partitionFacts, len(topic.Read.Partitions))
 	for n, records := range topic.Read.Partitions {
 		p := &f.partitions[n]
@@ -149,10 +150,14 @@ func (t *Topic) signsOfRepeatedSends(*check.Topic, history.ID) verdict.Signs {
 // watchProducer returns a function with the evidence against a producer that has stopped sending. Any goroutine may call
 // it.
 func (t *Topic) watchProducer() func() verdict.Signs {
-	counted, atStart, hasReconnected := hooks.Of(t.env).Leases.Tally(), t.facts(nil), t.hasReconnected()
+	counted := hooks.Of(t.env).Leases.Tally()
+	atStart := t.facts(nil)
+	hasReconnected := t.hasReconnected()
 	return func() verdict.Signs {
 		f := atStart
-		f.requests, f.window.Now, f.awaitsReceipt = counted.Read(), time.Now(), counted.AwaitsReceipt()
+		f.requests = counted.Read()
+		f.window.Now = time.Now()
+		f.awaitsReceipt = counted.AwaitsReceipt()
 		return f.ofStoppedProducer(hasReconnected)
 	}
 }

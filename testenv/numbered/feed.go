@@ -120,7 +120,8 @@ func (l *appendLog) note(partition int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.succeeded == nil {
-		l.succeeded, l.latest = map[int]bool{}, map[int]error{}
+		l.succeeded = map[int]bool{}
+		l.latest = map[int]error{}
 	}
 	l.succeeded[partition] = l.succeeded[partition] || err == nil
 	l.latest[partition] = err

@@ -30,7 +30,8 @@ func (t *Topic) withHandled(s verdict.Signs) verdict.Signs {
 func (t *Topic) describeHandled(missing []history.ID) string {
 	p := period{name: "in all", shift: t.group.began.Sub(hooks.Of(t.env).Record.Timeline().Started())}
 	if faults := t.group.Faults(); len(faults) > 0 {
-		p.name, p.from = "since the fault", faults[0].Began.Sub(t.group.began)
+		p.name = "since the fault"
+		p.from = faults[0].Began.Sub(t.group.began)
 		if len(faults) > 1 {
 			p.name = "since the first fault"
 		}

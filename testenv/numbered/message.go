@@ -50,7 +50,8 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 		return s
 	}
 	m := copies[0]
-	s.Topic, s.Partition = t.Name, strconv.Itoa(m.Partition)
+	s.Topic = t.Name
+	s.Partition = strconv.Itoa(m.Partition)
 	f := t.facts(topic)
 	steps := f.stepsOf(m)
 	for e := range t.history.EventsOf(history.Sent, history.Handled) {

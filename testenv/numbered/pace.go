@@ -140,7 +140,8 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 		p.endRound(now)
 	}
 	if at := &p.partitions[message.partition]; message.index > at.handled {
-		at.handled, at.failed = message.index, 0
+		at.handled = message.index
+		at.failed = 0
 	}
 	p.recent = append(p.recent, now)
 	for now.Sub(p.recent[0]) >= paceSpan {

@@ -46,7 +46,8 @@ func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
 			isLeftOut[t.find(value)] = true
 		}
 	}
-	requests, dispatched := hooks.Of(t.env).Leases.Tally().Read(), t.dispatched()
+	requests := hooks.Of(t.env).Leases.Tally().Read()
+	dispatched := t.dispatched()
 	inEntry := map[int64]int{}
 	for _, records := range topic.Read.Partitions {
 		for _, r := range records {

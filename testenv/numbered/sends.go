@@ -105,7 +105,8 @@ func (l *sendLog) finish(n int64, err error) {
 	l.update(func(s *sends) {
 		s.results++
 		if err != nil {
-			s.failedAt, s.err = time.Now(), err
+			s.failedAt = time.Now()
+			s.err = err
 		} else {
 			s.acknowledged++
 			s.acknowledgedAt, s.lastAcknowledged = time.Now(), max(n, s.lastAcknowledged)

@@ -127,7 +127,9 @@ func (f facts) isDiscarded(missing []check.Placed) bool {
 
 // ofStall returns the evidence about a consumer that is behind.
 func (f facts) ofStall(missing []check.Placed) (s verdict.Signs) {
-	r, w, partitions := f.requests, f.window, seq.Group(missing, partitionOf)
+	r := f.requests
+	w := f.window
+	partitions := seq.Group(missing, partitionOf)
 	for _, messages := range partitions {
 		// A consumer may wait for the rest of a batch. On Pulsar, withholding shows whether it has asked for that.
 		hasAll := f.kind == onPulsar || f.trail(messages[len(messages)-1]).IsHeld

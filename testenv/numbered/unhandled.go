@@ -160,7 +160,8 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 		for m := range v.Deliverable() {
 			if missing[m.ID] && m.Handled == 0 {
 				hasGap[m.Partition] = true
-				p.messages, p.isCommitted = append(p.messages, m), p.isCommitted || m.Below(t.group.Position())
+				p.messages = append(p.messages, m)
+				p.isCommitted = p.isCommitted || m.Below(t.group.Position())
 			}
 			handlesNewest[m.Partition] = m.Handled > 0
 			p.isSkipped = p.isSkipped || hasGap[m.Partition] && m.Handled > 0

@@ -45,7 +45,9 @@ func (d *driver) cluster() Cluster {
 }
 
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
-	c, at, kept := d.client, d.cluster(), new(closers)
+	c := d.client
+	at := d.cluster()
+	kept := new(closers)
 	at.CloseAtEnd = kept.add
 	d.env.CloseAtEnd("the client", kept.closeAll)
 	bound := conformance.Client{Release: kept.closeAll, DurableCommits: d.survives && !d.reads, Promises: conformance.Promises{

@@ -109,7 +109,10 @@ func sharedClaims() []claim {
 		"topic-created-late": func(c *claim) { c.Setup.late = true },
 		"outage-while-busy":  func(c *claim) { c.Setup.unbatched = true },
 		"outage-under-load":  func(c *claim) { c.Setup.several = true },
-		"members-change":     func(c *claim) { c.Setup.several, c.Setup.needsSeveral = true, true },
+		"members-change": func(c *claim) {
+			c.Setup.several = true
+			c.Setup.needsSeveral = true
+		},
 	})
 }
 

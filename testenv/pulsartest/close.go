@@ -22,7 +22,9 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 		apart     = 200 * time.Millisecond
 		latency   = 250 * time.Millisecond // a reconnect takes several round trips
 	)
-	at, topics, stops := d.cluster(), make([]string, producers), make([]func(), producers)
+	at := d.cluster()
+	topics := make([]string, producers)
+	stops := make([]func(), producers)
 	for i := range topics {
 		topics[i] = fmt.Sprintf("%s-%d", d.topic, i+1)
 		send, stop, err := d.client.Produce(at, topics[i])

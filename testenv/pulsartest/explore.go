@@ -63,7 +63,8 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 	if (c.Consume != nil || c.TryConsume != nil) && c.Subscription == "" {
 		api.Consumer = func(at Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 			kept := new(closers)
-			at.CloseAtEnd, at.Shared = kept.add, c.Shared
+			at.CloseAtEnd = kept.add
+			at.Shared = c.Shared
 			at.tuning = tuning
 			consumer := episode.Consumer{
 				Close: kept.closeAll, Redelivers: c.TryConsume != nil && !c.DeadLetters, Ordered: !c.AnyOrder && !c.Shared && c.Key == nil, Exclusive: !c.Shared,
@@ -104,7 +105,8 @@ func addEpisodeFaults(q *explore.Request, wire command) {
 		if !known {
 			continue
 		}
-		fromBroker, network := link.Direction(d) == link.Down, explore.RequestFaults(number)
+		fromBroker := link.Direction(d) == link.Down
+		network := explore.RequestFaults(number)
 		if fromBroker {
 			network = explore.ResponseFaults(number)
 		}
@@ -118,7 +120,8 @@ func addEpisodeFaults(q *explore.Request, wire command) {
 		if frames.NamesTopic(sent) {
 			for _, code := range frames.FatalCodes(sent) {
 				f := explore.OnFrames(explore.ErrorName(code, false), number, link.Up, explore.Always(frames.Reject(code)))
-				f.Fatal, f.Denies = true, true
+				f.Fatal = true
+				f.Denies = true
 				q.Faults = append(q.Faults, f)
 			}
 			// A broker that waits for its metadata store keeps serving the connection.

@@ -41,9 +41,11 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 	}
 	at := e.at
 	scheme, hosts, _ := strings.Cut(at.URL, "://")
-	at.URL, at.Log = scheme+"://"+strings.Join(p.Addresses(strings.Split(hosts, ",")...), ","), log
+	at.URL = scheme + "://" + strings.Join(p.Addresses(strings.Split(hosts, ",")...), ",")
+	at.Log = log
 	kept := new(closers)
-	at.CloseAtEnd, p.CloseRest = kept.add, kept.closeAll
+	at.CloseAtEnd = kept.add
+	p.CloseRest = kept.closeAll
 	p.Client = explore.Bind(e.client.API, func() Cluster { return at })
 	consumer := p.Consumer
 	p.Consumer = func(s episode.Setup, app episode.Application) (episode.Consumer, error) {

@@ -58,7 +58,8 @@ var once = []sweep.Extent{sweep.Once}
 
 func addSweepFaults(q *request, wire command) {
 	command, response := wire.request, wire.response
-	up, down := testenv.PulsarFromClients(command), testenv.PulsarFromBroker(response)
+	up := testenv.PulsarFromClients(command)
+	down := testenv.PulsarFromBroker(response)
 	counted := down
 	if command != "" {
 		counted = up

@@ -106,7 +106,8 @@ func (d *driver) at() Cluster {
 		at.TLS = rocketmq.ClientTLS()
 	}
 	if d.client.Remoting {
-		at.NameServer, at.Instance = d.broker.NameServerAddress(), rand.Text()
+		at.NameServer = d.broker.NameServerAddress()
+		at.Instance = rand.Text()
 	} else {
 		at.Endpoint = d.broker.Endpoint()
 	}

@@ -51,7 +51,8 @@ func (d *driver) retryOnce() {
 func (d *driver) deadLetter(r *conformance.Run) {
 	// For an unordered gRPC group the proxy moves the message, so the drop is not part of the proof.
 	f := d.broker.Drop(testenv.RocketMQRequests(d.request("ForwardMessageToDeadLetterQueue", "CONSUMER_SEND_MSG_BACK")).Only(1))
-	f.Name, f.Bites = "the handler always fails on one message", poll.That("no message was delivered", func() bool {
+	f.Name = "the handler always fails on one message"
+	f.Bites = poll.That("no message was delivered", func() bool {
 		return d.poison.value.Load() != nil
 	})
 	r.Inject(f.Then(func(context.Context) error { d.poison.armed.Store(true); return nil }))

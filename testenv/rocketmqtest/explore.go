@@ -36,9 +36,11 @@ func Replay(t testing.TB, c Client, schedule string) {
 
 func (c Client) explorer() explore.Suite {
 	api, subject := explore.Complete(c.API, c.basicAPI(), c.Strict)
-	c.API, subject.Patience = api, episodePatience
+	c.API = api
+	subject.Patience = episodePatience
 	// The broker never frees the space of large records. A transaction has one message.
-	subject.SmallRecords, subject.SingleTransactions = true, true
+	subject.SmallRecords = true
+	subject.SingleTransactions = true
 	requests := grpcTable().Episodes(addMethodFaults)
 	if c.Remoting {
 		requests = remotingTable().Episodes(addFrameFaults)

@@ -17,7 +17,8 @@ func (d *driver) WrongTopic() error {
 func (d *driver) wrongName(topics, groups []string) error {
 	// A call that is still arriving has no name yet.
 	isOther := func(name string) bool { return name == "" || slices.Contains(d.earlier, name) }
-	topics, groups = slices.DeleteFunc(topics, isOther), slices.DeleteFunc(groups, isOther)
+	topics = slices.DeleteFunc(topics, isOther)
+	groups = slices.DeleteFunc(groups, isOther)
 	// Libraries look up these topics for their own use.
 	topics = slices.DeleteFunc(topics, func(t string) bool {
 		return t == "TBW102" || strings.HasPrefix(t, "%") || strings.HasPrefix(t, "RMQ_SYS_")

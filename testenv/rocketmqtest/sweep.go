@@ -75,8 +75,10 @@ var events = []variant{{
 }}
 
 func addSweepFaults(q *request, wire call) {
-	sent, responses := testenv.RocketMQRequests(wire.name), testenv.RocketMQResponses(wire.name)
-	q.Every, q.Count = wire.every, func(d *driver) int { return d.broker.Seen(sent) }
+	sent := testenv.RocketMQRequests(wire.name)
+	responses := testenv.RocketMQResponses(wire.name)
+	q.Every = wire.every
+	q.Count = func(d *driver) int { return d.broker.Seen(sent) }
 	// Each message is acknowledged separately, so the rate of these requests depends on the backlog.
 	q.Polls = wire.name == rocketmq.AckMessage
 	add := func(name string, frames testenv.RocketMQFrames, extents []sweep.Extent,

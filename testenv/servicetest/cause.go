@@ -46,7 +46,8 @@ func (r *run) noteFailedWrites() { r.signs.rejected = history.ID(r.history.Len()
 
 // noteEnd records what the service had confirmed when a fault ended it.
 func (r *run) noteEnd() {
-	r.signs.ended, r.signs.committed = history.ID(r.history.Len()), nil
+	r.signs.ended = history.ID(r.history.Len())
+	r.signs.committed = nil
 	if r.in.shape == viaHTTP {
 		r.signs.confirmed = "accepted with a 2xx"
 	}

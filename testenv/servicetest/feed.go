@@ -85,10 +85,14 @@ type feed struct {
 }
 
 func (f *feed) start(ctx context.Context, running *sync.WaitGroup) {
-	f.rate, f.burstSize = minRate, minBurst
-	f.due, f.repeats, f.wake = make([]float64, f.callers), make([][]history.ID, f.callers), make([]chan struct{}, f.callers)
+	f.rate = minRate
+	f.burstSize = minBurst
+	f.due = make([]float64, f.callers)
+	f.repeats = make([][]history.ID, f.callers)
+	f.wake = make([]chan struct{}, f.callers)
 	for caller := range f.callers {
-		f.due[caller], f.wake[caller] = 1, make(chan struct{}, 1)
+		f.due[caller] = 1
+		f.wake[caller] = make(chan struct{}, 1)
 	}
 	for caller := range f.callers {
 		running.Go(func() {
@@ -121,7 +125,8 @@ func (f *feed) send(ctx context.Context, caller int) bool {
 	f.mu.Lock()
 	for ; f.due[caller] >= 1 && len(ids) < f.batch; f.due[caller]-- {
 		id := f.history.Send(caller, 1).First
-		ids, messages = append(ids, id), append(messages, f.message(id, caller))
+		ids = append(ids, id)
+		messages = append(messages, f.message(id, caller))
 	}
 	if len(ids) == 0 {
 		f.mu.Unlock()
@@ -133,7 +138,8 @@ func (f *feed) send(ctx context.Context, caller int) bool {
 	for _, id := range ids {
 		outcome := history.Event{Kind: history.Acknowledged, Span: history.One(id)}
 		if err != nil {
-			outcome.Kind, outcome.Text = history.Failed, err.Error()
+			outcome.Kind = history.Failed
+			outcome.Text = err.Error()
 		}
 		f.history.Append(outcome)
 	}
@@ -202,7 +208,8 @@ func (f *feed) rejection() error {
 func (f *feed) setRate(rate float64) (former float64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	former, f.rate = f.rate, rate
+	former = f.rate
+	f.rate = rate
 	return former
 }
 
@@ -210,7 +217,8 @@ func (f *feed) setRate(rate float64) (former float64) {
 func (f *feed) fitTo(throughput float64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.rate, f.burstSize = min(max(throughput/2, minRate), fullRate), min(max(int(3*throughput), minBurst), maxBurst)
+	f.rate = min(max(throughput/2, minRate), fullRate)
+	f.burstSize = min(max(int(3*throughput), minBurst), maxBurst)
 }
 
 // hold stops the callers until the next burst.

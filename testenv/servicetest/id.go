@@ -108,7 +108,9 @@ func (s *scanner) endRecord() {
 		s.into.anonymous++
 		s.into.example = string(example)
 	}
-	s.carry, s.head, s.found = nil, s.head[:0], nil
+	s.carry = nil
+	s.head = s.head[:0]
+	s.found = nil
 }
 
 func (s *scanner) of(partition int, into *sightings) *scanner {

@@ -52,7 +52,8 @@ func (i *instance) asProcess(c supervisor.Command, log, stdout io.Writer) (*proc
 func (i *instance) start() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.wanted, i.backoff = true, firstBackoff
+	i.wanted = true
+	i.backoff = firstBackoff
 	return i.launch()
 }
 

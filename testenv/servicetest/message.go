@@ -51,7 +51,8 @@ func (s *spec) checkHeaders() error {
 
 func (r *run) messageValues(id history.ID, caller int) values {
 	v := maps.Clone(r.shared)
-	v["id"], v["key"] = r.prefix.id(int(id)), keyName(caller%keys)
+	v["id"] = r.prefix.id(int(id))
+	v["key"] = keyName(caller % keys)
 	return v
 }
 

@@ -95,7 +95,8 @@ const commandLimit = 30 * time.Second
 // readCommand runs a shell command that prints the output. pipes is a private directory.
 func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *secrets) reader {
 	return func(ctx context.Context) (*sightings, error) {
-		s, stderr := &scanner{prefix: prefix, into: &sightings{}}, &tail{secrets: hidden}
+		s := &scanner{prefix: prefix, into: &sightings{}}
+		stderr := &tail{secrets: hidden}
 		p, err := launch(c, pipes, stderr, s)
 		if err != nil {
 			return nil, err
@@ -160,7 +161,8 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.seen.add(one)
 	}
 	if s.into.anonymous > 0 {
-		c.seen.anonymous, c.seen.example = c.seen.anonymous+1, s.into.example
+		c.seen.anonymous = c.seen.anonymous + 1
+		c.seen.example = s.into.example
 	}
 }
 

@@ -98,7 +98,8 @@ func messagesIn(messages protoreflect.MessageDescriptors) (all []protoreflect.Me
 	var nested []protoreflect.MessageDescriptor
 	for i := range messages.Len() {
 		if m := messages.Get(i); !m.IsMapEntry() {
-			all, nested = append(all, m), append(nested, messagesIn(m.Messages())...)
+			all = append(all, m)
+			nested = append(nested, messagesIn(m.Messages())...)
 		}
 	}
 	return append(all, nested...)

@@ -98,7 +98,8 @@ func (p *pulsarBroker) store(ctx context.Context, topic string, key int, message
 }
 
 func (p *pulsarBroker) follow(topic string, partitions int, like scanner) reader {
-	seen, cursors := &sightings{}, make([]*reference.Cursor, max(partitions, 1))
+	seen := &sightings{}
+	cursors := make([]*reference.Cursor, max(partitions, 1))
 	var reading sync.Mutex
 	for partition := range cursors {
 		name := partitionOf(topic, partition)

@@ -33,12 +33,15 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	backoff := max(5*time.Second, (s.Outage / 12).Round(time.Second))
 	config["messageDelayLevel"] = fmt.Sprintf("%ds %[1]ds %[1]ds", backoff/time.Second)
 	r := &rocketMQBroker{RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig, ACL: s.Auth != ""}), env: env}
-	r.remoting, r.backoff = s.uses["nameserver"], backoff
+	r.remoting = s.uses["nameserver"]
+	r.backoff = backoff
 	r.fifo = s.Ordered && !r.remoting
 	env.CloseAtEnd("the reference client", r.pool.Close)
-	r.send, r.busy = "SEND_MESSAGE", "SYSTEM_BUSY"
+	r.send = "SEND_MESSAGE"
+	r.busy = "SYSTEM_BUSY"
 	if !r.remoting {
-		r.send, r.busy = rocketmq.SendMessage, "INTERNAL_SERVER_ERROR"
+		r.send = rocketmq.SendMessage
+		r.busy = "INTERNAL_SERVER_ERROR"
 		// The proxy would keep a message invisible for hours if its response never reached a push consumer.
 		r.Intercept().Add(&testenv.RelayRule{Method: rocketmq.ReceiveMessage, Times: -1, Rewrite: func(request []byte) []byte {
 			return rocketmq.WithoutRenewal(request, rocketmq.InvisibleTime)

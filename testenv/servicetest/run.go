@@ -202,7 +202,8 @@ func (r *run) newInstance() *instance {
 	case viaStdio:
 		i.stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.log) }
 	}
-	i.values, i.execute = v, i.asProcess
+	i.values = v
+	i.execute = i.asProcess
 	if r.Image != "" {
 		r.inContainer(i)
 	}
@@ -236,7 +237,8 @@ func (r *run) render(i *instance) {
 	if r.Config != "" {
 		r.must(errors.Join(os.MkdirAll(filepath.Dir(v["config"]), 0o700), os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)))
 	}
-	i.command.Env, i.command.Args = v.expandAll(r.Env), slices.Concat(r.program, v.expandAll(r.args))
+	i.command.Env = v.expandAll(r.Env)
+	i.command.Args = slices.Concat(r.program, v.expandAll(r.args))
 }
 
 // These ports are below the ephemeral range, where an outgoing connection could take a port while the service restarts.
@@ -293,7 +295,8 @@ func (r *run) newFeed(first *instance) *feed {
 	}}
 	switch r.in.shape {
 	case viaTopic:
-		f.batch, f.input = maxBurst, func(ctx context.Context, caller int, messages []message) error {
+		f.batch = maxBurst
+		f.input = func(ctx context.Context, caller int, messages []message) error {
 			return r.broker.store(ctx, r.names.inputs[caller/keys], caller%keys, messages)
 		}
 	case viaHTTP:

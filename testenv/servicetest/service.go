@@ -300,7 +300,8 @@ func (s *spec) findProgram() (err error) {
 	if program, err = exec.LookPath(program); err != nil {
 		return fmt.Errorf("cannot run the program %q: %s", s.Command[0], errors.Unwrap(err).Error())
 	}
-	s.program, s.args = []string{program}, s.Command[1:]
+	s.program = []string{program}
+	s.args = s.Command[1:]
 	return nil
 }
 

@@ -130,13 +130,16 @@ func (r *run) measureThroughput() float64 {
 	r.feed.setRate(0)
 	mark, began := r.history.Len(), time.Now()
 	r.feed.sendNow(sample)
-	seen, total, progressed := 0, 0, began
+	seen := 0
+	total := 0
+	progressed := began
 	for seen < sample*r.callers() && time.Since(progressed) < patience && r.env.Context().Err() == nil {
 		r.pause(pollInterval)
 		output, _ := r.read(r.env.Context())
 		all := slices.Concat(output.all()...)
 		if len(all) > total && time.Since(began) < r.Recovery {
-			total, progressed = len(all), time.Now()
+			total = len(all)
+			progressed = time.Now()
 			seen = len(slices.DeleteFunc(all, func(s history.Stored) bool { return int(s.ID) <= mark }))
 		}
 	}
@@ -364,7 +367,8 @@ func (s *startup) merges(asOf int) bool {
 	s.holdFeed()
 	defer s.feed.sendNow(1)
 
-	missing, latest := s.missing(s.mustRead(), asOf), map[int]history.ID{}
+	missing := s.missing(s.mustRead(), asOf)
+	latest := map[int]history.ID{}
 	for _, id := range missing {
 		latest[s.feed.callerOf(id)] = max(latest[s.feed.callerOf(id)], id)
 	}

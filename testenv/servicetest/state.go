@@ -134,7 +134,8 @@ func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
 	for _, name := range r.verifyPlaceholders() {
 		v[name] = r.verifyFile(name)
 	}
-	command, printed := r.shellCommand(r.Verify, v), &tail{secrets: r.secrets}
+	command := r.shellCommand(r.Verify, v)
+	printed := &tail{secrets: r.secrets}
 	command.Stdin = v["accepted"]
 	p, err := launch(command, r.dir, printed, nil)
 	if err != nil {
@@ -167,7 +168,9 @@ func (r *run) handledInput(ctx context.Context) (sum int64) {
 // command's error if the group's offsets have not advanced for r.limit, and any error of abort immediately.
 func (r *run) settles(passes int, abort func() error) error {
 	r.holdFeed()
-	ctx, handled, progressed := r.env.Context(), int64(0), time.Now()
+	ctx := r.env.Context()
+	handled := int64(0)
+	progressed := time.Now()
 	for passed := 0; ; r.pause(verifyInterval) {
 		err := r.runVerify(ctx)
 		if err == nil {
@@ -179,7 +182,8 @@ func (r *run) settles(passes int, abort func() error) error {
 		}
 		passed = 0
 		if now := r.handledInput(ctx); now > handled {
-			handled, progressed = now, time.Now()
+			handled = now
+			progressed = time.Now()
 		}
 		if ctx.Err() != nil || errors.Is(err, errNoCommand) || abort() != nil || time.Since(progressed) > r.scaled(r.limit) {
 			return cmp.Or(abort(), err)

@@ -33,14 +33,16 @@ func (r *run) inject(f testenv.Fault) fault {
 	// The proof of some faults is a request of the service.
 	f.BitesWithin = max(f.BitesWithin, r.Recovery)
 	injected := r.env.Inject(f)
-	r.healed, r.resumed = time.Now(), false
+	r.healed = time.Now()
+	r.resumed = false
 	return injected
 }
 
 func (r *run) heal(f fault) {
 	r.t.Helper()
 	f.Heal()
-	r.healed, r.resumed = time.Now(), false
+	r.healed = time.Now()
+	r.resumed = false
 	for _, i := range r.instances {
 		i.resetBackoff()
 	}
@@ -72,7 +74,9 @@ func (r *run) holdFault(f fault, d time.Duration) {
 func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() int) {
 	r.t.Helper()
 	const perSecond, perMessage = 200, 10
-	before, messages, began := attempts(), r.history.Len(), time.Now()
+	before := attempts()
+	messages := r.history.Len()
+	began := time.Now()
 	r.holdFault(f, d)
 	n, took := attempts()-before, time.Since(began)
 	var storm error
@@ -183,14 +187,17 @@ func rejectOutput(r *run) {
 		defer k.keepSessions(r.env.Context(), r.names.group)()
 	}
 	var reject testenv.Fault
-	writes, attempts, what := r.broker.writes, r.dials, "connections"
+	writes := r.broker.writes
+	attempts := r.dials
+	what := "connections"
 	switch {
 	case r.callback != nil:
 		reject = r.callback.reject("the output responds with 503", true)
 		writes = func() int { return int(r.callback.requests.Load()) }
 		attempts, what = writes, "requests"
 	case r.Broker == "kafka":
-		attempts, what = writes, "produce requests"
+		attempts = writes
+		what = "produce requests"
 		fallthrough
 	default:
 		reject = r.broker.frames(rejectWrites)
@@ -301,7 +308,8 @@ func (r *run) killAtCommit(interval time.Duration) testenv.Fault {
 	f, commit := r.sigkill(), r.broker.frames(catchCommit)
 	kill := f.Apply
 	f.BitesWithin = interval + r.Recovery
-	f.Name, f.Apply = "the service gets SIGKILL at its next commit, if any", func(ctx context.Context) error {
+	f.Name = "the service gets SIGKILL at its next commit, if any"
+	f.Apply = func(ctx context.Context) error {
 		if err := r.underLoad(commit).Apply(ctx); err != nil {
 			return err
 		}

@@ -76,7 +76,8 @@ func (r *run) read(ctx context.Context) (snapshot, error) {
 	if err != nil {
 		return snapshot{}, evidence.OfHarness(fmt.Errorf("read the output: %w", err))
 	}
-	out, sent := snapshot{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}, r.history.Len()
+	out := snapshot{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}
+	sent := r.history.Len()
 	add := func(stream *[]history.Stored, n int) {
 		if n >= 1 && n <= sent {
 			*stream = append(*stream, history.Stored{Offset: int64(len(*stream)), ID: history.ID(n)})

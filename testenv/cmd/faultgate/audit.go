@@ -92,13 +92,16 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 		return err
 	default:
 		_, _ = fmt.Fprintln(c.ErrOrStderr(), escape.Terminal("auditing the broker clients of "+m.Path))
-		module, dependencies = m.Path, m.Dependencies(c.Context())
+		module = m.Path
+		dependencies = m.Dependencies(c.Context())
 	}
 	if c.Context().Err() != nil {
 		return exitEnvironment(c, errors.New("interrupted"))
 	}
 	r := audit.Run(db, dependencies, brokers, a.policy)
-	r.Module, r.Faultgate, a.view.Width = module, repo.Version(), terminalWidth(c.OutOrStdout())
+	r.Module = module
+	r.Faultgate = repo.Version()
+	a.view.Width = terminalWidth(c.OutOrStdout())
 	return a.print(c, shown{result: r, text: r.Text(a.view)}, r.ExitCode)
 }
 

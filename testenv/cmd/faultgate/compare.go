@@ -189,7 +189,8 @@ func (p *compare) openHead(c *cobra.Command, sc *changes.Scope, at *about) (err 
 	if sc.Head, err = buildlist.OpenOne(c.Context(), p.head); err != nil {
 		return fmt.Errorf("--head: %w", err)
 	}
-	sc.Base, at.HeadCommit = sc.Head, sc.Head.Commit
+	sc.Base = sc.Head
+	at.HeadCommit = sc.Head.Commit
 	return nil
 }
 
@@ -277,10 +278,12 @@ func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error
 	if same.IsZero() {
 		nothing = "allow: --ignore names every client that changed"
 	}
-	base, head := cmp.Or(same.Label(), p.base), cmp.Or(same.Label(), p.head)
+	base := cmp.Or(same.Label(), p.base)
+	head := cmp.Or(same.Label(), p.head)
 	none := &gate.Comparison{Base: base, Head: head, Changes: []gate.Change{}, Other: []results.Failure{}, Known: sc.Known}
 	all := ofComparison(none, results.NewReport(), at)
-	all.result, all.text = compared{"allow", none, at}, render.IgnoredText(sc.Known.Ignored)+nothing+"\n"
+	all.result = compared{"allow", none, at}
+	all.text = render.IgnoredText(sc.Known.Ignored) + nothing + "\n"
 	all.markdown = func() string {
 		return "### " + escape.Markdown(nothing) + "\n" + render.IgnoredMarkdown(sc.Known.Ignored) + at.markdown()
 	}
@@ -290,7 +293,9 @@ func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error
 }
 
 func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Comparison, *results.Report, error) {
-	plan.Parallel, plan.InCore, plan.Covers = p.parallel, p.isRequired, true
+	plan.Parallel = p.parallel
+	plan.InCore = p.isRequired
+	plan.Covers = true
 	plan.Base.Name, plan.Head.Name = cmp.Or(plan.Base.Label(), p.base), cmp.Or(plan.Head.Label(), p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))
@@ -324,13 +329,17 @@ func (p *compare) refused(c *cobra.Command, sc *changes.Scope, at about, err err
 	none := &gate.Comparison{
 		Base: cmp.Or(p.base, p.head), Head: p.head, Changes: []gate.Change{}, Other: []results.Failure{{Output: reason.Error()}},
 	}
-	none.Untested, none.Known, none.Strict = sc.Untested(nil), sc.Known, p.strict
+	none.Untested = sc.Untested(nil)
+	none.Known = sc.Known
+	none.Strict = p.strict
 	if none.Blocks() { // A retraction or a known bug needs no test.
 		none.Subject = sc.Subject()
 		return p.printComparison(c, at, none, results.NewReport())
 	}
 	all := ofComparison(none, results.NewReport(), at)
-	all.text, all.page.Comparison, all.page.Lead = "", nil, at.lead(reason.Error()+"; "+none.Closing())
+	all.text = ""
+	all.page.Comparison = nil
+	all.page.Lead = at.lead(reason.Error() + "; " + none.Closing())
 	if failure := p.write(c, all); failure != nil {
 		complain(c.ErrOrStderr(), failure)
 	}

@@ -64,7 +64,8 @@ func newHeal() *cobra.Command {
 func (f *faultCommand) find(c *cobra.Command, words []string) (*up.Client, error) {
 	if len(words) == 1 { // It may be written as for up --fault.
 		if r, err := up.ParseRequest(words[0]); err == nil && r.Node == "" && r.Only == 0 && r.Within == "" {
-			f.request.Fault, f.request.Args = r.Fault, r.Args
+			f.request.Fault = r.Fault
+			f.request.Args = r.Args
 		}
 	}
 	if f.request.Fault == "" && len(words) > 0 {

@@ -224,7 +224,8 @@ func printJSON(w io.Writer, result any) error {
 
 // writePage writes a report as an HTML page, with links relative to the page's directory.
 func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
-	p.Dir, p.Made = filepath.Dir(path), time.Now()
+	p.Dir = filepath.Dir(path)
+	p.Made = time.Now()
 	return written(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
 }
 

@@ -108,7 +108,8 @@ func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	if r.at != "" && !r.own {
 		return errors.New("--at needs --own: brokerfault's cases do not run your code")
 	}
-	r.mode.SkipsUncompiled, r.mode.SuitesOnly = true, r.kind != selection.Cases
+	r.mode.SkipsUncompiled = true
+	r.mode.SuitesOnly = r.kind != selection.Cases
 	s, err := r.suite(c, goTestFlags)
 	if err != nil {
 		return err
@@ -222,7 +223,9 @@ func originOf(c *cobra.Command, goTestFlags []string, began time.Time, revision 
 
 // fromRepositoryTop returns a shell command that runs faultgate in the current directory, from the top of the repository.
 func fromRepositoryTop(assignments, args []string) string {
-	before, start, dir := "", "faultgate", repo.Below()
+	before := ""
+	start := "faultgate"
+	dir := repo.Below()
 	here, _ := workspace.Root(".") // Without a module, Load fails.
 	if m, err := pins.Load(here); err == nil && m.Tool() != "" {
 		start = m.GoTool(dir)

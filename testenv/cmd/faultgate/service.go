@@ -128,9 +128,11 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	case min(v.Recovery, v.Grace, v.Startup, v.Outage) <= 0:
 		return errors.New("--recovery, --grace, --startup and --outage take a positive duration, such as 45s")
 	}
-	v.In, v.MoreIn = s.in[0], s.in[1:]
+	v.In = s.in[0]
+	v.MoreIn = s.in[1:]
 	if len(s.out) > 0 {
-		v.Out, v.MoreOut = s.out[0], s.out[1:]
+		v.Out = s.out[0]
+		v.MoreOut = s.out[1:]
 	}
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
 	s.display = s.newDisplay(c)
@@ -170,7 +172,9 @@ func (s *serviceCommand) readFile(c *cobra.Command) error {
 
 func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 	file, err := servicefile.Read(r, c.Flags())
-	s.fileCommand, s.service.Env, s.service.Accepted = file.Command, file.Env, file.Accepted
+	s.fileCommand = file.Command
+	s.service.Env = file.Env
+	s.service.Accepted = file.Accepted
 	lowerBrokerNames(c)
 	return err
 }
@@ -219,7 +223,9 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 		return run, fmt.Errorf("%s %q: write %s=%s", flag, broker, m[1], m[2])
 	}
 	name, _, _ := strings.Cut(broker, "=")
-	run.Service.Broker, run.Service.Image, run.Service.Command = name, d.image, d.command
+	run.Service.Broker = name
+	run.Service.Image = d.image
+	run.Service.Command = d.command
 	if _, _, err := run.Service.Plan(); err != nil {
 		return run, err
 	}

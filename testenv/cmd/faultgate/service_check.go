@@ -30,7 +30,8 @@ func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) e
 		}
 		return nil
 	}
-	text, fields := "the service is valid; nothing was started\n", map[string][]string{}
+	text := "the service is valid; nothing was started\n"
+	fields := map[string][]string{}
 	for _, field := range []struct {
 		name  string
 		words []string

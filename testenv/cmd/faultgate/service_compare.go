@@ -43,7 +43,8 @@ func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
 		}
 		return words[0] + " on " + broker
 	}
-	baseName, headName := s.service.Redact(name(was, baseBroker)), s.service.Redact(name(is, s.broker))
+	baseName := s.service.Redact(name(was, baseBroker))
+	headName := s.service.Redact(name(is, s.broker))
 	// The gate pairs the cases by name.
 	head.Service.Name = head.Service.CaseName()
 	base.Service.Name = head.Service.Name

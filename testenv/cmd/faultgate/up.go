@@ -78,7 +78,10 @@ func (u *upCommand) run(c *cobra.Command, args []string) error {
 		return fmt.Errorf("unexpected argument %q: up takes flags, then optionally -- and a command; quote a fault with its arguments",
 			args[0])
 	}
-	u.command.Args, u.command.Stdin, u.command.Stdout, u.command.Stderr = args, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
+	u.command.Args = args
+	u.command.Stdin = c.InOrStdin()
+	u.command.Stdout = c.OutOrStdout()
+	u.command.Stderr = c.ErrOrStderr()
 	parse := u.parseSpec
 	if len(u.attach) > 0 {
 		parse = func() error { return u.parseAttached(c) }
@@ -115,11 +118,15 @@ func (u *upCommand) parseSpec() (err error) {
 	}
 	s := &u.spec
 	name, release, _ := strings.Cut(u.broker, "=")
-	s.Broker, s.Version, s.Runtime = name, release, u.runtime
+	s.Broker = name
+	s.Version = release
+	s.Runtime = u.runtime
 	if settings.IsImage(release) {
-		s.Version, s.Image = "", release
+		s.Version = ""
+		s.Image = release
 	}
-	s.Settings, s.Topics = map[string]string{}, map[string]up.Topic{}
+	s.Settings = map[string]string{}
+	s.Topics = map[string]up.Topic{}
 	for _, setting := range u.settings {
 		key, value, hasValue := strings.Cut(setting, "=")
 		if key == "" || !hasValue {
@@ -286,7 +293,8 @@ func (u *upCommand) parseAttached(c *cobra.Command) (err error) {
 	s.Nodes = max(1, len(s.Ports))
 	wantsTLS := s.TLS
 	if u.broker == "rocketmq" { // A RocketMQ that up starts does not support --tls.
-		s.Proxies, s.TLS = s.Nodes, false
+		s.Proxies = s.Nodes
+		s.TLS = false
 	}
 	if err := u.parseSpec(); err != nil {
 		return err

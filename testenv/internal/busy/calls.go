@@ -101,18 +101,21 @@ func (c *Calls) finish(err error, canceled bool) bool {
 	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
 		c.slow++
 		if !c.mayBeSlow && c.streak > 0 { // Otherwise this call alone would fill the time that a streak needs.
-			c.streak, c.err = 0, fmt.Errorf("a call took %v", now.Sub(began).Round(time.Millisecond))
+			c.streak = 0
+			c.err = fmt.Errorf("a call took %v", now.Sub(began).Round(time.Millisecond))
 		}
 	}
 	switch {
 	case err != nil:
-		c.streak, c.err = 0, err
+		c.streak = 0
+		c.err = err
 		c.failed++
 		if c.first == nil {
 			c.first = err
 		}
 	case !began.Before(c.from):
-		c.streak, c.latest = c.streak+1, now
+		c.streak = c.streak + 1
+		c.latest = now
 		if c.streak == 1 {
 			c.since = now
 		}
@@ -127,20 +130,26 @@ func (c *Calls) finish(err error, canceled bool) bool {
 func (c *Calls) ObserveFromNow(mayBeSlow bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.from, c.streak, c.err, c.mayBeSlow = time.Now(), 0, nil, mayBeSlow
+	c.from = time.Now()
+	c.streak = 0
+	c.err = nil
+	c.mayBeSlow = mayBeSlow
 }
 
 // SetBaseline discards the failures from the client's startup, and sets the threshold for slow calls.
 func (c *Calls) SetBaseline() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed, c.first, c.slowFrom = 0, nil, 2*c.longest+slowMargin
+	c.failed = 0
+	c.first = nil
+	c.slowFrom = 2*c.longest + slowMargin
 }
 
 func (c *Calls) forgetTroubles() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.failed, c.slow = 0, 0
+	c.failed = 0
+	c.slow = 0
 	c.first = nil
 }
 

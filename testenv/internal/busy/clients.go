@@ -121,7 +121,8 @@ func (c *Client) SetWitness(claim string, open Open) {
 	start := c.set.starter(open, calls, new(func(context.Context)))
 	var retired sync.Once
 	var replaced time.Time
-	c.witness.Claim, c.witness.Only = claim, "client"
+	c.witness.Claim = claim
+	c.witness.Only = "client"
 	c.witness.Probe = func(ctx context.Context) error {
 		retired.Do(func() {
 			c.retire(ctx)

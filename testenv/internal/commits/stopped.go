@@ -49,7 +49,8 @@ func (o Observation) Rhythm(count func(Reading) int64) Rhythm {
 			if o.Faults[i-1].Ended.IsZero() {
 				continue
 			}
-			calmSince, provoked = o.Faults[i-1].Ended, provokedCommits
+			calmSince = o.Faults[i-1].Ended
+			provoked = provokedCommits
 		}
 		r, latest := Rhythm{Until: f.Began}, calmSince
 		var batches []int64
@@ -60,7 +61,8 @@ func (o Observation) Rhythm(count func(Reading) int64) Rhythm {
 			}
 			if reading.At.After(calmSince) || i == 0 {
 				batches = append(batches, n-r.Covered)
-				r.Interval, latest = max(r.Interval, reading.At.Sub(latest)), reading.At
+				r.Interval = max(r.Interval, reading.At.Sub(latest))
+				latest = reading.At
 			}
 			r.Covered = n
 		}
@@ -128,7 +130,8 @@ func (o Observation) Debts(since time.Time) (debts []Debt) {
 			d.Rhythm.Batch = max(d.Rhythm.Batch, openAtFault)
 			d.Messages = int64(len(handled))
 			if d.Messages > 0 {
-				d.First, d.Last = slices.MinFunc(handled, time.Time.Compare), slices.MaxFunc(handled, time.Time.Compare)
+				d.First = slices.MinFunc(handled, time.Time.Compare)
+				d.Last = slices.MaxFunc(handled, time.Time.Compare)
 				d.Lag = openAtFault
 				d.Advances, d.Advanced = o.advancesSince(d.First, count)
 			}
@@ -173,7 +176,8 @@ func RhythmOf(s tally.Stream, began time.Time, faults []Fault) Rhythm {
 	var largest, former int64
 	for _, m := range s.Acknowledged {
 		o.Readings = append(o.Readings, Reading{At: m.At, Offsets: []int64{m.Count}})
-		largest, former = max(largest, m.Count-former), m.Count
+		largest = max(largest, m.Count-former)
+		former = m.Count
 	}
 	r := o.Rhythm(func(r Reading) int64 { return r.Offsets[0] })
 	if len(s.Delivered) > 0 { // A batch may be acknowledged with many requests.

@@ -137,7 +137,10 @@ func (c *complaints) line(line string) {
 
 func (c *complaints) begin(level, line string) {
 	c.flush()
-	c.level, c.record, c.throws, c.early = level, []string{clip(line)}, false, c.at < c.before
+	c.level = level
+	c.record = []string{clip(line)}
+	c.throws = false
+	c.early = c.at < c.before
 }
 
 func (c *complaints) flush() {

@@ -48,7 +48,9 @@ func (d Details) FaultNames() string {
 		case times > 1:
 			entry += fmt.Sprintf(" (%d times)", times)
 		}
-		entries, faults, names = append(entries, entry), append(faults, length*times), names[length*times:]
+		entries = append(entries, entry)
+		faults = append(faults, length*times)
+		names = names[length*times:]
 	}
 	if cut := len(entries) - maxEntries; cut > 1 {
 		earlier := 0

@@ -36,7 +36,8 @@ func (e *CausedError) Unwrap() error { return e.Err }
 // AdoptCause takes Cause and Hint from a [CausedError], if err has one.
 func (f *FailedCheck) AdoptCause(err error) {
 	if caused, found := errors.AsType[*CausedError](err); found {
-		f.Cause, f.Hint = caused.Cause, caused.Fix
+		f.Cause = caused.Cause
+		f.Hint = caused.Fix
 	}
 }
 

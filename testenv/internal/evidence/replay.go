@@ -85,7 +85,8 @@ func (r Replay) String() string {
 	}
 	words := r.assignments()
 	if _, trial, isTrial := sweep.SplitCase(r.Case); isTrial {
-		words, r.Test = append(words, "BROKERFAULT_TRIALS="+trial.String()), path.Dir(r.Test)
+		words = append(words, "BROKERFAULT_TRIALS="+trial.String())
+		r.Test = path.Dir(r.Test)
 	}
 	parts := strings.Split(r.Test, "/")
 	for i, p := range parts {
@@ -113,7 +114,8 @@ func (r Replay) withFaultgate(flags ...string) string {
 		words = append(words, "go tool")
 	}
 	if sweepCase, trial, isTrial := sweep.SplitCase(r.Case); isTrial {
-		words, r.Case = slices.Concat(words, []string{"faultgate", trial.Command()}, flags, []string{"-trial", trial.String()}), sweepCase
+		words = slices.Concat(words, []string{"faultgate", trial.Command()}, flags, []string{"-trial", trial.String()})
+		r.Case = sweepCase
 	} else {
 		words = slices.Concat(words, []string{"faultgate run"}, flags)
 	}

@@ -140,11 +140,14 @@ func (c *Counts) UnmarshalText(text []byte) error {
 
 func (s *Series) add(atMS int64, acknowledged, consumed int) {
 	if s.StepMS == 0 {
-		s.StartMS, s.StepMS = atMS, firstStepMS
+		s.StartMS = atMS
+		s.StepMS = firstStepMS
 	}
 	atMS -= s.StartMS
 	for atMS/s.StepMS >= maxSteps {
-		s.StepMS, s.Acknowledged, s.Consumed = 2*s.StepMS, sumPairs(s.Acknowledged), sumPairs(s.Consumed)
+		s.StepMS = 2 * s.StepMS
+		s.Acknowledged = sumPairs(s.Acknowledged)
+		s.Consumed = sumPairs(s.Consumed)
 	}
 	i := int(atMS / s.StepMS)
 	for len(s.Acknowledged) <= i {

@@ -52,7 +52,9 @@ func (h *History) Append(e Event) int {
 }
 
 func (h *History) append(e Event) int {
-	e.Seq, e.At, e.Text = h.events.length+1, time.Since(h.began), Clip(e.Text)
+	e.Seq = h.events.length + 1
+	e.At = time.Since(h.began)
+	e.Text = Clip(e.Text)
 	if err := h.state.validate(e); err != nil {
 		panic("history: " + err.Error())
 	}

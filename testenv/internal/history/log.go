@@ -51,7 +51,8 @@ func (t *table[T]) indexOf(value T) int64 {
 			t.indexes = map[T]int64{}
 		}
 		i = int64(len(t.values))
-		t.values, t.indexes[value] = append(t.values, value), i
+		t.values = append(t.values, value)
+		t.indexes[value] = i
 	}
 	return i
 }
@@ -78,11 +79,13 @@ func (l *eventLog) add(e Event) {
 	}
 	if l.length%blockSize == 0 {
 		l.blocks = append(l.blocks, nil)
-		l.at, l.first = 0, 0
+		l.at = 0
+		l.first = 0
 	}
 	block := &l.blocks[len(l.blocks)-1]
 	*block = varints(*block).with(l.shapes.indexOf(s), int64(e.At-l.at), int64(e.First-l.first))
-	l.at, l.first = e.At, e.First
+	l.at = e.At
+	l.first = e.First
 	l.length++
 	if l.length%blockSize == 0 {
 		*block = slices.Clone(*block) // This frees the spare capacity.
@@ -91,7 +94,8 @@ func (l *eventLog) add(e Event) {
 
 // events yields the events of some blocks that wanted selects. The log may grow while the result is in use.
 func (l *eventLog) events(fromBlock, toBlock int, wanted func(seq int, kind Kind) bool) iter.Seq[Event] {
-	blocks, shapes := slices.Clone(l.blocks[fromBlock:toBlock]), l.shapes.values
+	blocks := slices.Clone(l.blocks[fromBlock:toBlock])
+	shapes := l.shapes.values
 	return func(yield func(Event) bool) {
 		seq := fromBlock * blockSize
 		for _, block := range blocks {
@@ -113,7 +117,8 @@ func (l *eventLog) events(fromBlock, toBlock int, wanted func(seq int, kind Kind
 func (s *shape) event(seq int, at time.Duration, first ID) Event {
 	e := Event{Seq: seq, At: at, Kind: s.kind, Actor: s.actor, Span: Span{first, s.n}, Name: s.name, Text: s.text, Ref: s.ref, AsOf: s.asOf}
 	if s.lists != nil {
-		e.Offsets, e.Partitions = s.lists.offsets, s.lists.read.unpack()
+		e.Offsets = s.lists.offsets
+		e.Partitions = s.lists.read.unpack()
 	}
 	return e
 }
@@ -172,7 +177,8 @@ func (r *packedRead) unpack() [][]Stored {
 			record := Stored{texts: r.texts[packed.records.next()]}
 			record.Offset = previous.Offset + packed.records.next()
 			record.ID = previous.ID + ID(packed.records.next())
-			partitions[p][i], previous = record, record
+			partitions[p][i] = record
+			previous = record
 		}
 	}
 	return partitions

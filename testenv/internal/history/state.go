@@ -102,7 +102,10 @@ func (s *State) Apply(e Event) {
 			s.records = append(s.records, &records[i])
 		}
 	case Acknowledged, Aborted, Abandoned, Revoked:
-		s.update(e.Span, func(r *Record) { r.outcome, r.resolved = e.Kind, e.Seq })
+		s.update(e.Span, func(r *Record) {
+			r.outcome = e.Kind
+			r.resolved = e.Seq
+		})
 	case Delivered:
 		if e.N == 0 {
 			s.Foreign = append(s.Foreign, e.Text)
@@ -112,7 +115,8 @@ func (s *State) Apply(e Event) {
 		s.update(e.Span, func(r *Record) {
 			r.Discarded = r.Discarded || e.Kind == Discarded
 			if r.Handled == 0 {
-				r.Handled, r.Excused = e.Seq, e.Kind == Excused
+				r.Handled = e.Seq
+				r.Excused = e.Kind == Excused
 			}
 		})
 	case Rejected:
@@ -144,7 +148,9 @@ func (s *State) Apply(e Event) {
 	case PartitionsAdded:
 		s.Grown = true
 	case TopicDeleted, Expired, Truncated:
-		s.deleted, s.backlog, s.Floor = e.Seq, 0, Commit{}
+		s.deleted = e.Seq
+		s.backlog = 0
+		s.Floor = Commit{}
 		s.Truncated = s.Truncated || e.Kind == Truncated
 		if e.Kind == Expired {
 			s.expired = e.Seq

@@ -25,9 +25,11 @@ func (h *History) Trace(id ID, read int) []evidence.TraceEvent {
 		step := evidence.TraceEvent{MS: e.At.Milliseconds(), Kind: e.Kind.String()}
 		switch {
 		case e.Seq == read:
-			step.Kind, step.Text = "stored", where
+			step.Kind = "stored"
+			step.Text = where
 			if where == "" {
-				step.Kind, step.Text = "not stored", "the reference client reads the topic"
+				step.Kind = "not stored"
+				step.Text = "the reference client reads the topic"
 			}
 		case e.Kind == Committed && where != "" && partition < len(e.Offsets):
 			if committed == (offset < e.Offsets[partition]) {
@@ -61,7 +63,9 @@ func locate(of Promises, id ID, partitions [][]Stored) (partition int, offset in
 			}
 			copies++
 			if copies == 1 {
-				partition, offset, where = p, r.Offset, fmt.Sprintf("partition %d, %s", p, of.Position(r.Offset))
+				partition = p
+				offset = r.Offset
+				where = fmt.Sprintf("partition %d, %s", p, of.Position(r.Offset))
 			} else if copies <= 4 {
 				where += fmt.Sprintf("; again in partition %d, %s", p, of.Position(r.Offset))
 			}

@@ -70,7 +70,8 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 			ofCase.Groups = slices.Compact(slices.Sorted(slices.Values(j.requests.skippedGroups)))
 		}
 		if !j.c.OfSuite && !usesSameGroup(ofCase, ofWitness, f.component == "consumer") {
-			said.Outcome, said.Claim = verdict.SucceededElsewhere, said.Claim+" (the links have not seen it use the case's group)"
+			said.Outcome = verdict.SucceededElsewhere
+			said.Claim = said.Claim + " (the links have not seen it use the case's group)"
 		}
 		return said
 	}
@@ -279,11 +280,13 @@ func (j *Judge) Ask(w *Witness) verdict.WitnessResult {
 	case poll.IsPanic(err) || r.Hung || errors.Is(err, poll.ErrGoexit):
 		said.Outcome = verdict.Unfinished
 	case signsIn(err).Unexplained != "":
-		said.Outcome, said.Claim = verdict.SucceededElsewhere, signsIn(err).Unexplained
+		said.Outcome = verdict.SucceededElsewhere
+		said.Claim = signsIn(err).Unexplained
 	case errors.As(err, new(independentError)):
 		said.Outcome = verdict.FailedIndependently
 	case err != nil:
-		said.Outcome, said.Upgrade = verdict.FailedToo, j.afterUpgrade()
+		said.Outcome = verdict.FailedToo
+		said.Upgrade = j.afterUpgrade()
 	default:
 		said.Outcome = verdict.Succeeded
 		j.record.SayWait(wait.After(r.Took), "witness", "%s after %v", w.Claim, r.Took.Round(time.Millisecond))

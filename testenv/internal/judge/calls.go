@@ -156,7 +156,8 @@ func activities(sampled [][]call) []activity {
 		seen := map[call]bool{}
 		for k, c := range calls {
 			if task := (call{role: c.role, task: c.task}); !c.isWaiting && !seen[task] {
-				running[task], seen[task] = activity{c, running[task].count + 1}, true
+				running[task] = activity{c, running[task].count + 1}
+				seen[task] = true
 			}
 			isCounted := slices.ContainsFunc(calls[:k], c.isSame)
 			if i > 0 || !c.isWaiting || isCounted {

@@ -74,13 +74,16 @@ func (j *Judge) asEnvironment(claim string, err error) (end error) {
 	case j.leases.FullDisk() != nil:
 		kind = evidence.DiskFull
 	case j.faults.Proven() == 0 && evidence.IsOfHarness(err):
-		kind, suffix = evidence.HarnessFailed, tooEarly+harnessAdvice(err)
+		kind = evidence.HarnessFailed
+		suffix = tooEarly + harnessAdvice(err)
 	case j.judging():
 		return nil
 	case errors.As(err, new(*poll.NotWithin)):
-		kind, suffix = evidence.BeforeFault, tooEarly+"; on a slow machine, set BROKERFAULT_SCALE=2"
+		kind = evidence.BeforeFault
+		suffix = tooEarly + "; on a slow machine, set BROKERFAULT_SCALE=2"
 	default:
-		kind, suffix = evidence.BeforeFault, tooEarly
+		kind = evidence.BeforeFault
+		suffix = tooEarly
 	}
 	return evidence.Environmentf(kind, "%s: %v%s", claim, err, suffix)
 }
@@ -176,12 +179,17 @@ func (j *Judge) NoteCleanup(step string, took time.Duration, err error) {
 	j.t.Fail()
 	r := verdict.Unblamed(evidence.Panicked, fmt.Sprintf("%s: %v", step, err))
 	if own, is := errors.AsType[*panicking.Client](err); is {
-		r.AtFault, r.Reason = evidence.Client, fmt.Sprintf("%s: %v: the client is at fault", step, own)
+		r.AtFault = evidence.Client
+		r.Reason = fmt.Sprintf("%s: %v: the client is at fault", step, own)
 	}
 	j.recordEnding(r)
 	if j.HasFailures() { // No known bug may hide it.
 		var f failure
-		f.Check, f.Symptom, f.Kind, f.AtFault, f.Reason = evidence.CheckID(step), evidence.Panic, r.Kind, r.AtFault, r.Reason
+		f.Check = evidence.CheckID(step)
+		f.Symptom = evidence.Panic
+		f.Kind = r.Kind
+		f.AtFault = r.AtFault
+		f.Reason = r.Reason
 		j.add(f)
 	}
 }

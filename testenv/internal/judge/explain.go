@@ -25,7 +25,8 @@ func (j *Judge) explanation() string { return j.record.Format(j.explain()) }
 
 func (j *Judge) explain() evidence.Explanation {
 	r := j.explainable()
-	r.Fault, r.Replay = j.record.Timeline().Details().FaultNames(), j.record.Replay()
+	r.Fault = j.record.Timeline().Details().FaultNames()
+	r.Replay = j.record.Replay()
 	j.failures.explained = true
 	return r.Explain()
 }
@@ -39,7 +40,8 @@ func (j *Judge) explainable() evidence.Result {
 		r.Next = j.tryUpgrades(o.AtFault)
 	}
 	if o.Known != nil && o.Verdict == evidence.NotRecovered {
-		r.Known, r.FixedIn = *o.Known, j.fixedIn(*o.Known)
+		r.Known = *o.Known
+		r.FixedIn = j.fixedIn(*o.Known)
 	}
 	return r
 }
@@ -53,10 +55,12 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	if times := details.FaultTimes(j.faults.AnyActive()); times != "" {
 		f.When = times + "; the check failed at " + j.now()
 	}
-	f.Expected, f.Observed = f.Claim, err.Error()
+	f.Expected = f.Claim
+	f.Observed = err.Error()
 	switch wait := err.(type) { //nolint:errorlint // A wrapped error is that of a wait inside the probe.
 	case *poll.NotWithin:
-		f.Expected, f.Observed = fmt.Sprintf("%s, within %v", f.Claim, wait.Budget.Round(time.Millisecond)), fmt.Sprint(wait.Last)
+		f.Expected = fmt.Sprintf("%s, within %v", f.Claim, wait.Budget.Round(time.Millisecond))
+		f.Observed = fmt.Sprint(wait.Last)
 	case *poll.NotHeld:
 		f.Expected = fmt.Sprintf("%s, for %v", f.Claim, wait.Budget)
 		f.Observed = fmt.Sprintf("%v (after %v)", wait.Last, wait.Took.Round(time.Millisecond))
@@ -146,7 +150,8 @@ func harnessAdvice(err error) string {
 func (j *Judge) attribute(f *failure) {
 	f.AdoptCause(f.err)
 	if cause := j.observedCause(*f); cause.Setting != "" && j.c.OfSuite && !f.Listed {
-		f.Cause, f.Hint = cause.Setting, cause.Fix
+		f.Cause = cause.Setting
+		f.Hint = cause.Fix
 	}
 }
 

@@ -105,8 +105,12 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 				return end
 			}
 		}
-		f.Kind, f.AtFault, f.Responsible = blamed.Kind, blamed.AtFault, blamed.Responsible
-		f.Reason, f.Budget, f.Hint = reason, budget, j.hint(f)
+		f.Kind = blamed.Kind
+		f.AtFault = blamed.AtFault
+		f.Responsible = blamed.Responsible
+		f.Reason = reason
+		f.Budget = budget
+		f.Hint = j.hint(f)
 		if end := j.addRoot(c, f); end != nil {
 			return end
 		}
@@ -165,18 +169,24 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 			return nil, evidence.Environmentf(evidence.BadScenario, "%s: unknown symptom %q: use one of %v", claim, s, evidence.Symptoms)
 		}
 		f := failure{component: c.component(), err: err}
-		f.Check, f.Symptom, f.Follows = c.idFor(claim), s, j.cause(c, s, err)
-		f.Claim, f.Reason = claim, fmt.Sprintf("%s: %v", claim, err)
+		f.Check = c.idFor(claim)
+		f.Symptom = s
+		f.Follows = j.cause(c, s, err)
+		f.Claim = claim
+		f.Reason = fmt.Sprintf("%s: %v", claim, err)
 		j.describe(&f.FailedCheck, c, err)
 		f.Entry, f.Listed = j.entryFor(f.FailedCheck)
-		f.Sometimes, f.Handled = f.Entry.Sometimes, signsIn(err).Handled
+		f.Sometimes = f.Entry.Sometimes
+		f.Handled = signsIn(err).Handled
 		f.Message = signsIn(err).Message
 		f.Traffic = j.describeTraffic(f)
 		if f.Follows == "" && s.Conclusive() {
 			f.Observed += unsupported()
 		}
 		if f.Follows == "" {
-			f.activities, f.Calls, f.Exception = look().activities, look().lines, look().exception
+			f.activities = look().activities
+			f.Calls = look().lines
+			f.Exception = look().exception
 		}
 		found = append(found, f)
 	}
@@ -210,6 +220,9 @@ func innermost(err error) error {
 // failScenario records that the code between the waits failed after a failed check.
 func (j *Judge) failScenario(s evidence.Symptom, reason string) {
 	var f failure
-	f.Check, f.Symptom, f.Reason, f.Follows = evidence.ScenarioCheck, s, reason, j.failures.all[0].Check
+	f.Check = evidence.ScenarioCheck
+	f.Symptom = s
+	f.Reason = reason
+	f.Follows = j.failures.all[0].Check
 	j.add(f)
 }

@@ -132,7 +132,8 @@ func (j *Judge) findingOf(f failure) (knownbugs.Finding, bool) {
 func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	q := knownbugs.Failure{FailedCheck: f.FailedCheck}
 	for _, l := range j.leases.All() { // The latest cluster counts, as it does for KnownBad.
-		q.Broker, q.BrokerVersion = l.Plan().Name, j.leases.Version()
+		q.Broker = l.Plan().Name
+		q.BrokerVersion = j.leases.Version()
 	}
 	if f.AtFault != evidence.Broker && j.c.Client.Module != "" {
 		q.Module, q.Version = j.c.Library()
@@ -148,7 +149,8 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	if j.c.OfSuite {
 		q.SuiteClaim, _ = subject.SplitName(j.c.Name)
 	} else if len(specified) == 0 || failsAsSpecified {
-		q.Case, q.Issue = j.c.Name, j.c.Issue
+		q.Case = j.c.Name
+		q.Issue = j.c.Issue
 	}
 	q.Faults = seq.Map(j.record.Timeline().Details().Faults, func(s evidence.Span) string { return s.Name })
 	q.Traffic.Requests = seq.Map(j.leases.Tally().Read().Entries, func(e tally.Entry) string { return e.Name })

@@ -102,10 +102,13 @@ func (j *Judge) confirmation(c lifecycle.ReportedRecovery) func() error {
 	if i == nil || i.Read == nil {
 		return func() error { return nil }
 	}
-	before, meter, requests := i.Observe(), j.leases.Meter(), j.leases.Tally()
+	before := i.Observe()
+	meter := j.leases.Meter()
+	requests := j.leases.Tally()
 	return func() error {
 		o := before
-		o.Now.Traffic, o.Now.Published = meter.Traffic(), requests.Sent()
+		o.Now.Traffic = meter.Traffic()
+		o.Now.Published = requests.Sent()
 		if c.Consumes {
 			o.Now.Polled = requests.Read().Polled(time.Now())
 		}
@@ -241,7 +244,8 @@ func (j *Judge) warnOfSilence() {
 	missing := j.confirmation(lifecycle.ReportedRecovery{})()
 	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
 	if missing == nil && hasRecovered {
-		missing, hint = j.unseenRecovery(), "check the messages with a numbered topic"
+		missing = j.unseenRecovery()
+		hint = "check the messages with a numbered topic"
 	}
 	if missing == nil || j.hasWarned(evidence.FaultMetCheck) {
 		return

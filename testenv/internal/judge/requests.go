@@ -181,7 +181,9 @@ func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
 		}
 		delivered, polled := r.Delivered, r.Of(tally.Receive).Asked
 		if got := s.Delivered.Since(since); len(got) > 0 {
-			d.Messages, d.First, delivered = got.Count(), got[0].At, got.Latest().At
+			d.Messages = got.Count()
+			d.First = got[0].At
+			delivered = got.Latest().At
 			d.Redeliveries = s.Repeated.Since(since).Count()
 		} else if s.Topic == "" {
 			d.Messages = j.backlog(s.Group)

@@ -77,7 +77,8 @@ func (j *Judge) decide() {
 		j.failScenario(evidence.Violation, "an assertion of the test failed")
 	}
 	f := j.facts()
-	f.Failed, f.Skipped = j.t.Failed(), j.t.Skipped()
+	f.Failed = j.t.Failed()
+	f.Skipped = j.t.Skipped()
 	switch {
 	case len(f.Failures) > 0 || f.Ending.Verdict != "": // the other facts take time to gather, and change nothing
 	case f.Failed:
@@ -113,7 +114,8 @@ func (j *Judge) reportResult(r verdict.Result) {
 	}
 	if bad := r.Known; bad != nil {
 		j.record.Attr("known_bad", bad.Evidence)
-		attrs["helps"], attrs["reported"] = bad.Helps, bad.Open
+		attrs["helps"] = bad.Helps
+		attrs["reported"] = bad.Open
 		attrs["fixed_in"] = j.fixedIn(*bad)
 		if bad.Sometimes {
 			attrs["sometimes"] = cmp.Or(bad.Fails, bad.Check)

@@ -178,7 +178,8 @@ func (j *Judge) budget(c Check, claim string, d time.Duration) time.Duration {
 // until polls the check's probe until it succeeds or the budget expires. It gives up sooner if an earlier failure would
 // explain a stall.
 func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
-	probe, limit := j.untilRejected(c.probe), j.settings.Scaled(AfterFailure)
+	probe := j.untilRejected(c.probe)
+	limit := j.settings.Scaled(AfterFailure)
 	explainsStall := func(f failure) bool { return c.dependsOn(f) || c.mayDependOn(f) && !c.Once }
 	if limit < budget && slices.ContainsFunc(j.failures.roots(), explainsStall) {
 		r, err := poll.Until(j.scope.Context(), poll.Options{Budget: limit}, j.observed(probe))
@@ -256,6 +257,7 @@ func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
 		}
 		return nil
 	})
-	f.WatchedMS, f.Late = time.Since(c.began).Milliseconds(), err == nil
+	f.WatchedMS = time.Since(c.began).Milliseconds()
+	f.Late = err == nil
 	return nil
 }

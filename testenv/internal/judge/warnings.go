@@ -28,7 +28,9 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 		}
 	}
 	for _, f := range found {
-		f.Warning, f.AtFault, f.Responsible = true, blamed.AtFault, blamed.Responsible
+		f.Warning = true
+		f.AtFault = blamed.AtFault
+		f.Responsible = blamed.Responsible
 		f.Hint, f.Candidates = j.hint(f), j.candidates(f)
 		j.addWarning(f.FailedCheck)
 	}

@@ -36,7 +36,8 @@ func (p Permission) acls() []kmsg.CreateACLsRequestCreation {
 		Principal: "User:*", Host: "*", Operation: p.Operation, PermissionType: kmsg.ACLPermissionTypeDeny,
 	}
 	allow := deny
-	allow.Operation, allow.PermissionType = kmsg.ACLOperationAll, kmsg.ACLPermissionTypeAllow
+	allow.Operation = kmsg.ACLOperationAll
+	allow.PermissionType = kmsg.ACLPermissionTypeAllow
 	return []kmsg.CreateACLsRequestCreation{allow, deny}
 }
 

@@ -69,7 +69,10 @@ func (s *Security) AddUser(ctx context.Context, address string) error {
 func (s *Security) addUser(ctx context.Context, address, mechanism string) error {
 	user, password := s.Credentials()
 	add := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
-	add.Name, add.Mechanism, add.Iterations, add.Salt = user, scramNumber(mechanism), iterations, []byte(rand.Text())
+	add.Name = user
+	add.Mechanism = scramNumber(mechanism)
+	add.Iterations = iterations
+	add.Salt = []byte(rand.Text())
 	var err error
 	if mechanism == Scram512 {
 		add.SaltedPassword, err = pbkdf2.Key(sha512.New, password, add.Salt, iterations, sha512.Size)

@@ -19,7 +19,8 @@ import (
 // needs both.
 func (s *Security) Login() func(conn net.Conn) error {
 	user, password := s.Credentials()
-	config, mechanism := s.TLSConfig(), Mechanism(s.mechanism, user, password, Token(time.Minute))
+	config := s.TLSConfig()
+	mechanism := Mechanism(s.mechanism, user, password, Token(time.Minute))
 	return func(conn net.Conn) error {
 		if config != nil {
 			host, _, err := net.SplitHostPort(conn.RemoteAddr().String())

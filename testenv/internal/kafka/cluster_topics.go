@@ -162,7 +162,8 @@ func (c *Cluster) Leaderless(topic string, partition int) fault.Step {
 func (c *Cluster) partitionsAt(ctx context.Context, address, topic string) ([]Partition, error) {
 	request := &kmsg.MetadataRequest{}
 	if !c.Before(0, 11) {
-		request.Version, request.Topics = 4, []kmsg.MetadataRequestTopic{{Topic: &topic}}
+		request.Version = 4
+		request.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
 	}
 	known, err := query[*kmsg.MetadataResponse](ctx, address, request)
 	if err != nil {

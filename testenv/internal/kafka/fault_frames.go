@@ -42,7 +42,8 @@ func (c *Cluster) OnFrames(f Frames, become string, action framing.Action) fault
 
 // Fail makes requests fail with an error code. If only is not nil, just that partition fails.
 func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Steps {
-	failure, partition := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}, frames.AllPartitions
+	failure := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}
+	partition := frames.AllPartitions
 	if only != nil {
 		partition = *only
 	}

@@ -247,13 +247,16 @@ func (m *addedMember) step(ctx context.Context) {
 	default:
 		m.note(g, g.Stable)
 		if m.Stalls && g.Stable && m.Client.Remove(ctx, m.Group, m.ID) == nil {
-			m.ID, m.synced, m.hasLeft = "", time.Time{}, true
+			m.ID = ""
+			m.synced = time.Time{}
+			m.hasLeft = true
 		}
 	}
 }
 
 func (m *addedMember) rejoin(ctx context.Context, g reference.Group) {
-	m.synced, m.hasLeft = time.Time{}, false
+	m.synced = time.Time{}
+	m.hasLeft = false
 	if g.Owned > 0 && !slices.Contains(g.Topics, m.Topic) { // If the member joined first, it knew no topic.
 		m.Topic = g.Topics[0]
 	}
@@ -261,7 +264,8 @@ func (m *addedMember) rejoin(ctx context.Context, g reference.Group) {
 		return
 	}
 	if partitions, err := m.Sync(ctx); err == nil {
-		m.partitions, m.synced = partitions, time.Now()
+		m.partitions = partitions
+		m.synced = time.Now()
 	}
 }
 

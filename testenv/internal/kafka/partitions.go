@@ -163,7 +163,8 @@ func Evacuate(all []Partition, stay []int) (moved []Partition) {
 			if slices.Contains(stay, id) {
 				replicas = append(replicas, id)
 			} else if len(free) > 0 {
-				replicas, free = append(replicas, free[0]), free[1:]
+				replicas = append(replicas, free[0])
+				free = free[1:]
 			}
 		}
 		if !slices.Equal(replicas, p.Replicas) {

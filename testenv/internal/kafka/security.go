@@ -58,7 +58,9 @@ type Security struct {
 
 // Require enables TLS, client certificates and a SASL mechanism as requested, and generates the secrets.
 func (s *Security) Require(tls, clientCertificate bool, mechanism string) {
-	s.tls, s.clientCertificate, s.mechanism = tls || clientCertificate, clientCertificate, mechanism
+	s.tls = tls || clientCertificate
+	s.clientCertificate = clientCertificate
+	s.mechanism = mechanism
 	s.password = rand.Text()
 	if s.tls {
 		s.trusted = certificates.NewAuthority()
@@ -238,7 +240,8 @@ func (s *Security) ReplaceClientCertificate() {
 func (s *Security) ReplaceAuthority(next *certificates.Authority) (former *certificates.Authority) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	former, s.servers = s.servers, next
+	former = s.servers
+	s.servers = next
 	s.server = next.Server()
 	return former
 }
@@ -284,7 +287,8 @@ func (s *Security) LinkTLS() (asBroker, asClient *tls.Config) {
 	defer s.mu.Unlock()
 	asBroker = &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
 	if s.clientCertificate {
-		asBroker.ClientAuth, asBroker.ClientCAs = tls.RequireAndVerifyClientCert, s.trusted.ClientConfig().RootCAs
+		asBroker.ClientAuth = tls.RequireAndVerifyClientCert
+		asBroker.ClientCAs = s.trusted.ClientConfig().RootCAs
 	}
 	return asBroker, asClient
 }

@@ -32,7 +32,8 @@ func (c cluster) launch(at broker.Site, id int) broker.Launch {
 	maps.Copy(l.Files, c.security.files(c.distribution.Version))
 	if !c.zooKeeper() {
 		l.Setup = []broker.Program{{Class: "kafka.tools.StorageTool", Args: []string{"format", "-t", c.clusterID(), "-c", file}}}
-		l.Makes, l.MadeFrom = dataDir, c.formatInputs(id)
+		l.Makes = dataDir
+		l.MadeFrom = c.formatInputs(id)
 	}
 	return l
 }
@@ -90,7 +91,8 @@ func (c cluster) defaults(at broker.Site, id int) map[string]string {
 		maps.Copy(set, authorizerSettings(c.distribution.Version))
 	}
 	if id == controllerID {
-		set["listeners"], set[protocolMap] = controllerListener(at), "CONTROLLER:PLAINTEXT"
+		set["listeners"] = controllerListener(at)
+		set[protocolMap] = "CONTROLLER:PLAINTEXT"
 	} else {
 		c.listen(set, at)
 	}

@@ -31,7 +31,9 @@ func CreateTopic(ctx context.Context, address, version string, t Topic) error {
 	for partition, brokers := range t.Placement {
 		placed := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: convert[int32](brokers)}
 		one.ReplicaAssignment = append(one.ReplicaAssignment, placed)
-		one.NumPartitions, one.ReplicationFactor = -1, -1 // as the protocol requires
+		// as the protocol requires
+		one.NumPartitions = -1
+		one.ReplicationFactor = -1
 	}
 	r.Topics = append(r.Topics, one)
 	response, err := RoundTrip(ctx, address, r)

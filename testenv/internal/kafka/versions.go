@@ -113,19 +113,24 @@ func (h *headerReader) Pass(data []byte) {
 	for rest := data; !h.foreign && len(rest) > 0; {
 		if h.left > 0 {
 			n := min(h.left, len(rest))
-			rest, h.left = rest[n:], h.left-n
+			rest = rest[n:]
+			h.left = h.left - n
 			continue
 		}
 		n := copy(h.header[h.filled:], rest)
-		rest, h.filled = rest[n:], h.filled+n
+		rest = rest[n:]
+		h.filled = h.filled + n
 		if h.filled < len(h.header) {
 			break
 		}
-		size, key, version := binary.BigEndian.Uint32(h.header[:]), binary.BigEndian.Uint16(h.header[4:]), binary.BigEndian.Uint16(h.header[6:])
+		size := binary.BigEndian.Uint32(h.header[:])
+		key := binary.BigEndian.Uint16(h.header[4:])
+		version := binary.BigEndian.Uint16(h.header[6:])
 		h.foreign = size < 8 || size >= framing.MaxFrameBytes || key >= framing.Types || version >= 100
 		if !h.foreign {
 			h.requests.add(int16(key), int16(version))
-			h.filled, h.left = 0, int(size)-4
+			h.filled = 0
+			h.left = int(size) - 4
 		}
 	}
 	h.Filter.Pass(data)

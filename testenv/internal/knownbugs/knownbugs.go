@@ -87,7 +87,8 @@ func OfEpisodes(module, release string) (entries []evidence.Combination) {
 		}
 		for _, f := range b.Episodes.Failures {
 			for _, check := range f.Checks {
-				entry.Check, entry.Fails = check, f.Pattern
+				entry.Check = check
+				entry.Fails = f.Pattern
 				entries = append(entries, entry)
 			}
 		}

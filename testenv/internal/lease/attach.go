@@ -43,7 +43,8 @@ func (s *Set) Attach(spec attached.Spec, protocol attached.Protocol, p Plan) err
 	if err != nil {
 		return evidence.Environmentf(evidence.NotStarted, "attach to %s: %v", p.Name, err)
 	}
-	p.Version, p.Ready = attached.Version, c.Ready
+	p.Version = attached.Version
+	p.Ready = c.Ready
 	p.Handshakes = map[string]Handshake{protocol.Port: protocol.Handshake}
 	whole := s.add(&Lease{plan: p, attached: c}).whole
 	*whole = *whole.current()
@@ -65,7 +66,8 @@ func (s *Selection) current() *Selection {
 		return s
 	}
 	now := *s
-	now.nodes, now.links = nil, map[string]*link.Link{}
+	now.nodes = nil
+	now.links = map[string]*link.Link{}
 	for _, n := range s.attached.Nodes() {
 		now.nodes = append(now.nodes, n.Process())
 		now.links[n.Name()+"/"+s.attached.Protocol.Port] = n.Link

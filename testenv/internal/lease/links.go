@@ -15,7 +15,8 @@ import (
 
 // openLinks gives the lease its links: the advertised ones, or private ones if the cluster is shared.
 func (l *Lease) openLinks() error {
-	l.whole.links, l.clientsAtStart = map[string]*link.Link{}, map[string]link.Clients{}
+	l.whole.links = map[string]*link.Link{}
+	l.clientsAtStart = map[string]link.Clients{}
 	for name, at := range l.advertised {
 		if l.shared {
 			var err error
@@ -24,7 +25,8 @@ func (l *Lease) openLinks() error {
 			}
 			l.forward(at, name)
 		}
-		l.whole.links[name], l.clientsAtStart[name] = at, at.Clients()
+		l.whole.links[name] = at
+		l.clientsAtStart[name] = at.Clients()
 	}
 	for name, at := range l.whole.links {
 		l.plan.Inspect(path.Base(name), at)
@@ -77,7 +79,8 @@ func (s *Selection) CopyLinks(ports ...string) (map[string]*link.Link, rewrite.R
 			return nil, nil, err
 		}
 		s.forward(l, name)
-		copies[original.Address()], routes[s.advertised[name].Address()] = l, l.Address()
+		copies[original.Address()] = l
+		routes[s.advertised[name].Address()] = l.Address()
 	}
 	return copies, routes, nil
 }

@@ -187,8 +187,10 @@ func (s *Set) add(l *Lease) *Lease {
 // Adopt adds running nodes without a scheduler, and closes them at the end. The harness's tests use it for fakes.
 func (s *Set) Adopt(runtime string, p Plan, nodes ...runtime.Node) *Selection {
 	l := s.add(&Lease{plan: p, active: true})
-	s.runtime, l.members = runtime, nodes
-	l.whole.nodes, l.whole.links = nodes, l.advertised
+	s.runtime = runtime
+	l.members = nodes
+	l.whole.nodes = nodes
+	l.whole.links = l.advertised
 	l.state.join(s)
 	return l.whole
 }

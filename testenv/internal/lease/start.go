@@ -94,7 +94,8 @@ func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 	case c.Concurrent && private:
 		r.Mode = scheduler.Shared
 	case c.Shares && private:
-		r.Mode, r.Cohort = scheduler.Exclusive, c.Cohort
+		r.Mode = scheduler.Exclusive
+		r.Cohort = c.Cohort
 	case c.Concurrent || c.Shares:
 		r.Mode = scheduler.Exclusive
 	}
@@ -119,7 +120,9 @@ func (l *Lease) bind() error {
 
 // reuse binds a running cluster, and reports whether it is usable. A cluster that other tests are using is not probed.
 func (l *Lease) reuse(c *cluster) (usable bool, err error) {
-	s, name, release := l.set, l.whole.name, l.plan.Release()
+	s := l.set
+	name := l.whole.name
+	release := l.plan.Release()
 	s.o.Helper()
 	defer measure(&s.spent.Starting)()
 	l.cluster = c
@@ -161,7 +164,9 @@ func (l *Lease) isHealthy() bool {
 func (l *Lease) create(rt runtime.Runtime, on Machine) (usable bool, err error) {
 	s, p := l.set, &l.plan
 	s.o.Helper()
-	l.cluster, l.whole.nodes, l.whole.links = newCluster(l.plan), nil, nil
+	l.cluster = newCluster(l.plan)
+	l.whole.nodes = nil
+	l.whole.links = nil
 	title := l.whole.name + " " + p.Release()
 	wait := evidence.Begun(title+" starts", 0)
 	s.o.Progress(Event{Kind: "broker", Text: title + ", runtime " + rt.Name(), Wait: wait})

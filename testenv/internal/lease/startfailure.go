@@ -210,7 +210,8 @@ func (s *Selection) unlessStuck(ready poll.Probe, period time.Duration) poll.Pro
 				return poll.Stop(&stuckError{logged: e, probe: err})
 			}
 		}
-		began, previous = time.Now(), repeated
+		began = time.Now()
+		previous = repeated
 		return err
 	}
 }

@@ -155,7 +155,8 @@ func (s *state) fillDisk(node string) error {
 	if s.full[node] {
 		return errors.New("the disk of " + node + " is full already: heal that fault first")
 	}
-	s.full[node], s.mayExit[node] = true, true
+	s.full[node] = true
+	s.mayExit[node] = true
 	return nil
 }
 

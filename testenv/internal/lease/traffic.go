@@ -93,7 +93,8 @@ func (s *Set) Watch(hit *Selection) func() lifecycle.Reading {
 		r := lifecycle.Reading{All: s.ClientCounts(), Traffic: s.Meter().Traffic(), Published: s.Tally().Sent(), At: time.Now()}
 		r.Hit = r.All
 		if hit != nil {
-			r.Hit, r.BehindOthers = hit.ClientCounts(), hit.isBehindOthers()
+			r.Hit = hit.ClientCounts()
+			r.BehindOthers = hit.isBehindOthers()
 			_, r.Open = hit.ConnectionCounts()
 		}
 		return r

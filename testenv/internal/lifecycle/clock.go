@@ -22,7 +22,10 @@ type Clock struct {
 }
 
 // Restart starts the clock at an event.
-func (c *Clock) Restart(at time.Time, event string) { c.Start, c.Event = at, event }
+func (c *Clock) Restart(at time.Time, event string) {
+	c.Start = at
+	c.Event = event
+}
 
 // LongestBudget returns the most time that the case has given its client to recover, or zero.
 func (c *Clock) LongestBudget() (longest time.Duration) {
@@ -41,6 +44,7 @@ func (c *Clock) Record(claim string, took, budget time.Duration) {
 		c.Slowest[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
 	}
 	if t := &c.Tightest; t.Budget == 0 || float64(took)/float64(budget) > float64(t.Took)/float64(t.Budget) {
-		t.Took, t.Budget = took, budget
+		t.Took = took
+		t.Budget = budget
 	}
 }

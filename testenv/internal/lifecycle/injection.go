@@ -144,7 +144,8 @@ func (i *Injection) Meeting() Meeting {
 	switch {
 	case len(m.Effects) > 0 || i.Met == nil:
 	case i.Met():
-		m.Met, m.Effects = true, []string{"was affected by it, as the fault's own test of that shows"}
+		m.Met = true
+		m.Effects = []string{"was affected by it, as the fault's own test of that shows"}
 	case !m.Visible:
 		m.Visible = true
 		m.Advice = "the fault's function Met, which looks for its effect, has not succeeded either, " +

@@ -49,7 +49,8 @@ func (o Observation) effects() (texts []string) {
 	if o.OfClient { // Such a fault causes none of the other effects.
 		return texts
 	}
-	hit, all := o.Now.Hit.Since(o.Start.Hit), o.Now.All.Since(o.Start.All)
+	hit := o.Now.Hit.Since(o.Start.Hit)
+	all := o.Now.All.Since(o.Start.All)
 	add(hit.Lost > 0, "lost "+evidence.Plural(hit.Lost, "connection"))
 	add(hit.FailedDials > 0, "had "+evidence.Plural(hit.FailedDials, "failed dial"))
 	add(hit.Withheld > 0, "waited for bytes that the fault withheld")
@@ -64,7 +65,8 @@ func (o Observation) effects() (texts []string) {
 	add(o.OfBroker && o.Now.BehindOthers && during.All.Sent > o.Start.All.Sent, "sent requests that depend on these nodes")
 	add(o.startedWithoutNodes(), "connected during the fault, and used these nodes only afterwards")
 
-	failed, slow := o.Now.FailedCalls-o.Start.FailedCalls, o.Now.SlowCalls-o.Start.SlowCalls
+	failed := o.Now.FailedCalls - o.Start.FailedCalls
+	slow := o.Now.SlowCalls - o.Start.SlowCalls
 	add(failed > 0, "had "+evidence.Plural(failed, "failed call"))
 	add(slow > 0, "had "+evidence.Plural(slow, "slow call"))
 	return texts
@@ -78,7 +80,8 @@ func (o Observation) startedWithoutNodes() bool {
 	if !wereDown || o.End == nil {
 		return false
 	}
-	hit, all := o.End.Hit.Since(o.Start.Hit), o.End.All.Since(o.Start.All)
+	hit := o.End.Hit.Since(o.Start.Hit)
+	all := o.End.All.Since(o.Start.All)
 	avoidedThem := all.Connected > hit.Connected && hit.Transfers+hit.Lost+hit.FailedDials == 0
 	return avoidedThem && o.Now.Hit.Transfers > o.End.Hit.Transfers
 }

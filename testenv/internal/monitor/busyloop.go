@@ -28,7 +28,9 @@ type BusyLoops struct {
 func (b *BusyLoops) Excuse() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.scores, b.found, b.excused = nil, nil, true
+	b.scores = nil
+	b.found = nil
+	b.excused = true
 }
 
 // Sample scores one result of [Owner.RunningIn] or [Owner.RunningInstances]. Running functions gain a point, and the
@@ -40,7 +42,8 @@ func (b *BusyLoops) Sample(running map[string]string) {
 		return
 	}
 	if b.scores == nil {
-		b.scores, b.found = map[string]int{}, map[string]string{}
+		b.scores = map[string]int{}
+		b.found = map[string]string{}
 	}
 	for function := range b.scores {
 		if _, runs := running[function]; !runs {

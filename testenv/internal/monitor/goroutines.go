@@ -184,7 +184,9 @@ type Usage struct {
 // use does not explain.
 func (u Usage) Leaked(stacks []Stack) (found []string) {
 	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s Stack) bool { return s.instance > u.LastUse })
-	counts, instance, leaks := map[string]int{}, map[string]int64{}, map[string]bool{}
+	counts := map[string]int{}
+	instance := map[string]int64{}
+	leaks := map[string]bool{}
 	for _, s := range stacks {
 		other, seen := instance[s.Function]
 		if seen && other != s.instance || u.FirstUse > 0 && s.instance > u.FirstUse || u.Ends[s.origin] {
@@ -258,7 +260,8 @@ func (p *Profiler[T]) Next() T {
 	time.Sleep(time.Until(due))
 	p.mu.Lock()
 	waiting := p.waiting
-	p.latest, p.waiting = time.Now(), nil
+	p.latest = time.Now()
+	p.waiting = nil
 	p.mu.Unlock()
 	taken := p.Take()
 	for _, caller := range waiting {

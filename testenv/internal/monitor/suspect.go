@@ -27,7 +27,8 @@ type Suspect struct {
 // client's code. own has the goroutines that the client has started, and the calls of the harness. called has the other
 // ones, whose stacks do not show whether the client loops or the case keeps calling it.
 func (s Suspect) RunningIn(profile string) (own, called map[string]string) {
-	own, called = map[string]string{}, map[string]string{}
+	own = map[string]string{}
+	called = map[string]string{}
 	for _, stack := range seq.Filter(StacksOfTest(profile, s.Test), Stack.runs) {
 		frames := s.framesOf(stack)
 		known := seq.Filter(frames, func(f frame) bool { return f.isOfCase || s.owns(f) })
@@ -35,7 +36,8 @@ func (s Suspect) RunningIn(profile string) (own, called map[string]string) {
 			continue
 		}
 		inside := seq.Filter(known, func(f frame) bool { return !f.isOfCase })
-		function, location := path.Base(inside[len(inside)-1].function), known[0].String()
+		function := path.Base(inside[len(inside)-1].function)
+		location := known[0].String()
 		// A closure of an inlined function is named after the caller's package, so only its file shows whose it is.
 		entry := frames[len(frames)-1]
 		isStartedByClient := slices.ContainsFunc(inside, func(f frame) bool { return path.Dir(f.line) == path.Dir(entry.line) })

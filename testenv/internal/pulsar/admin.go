@@ -101,7 +101,9 @@ func TopicPath(topic string) string {
 	tenant, rest, _ := strings.Cut(rest, "/")
 	namespace, name, hasNamespace := strings.Cut(rest, "/")
 	if !hasNamespace {
-		tenant, namespace, name = "public", "default", topic
+		tenant = "public"
+		namespace = "default"
+		name = topic
 	}
 	return strings.Join([]string{"/admin/v2", domain, tenant, namespace, url.PathEscape(name)}, "/")
 }

@@ -156,7 +156,8 @@ func (t Topology) launchBroker(at broker.Site, security *Security, config map[st
 	}
 	secrets, files := security.settings(at)
 	maps.Copy(settings, secrets)
-	files["log4j2.xml"], files["broker.conf"] = broker.Log4j2, broker.Properties(settings, config)
+	files["log4j2.xml"] = broker.Log4j2
+	files["broker.conf"] = broker.Properties(settings, config)
 	args := []string{"--broker-conf", path.Join(at.Home, "broker.conf")}
 	return broker.Launch{
 		Main:  broker.Program{Class: "org.apache.pulsar.PulsarBrokerStarter", Args: args},

@@ -34,7 +34,8 @@ func (c Cluster) AdminAt(ctx context.Context, node, method, path string, body, r
 		if id == 0 {
 			return fmt.Errorf("%s is not a running broker: %w", moved.location.Host, err)
 		}
-		node, path = c.BrokerName(id), moved.location.RequestURI()
+		node = c.BrokerName(id)
+		path = moved.location.RequestURI()
 	}
 }
 

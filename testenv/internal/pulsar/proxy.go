@@ -88,7 +88,8 @@ func (t Topology) launchProxy(at broker.Site, security *Security, cluster string
 	}
 	secrets, files := security.settings(at)
 	maps.Copy(settings, secrets)
-	files["log4j2.xml"], files["proxy.conf"] = broker.Log4j2, broker.Properties(settings, config)
+	files["log4j2.xml"] = broker.Log4j2
+	files["proxy.conf"] = broker.Properties(settings, config)
 	return broker.Launch{
 		Main:  broker.Program{Class: "org.apache.pulsar.proxy.server.ProxyServiceStarter", Args: []string{"--config", path.Join(at.Home, "proxy.conf")}},
 		JVM:   smallJVM,

@@ -63,7 +63,8 @@ func (s *Security) Renew() {
 // ReplaceAuthority creates a new broker certificate from the CA next, and returns the former CA.
 func (s *Security) ReplaceAuthority(next *certificates.Authority) (former *certificates.Authority) {
 	s.mu.Lock()
-	former, s.authority = s.authority, next
+	former = s.authority
+	s.authority = next
 	s.mu.Unlock()
 	s.Renew()
 	return former
@@ -148,9 +149,11 @@ func (s *Security) settings(at broker.Site) (settings, files map[string]string) 
 	own := s.OwnToken()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	settings, files = map[string]string{}, map[string]string{}
+	settings = map[string]string{}
+	files = map[string]string{}
 	if s.TLS {
-		files[certificateFile], files[keyFile] = s.server.Certificate, s.server.Key
+		files[certificateFile] = s.server.Certificate
+		files[keyFile] = s.server.Key
 		settings["brokerServicePort"] = strconv.Itoa(at.Port(plainPort))
 		settings["brokerServicePortTls"] = strconv.Itoa(at.Port(BinaryPort))
 		settings["tlsCertificateFilePath"] = path.Join(at.Home, certificateFile)

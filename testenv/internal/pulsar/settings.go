@@ -22,7 +22,8 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 	maps.Copy(settings, t.behindProxy(at))
 	// The bookie listens on the loopback interface only, and on the configured port: without
 	// these settings it takes any free port, and needs the same port at its next start.
-	settings["listeningInterface"], settings["allowEphemeralPorts"] = loopback(at.Bind), "true"
+	settings["listeningInterface"] = loopback(at.Bind)
+	settings["allowEphemeralPorts"] = "true"
 	// standalone.conf sets this quota with backlogQuotaDefaultLimitGB, which would override a user's setting in bytes.
 	settings["backlogQuotaDefaultLimitBytes"] = "10737418240"
 	secrets, files := security.settings(at)

@@ -43,7 +43,8 @@ func NewTopology(brokers, bookies int, config map[string]string) (Topology, erro
 	if !t.Standalone() && config["transactionCoordinatorEnabled"] == "true" {
 		return t, errors.New("transactions need standalone: the brokers of a cluster would reach each other through the clients' links")
 	}
-	limit, limitedBy := max(1, t.Bookies), "the number of bookies (PulsarSpec.Bookies)"
+	limit := max(1, t.Bookies)
+	limitedBy := "the number of bookies (PulsarSpec.Bookies)"
 	for _, key := range quorums {
 		value, set := config[key]
 		if !set {

@@ -127,7 +127,8 @@ func (r *Record) addSnapshot(b *evidence.Bundle) {
 	b.Add("goroutines.txt", "the goroutines of the test and its clients at the moment of the failure or the first warning",
 		writes(r.snapshot.goroutines))
 	for _, t := range r.snapshot.threads {
-		file, description := "threads-"+t.node+".txt", "the threads of "+t.node+" at the moment of the failure"
+		file := "threads-" + t.node + ".txt"
+		description := "the threads of " + t.node + " at the moment of the failure"
 		if t.err != nil {
 			b.Miss(file, description, t.err)
 			continue

@@ -197,7 +197,9 @@ func (r *Record) Time(p Phase) (done func()) {
 // ReportTimings reports where the test's time went.
 func (r *Record) ReportTimings() {
 	spent, start := r.timings, r.leases.Spent()
-	spent["prepare"], spent["queue"], spent["start"] = start.Preparing, start.Queueing, start.Starting
+	spent["prepare"] = start.Preparing
+	spent["queue"] = start.Queueing
+	spent["start"] = start.Starting
 	rest := time.Since(r.began)
 	for _, d := range spent {
 		rest -= d

@@ -76,7 +76,8 @@ func (r *Record) replaySettings() (all []string) {
 			continue // The setting is the upgrade's target, which need not be the version that was started.
 		}
 		if name, _, _ := strings.Cut(p.Setting, "="); !l.IsAttached() && !slices.Contains(named, name) {
-			all, named = append(all, p.Setting), append(named, name)
+			all = append(all, p.Setting)
+			named = append(named, name)
 		}
 	}
 	if runtime := r.leases.Runtime(); runtime != "" {

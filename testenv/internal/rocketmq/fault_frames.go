@@ -86,7 +86,8 @@ func (f Frames) OnCalls(intercepted func() *rawgrpc.Relay, become string, action
 			healed := make(chan struct{})
 			rule = &rawgrpc.Rule{Method: f.Request, Unmade: !f.Responses, Matches: f.Selects, Times: -1, Action: action(healed)}
 			if f.Nth > 0 {
-				rule.Skip, rule.Times = f.Nth-1, 1
+				rule.Skip = f.Nth - 1
+				rule.Times = 1
 			}
 			relay.Add(rule)
 			remove = sync.OnceFunc(func() {

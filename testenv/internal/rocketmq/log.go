@@ -17,18 +17,23 @@ import (
 // use the one that it names, so a call has no partition.
 func subjectOf(method string, message []byte) (s requestlog.Subject) {
 	request := fields(message)
-	first, second := FirstResource(request), request.Nested(2).Text(2)
+	first := FirstResource(request)
+	second := request.Nested(2).Text(2)
 	switch method {
 	case SendMessage:
 		const properties, messageType = 3, 6
 		s.Topic = FirstResource(request.Nested(1))
 		s.Options = map[uint64]string{2: "FIFO", 3: "delayed", 4: "transactional"}[request.Nested(1).Nested(properties).Uint(messageType)]
 	case ReceiveMessage:
-		s.Group, s.Topic, s.Options = first, FirstResource(request.Nested(2)), optionsOfReceive(request)
+		s.Group = first
+		s.Topic = FirstResource(request.Nested(2))
+		s.Options = optionsOfReceive(request)
 	case AckMessage, "ForwardMessageToDeadLetterQueue", "ChangeInvisibleDuration":
-		s.Group, s.Topic = first, second
+		s.Group = first
+		s.Topic = second
 	case "QueryAssignment":
-		s.Topic, s.Group = first, second
+		s.Topic = first
+		s.Group = second
 	case "QueryRoute", "RecallMessage":
 		s.Topic = first
 	case "EndTransaction":

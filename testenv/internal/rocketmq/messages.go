@@ -119,7 +119,8 @@ func decodeMessages(messages []byte) ([]Message, error) {
 		if length > size-bodyAt-4 {
 			return nil, errCutShort
 		}
-		body, rest := messages[bodyAt+4:bodyAt+4+length], messages[bodyAt+4+length:size]
+		body := messages[bodyAt+4 : bodyAt+4+length]
+		rest := messages[bodyAt+4+length : size]
 		body, err := decompress(flags, body)
 		if err != nil {
 			return nil, fmt.Errorf("decompress a body: %w", err)

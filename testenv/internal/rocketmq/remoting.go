@@ -85,7 +85,8 @@ func exchange(conn net.Conn, request command) (command, error) {
 }
 
 func (c command) frame() ([]byte, error) {
-	c.Language, c.Opaque = "GO", 1
+	c.Language = "GO"
+	c.Opaque = 1
 	header, err := json.Marshal(c)
 	if err != nil {
 		return nil, fmt.Errorf("encode request %d: %w", c.Code, err)
@@ -100,7 +101,8 @@ func readCommand(r io.Reader) (command, error) {
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return command{}, err
 	}
-	size, header := binary.BigEndian.Uint32(head[:4]), binary.BigEndian.Uint32(head[4:])
+	size := binary.BigEndian.Uint32(head[:4])
+	header := binary.BigEndian.Uint32(head[4:])
 	if serialization := header >> 24; serialization != 0 {
 		return command{}, fmt.Errorf("the header has serialization type %d, not JSON", serialization)
 	}

@@ -120,10 +120,12 @@ func brokerDefaults(at broker.Site, id int) map[string]string {
 
 func launchProxy(at broker.Site, users Users, config map[string]string) broker.Launch {
 	pair := proxyCertificate()
-	key, certificate := path.Join(at.Home, "tls.key"), path.Join(at.Home, "tls.crt")
+	key := path.Join(at.Home, "tls.key")
+	certificate := path.Join(at.Home, "tls.crt")
 	defaults := proxyDefaults(at)
 	maps.Copy(defaults, users.proxySettings())
-	defaults["tlsKeyPath"], defaults["tlsCertPath"] = key, certificate
+	defaults["tlsKeyPath"] = key
+	defaults["tlsCertPath"] = certificate
 	return launch(at, broker.Program{
 		Class: "org.apache.rocketmq.proxy.ProxyStartup",
 		Args:  []string{"-pm", "cluster", "-pc", path.Join(at.Home, "rmq-proxy.json")},

@@ -41,7 +41,8 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 func LinkTLS() (asProxy, asClient *tls.Config) {
 	asProxy = &tls.Config{Certificates: []tls.Certificate{Certificate()}, NextProtos: []string{"h2"}}
 	asClient = ClientTLS()
-	asClient.ServerName, asClient.NextProtos = "localhost", asProxy.NextProtos
+	asClient.ServerName = "localhost"
+	asClient.NextProtos = asProxy.NextProtos
 	return asProxy, asClient
 }
 

@@ -106,7 +106,8 @@ func (s Step) Actor() string { return [...]string{"", "a", "b", "c"}[s.Who] }
 
 func (s Step) String() string {
 	hit := "hit" + seq.When(s.Request != "", "-"+s.Request+"-")
-	times, duration := seq.When(s.Times > 0, fmt.Sprint("x", s.Times)), seq.When(s.For > 0, millis(s.For))
+	times := seq.When(s.Times > 0, fmt.Sprint("x", s.Times))
+	duration := seq.When(s.For > 0, millis(s.For))
 	return seq.Join(".", s.when(hit)+"."+s.Action, s.Actor(), times, duration)
 }
 
@@ -227,7 +228,8 @@ func parseStep(text string) (Step, bool) {
 	s := Step{At: time.Duration(number(m[2])) * time.Millisecond, Action: m[3], Times: number(m[5]), For: time.Duration(number(m[6])) * time.Millisecond}
 	switch {
 	case m[1] != "":
-		s.From, s.Request = Hit, strings.Trim(strings.TrimPrefix(m[1], "hit"), "-")
+		s.From = Hit
+		s.Request = strings.Trim(strings.TrimPrefix(m[1], "hit"), "-")
 	case m[2] != "":
 		s.From = Ready
 	}
@@ -252,7 +254,8 @@ func CurrentName(action string) string { return cmp.Or(formerNames[action], acti
 func Spellings(text string) (current, former string) {
 	current, former = text, text
 	for was, is := range formerNames {
-		current, former = strings.ReplaceAll(current, was, is), strings.ReplaceAll(former, is, was)
+		current = strings.ReplaceAll(current, was, is)
+		former = strings.ReplaceAll(former, is, was)
 	}
 	return current, former
 }

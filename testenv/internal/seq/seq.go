@@ -64,7 +64,8 @@ func Group[T any, K comparable](items []T, key func(T) K) (groups [][]T) {
 	for _, item := range items {
 		k := key(item)
 		if _, seen := at[k]; !seen {
-			at[k], groups = len(groups), append(groups, nil)
+			at[k] = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[at[k]] = append(groups[at[k]], item)
 	}

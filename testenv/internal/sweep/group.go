@@ -20,7 +20,8 @@ func Group(failures []Failure) [][]Failure {
 	for _, f := range slices.SortedFunc(slices.Values(failures), bySimplicity) {
 		i := slices.IndexFunc(groups, func(g []Failure) bool { return slices.ContainsFunc(g, f.sharesCause) })
 		if i < 0 {
-			i, groups = len(groups), append(groups, nil)
+			i = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[i] = append(groups[i], f)
 	}

@@ -156,7 +156,8 @@ func Blame(q FailedWait) Attribution {
 	}
 	switch { // These errors already give the reason.
 	case q.ClientPanicked:
-		found.Kind, found.Suffix = evidence.Panicked, ": the client is at fault"
+		found.Kind = evidence.Panicked
+		found.Suffix = ": the client is at fault"
 	case q.Incompatible, q.ProbePanicked && r.side == evidence.Unknown:
 		found.Suffix = ""
 	}

@@ -119,7 +119,8 @@ func held(tested, inferred []evidence.Combination) Result {
 	case len(entries) > 0 && entries[0].Sometimes:
 		r.Known = &entries[0]
 	case len(tested) > 0:
-		r.Kind, r.Fails = evidence.HoldsThoughListed, true
+		r.Kind = evidence.HoldsThoughListed
+		r.Fails = true
 		r.Reason = fmt.Sprintf("the claim holds, but this combination is listed as known-bad (%s): "+
 			"the entry or the check is wrong", tested[0].Evidence)
 	}

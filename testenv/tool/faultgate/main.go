@@ -95,7 +95,8 @@ func source(ctx context.Context) (string, error) {
 // reports its downloads and errors to the user.
 func runGo(ctx context.Context, dir string, env []string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Stderr = dir, os.Stderr
+	cmd.Dir = dir
+	cmd.Stderr = os.Stderr
 	cmd.Env = append(cmd.Environ(), env...)
 	// A go command that is killed leaves its compilers and its temporary directory behind.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }

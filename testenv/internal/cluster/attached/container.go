@@ -291,7 +291,9 @@ func (c *container) end(ctx context.Context, kills bool) error {
 		p := c.look(grace)
 		isReached = slices.Contains(p.brokers, "1")
 		if !isReached && c.terminate(grace, p) {
-			isReached, deadline = true, time.Now() // The other processes get a second.
+			// The other processes get a second.
+			isReached = true
+			deadline = time.Now()
 		}
 	}
 	seconds := max(0, int(time.Until(deadline).Seconds())) + 1

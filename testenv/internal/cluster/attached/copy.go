@@ -31,18 +31,21 @@ func (c *container) createCopy(ctx context.Context, report func(string, ...any),
 	}
 	original := c.latest.Load()
 	config := *original.Config
-	config.Labels, config.Healthcheck = labelsOfCopy(original, session), &api.HealthConfig{Test: []string{"NONE"}}
+	config.Labels = labelsOfCopy(original, session)
+	config.Healthcheck = &api.HealthConfig{Test: []string{"NONE"}}
 	if image, err = c.commit(ctx, report, &config); err != nil {
 		return "", remove, fmt.Errorf("commit the container: %w", err)
 	}
 	config.Image = image.ID
 	host := isolated(original)
 	if len(networks) > 0 {
-		host.NetworkMode, networks = api.NetworkMode(networks[0]), networks[1:]
+		host.NetworkMode = api.NetworkMode(networks[0])
+		networks = networks[1:]
 		// The engine adds a container's host name to the DNS of its networks, so the original's name would also lead other
 		// containers to the copy. Without a host name, the copy gets its own ID as one.
 		config.Env = append([]string{"HOSTNAME=" + config.Hostname}, config.Env...)
-		config.Hostname, config.Domainname = "", ""
+		config.Hostname = ""
+		config.Domainname = ""
 	}
 	if made, err = c.engine.ContainerCreate(ctx, client.ContainerCreateOptions{Config: &config, HostConfig: host}); err != nil {
 		return "", remove, fmt.Errorf("create the copy: %w", err)

@@ -116,7 +116,8 @@ func (c *Cluster) Ready(ctx context.Context) error {
 }
 
 func (c *Cluster) surveyAll(ctx context.Context, addresses []string) ([]listing, []error) {
-	listings, errs := make([]listing, len(addresses)), make([]error, len(addresses))
+	listings := make([]listing, len(addresses))
+	errs := make([]error, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {
 		all.Go(func() { listings[i], errs[i] = c.survey(ctx, address) })

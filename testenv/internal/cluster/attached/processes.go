@@ -65,12 +65,18 @@ func (c *container) lookAs(ctx context.Context, id, user string) processes {
 }
 
 func (c *container) readProcesses(output string) (p processes) {
-	holders, programs, files := map[string][]string{}, map[string]string{}, map[string][]string{}
+	holders := map[string][]string{}
+	programs := map[string]string{}
+	files := map[string][]string{}
 	for _, link := range linkRow.FindAllStringSubmatch(output, -1) {
-		mode, pid, kind, target := link[1], link[2], link[3], link[4]
+		mode := link[1]
+		pid := link[2]
+		kind := link[3]
+		target := link[4]
 		holders[target] = append(holders[target], pid)
 		if kind == "exe" {
-			programs[pid], p.running = target, append(p.running, target)
+			programs[pid] = target
+			p.running = append(p.running, target)
 		} else if mode == "rw" && !strings.HasSuffix(target, " (deleted)") {
 			files[pid] = append(files[pid], target)
 		}
@@ -81,11 +87,16 @@ func (c *container) readProcesses(output string) (p processes) {
 	sockets := socketRow.FindAllStringSubmatch(output, -1)
 	for _, row := range sockets {
 		if port, state, user, inode := row[2], row[5], row[6], row[7]; state == "0A" {
-			listeners[port], owners[port] = append(listeners[port], holders["socket:["+inode+"]"]...), user
+			listeners[port] = append(listeners[port], holders["socket:["+inode+"]"]...)
+			owners[port] = user
 		}
 	}
 	p.hasPeers = slices.ContainsFunc(sockets, func(row []string) bool {
-		host, port, remoteHost, remotePort, inode := row[1], row[2], row[3], row[4], row[7]
+		host := row[1]
+		port := row[2]
+		remoteHost := row[3]
+		remotePort := row[4]
+		inode := row[7]
 		isOutgoing := len(holders["socket:["+inode+"]"]) > 0 && len(listeners[port]) == 0
 		isInside := remoteHost == host && len(listeners[remotePort]) > 0
 		return isOutgoing && !isInside && !c.publishes(remotePort)
@@ -98,7 +109,9 @@ func (c *container) readProcesses(output string) (p processes) {
 		}
 		for _, pid := range listeners[port] {
 			if !slices.Contains(p.brokers, pid) {
-				p.brokers, p.program, p.data = append(p.brokers, pid), programs[pid], append(p.data, files[pid]...)
+				p.brokers = append(p.brokers, pid)
+				p.program = programs[pid]
+				p.data = append(p.data, files[pid]...)
 			}
 		}
 	}

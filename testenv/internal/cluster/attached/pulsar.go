@@ -24,7 +24,8 @@ func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
 	p.advice = "; if they name a listener, set Attached.ListenerName, or FAULTGATE_LISTENER_NAME for faultgate up"
 	var asBroker *tls.Config
 	if usesTLS {
-		p.Handshake, asBroker = tlsHandshake, security.ServerTLS()
+		p.Handshake = tlsHandshake
+		asBroker = security.ServerTLS()
 	}
 	p.survey = func(conn net.Conn) (listing, error) { return surveyPulsar(conn, s) }
 	var toLinks, toBypasses rewrite.Func

@@ -61,7 +61,8 @@ func (c *Cache) WithProgress(progress func(format string, args ...any)) *Cache {
 // repository.
 func (c *Cache) WithIsolatedMaven(run Runner, repair string) *Cache {
 	with := *c
-	with.Run, with.repair = run, repair
+	with.Run = run
+	with.repair = repair
 	return &with
 }
 

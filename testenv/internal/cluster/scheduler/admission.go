@@ -81,7 +81,8 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 			}
 		}
 	}
-	m.since, m.spent = now, spent
+	m.since = now
+	m.spent = spent
 	return demand, nil
 }
 

@@ -22,7 +22,8 @@ func (l *Lease) Together(ctx context.Context, name string, do func() error) (err
 	b, leads := l.slot, false
 	var s *step
 	l.scheduler.update(func() {
-		b.sealed, leads = true, b.step == nil
+		b.sealed = true
+		leads = b.step == nil
 		if leads {
 			b.step = &step{name: name, gathered: make(chan struct{}), done: make(chan struct{})}
 		}

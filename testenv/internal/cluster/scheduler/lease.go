@@ -50,7 +50,11 @@ func (l *Lease) WhileNeeded(ctx context.Context, wait func(ctx context.Context))
 
 // Ready hands a started or verified cluster to the scheduler. Other requests can now join it.
 func (l *Lease) Ready(c Cluster) {
-	l.scheduler.update(func() { l.slot.cluster, l.slot.ready, l.slot.changed = c, true, time.Now() })
+	l.scheduler.update(func() {
+		l.slot.cluster = c
+		l.slot.ready = true
+		l.slot.changed = time.Now()
+	})
 }
 
 // Fail ends a lease whose cluster did not become ready; the holder stops that cluster. The requests

@@ -194,7 +194,8 @@ func (s *Scheduler) open(l *Lease) {
 
 func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
-	l.slot, l.err = b, err
+	l.slot = b
+	l.err = err
 	if b != nil {
 		b.tests = append(b.tests, l.request.Test)
 		b.changed = time.Now()
@@ -232,7 +233,8 @@ func (s *Scheduler) cost(r Request, cpus int) cost {
 // next returns the Dedicated or Exclusive lease to grant now, or nil. It prefers the cheapest lease, and then the largest
 // cluster, which takes longest.
 func (s *Scheduler) next() *Lease {
-	limits, running := s.limits(), seq.Count(s.busy, func(b *slot) bool { return b.Mode != Shared })
+	limits := s.limits()
+	running := seq.Count(s.busy, func(b *slot) bool { return b.Mode != Shared })
 	var next *Lease
 	var least cost
 	for _, l := range s.waiting {

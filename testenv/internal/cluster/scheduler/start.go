@@ -56,7 +56,9 @@ func (s Turnstile) Admit(ctx context.Context, start Start) (leave func(), err er
 
 // stalls reports whether the start stalls before ctx ends.
 func (s Start) stalls(ctx context.Context) bool {
-	began, busyAt, measured := time.Now(), time.Now(), false
+	began := time.Now()
+	busyAt := time.Now()
+	measured := false
 	ticker := time.NewTicker(measureEvery)
 	defer ticker.Stop()
 	for {

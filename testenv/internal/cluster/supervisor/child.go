@@ -84,7 +84,8 @@ func (c *child) serve(in io.Reader) {
 
 func (c *child) start(r request) {
 	cmd := exec.Command(r.Args[0], r.Args[1:]...)
-	cmd.Dir, cmd.Env = r.Dir, r.Env
+	cmd.Dir = r.Dir
+	cmd.Env = r.Env
 	closeFiles, err := redirect(cmd, r)
 	defer closeFiles()
 	cmd.SysProcAttr = ProcessGroup()
@@ -154,11 +155,13 @@ func redirect(cmd *exec.Cmd, r request) (closeFiles func(), err error) {
 	var files []*os.File
 	open := func(name string, flags int) *os.File {
 		f, failed := os.OpenFile(name, flags, 0o644)
-		files, err = append(files, f), errors.Join(err, failed)
+		files = append(files, f)
+		err = errors.Join(err, failed)
 		return f
 	}
 	log := open(r.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	if r.Stdout != "" {
 		cmd.Stdout = open(r.Stdout, os.O_APPEND|os.O_WRONLY)
 	}

@@ -36,7 +36,8 @@ func KillMarked(marker string) {
 		more = false
 		for _, pid := range platform.WithDescendants(Marked(marker)) { // They may have cleared their environment.
 			if p, err := os.FindProcess(pid); err == nil && !killed[pid] {
-				killed[pid], more = true, true
+				killed[pid] = true
+				more = true
 				_ = p.Kill()
 				_ = p.Release()
 			}

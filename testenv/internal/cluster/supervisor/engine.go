@@ -31,7 +31,8 @@ func EngineAt(host string) Engine {
 	dir := os.Getenv(client.EnvOverrideCertPath)
 	unverified := os.Getenv(client.EnvTLSVerify) == ""
 	if config := testcontainers.ReadConfig().Config; config.TLSVerify == 1 {
-		dir, unverified = config.CertPath, false
+		dir = config.CertPath
+		unverified = false
 	}
 	if dir == "" || strings.HasPrefix(host, "unix:") {
 		return Engine{Host: host}

@@ -26,7 +26,8 @@ func (r Result) Err() error {
 // Event returns the result as an event, from which [Rejudge] repeats it.
 func (r Result) Event(p history.Promises) history.Event {
 	e := r.Check.Event(p, r.Err())
-	e.Ref, e.AsOf = r.Read, r.AsOf
+	e.Ref = r.Read
+	e.AsOf = r.AsOf
 	return e
 }
 

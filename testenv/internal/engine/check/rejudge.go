@@ -76,7 +76,8 @@ func Rejudge(h *history.History) ([]Judgment, error) {
 		}
 		due[e.AsOf] = append(due[e.AsOf], len(all)-1)
 	}
-	state, topics := &history.State{Promises: h.Promises()}, map[int]*Topic{}
+	state := &history.State{Promises: h.Promises()}
+	topics := map[int]*Topic{}
 	for e := range h.Events() {
 		state.Apply(e)
 		if e.Kind == history.Read {

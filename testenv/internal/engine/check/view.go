@@ -149,7 +149,8 @@ func (v *View) inversions(relation string, rankOf func(Placed) (caller, rank int
 		case rank < highest[l]:
 			found = append(found, v.violation(p, fmt.Sprintf(" [%s #%d]", relation, holder[l])))
 		default:
-			highest[l], holder[l] = rank, p.ID
+			highest[l] = rank
+			holder[l] = p.ID
 		}
 	}
 	return found

@@ -92,7 +92,8 @@ const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/conforma
 // NewEnv begins the case of a claim, a trial or an episode. All of them share their brokers.
 func NewEnv(t testing.TB, c testenv.Case) *testenv.Env {
 	t.Helper()
-	c.Shares, c.Help = true, help
+	c.Shares = true
+	c.Help = help
 	cases.begun.Add(1)
 	t.Cleanup(func() { cases.ended.Add(1) })
 	return testenv.New(hooks.Suite{TB: t}, c)

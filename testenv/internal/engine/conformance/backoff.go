@@ -32,7 +32,8 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	if extends {
 		defer r.instruments.CacheLookups()()
 	}
-	lookups, failed := monitor.Growth(r.driver.Lookups), monitor.Growth(failing)
+	lookups := monitor.Growth(r.driver.Lookups)
+	failed := monitor.Growth(failing)
 	dials := monitor.Growth(func() int { made, _ := r.instruments.ConnectionCounts(); return made })
 	records := monitor.Growth(func() int { return int(r.producers.Records.Load()) })
 	requests := func() int { return max(lookups(), failed()) }
@@ -45,13 +46,16 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
 			if sent := time.Now(); extends || requests() >= monitor.MinLoop/4 {
 				r.driver.Ping(ctx)
-				total, pings = total+time.Since(sent), pings+1
+				total = total + time.Since(sent)
+				pings = pings + 1
 			}
 		}
 		roundTrip <- total / max(1, pings)
 	}()
 	r.LatestFault().Last(d)
-	w.Requests, w.Attempts, w.Took = requests(), max(dials()+lookups(), failed()), time.Since(began)
+	w.Requests = requests()
+	w.Attempts = max(dials()+lookups(), failed())
+	w.Took = time.Since(began)
 	w.Limit = monitor.AttemptLimit(w.Took, 1+len(r.group.Members), records())
 	w.RoundTrip = <-roundTrip
 	return w

@@ -113,13 +113,15 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 	case Consumer:
 		client.Produce = nil
 	case TransactionalProducer:
-		client.OneCaller, client.IgnoresContext = true, true
+		client.OneCaller = true
+		client.IgnoresContext = true
 		if !client.ReadCommitted {
 			client.Consume = nil
 		}
 	}
 	r := newRun(t, env, d, client, c.Needs == TransactionalProducer)
-	r.aliases, r.knownBad = c.Aliases, c.KnownBad
+	r.aliases = c.Aliases
+	r.knownBad = c.KnownBad
 	r.eitherPart = c.Needs == Either && !c.AboutConsumer
 	r.noFault = c.IsFeature()
 	r.Do(c.Steps...)

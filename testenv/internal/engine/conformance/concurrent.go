@@ -72,7 +72,8 @@ func (r *Run) sendConcurrently(ctx context.Context, send Send) error {
 		for _, c := range own {
 			e := history.Event{Kind: history.Acknowledged, Actor: id, Span: c.records}
 			if c.err != nil { // a client may shed load, or reject calls while it connects
-				e.Kind, e.Text = history.Failed, c.err.Error()
+				e.Kind = history.Failed
+				e.Text = c.err.Error()
 				r.shared.NoteFatal(c.err, true)
 			}
 			r.history.Append(e)

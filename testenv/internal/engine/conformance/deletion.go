@@ -16,7 +16,9 @@ import (
 // that the clients use it from its first record. replace deletes and creates it, and then calls fill.
 func RecreateTopic[D Driver](limit time.Duration, replace func(ctx context.Context, d D, fill testenv.Probe) error) Step {
 	return func(r *Run) {
-		longest, deleted, filled := settle(r), 0, 0
+		longest := settle(r)
+		deleted := 0
+		filled := 0
 		r.Inject(testenv.Fault{Name: "the topic is deleted and created again", BitesWithin: 2 * time.Minute,
 			Apply: func(ctx context.Context) error {
 				deleted = r.noteDeletion(history.TopicDeleted)

@@ -23,7 +23,8 @@ type faults struct {
 // Inject injects a fault, which the next [Heal] ends.
 func (r *Run) Inject(f testenv.Fault) *testenv.Injected {
 	r.producers.FaultBegins()
-	r.faults.recovered, r.faults.healable = nil, r.faults.healable || f.Heal != nil
+	r.faults.recovered = nil
+	r.faults.healable = r.faults.healable || f.Heal != nil
 	if len(r.faults.active) == 0 {
 		r.faults.since = time.Now()
 	}
@@ -57,7 +58,8 @@ func Heal(r *Run) {
 	if r.faults.healable {
 		r.faults.recovered = nil
 	}
-	r.faults.active, r.faults.healable = nil, false
+	r.faults.active = nil
+	r.faults.healable = false
 	r.producers.FaultsEnd(time.Since(r.faults.since))
 }
 

@@ -111,7 +111,8 @@ func withoutPileUp(n int, steps ...Step) Step {
 			now, total := r.resources(), 0
 			for _, name := range slices.Sorted(maps.Keys(now)) {
 				if now[name] >= base[name]+rounds {
-					found, total = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name])), total+now[name]
+					found = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name]))
+					total = total + now[name]
 				}
 			}
 			return total, check.Listing(fmt.Sprintf("grown over %d outages", rounds), found)

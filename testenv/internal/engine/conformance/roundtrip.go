@@ -135,7 +135,8 @@ func KeyTraits(partitions map[string][]int) []evidence.Trait {
 		if slices.Min(all) != slices.Max(all) {
 			return []evidence.Trait{trait}
 		}
-		pairs, used[all[0]] = append(pairs, fmt.Sprintf("%.20q:%d", key, all[0])), true
+		pairs = append(pairs, fmt.Sprintf("%.20q:%d", key, all[0]))
+		used[all[0]] = true
 	}
 	if len(used) < 2 { // a sticky partitioner may have chosen one by chance
 		return nil

@@ -13,7 +13,8 @@ import (
 func abortTransactions(r *Run) {
 	r.Inject(testenv.Fault{Name: "transactions are aborted", Bites: r.writable, BitesWithin: time.Minute, Apply: func(ctx context.Context) error {
 		for _, outcome := range []history.Kind{history.Aborted, history.Acknowledged, history.Aborted, history.Aborted, history.Acknowledged} {
-			records, values := make([]history.Span, r.topic.Partitions()), make([][]string, r.topic.Partitions())
+			records := make([]history.Span, r.topic.Partitions())
+			values := make([][]string, r.topic.Partitions())
 			for p := range records {
 				records[p] = r.topic.Issue(history.Reference, 3)
 				values[p] = r.topic.Texts(records[p])

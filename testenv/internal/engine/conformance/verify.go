@@ -130,7 +130,8 @@ func ReadsOnce(r *Run) {
 	}
 	r.Do(ResumeWithin(Consuming(check.UsualLimit)))
 	complete := check.ConsumerComplete.Saying("the reader skips no record")
-	complete.Symptom, complete.Heading = evidence.Loss, ""
+	complete.Symptom = evidence.Loss
+	complete.Heading = ""
 	r.judge(topic, complete)
 	r.judge(topic, check.ConsumerNoReplay.Saying("the reader gets no record twice"))
 	r.judge(topic, check.ConsumerOrder.Saying("the reader gets the records in order"))

@@ -70,7 +70,9 @@ func (w *wait) begin() {
 		ping = r.driver.Ping
 	}
 	w.limit = r.Limit(c)
-	w.clock, w.least, w.harnessErr = monitor.NewStopwatch(ping), math.MaxInt, nil
+	w.clock = monitor.NewStopwatch(ping)
+	w.least = math.MaxInt
+	w.harnessErr = nil
 }
 
 func (w *wait) look(ctx context.Context) (over bool, err error) {
@@ -79,12 +81,15 @@ func (w *wait) look(ctx context.Context) (over bool, err error) {
 		w.reachedAt = time.Now()
 		return true, nil
 	}
-	now, steady := w.clock.Elapsed(ctx), min(w.limit, w.run.Scaled(Period))
+	now := w.clock.Elapsed(ctx)
+	steady := min(w.limit, w.run.Scaled(Period))
 	if evidence.IsOfHarness(err) {
-		w.harnessErr, w.harnessAt = err, now
+		w.harnessErr = err
+		w.harnessAt = now
 	}
 	if left < w.least {
-		w.least, w.progressAt = left, now
+		w.least = left
+		w.progressAt = now
 	}
 	reading := now - w.progressAt
 	if w.stated && reading > steady {

@@ -57,7 +57,8 @@ func Read(dir, exploration string) (suspects []Suspect, err error) {
 	for line := range bytes.Lines(text) {
 		var s Suspect
 		if json.Unmarshal(line, &s) == nil && !seen[s.Schedule] {
-			seen[s.Schedule], suspects = true, append(suspects, s)
+			seen[s.Schedule] = true
+			suspects = append(suspects, s)
 		}
 	}
 	return inTurns(suspects), nil

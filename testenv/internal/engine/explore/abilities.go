@@ -91,7 +91,8 @@ func (a *abilities) addCalls(named episode.Calls, optional map[string]bool) epis
 	byAction := episode.Calls{}
 	for name, call := range named {
 		action := otherCall + notLetters.ReplaceAllString(strings.ToLower(name), "-")
-		byAction[action], a.offered[action] = call, true
+		byAction[action] = call
+		a.offered[action] = true
 	}
 	return byAction
 }

@@ -16,7 +16,8 @@ func (d *draft) addAimedFault() {
 	if f.Counted && q.AtStart && (len(q.Causes) == 0 || dealOne(d, "start of "+fault.Action, true, false)) {
 		d.cold = true
 	} else {
-		fault.From, fault.At = schedule.Ready, milliseconds(d.r.IntN(d.span))
+		fault.From = schedule.Ready
+		fault.At = milliseconds(d.r.IntN(d.span))
 		d.provoke(q, fault)
 		if !f.Counted { // it acts immediately, so the client has to be busy by then
 			fault.At += milliseconds(oneOf(d.r, 0, 2, 8))

@@ -137,9 +137,11 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 	switch {
 	case suspect == nil || r.now()-suspect.began < r.limit()/2: // those of a retry loop come and go
 	case suspect.callback:
-		f.check, f.cause = check.CallsComplete, "the callback of "+suspect.name+" is never called"
+		f.check = check.CallsComplete
+		f.cause = "the callback of " + suspect.name + " is never called"
 	default:
-		f.check, f.cause = check.CallsComplete, suspect.name+" does not return"
+		f.check = check.CallsComplete
+		f.cause = suspect.name + " does not return"
 		if closes := suspect.name == "Close" || suspect.name == "Run"; closes && r.plan.Kind == schedule.Consumer {
 			f.check = check.ConsumerCloses
 		} else if closes {

@@ -189,7 +189,8 @@ func (c *consumerRun) join(who int) {
 	}
 	ctx, stop := context.WithCancel(c.ctx)
 	stopped := make(chan struct{})
-	m.stop, m.stopped = stop, stopped
+	m.stop = stop
+	m.stopped = stopped
 	go func() {
 		defer close(stopped)
 		_ = retry(ctx, func() error { return c.serve(ctx, who, path) }) // a failed constructor is in the outcome
@@ -198,7 +199,9 @@ func (c *consumerRun) join(who int) {
 
 // serve creates, runs and closes one consumer. It returns an error if the member has to replace the consumer.
 func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
-	m, i, actor := &c.members[who], &instance{}, int(c.instances.Add(1))
+	m := &c.members[who]
+	i := &instance{}
+	actor := int(c.instances.Add(1))
 	c.history.Append(history.Event{Kind: history.Noted, Actor: actor, Text: "joins as " + schedule.Step{Who: who}.Actor()})
 	// A commit that is delayed, or comes from a former member, may take back an earlier one.
 	if actor > 1 && !slices.ContainsFunc(c.plan.Steps, func(s schedule.Step) bool {

@@ -174,7 +174,8 @@ func (o *outcome) applyBound() {
 	}
 	counted := func(f failure) bool { return failuresOf(f.check) == b.Cost }
 	if i := slices.IndexFunc(o.failures, counted); i >= 0 {
-		excess.detail, excess.result = o.failures[i].cause, o.failures[i].result
+		excess.detail = o.failures[i].cause
+		excess.result = o.failures[i].result
 	}
 	if o.costs[b.Cost] > b.Max {
 		o.failures = append(slices.DeleteFunc(slices.Clone(o.failures), counted), excess)

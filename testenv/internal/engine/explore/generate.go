@@ -102,13 +102,18 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	if d.decks == nil {
 		d.decks = newDecks(seed)
 	}
-	aimed, scattered, steps := oneOf(r, 0, 1, 1, 1, 1, 1, 2), oneOf(r, 0, 0, 0, 1, 2), r.IntN(oneOf(r, 3, 10))
+	aimed := oneOf(r, 0, 1, 1, 1, 1, 1, 2)
+	scattered := oneOf(r, 0, 0, 0, 1, 2)
+	steps := r.IntN(oneOf(r, 3, 10))
 	// Connecting is most of an episode's cost, while the coincidences grow with the square of its steps.
 	switch {
 	case aimed == 0:
 		steps += 6
 	case !d.Defaults && r.IntN(denseOneIn) == 0:
-		aimed, scattered, steps, d.span = 2+r.IntN(2), 3+r.IntN(4), 8+r.IntN(10), 3*d.span
+		aimed = 2 + r.IntN(2)
+		scattered = 3 + r.IntN(4)
+		steps = 8 + r.IntN(10)
+		d.span = 3 * d.span
 	}
 	for range aimed {
 		d.addAimedFault()
@@ -161,15 +166,20 @@ func (d *draft) place(step schedule.Step) schedule.Step {
 		other := oneOf(d.r, d.Steps...)
 		step = after(other, 0, step)
 	case n < 6 && len(faults) > 0:
-		step.From, step.Request, step.At = schedule.Hit, oneOf(d.r, faults...).Target(), milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(d.span)))
+		step.From = schedule.Hit
+		step.Request = oneOf(d.r, faults...).Target()
+		step.At = milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(d.span)))
 	default:
-		step.From, step.At = schedule.Ready, milliseconds(d.r.IntN(d.span))
+		step.From = schedule.Ready
+		step.At = milliseconds(d.r.IntN(d.span))
 	}
 	return step
 }
 
 func after(other schedule.Step, delay time.Duration, step schedule.Step) schedule.Step {
-	step.From, step.Request, step.At = max(other.From, schedule.Ready), other.Request, other.At+delay
+	step.From = max(other.From, schedule.Ready)
+	step.Request = other.Request
+	step.At = other.At + delay
 	return step
 }
 
@@ -228,7 +238,8 @@ func meetHandler(r *rand.Rand, handler schedule.Step) []schedule.Step {
 	records := after(handler, 0, schedule.Step{Action: appendRecords, Times: 3})
 	change := after(handler, milliseconds(oneOf(r, 3, 10, 30, 60)), schedule.Step{Action: oneOf(r, leave, leave, closeClient), Who: handler.Who})
 	if r.IntN(3) == 0 {
-		change.Action, change.Who = join, 3
+		change.Action = join
+		change.Who = 3
 	}
 	return []schedule.Step{records, change}
 }
@@ -282,7 +293,8 @@ func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
 	}
 	// A fault that persists keeps the client in its retries, where calls meet it, or uses them up.
 	if f.Counted && !f.Timed && dealOne(d, step.Action, true, false, false) {
-		step.Times, step.For = 0, dealOne(d, "persistence of "+q.Name, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
+		step.Times = 0
+		step.For = dealOne(d, "persistence of "+q.Name, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)
 	}
 	return step
 }

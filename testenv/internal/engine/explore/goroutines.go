@@ -132,7 +132,8 @@ func crashOnBusyLoop(ctx context.Context) {
 	if text == "" {
 		return
 	}
-	plan, functions := label(text, schedule.Label), append(parseStack(text).functions, "the standard library")
+	plan := label(text, schedule.Label)
+	functions := append(parseStack(text).functions, "the standard library")
 	labels := pprof.Labels(panicking.TestLabel, label(text, panicking.TestLabel), schedule.Label, plan)
 	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, labels))
 	_, frames, _ := strings.Cut(text, "}\n") // they follow the labels

@@ -245,7 +245,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 			lane = 2*(schedule.Actors+1) + int(p.lanes.Add(1))
 		}
 	}
-	record, ctx := p.history.Send(lane, 1), p.callers[who].context(p.ctx)
+	record := p.history.Send(lane, 1)
+	ctx := p.callers[who].context(p.ctx)
 	if padding > 0 {
 		p.padded.Store(record.First, true)
 	}
@@ -431,6 +432,7 @@ func (b *busyTime) end(err error, within time.Duration) (early bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	early = err != nil && !b.failed && time.Since(b.since) < within
-	b.pending, b.failed = b.pending-1, b.failed || err != nil
+	b.pending = b.pending - 1
+	b.failed = b.failed || err != nil
 	return early
 }

@@ -51,7 +51,9 @@ func excuseRareExcess(outcomes []*outcome) {
 // failed.
 func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
 	var mu sync.Mutex
-	owed, failed, others := 0, 0, 0
+	owed := 0
+	failed := 0
+	others := 0
 	record := func(o *outcome) {
 		mu.Lock()
 		defer mu.Unlock()

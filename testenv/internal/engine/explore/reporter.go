@@ -53,7 +53,9 @@ func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
 	of := r.Reporter
 	of.History = r.keep(o)
 	// The hints name fields of a suite's Client, which an API does not have. No other check has used this client.
-	as.Symptom, as.Hint, as.Needs = f.symptom, "", nil
+	as.Symptom = f.symptom
+	as.Hint = ""
+	as.Needs = nil
 	of.ConcludeAt(as, f.result, judge.SeparateError{Err: errors.New(observed)})
 }
 
@@ -118,10 +120,12 @@ func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observatio
 	for _, o := range seen {
 		next := ranked{o, o.check.At(check.Required), unknown + slices.Index(evidence.Symptoms, o.symptom)}
 		if bad, listed := e.entry(o.failure, o.example.plan); listed {
-			next.as.Text, next.rank = listedClaim(bad), known
+			next.as.Text = listedClaim(bad)
+			next.rank = known
 		}
 		if e.warns(o.failure) || o.isAccident() {
-			next.as.Level, next.rank = check.Advisory, warning
+			next.as.Level = check.Advisory
+			next.rank = warning
 		}
 		all = append(all, next)
 	}

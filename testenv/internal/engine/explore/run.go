@@ -133,8 +133,12 @@ func (r *run) play() *outcome {
 	dedicated := false
 	for _, step := range r.plan.Steps {
 		f, _ := generator{requests: r.requests}.find(step.Action)
-		dedicated, r.forgets, r.denies = dedicated || f.Dedicated, r.forgets || f.Forgets, r.denies || f.Denies
-		r.setup.Failover, r.setup.Silent, r.setup.Fatal = r.setup.Failover || f.Failover, r.setup.Silent || f.Silent, r.setup.Fatal || f.Fatal
+		dedicated = dedicated || f.Dedicated
+		r.forgets = r.forgets || f.Forgets
+		r.denies = r.denies || f.Denies
+		r.setup.Failover = r.setup.Failover || f.Failover
+		r.setup.Silent = r.setup.Silent || f.Silent
+		r.setup.Fatal = r.setup.Fatal || f.Fatal
 	}
 	if r.forgets {
 		r.waive("a fault makes the broker forget a sequence or a position",
@@ -147,8 +151,11 @@ func (r *run) play() *outcome {
 		return nil
 	}
 	defer r.topics.release(r.session.ctx, use, topic)
-	r.topic, r.setup.Topic, r.setup.Group = topic, topic.Name(), fmt.Sprint(baseName(topic.Name()), "-", r.id)
-	r.setup.Defaults, r.setup.Choose = r.plan.Defaults, r.choose
+	r.topic = topic
+	r.setup.Topic = topic.Name()
+	r.setup.Group = fmt.Sprint(baseName(topic.Name()), "-", r.id)
+	r.setup.Defaults = r.plan.Defaults
+	r.setup.Choose = r.choose
 	if r.plan.Kind == schedule.Consumer {
 		r.consume()
 	} else {
@@ -178,7 +185,8 @@ func (r *run) conclude() *outcome {
 	if abandoned {
 		return nil
 	}
-	o.plan, o.costs = r.plan, r.totalCosts(paths)
+	o.plan = r.plan
+	o.costs = r.totalCosts(paths)
 	o.applyBound()
 	o.plan.Settings = slices.DeleteFunc(slices.Clone(r.plan.Settings), func(s schedule.Setting) bool { return chosen[s.Name] == "" })
 	r.learned[r.plan.Kind].addEpisode(chosen, o.costs)
@@ -187,7 +195,8 @@ func (r *run) conclude() *outcome {
 		r.hits.Add(1)
 	}
 	if len(o.failures) > 0 {
-		o.history, o.log = r.history, r.log.String()
+		o.history = r.history
+		o.log = r.log.String()
 	}
 	return &o
 }

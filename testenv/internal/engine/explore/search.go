@@ -78,13 +78,17 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 	shrinking, stopShrinking := context.WithTimeout(s.ctx, budget+s.longestStall(kinds...)+overtime)
 	defer stopShrinking()
 	// Shrinking one discovery takes as many episodes as a short budget has.
-	s.drawing, s.shrinking, s.shrinkAfter = drawing, shrinking, time.Minute
+	s.drawing = drawing
+	s.shrinking = shrinking
+	s.shrinkAfter = time.Minute
 	var episodes sync.WaitGroup
 	for r, left := rand.New(rand.NewPCG(seed, 1)), newDecks(seed); drawing.Err() == nil; {
 		kind := weighted(r, kinds, func(k schedule.Kind) int { return kindWeights[k] })
 		g := s.generator(kind)
 		g.decks = left
-		plan, l, exempt := g.draw(kind, r.Uint64()), limits{until: shrinking}, r.IntN(8) == 0
+		plan := g.draw(kind, r.Uint64())
+		l := limits{until: shrinking}
+		exempt := r.IntN(8) == 0
 		if slices.Contains(s.Untuned, kind) {
 			plan.Defaults = false
 		} else if plan.Defaults {
@@ -172,7 +176,8 @@ func (s *search) shrink(f *discovery) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
-	f.plan, f.shrunk = plan, true
+	f.plan = plan
+	f.shrunk = true
 	if s.keep != nil && s.warns(f.failure) {
 		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
 	}

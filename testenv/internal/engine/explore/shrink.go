@@ -56,7 +56,8 @@ func common(parts []schedule.Schedule) schedule.Schedule {
 		for _, step := range s.Steps {
 			if i := slices.IndexFunc(unmatched, func(o schedule.Step) bool { o.Times = step.Times; return o == step }); i >= 0 {
 				step.Times = min(step.Times, unmatched[i].Times)
-				unmatched, kept = slices.Delete(unmatched, i, i+1), append(kept, step)
+				unmatched = slices.Delete(unmatched, i, i+1)
+				kept = append(kept, step)
 			}
 		}
 		s.Steps = kept
@@ -79,11 +80,13 @@ func shrink(r *rand.Rand, failed schedule.Schedule, fails func([]schedule.Schedu
 	chain, guess := []candidate{{plan: failed}}, failed
 	for round, stale := 0, 0; round < maxRounds && stale < staleRounds; round++ {
 		current := &chain[len(chain)-1]
-		plans, seen := slices.Repeat([]schedule.Schedule{current.plan}, controlsPerRound), map[string]int{}
+		plans := slices.Repeat([]schedule.Schedule{current.plan}, controlsPerRound)
+		seen := map[string]int{}
 		if size(guess) < size(current.plan) {
 			plans = append(plans, slices.Repeat([]schedule.Schedule{guess}, controlsPerRound)...)
 		}
-		guesses, n := len(plans)-controlsPerRound, float64(max(2, len(current.plan.Steps)+len(current.plan.Settings)))
+		guesses := len(plans) - controlsPerRound
+		n := float64(max(2, len(current.plan.Steps)+len(current.plan.Settings)))
 		for range partsPerRound - guesses {
 			// A small schedule has few parts, and two runs of each are enough.
 			if p := part(r, current.plan, oneOf(r, 1/n, 2/n, 0.3, 0.5)); size(p) < size(current.plan) && seen[p.String()] < 2 {
@@ -95,19 +98,25 @@ func shrink(r *rand.Rand, failed schedule.Schedule, fails func([]schedule.Schedu
 		if results == nil {
 			break
 		}
-		current.runs, current.failed = current.runs+controlsPerRound, current.failed+len(failedOf(results[:controlsPerRound]))
-		guessed, parts := failedOf(results[controlsPerRound:][:guesses]), failedOf(results[controlsPerRound+guesses:])
+		current.runs = current.runs + controlsPerRound
+		current.failed = current.failed + len(failedOf(results[:controlsPerRound]))
+		guessed := failedOf(results[controlsPerRound:][:guesses])
+		parts := failedOf(results[controlsPerRound+guesses:])
 		switch {
 		case len(guessed) > 0:
-			chain, stale = append(chain, candidate{guessed[0], guesses, len(guessed)}), 0
+			chain = append(chain, candidate{guessed[0], guesses, len(guessed)})
+			stale = 0
 			guess = common(append(parts, guessed[0]))
 		case len(parts) > 0:
 			smallest := slices.MinFunc(parts, func(a, b schedule.Schedule) int { return size(a) - size(b) })
-			chain, stale, guess = append(chain, candidate{plan: smallest}), 0, common(parts)
+			chain = append(chain, candidate{plan: smallest})
+			stale = 0
+			guess = common(parts)
 		case current.failed == current.runs: // it always fails, so one round has shown that its parts do not
 			stale = staleRounds
 		case current.failed == 0 && len(chain) > 1 && chain[len(chain)-2].failed > 0: // it has lost what made the failure likely
-			chain, guess = chain[:len(chain)-1], failed
+			chain = chain[:len(chain)-1]
+			guess = failed
 		default:
 			stale, guess = stale+1, failed
 		}

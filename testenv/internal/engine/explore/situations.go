@@ -96,7 +96,8 @@ func (s Situations) Play(ctx context.Context, scale float64) (endings []evidence
 	if !slices.ContainsFunc(visits, func(v *visit) bool { return v.err != nil }) {
 		deadline := time.Now().Add(time.Duration(float64(visitLimit) * scale))
 		forAll(visits, func(v *visit) {
-			v.patience, v.deadline = time.Duration(float64(hangAfter)*scale), deadline
+			v.patience = time.Duration(float64(hangAfter) * scale)
+			v.deadline = deadline
 			poll.Sleep(ctx, time.Duration(slices.Index(visits, v))*startPause)
 			v.play(ctx)
 		})

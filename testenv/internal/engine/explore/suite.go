@@ -88,7 +88,8 @@ type explorer struct {
 func (s Suite) explorer(t testing.TB) *explorer {
 	t.Helper()
 	e := &explorer{Suite: s}
-	e.Requests, e.Client.Empty = append(slices.Clip(s.Requests), connections), len(s.Kinds) == 0
+	e.Requests = append(slices.Clip(s.Requests), connections)
+	e.Client.Empty = len(s.Kinds) == 0
 	var settingsErr, err error
 	e.settings, settingsErr = settings.FromEnvironment()
 	e.client, err = e.Client.CheckedName()
@@ -202,7 +203,8 @@ func (e *explorer) warmUp(r reporter, s *session, kinds []schedule.Kind) []*outc
 	if len(e.Untuned) == len(schedule.Kinds) {
 		l.patience = 1
 	}
-	outcomes, reason := s.playAll(plans, l), errors.New("the client has no such constructor")
+	outcomes := s.playAll(plans, l)
+	reason := errors.New("the client has no such constructor")
 	r.requireHarness(s)
 	for _, o := range outcomes {
 		reason = cmp.Or(o.unsupported, reason)
@@ -317,7 +319,9 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	t.Helper()
 	var known []testenv.Combination
 	for _, bad := range e.KnownBad {
-		bad.Fails, bad.Check, bad.Sometimes = listedClaim(bad), "", true
+		bad.Fails = listedClaim(bad)
+		bad.Check = ""
+		bad.Sometimes = true
 		known = append(known, bad)
 	}
 	env := e.newEnv(t, name, "the client survives the episode "+plan.String(), known)
@@ -343,9 +347,11 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		for _, f := range o.failures {
 			i := slices.IndexFunc(seen, func(other *observation) bool { return other.key() == f.key() })
 			if i < 0 {
-				i, seen = len(seen), append(seen, &observation{failure: f})
+				i = len(seen)
+				seen = append(seen, &observation{failure: f})
 			}
-			seen[i].failure, seen[i].example = f, o
+			seen[i].failure = f
+			seen[i].example = o
 			seen[i].count++
 		}
 	}

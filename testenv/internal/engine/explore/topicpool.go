@@ -40,7 +40,8 @@ func (p *topicPool) create(ctx context.Context, use Use, t *sharedTopic) error {
 	if err != nil {
 		return fmt.Errorf("create a topic: %w", err)
 	}
-	t.Topic, t.initial = created, created.Partitions()
+	t.Topic = created
+	t.initial = created.Partitions()
 	if use.Kind == schedule.Consumer {
 		t.openInbox(0)
 		for i := 0; i < backlog && err == nil; i++ {

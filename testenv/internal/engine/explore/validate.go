@@ -40,13 +40,17 @@ func (g generator) validate(s schedule.Schedule) error {
 		i := slices.IndexFunc(known, func(a action) bool { return a.name == step.Action })
 		switch f, isFault := g.find(step.Action); {
 		case isFault:
-			takesWho, takesTimes, takesFor = s.Kind == schedule.Consumer, f.Counted, f.Timed
+			takesWho = s.Kind == schedule.Consumer
+			takesTimes = f.Counted
+			takesFor = f.Timed
 			if f.Counted && !f.Timed && step.Times == 0 && step.For > 0 {
 				takesTimes, takesFor = false, true
 			}
 		case i >= 0 && step.From != schedule.Start:
 			a := known[i]
-			takesWho, takesTimes, takesFor = a.actors > 0, a.times > 0, a.timed
+			takesWho = a.actors > 0
+			takesTimes = a.times > 0
+			takesFor = a.timed
 		case step.Action == rounds && step.From == schedule.Start:
 			takesTimes = true
 		case step.Action != warmUp || step.From != schedule.Start:

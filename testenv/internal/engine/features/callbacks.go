@@ -42,7 +42,8 @@ func (o *owners) divided(members int) func(context.Context) (int, error) {
 	return func(context.Context) (int, error) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		first, second := slices.Sorted(maps.Keys(o.owned[0])), slices.Sorted(maps.Keys(o.owned[1]))
+		first := slices.Sorted(maps.Keys(o.owned[0]))
+		second := slices.Sorted(maps.Keys(o.owned[1]))
 		all := slices.Sorted(slices.Values(slices.Concat(first, second)))
 		if min(len(first), 1)+min(len(second), 1) == members && (members == 0 || slices.Equal(all, []int{0, 1, 2})) {
 			return 0, nil

@@ -163,14 +163,16 @@ func compression(s *session) {
 }
 
 func schema(s *session) {
-	topic, o := s.newTopic("orders", false), feature.Options{Schema: true}
+	topic := s.newTopic("orders", false)
+	o := feature.Options{Schema: true}
 	texts := slices.DeleteFunc(s.samples(topic, "client"),
 		func(r feature.Record) bool { return !utf8.Valid(r.Value) || len(r.Value) == 0 })
 	s.consumeAll(o, topic, s.produce("with a schema", o, texts))
 }
 
 func keys(s *session) {
-	topic, o := s.newTopic("orders", true), feature.Options{Keyed: true}
+	topic := s.newTopic("orders", true)
+	o := feature.Options{Keyed: true}
 	stored := s.produceKeys(topic, o)
 	if len(stored) == 0 {
 		return
@@ -281,7 +283,8 @@ func tags(s *session) {
 
 func pause(s *session) {
 	const rounds = 5
-	paused, active := s.newTopic("orders", false), s.newTopic("invoices", false)
+	paused := s.newTopic("orders", false)
+	active := s.newTopic("invoices", false)
 	add := func(name string) (_, _ []Stored) {
 		return s.append(numbered(paused, "paused-"+name, 2)), s.append(numbered(active, "active-"+name, 2))
 	}
@@ -292,7 +295,8 @@ func pause(s *session) {
 	}
 	defer c.close()
 	if c.Pause == nil {
-		s.tested, s.lacking = false, errors.New("the consumer cannot pause a topic")
+		s.tested = false
+		s.lacking = errors.New("the consumer cannot pause a topic")
 		return
 	}
 	setPaused := func(on bool) bool {

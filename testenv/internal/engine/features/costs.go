@@ -98,8 +98,10 @@ func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait
 	trait := func(name, unit string) evidence.Trait {
 		return evidence.Trait{Name: name + " with " + codec, Unit: unit, Family: evidence.CodecCosts}
 	}
-	took, cpu := trait("time per record", "µs"), trait("CPU time per record", "µs")
-	allocated, heap := trait("memory allocated per record", "KiB"), trait("heap after the work", "MiB")
+	took := trait("time per record", "µs")
+	cpu := trait("CPU time per record", "µs")
+	allocated := trait("memory allocated per record", "KiB")
+	heap := trait("heap after the work", "MiB")
 	value := compressibleText(codecRecordBytes)
 	if m.round(ctx, producers, value, 3*roundLimit) != nil { // It connects, and fills the pools.
 		return nil

@@ -43,7 +43,8 @@ func (d Dialect) samples(topic, name string) []feature.Record {
 		full.OrderingKey = name + "-order"
 	}
 	if d.Tags {
-		full.Tag, full.Key = "paid", append(text("first "), text("second")...)
+		full.Tag = "paid"
+		full.Key = append(text("first "), text("second")...)
 	}
 	if d.Delays {
 		all = append(all, feature.Record{Value: text("delayed"), DeliverAt: past})
@@ -80,7 +81,9 @@ func id(r feature.Record) string {
 
 // clone returns a copy that shares no memory, since a library may reuse or change that.
 func clone(r feature.Record) feature.Record {
-	r.Key, r.Value, r.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), slices.Clone(r.Headers)
+	r.Key = bytes.Clone(r.Key)
+	r.Value = bytes.Clone(r.Value)
+	r.Headers = slices.Clone(r.Headers)
 	for i, h := range r.Headers {
 		r.Headers[i].Value = bytes.Clone(h.Value)
 	}

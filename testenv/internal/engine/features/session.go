@@ -59,7 +59,8 @@ func (s *session) read(ctx context.Context, topic string, partitions int) (all [
 			return nil, evidence.OfHarness(err)
 		}
 		for _, r := range records {
-			r.Topic, r.Partition = topic, p
+			r.Topic = topic
+			r.Partition = p
 			all = append(all, r)
 		}
 	}
@@ -181,7 +182,8 @@ func (s *session) append(records []feature.Record) []Stored {
 			if at < 0 {
 				return cmp.Or(err, fmt.Errorf("record %s is missing", id(want)))
 			}
-			stored, err = append(stored, all[at]), errors.Join(err, differences(want, all[at].Record))
+			stored = append(stored, all[at])
+			err = errors.Join(err, differences(want, all[at].Record))
 		}
 		return err
 	})

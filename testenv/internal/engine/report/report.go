@@ -125,7 +125,8 @@ func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	}
 	// A check can also end for another reason than its rule, such as a panic.
 	if result != nil && result.Check.ID == c.ID && (err == nil) == (len(result.Violations) == 0) {
-		e.Ref, e.AsOf = result.Read, result.AsOf
+		e.Ref = result.Read
+		e.AsOf = result.AsOf
 	}
 	r.History.Append(e)
 }

@@ -137,7 +137,8 @@ func Consuming[Cluster, Handler any](function string, consume Consume[Cluster, H
 func Consumers[Cluster any](
 	consume Consume[Cluster, func(string)], try Consume[Cluster, func(string) error],
 ) (Consume[Cluster, func(string)], Consume[Cluster, func(string) error]) {
-	consume, try = Consuming("Consume", consume), Consuming("TryConsume", try)
+	consume = Consuming("Consume", consume)
+	try = Consuming("TryConsume", try)
 	if consume != nil || try == nil {
 		return consume, try
 	}

@@ -136,7 +136,8 @@ func (w *sweeper[D]) runSingles(selectors []string) (singles []sweep.Trial) {
 				w.listKnown(t)
 			}
 			c := w.newCase(w.name, "the client recovers from each fault of each request that it makes", w.subject)
-			c.KnownBad, c.KnownGood = w.subject.KnownBad[sweep.Claim], w.subject.KnownGood[sweep.Claim]
+			c.KnownBad = w.subject.KnownBad[sweep.Claim]
+			c.KnownGood = w.subject.KnownGood[sweep.Claim]
 			env := claims.NewEnv(t, c)
 			w.survey(t, env, found)
 			w.t.Attr("trials", strconv.Itoa(total))
@@ -209,7 +210,8 @@ func (s Sweep[D]) test(t testing.TB, name string, subject claims.Subject, trial 
 		t.Fatal(err)
 	}
 	c := s.newCase(name, trial.Claim(), subject)
-	c.KnownBad, c.KnownGood = knownBadOf(trial, subject.KnownBad), subject.KnownGood[trial.String()]
+	c.KnownBad = knownBadOf(trial, subject.KnownBad)
+	c.KnownGood = subject.KnownGood[trial.String()]
 	c.Concurrent = !slices.ContainsFunc(points, func(p point[D]) bool { return p.fault.Exclusive })
 	env := claims.NewEnv(t, c)
 	d, client := s.Start(t, env, trial)()

@@ -85,7 +85,8 @@ func decode(listing []byte) (graph, error) {
 		for _, imported := range p.Imports {
 			g.imports[path] = append(g.imports[path], withoutVariant(imported))
 		}
-		g.modules[path], g.sources[p.Module.Path] = p.Module.Path, p.Module.Source()
+		g.modules[path] = p.Module.Path
+		g.sources[p.Module.Path] = p.Module.Source()
 		if p.Module.Replace != nil {
 			g.replaced[p.Module.Path] = p.Module.Version
 		}
@@ -132,7 +133,8 @@ func (g graph) reach(packages []string) []string {
 		if seen[p] || g.modules[p] == "" {
 			continue
 		}
-		seen[p], modules[g.modules[p]] = true, true
+		seen[p] = true
+		modules[g.modules[p]] = true
 		next = append(next, slices.DeleteFunc(slices.Clone(g.imports[p]), pins.IsBrokerfault)...)
 	}
 	return slices.Sorted(maps.Keys(modules))

@@ -62,11 +62,15 @@ func (e *editor) edit(frame []byte, take func() bool) *framing.Outcome {
 // evictSession makes the broker close the fetch session (KIP-227), so that a client that still uses the session keeps
 // failing.
 func (e *editor) evictSession(x *exchange, take func() bool) *framing.Outcome {
-	fetch, rejection := x.request.(*kmsg.FetchRequest), x.request.ResponseKind()
+	fetch := x.request.(*kmsg.FetchRequest)
+	rejection := x.request.ResponseKind()
 	if !e.spoil(x, rejection) || !take() {
 		return nil
 	}
-	fetch.SessionEpoch, fetch.Topics, fetch.ForgottenTopics, fetch.MaxWaitMillis = -1, nil, nil, 0
+	fetch.SessionEpoch = -1
+	fetch.Topics = nil
+	fetch.ForgottenTopics = nil
+	fetch.MaxWaitMillis = 0
 	return &framing.Outcome{Forward: x.encodeRequest(), Opposite: x.onResponse(func([]byte) kmsg.Response { return rejection })}
 }
 
@@ -131,7 +135,8 @@ func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 	}
 	o := &framing.Outcome{Forward: x.placeholder(), Opposite: x.onResponse(func([]byte) kmsg.Response { return rejection })}
 	if forwards {
-		o.Forward, o.Opposite = x.encodeRequest(), x.onResponse(func(frame []byte) kmsg.Response {
+		o.Forward = x.encodeRequest()
+		o.Opposite = x.onResponse(func(frame []byte) kmsg.Response {
 			response := x.decodeResponse(frame)
 			if response != nil {
 				merge(response, rejection)
@@ -140,7 +145,8 @@ func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 		})
 	}
 	if produce, ok := x.request.(*kmsg.ProduceRequest); ok && produce.Acks == 0 { // it has no response
-		o.Opposite, o.Reset = nil, true
+		o.Opposite = nil
+		o.Reset = true
 		if !forwards {
 			o.Forward = nil
 		}

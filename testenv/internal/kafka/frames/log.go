@@ -145,10 +145,12 @@ func acknowledgeTypesIn(fields reflect.Value) string {
 // indexParts returns a function with the indexes of the parts that a part of the response may cover. Without it, a fetch
 // of many partitions would compare each of them with all others.
 func indexParts(all []part) func(part) []int {
-	every, byPartition := make([]int, len(all)), map[[2]string][]int{}
+	every := make([]int, len(all))
+	byPartition := map[[2]string][]int{}
 	areAllPartitions := true
 	for i, a := range all {
-		every[i], areAllPartitions = i, areAllPartitions && a.partition != ""
+		every[i] = i
+		areAllPartitions = areAllPartitions && a.partition != ""
 		if len(all) > 1 {
 			byPartition[a.key()] = append(byPartition[a.key()], i)
 		}

@@ -20,7 +20,9 @@ type exchange struct {
 // decodeRequest returns nil for a frame that is invalid, or of a version that kmsg does not know.
 func decodeRequest(frame []byte) *exchange {
 	r := kbin.Reader{Src: frame[framing.SizeBytes:]}
-	request, version, id := kmsg.RequestForKey(r.Int16()), r.Int16(), r.Span(4)
+	request := kmsg.RequestForKey(r.Int16())
+	version := r.Int16()
+	id := r.Span(4)
 	if request == nil || version > request.MaxVersion() {
 		return nil
 	}
@@ -50,7 +52,8 @@ func (x *exchange) placeholder() []byte {
 
 // decodeResponse returns nil for an invalid frame.
 func (x *exchange) decodeResponse(frame []byte) kmsg.Response {
-	r, response := kbin.Reader{Src: frame[responseBytes:]}, x.request.ResponseKind()
+	r := kbin.Reader{Src: frame[responseBytes:]}
+	response := x.request.ResponseKind()
 	if x.request.IsFlexible() {
 		kmsg.SkipTags(&r)
 	}

@@ -74,7 +74,9 @@ func release(major, minor int, highest ...int16) Profile {
 // halfUpgraded is a cluster whose operator has not raised inter.broker.protocol.version after an upgrade (KIP-516).
 func halfUpgraded() Profile {
 	p := kafka35
-	p.Name, p.Title, p.lacksTopicIDs = "3.5-without-topic-ids", "Kafka 3.5 with inter.broker.protocol.version=2.7", true
+	p.Name = "3.5-without-topic-ids"
+	p.Title = "Kafka 3.5 with inter.broker.protocol.version=2.7"
+	p.lacksTopicIDs = true
 	return p
 }
 

@@ -71,7 +71,8 @@ func (c *connection) readRequest(b []byte) (framing.Frame, error) {
 	if len(b) < requestBytes {
 		return framing.Frame{}, framing.ErrIncomplete
 	}
-	key, version := int(binary.BigEndian.Uint16(b[4:])), int(binary.BigEndian.Uint16(b[6:]))
+	key := int(binary.BigEndian.Uint16(b[4:]))
+	version := int(binary.BigEndian.Uint16(b[6:]))
 	c.requests.Sent(int32(binary.BigEndian.Uint32(b[8:])), key*maxVersion+version)
 	if key == int(kmsg.SASLHandshake) {
 		c.handshakes++
@@ -94,7 +95,8 @@ func (c *connection) readResponse(b []byte) (framing.Frame, error) {
 	}
 	frame := framing.Frame{Type: framing.Unknown, Bytes: frameBytes(b)}
 	if request := c.requests.Answered(int32(binary.BigEndian.Uint32(b[4:]))); request != framing.Unknown {
-		frame.Type, frame.Version = request/maxVersion, request%maxVersion
+		frame.Type = request / maxVersion
+		frame.Version = request % maxVersion
 	}
 	return frame, nil
 }

@@ -62,7 +62,8 @@ func (f Failure) whyNot(frame []byte) string {
 	if len(frame) < versionAt+2 {
 		return ""
 	}
-	version, request := int16(binary.BigEndian.Uint16(frame[versionAt:])), Request(frame)
+	version := int16(binary.BigEndian.Uint16(frame[versionAt:]))
+	request := Request(frame)
 	switch {
 	case request == nil:
 		return fmt.Sprintf("they are v%d, which this build's kmsg cannot decode", version)

@@ -38,7 +38,9 @@ func OmitBroker(id int32) framing.Editor {
 			for _, t := range response.Topics {
 				for i := range t.Partitions {
 					if p := &t.Partitions[i]; p.Leader == id {
-						p.Leader, p.ErrorCode, p.OfflineReplicas = -1, leaderNotAvailable, []int32{id}
+						p.Leader = -1
+						p.ErrorCode = leaderNotAvailable
+						p.OfflineReplicas = []int32{id}
 					}
 				}
 			}
@@ -52,12 +54,14 @@ func OmitBroker(id int32) framing.Editor {
 func OmitCluster(frame []byte, take func() bool) *framing.Outcome {
 	x := decodeRequest(frame)
 	return editResponse(frame, take, func(response *kmsg.MetadataResponse) bool {
-		response.Brokers, response.ControllerID = nil, -1
+		response.Brokers = nil
+		response.ControllerID = -1
 		if len(x.request.(*kmsg.MetadataRequest).Topics) == 0 {
 			response.Topics = nil
 		}
 		for i := range response.Topics {
-			response.Topics[i].ErrorCode, response.Topics[i].Partitions = unknownTopic, nil
+			response.Topics[i].ErrorCode = unknownTopic
+			response.Topics[i].Partitions = nil
 			response.Topics[i].TopicID = [16]byte{}
 		}
 		return true
@@ -85,7 +89,9 @@ func FormerLeaders(frame []byte, take func() bool) *framing.Outcome {
 		for _, t := range response.Topics {
 			for i := range t.Partitions {
 				if p := &t.Partitions[i]; len(p.Replicas) == 2 && p.Leader >= 0 && p.LeaderEpoch != 0 { // old versions have no epoch
-					p.Leader, p.LeaderEpoch, changed = p.Replicas[0]+p.Replicas[1]-p.Leader, p.LeaderEpoch-1, true
+					p.Leader = p.Replicas[0] + p.Replicas[1] - p.Leader
+					p.LeaderEpoch = p.LeaderEpoch - 1
+					changed = true
 				}
 			}
 		}

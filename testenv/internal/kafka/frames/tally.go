@@ -133,7 +133,8 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		case *kmsg.OffsetFetchRequest:
 			confirm = func(response kmsg.Response) { noteOffsets(c, request.Group, response) }
 		case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest:
-			asked, confirm = generationOf(request), noteCommit(c, request)
+			asked = generationOf(request)
+			confirm = noteCommit(c, request)
 		default:
 			asked = generationOf(request)
 			if kind.Role != tally.Heartbeat {
@@ -162,7 +163,9 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 // noteResponse records and returns the distinct errors of a response. It also records a success if there are none, or
 // if any partition succeeded.
 func noteResponse(c *tally.Conn, key kmsg.Key, response kmsg.Response, isStale bool) (codes []tally.Code) {
-	kind, top, partitions := kindOf(key), fieldsOf(response), partitionsOf(response)
+	kind := kindOf(key)
+	top := fieldsOf(response)
+	partitions := partitionsOf(response)
 	parts := slices.Concat([]reflect.Value{top}, children("Groups", top), children("Coordinators", top),
 		Topic{}.partsOf(response), partitions)
 	for _, number := range errorsOf(parts) {
@@ -229,7 +232,8 @@ func errorsOf(parts []reflect.Value) (codes []int16) {
 }
 
 func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response)) {
-	source, confirmations := tally.Source{Group: fieldsOf(request).FieldByName("Group").String()}, map[tally.Partition][]func(){}
+	source := tally.Source{Group: fieldsOf(request).FieldByName("Group").String()}
+	confirmations := map[tally.Partition][]func(){}
 	isOfMember := generationOf(request).number > 0
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
 		offset := p.FieldByName("Offset").Int()
@@ -268,7 +272,8 @@ func noteShareRequest(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Re
 	return func(response kmsg.Response) {
 		lock := fieldsOf(response).FieldByName("AcquisitionLockTimeoutMillis")
 		for at, p := range partitionsIn(c, fieldsOf(response)) {
-			source, batches := at.Source(group), children("AcknowledgementBatches", asked[at])
+			source := at.Source(group)
+			batches := children("AcknowledgementBatches", asked[at])
 			code := errorOf("ErrorCode", p)
 			if isFetch {
 				code = errorOf("AcknowledgeErrorCode", p)

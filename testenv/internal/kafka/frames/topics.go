@@ -67,7 +67,8 @@ func (t Topic) is(entry reflect.Value) bool {
 	if t.Name == "" || entry.Kind() != reflect.Struct {
 		return t.Name == ""
 	}
-	name, id := reflect.Indirect(entry.FieldByName("Topic")), entry.FieldByName("TopicID")
+	name := reflect.Indirect(entry.FieldByName("Topic"))
+	id := entry.FieldByName("TopicID")
 	return name.IsValid() && name.String() == t.Name || id.IsValid() && !id.IsZero() && id.Interface() == any(t.ID)
 }
 

@@ -47,7 +47,9 @@ var errMalformed = errors.New("malformed record batch")
 // encodeBatch encodes records as a batch with the producer fields of b.
 func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
 	now := time.Now().Add(-first(records).Age).UnixMilli()
-	b.Magic, b.PartitionLeaderEpoch, b.FirstTimestamp = 2, -1, cmp.Or(first(records).Timestamp, now)
+	b.Magic = 2
+	b.PartitionLeaderEpoch = -1
+	b.FirstTimestamp = cmp.Or(first(records).Timestamp, now)
 	for i, r := range records {
 		at := cmp.Or(r.Timestamp, now)
 		b.MaxTimestamp = max(b.MaxTimestamp, at)
@@ -57,7 +59,8 @@ func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
 		body := raw.AppendTo(nil)[1:] // without its length
 		b.Records = append(binary.AppendVarint(b.Records, int64(len(body))), body...)
 	}
-	b.NumRecords, b.LastOffsetDelta = int32(len(records)), int32(len(records)-1)
+	b.NumRecords = int32(len(records))
+	b.LastOffsetDelta = int32(len(records) - 1)
 	return seal(b.AppendTo(nil), magicAt+1, crc32.Castagnoli)
 }
 
@@ -92,7 +95,8 @@ func decode(data []byte, nested bool) (batches []batch, err error) {
 		if err != nil {
 			return nil, err
 		}
-		batches, data = append(batches, b), data[size:]
+		batches = append(batches, b)
+		data = data[size:]
 	}
 	return batches, nil
 }
@@ -110,7 +114,8 @@ func decodeBatch(data []byte) (batch, error) {
 			return b, errMalformed
 		}
 		var r kmsg.Record
-		err, data = r.ReadFrom(data[:n+int(size)]), data[n+int(size):]
+		err = r.ReadFrom(data[:n+int(size)])
+		data = data[n+int(size):]
 		b.records = append(b.records, Record{
 			Offset: raw.FirstOffset + int64(r.OffsetDelta), Key: r.Key, Value: r.Value, Headers: r.Headers,
 			Timestamp: raw.FirstTimestamp + int64(r.TimestampDelta), Codec: int(raw.Attributes & codecMask),

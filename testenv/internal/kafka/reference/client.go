@@ -69,7 +69,8 @@ func (c *Client) Close() {
 			conn.Close()
 		}
 	}
-	c.idle, c.closed = nil, true
+	c.idle = nil
+	c.closed = true
 }
 
 // once sends a request and checks its response. After an error, the target is looked up again.

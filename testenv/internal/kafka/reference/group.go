@@ -23,7 +23,8 @@ func (c *Client) Committed(ctx context.Context, group, topic string, partitions 
 			return nil
 		}
 		for _, p := range first(r.Topics).Partitions {
-			offsets[p.Partition], code = p.Offset, cmp.Or(code, p.ErrorCode)
+			offsets[p.Partition] = p.Offset
+			code = cmp.Or(code, p.ErrorCode)
 		}
 		return kerr.ErrorForCode(code)
 	})
@@ -73,10 +74,12 @@ func (c *Client) Uncommitted(ctx context.Context, group string) (records int, er
 // Commit stores the offsets of a topic's first partitions for a group without members.
 func (c *Client) Commit(ctx context.Context, group, topic string, offsets ...int64) error {
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group, request.Topics = group, []kmsg.OffsetCommitRequestTopic{{Topic: topic}}
+	request.Group = group
+	request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: topic}}
 	for i, offset := range offsets {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = int32(i), offset
+		p.Partition = int32(i)
+		p.Offset = offset
 		request.Topics[0].Partitions = append(request.Topics[0].Partitions, p)
 	}
 	return retry(ctx, c, coordinatorOf(group), request, func(r *kmsg.OffsetCommitResponse) error {
@@ -112,7 +115,8 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 	classic := true
 	err = retry(ctx, c, coordinatorOf(group), &kmsg.DescribeGroupsRequest{Groups: []string{group}}, func(r *kmsg.DescribeGroupsResponse) error {
 		described := first(r.Groups)
-		g, classic = Group{Assignor: described.Protocol}, described.State != "Dead"
+		g = Group{Assignor: described.Protocol}
+		classic = described.State != "Dead"
 		for _, m := range described.Members {
 			var subscription kmsg.ConsumerMemberMetadata
 			_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
@@ -170,9 +174,11 @@ func (c *Client) ShareStarts(ctx context.Context, group, topic string, partition
 	}
 	request := fields{"Groups": []fields{{"GroupID": group, "Topics": []fields{{"Topic": topic, "Partitions": UpTo(partitions)}}}}}
 	err := c.askByName(ctx, describeShareGroupOffsets, group, request, &response)
-	offsets, code := slices.Repeat([]int64{-1}, partitions), first(response.Groups).ErrorCode
+	offsets := slices.Repeat([]int64{-1}, partitions)
+	code := first(response.Groups).ErrorCode
 	for _, p := range first(first(response.Groups).Topics).Partitions {
-		offsets[p.Partition], code = p.StartOffset, cmp.Or(code, p.ErrorCode)
+		offsets[p.Partition] = p.StartOffset
+		code = cmp.Or(code, p.ErrorCode)
 	}
 	if code != 0 {
 		c.routes.Delete(coordinatorOf(group))

@@ -40,7 +40,8 @@ func (m *Member) Join(ctx context.Context) error {
 	return retry(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.JoinGroupResponse) error {
 		switch r.ErrorCode {
 		case 0, kerr.MemberIDRequired.Code:
-			m.ID, m.generation = r.MemberID, r.Generation
+			m.ID = r.MemberID
+			m.generation = r.Generation
 		case kerr.UnknownMemberID.Code:
 			m.ID = ""
 		}
@@ -89,7 +90,9 @@ func (m *Member) FindGeneration(ctx context.Context) error {
 // Commit commits the offset of a partition.
 func (m *Member) Commit(ctx context.Context, partition int32, offset int64) error {
 	at := kmsg.NewOffsetCommitRequestTopicPartition()
-	at.Partition, at.Offset, at.Metadata = partition, offset, new(string)
+	at.Partition = partition
+	at.Offset = offset
+	at.Metadata = new(string)
 	request := &kmsg.OffsetCommitRequest{
 		Group: m.Group, MemberID: m.ID, Generation: m.generation, RetentionTimeMillis: -1,
 		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: m.Topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{at}}},

@@ -95,7 +95,8 @@ func (c *Client) acquireProducer(ctx context.Context, at target) (producer, erro
 	c.mu.Unlock()
 	p := producer{next: map[target]int32{}}
 	err := retry(ctx, c, at, kmsg.NewPtrInitProducerIDRequest(), func(r *kmsg.InitProducerIDResponse) error {
-		p.id, p.epoch = r.ProducerID, r.ProducerEpoch
+		p.id = r.ProducerID
+		p.epoch = r.ProducerEpoch
 		return kerr.ErrorForCode(r.ErrorCode)
 	})
 	return p, err
@@ -128,7 +129,8 @@ func (c *Client) Fence(ctx context.Context, id string) (kmsg.RecordBatch, error)
 	header := kmsg.RecordBatch{Attributes: transactional}
 	begin := &kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}
 	err := retry(ctx, c, target{role: transactionCoordinator, name: id}, begin, func(r *kmsg.InitProducerIDResponse) error {
-		header.ProducerID, header.ProducerEpoch = r.ProducerID, r.ProducerEpoch
+		header.ProducerID = r.ProducerID
+		header.ProducerEpoch = r.ProducerEpoch
 		return kerr.ErrorForCode(r.ErrorCode)
 	})
 	return header, err

@@ -89,7 +89,9 @@ func (c *Client) Read(ctx context.Context, topic string, partition int, markerWa
 // Scan calls read for each record that [Client.Read] would return, and keeps only those of open transactions. A
 // transaction's records arrive when it commits, so offsets may decrease.
 func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWait time.Duration, read func(Record)) (Layout, error) {
-	l, end, began := log{open: map[int64][]Record{}}, int64(-1), time.Now()
+	l := log{open: map[int64][]Record{}}
+	end := int64(-1)
+	began := time.Now()
 	isOpen := func() bool {
 		for _, records := range l.open {
 			if first(records).Offset < end {
@@ -113,9 +115,14 @@ func (c *Client) Scan(ctx context.Context, topic string, partition int, markerWa
 
 func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log, waitMillis int32) (watermark int64, err error) {
 	from := kmsg.NewFetchRequestTopicPartition()
-	from.Partition, from.FetchOffset, from.PartitionMaxBytes = int32(partition), l.next, 4<<20
+	from.Partition = int32(partition)
+	from.FetchOffset = l.next
+	from.PartitionMaxBytes = 4 << 20
 	request := kmsg.NewPtrFetchRequest()
-	request.ReplicaID, request.SessionEpoch, request.MinBytes, request.MaxWaitMillis = -1, -1, 1, waitMillis
+	request.ReplicaID = -1
+	request.SessionEpoch = -1
+	request.MinBytes = 1
+	request.MaxWaitMillis = waitMillis
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{from}}}
 	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.FetchResponse) error {
 		results := first(r.Topics).Partitions

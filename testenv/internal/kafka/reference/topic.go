@@ -72,7 +72,8 @@ func (c *Client) Expire(ctx context.Context, topic string, partition int) error 
 func (c *Client) Start(ctx context.Context, topic string, partition int) (offset int64, err error) {
 	const earliest = -2
 	from := kmsg.NewListOffsetsRequestTopicPartition()
-	from.Partition, from.Timestamp = int32(partition), earliest
+	from.Partition = int32(partition)
+	from.Timestamp = earliest
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{from}}}
 	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.ListOffsetsResponse) error {

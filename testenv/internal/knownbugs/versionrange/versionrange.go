@@ -44,9 +44,11 @@ func parseInterval(text string) (Interval, error) {
 		case bound[0] != '>' && bound[0] != '<', !complete(version):
 			return in, fmt.Errorf("%q is not a bound such as >=v1.2.0 or <v1.3.1", bound)
 		case bound[0] == '>' && in.Min == "":
-			in.Min, in.IncludesMin = version, inclusive
+			in.Min = version
+			in.IncludesMin = inclusive
 		case bound[0] == '<' && in.Max == "":
-			in.Max, in.IncludesMax = version, inclusive
+			in.Max = version
+			in.IncludesMax = inclusive
 		default:
 			return in, fmt.Errorf("%q is a second bound on the same side: separate intervals with ||", bound)
 		}

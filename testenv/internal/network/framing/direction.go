@@ -111,7 +111,9 @@ func (d *direction) Pass(data []byte) {
 
 // beginFrame applies the rules to a frame, or starts buffering it.
 func (d *direction) beginFrame(frame Frame, flush func()) {
-	d.left, d.frame, d.undecided = frame.Bytes, frame, d.conn.rules.inspects(frame, d.is)
+	d.left = frame.Bytes
+	d.frame = frame
+	d.undecided = d.conn.rules.inspects(frame, d.is)
 	if !d.undecided {
 		if rule := d.conn.rules.decide(nil, frame, d.is); rule != nil {
 			flush()
@@ -119,7 +121,8 @@ func (d *direction) beginFrame(frame Frame, flush func()) {
 		}
 	}
 	if !d.dropping && (d.undecided || d.wantsWhole(frame.Type)) {
-		d.dropping, d.whole = true, []byte{}
+		d.dropping = true
+		d.whole = []byte{}
 	}
 }
 

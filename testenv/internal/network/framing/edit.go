@@ -138,6 +138,7 @@ func (d *direction) apply(o *Outcome) {
 func (d *direction) takeReplies() (replies []byte) {
 	d.conn.mu.Lock()
 	defer d.conn.mu.Unlock()
-	replies, d.replies = d.replies, nil
+	replies = d.replies
+	d.replies = nil
 	return replies
 }

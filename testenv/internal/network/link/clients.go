@@ -48,7 +48,8 @@ func (c *clientCounters) harm(counter *atomic.Int64, n int) {
 
 // Clients returns the counts so far.
 func (l *Link) Clients() Clients {
-	c, failedDials := &l.clients, l.host.port.Load().harness.Failures()
+	c := &l.clients
+	failedDials := l.host.port.Load().harness.Failures()
 	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load(), failedDials, c.transfers.Load()}
 }
 

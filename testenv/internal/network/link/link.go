@@ -194,7 +194,8 @@ func (l *Link) admit(client *net.TCPConn, counts *clientCounters, target func() 
 		return nil
 	}
 	s := newSession(l, client)
-	s.relayed, s.clients = l.relayed, counts
+	s.relayed = l.relayed
+	s.clients = counts
 	s.dialogue.ofWitness = l.witnessing.Load()
 	l.sessions[s] = struct{}{}
 	l.worker.Go(func() {

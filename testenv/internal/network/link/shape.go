@@ -96,6 +96,7 @@ func (p *pipe) throttle(data []byte, write func([]byte)) {
 		}
 		write(data[:size])
 		data = data[size:]
-		begin, p.free = due, due
+		begin = due
+		p.free = due
 	}
 }

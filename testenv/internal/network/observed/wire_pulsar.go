@@ -58,7 +58,9 @@ func Pulsar(w *Wire, frame []byte) {
 		return
 	}
 	for _, f := range pulsarFields[command.Type] {
-		message, last, n := command.Fields, f.path[len(f.path)-1], f.absent
+		message := command.Fields
+		last := f.path[len(f.path)-1]
+		n := f.absent
 		for _, field := range f.path[:len(f.path)-1] {
 			message = message.Nested(field)
 		}

@@ -59,7 +59,8 @@ func Lose(client grpc.ServerStream, _ Call, _ func() error) error { return reset
 // Truncate sends the first half of the server's messages, rounded up, and resets the connection
 // before the trailers. gRPC itself would hide a partial message from the client.
 func Truncate(client grpc.ServerStream, call Call, _ func() error) error {
-	call.Answers, call.Err = call.Answers[:(len(call.Answers)+1)/2], nil
+	call.Answers = call.Answers[:(len(call.Answers)+1)/2]
+	call.Err = nil
 	if err := call.answer(client); err != nil {
 		return err
 	}

@@ -88,7 +88,8 @@ func frames(note func(http2.Frame)) tally.Reader {
 			if len(data) < end+frameHeaderBytes {
 				return 0, framing.ErrIncomplete
 			}
-			kind, flags := http2.FrameType(data[end+3]), http2.Flags(data[end+4])
+			kind := http2.FrameType(data[end+3])
+			flags := http2.Flags(data[end+4])
 			continues = (kind == http2.FrameHeaders || kind == http2.FrameContinuation) && !flags.Has(http2.FlagHeadersEndHeaders)
 			end += frameHeaderBytes + int(binary.BigEndian.Uint32(data[end:])>>8)
 		}
@@ -221,7 +222,8 @@ func messagesOf(data []byte) (messages [][]byte) {
 		if end > uint64(len(data)) {
 			break
 		}
-		messages, data = append(messages, data[messageHeaderBytes:end]), data[end:]
+		messages = append(messages, data[messageHeaderBytes:end])
+		data = data[end:]
 	}
 	return messages
 }

@@ -210,7 +210,8 @@ func (r *Relay) rulesOf(method string) []*Rule {
 func (r *Relay) ended(call *Call, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	call.Err, call.Ended = err, time.Now()
+	call.Err = err
+	call.Ended = time.Now()
 }
 
 func (r *Relay) heard(call *Call, answer []byte) {

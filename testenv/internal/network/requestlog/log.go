@@ -101,7 +101,8 @@ func (l *Log) EndFault(name string, anyActive bool) {
 }
 
 func (l *Log) mark(text string, isFaultActive bool) {
-	l.marks, l.isFaultActive = append(l.marks, mark{time.Now(), text}), isFaultActive
+	l.marks = append(l.marks, mark{time.Now(), text})
+	l.isFaultActive = isFaultActive
 }
 
 // Conn records the requests of one connection.

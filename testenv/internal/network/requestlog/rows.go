@@ -131,7 +131,8 @@ func (l *Log) rows(pending []Pending) (all []*row) {
 			continue
 		}
 		if r.waiting == 0 {
-			r.waitingSince, r.waitingAt = p.asked, p.position
+			r.waitingSince = p.asked
+			r.waitingAt = p.position
 		}
 		r.waiting++
 	}

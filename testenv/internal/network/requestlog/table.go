@@ -38,7 +38,8 @@ func (v view) columns(all []*row) []column {
 	columns := []column{{heading: "request", cell: (*row).requestCell}}
 	// A topic or a partition that all rows share stays if it is not the failure's.
 	ofFailure := new(row)
-	ofFailure.Topic, ofFailure.Partition = v.Topic, v.Partition
+	ofFailure.Topic = v.Topic
+	ofFailure.Partition = v.Partition
 	for _, c := range []column{
 		{topicHeading, func(r *row) string { return printable(r.Topic) }, 4},
 		{"partition", func(r *row) string { return shorten(printable(r.Partition), 6) }, 0},

@@ -29,7 +29,8 @@ func (e *events) noteMany(n int64, at time.Time, isSinceFault bool) {
 }
 
 func (e *events) add(other events) {
-	e.before, e.since = e.before+other.before, e.since+other.since
+	e.before = e.before + other.before
+	e.since = e.since + other.since
 	if e.first.IsZero() || !other.first.IsZero() && other.first.Before(e.first) {
 		e.first = other.first
 	}
@@ -60,7 +61,8 @@ type errorTotal struct {
 
 func (t *totals) conclude(r Result, now time.Time, isSinceFault bool) {
 	if r.Throttle > 0 {
-		t.throttle, t.throttled = r.Throttle, now
+		t.throttle = r.Throttle
+		t.throttled = now
 	}
 	if r.HasMessages {
 		t.delivered.note(now, isSinceFault)
@@ -97,10 +99,12 @@ func (t *totals) errorNamed(name string) *errorTotal {
 
 func (t *totals) add(other totals) {
 	if other.succeeded.last.After(t.succeeded.last) {
-		t.position, t.values = other.position, other.values
+		t.position = other.position
+		t.values = other.values
 	}
 	if other.throttled.After(t.throttled) {
-		t.throttle, t.throttled = other.throttle, other.throttled
+		t.throttle = other.throttle
+		t.throttled = other.throttled
 	}
 	t.asked.add(other.asked)
 	t.succeeded.add(other.succeeded)

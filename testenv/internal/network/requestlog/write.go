@@ -89,7 +89,10 @@ func linesOf(pending []Pending) (all []*line) {
 }
 
 func (run *line) text(origin time.Time) string {
-	last, conn, position, r := "", strconv.Itoa(run.firstConn), run.lowest.String(), run.latest
+	last := ""
+	conn := strconv.Itoa(run.firstConn)
+	position := run.lowest.String()
+	r := run.latest
 	if run.count > 1 {
 		last = seconds(run.last, origin)
 	}

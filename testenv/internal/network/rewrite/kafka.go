@@ -36,7 +36,8 @@ func Kafka(routes Routes) Func {
 			}
 			if port, ok := ports[binary.BigEndian.Uint32(rest)]; ok {
 				if !cloned {
-					rewritten, cloned = bytes.Clone(frame), true
+					rewritten = bytes.Clone(frame)
+					cloned = true
 				}
 				binary.BigEndian.PutUint32(rewritten[len(frame)-len(rest):], port)
 				rest = rest[4:]

@@ -105,7 +105,8 @@ func mapFields(message []byte, change func(field protowire.Number, value []byte)
 				raw = protowire.AppendBytes(bytes.Clone(raw[:tag]), next)
 			}
 		}
-		mapped, rest = append(mapped, raw...), rest[size:]
+		mapped = append(mapped, raw...)
+		rest = rest[size:]
 	}
 	return mapped
 }

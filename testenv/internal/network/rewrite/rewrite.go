@@ -88,7 +88,8 @@ func (f *filter) passFrames(data []byte) []byte {
 // beginFrame reports whether the data has enough of the next frame to choose its rewrite.
 func (f *filter) beginFrame(data []byte) bool {
 	if data[0] >= framing.MaxFrameBytes>>24 { // The stream is of another protocol.
-		f.left, f.rewrite = math.MaxInt, nil
+		f.left = math.MaxInt
+		f.rewrite = nil
 		return true
 	}
 	if len(data) < framing.SizeBytes {

@@ -45,7 +45,8 @@ func (c *Conn) UseSession(id int32, added, removed []Partition) {
 func (c *Conn) Assign(partitions []Partition) {
 	c.update(func(t *Tally, now time.Time) {
 		t.summary.IsUnassigned = len(partitions) == 0
-		t.kafka.assignment, t.kafka.assigned = partitions, now
+		t.kafka.assignment = partitions
+		t.kafka.assigned = now
 	})
 }
 
@@ -90,7 +91,9 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 		}
 	}
 	if at := l.groups[group]; at != nil {
-		d.HasGroup, d.Confirmed, d.Highest = true, at.confirmed, at.highest
+		d.HasGroup = true
+		d.Confirmed = at.confirmed
+		d.Highest = at.highest
 	}
 	isSoleGroup := d.HasGroup && len(l.groups) == 1
 	if !l.isMixed && (isSoleGroup || len(l.groups) == 0) {

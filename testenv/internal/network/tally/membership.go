@@ -17,7 +17,8 @@ func (r Reading) HasStartedSince(t time.Time) bool {
 // again although nothing keeps it from that. Otherwise it returns zero. inRebalance says that the broker had just asked the
 // member to rejoin. The requests of several groups cannot be told apart.
 func (r Reading) Departure(w Window) (at time.Time, inRebalance bool) {
-	leave, joined := r.named("LeaveGroup"), r.named("JoinGroup").Asked
+	leave := r.named("LeaveGroup")
+	joined := r.named("JoinGroup").Asked
 	if len(r.Groups) > 1 || !leave.Asked.After(Later(w.Began, joined)) || !r.hasStoppedAfter(leave, w) {
 		return time.Time{}, false
 	}

@@ -63,7 +63,8 @@ func (c *Conn) updateLog(p Partition, change func(*Tally, *partitionLog)) {
 			return
 		}
 		if k.logs == nil {
-			k.logs, k.fetchers = map[Partition]*partitionLog{}, map[*Conn]bool{}
+			k.logs = map[Partition]*partitionLog{}
+			k.fetchers = map[*Conn]bool{}
 		}
 		if k.logs[p] == nil {
 			k.logs[p] = &partitionLog{groups: map[string]*position{}}
@@ -112,7 +113,8 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 		hasRival := l.fetcher != c && t.kafka.fetchers[l.fetcher] && l.fetcher.node == c.node
 		isOfStranger := l.fetcher != c && len(l.groups) > 0 && t.hasLeftGroup()
 		l.isMixed = l.isMixed || hasRival || isOfStranger
-		l.asked, l.fetcher = time.Now(), c
+		l.asked = time.Now()
+		l.fetcher = c
 		t.kafka.fetchers[c] = true
 		for _, at := range l.groups {
 			at.noteFetch(offset, l.end)
@@ -227,13 +229,18 @@ func (d Demand) Trail(offset int64) (trail Trail) {
 	for i, r := range d.Runs {
 		switch {
 		case r.To <= offset:
-			trail.IsHeld, trail.From, trail.To = false, 0, 0
+			trail.IsHeld = false
+			trail.From = 0
+			trail.To = 0
 		case r.From <= offset:
-			trail.IsHeld, trail.From, trail.To = true, 0, 0
+			trail.IsHeld = true
+			trail.From = 0
+			trail.To = 0
 			trail.Received = r.Began
 			trail.Deliveries++
 		case r.IsAsked && i > 0 && d.Runs[i-1].To <= offset:
-			trail.From, trail.To = d.Runs[i-1].To, r.From
+			trail.From = d.Runs[i-1].To
+			trail.To = r.From
 		}
 	}
 	return trail

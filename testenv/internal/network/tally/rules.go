@@ -102,7 +102,8 @@ func (e Entry) isHeldAfter(errs Errors) bool {
 func (r Reading) latestJoin() (succeeded time.Time, isHeld bool) {
 	for _, e := range r.Entries {
 		if e.Waits {
-			succeeded, isHeld = Later(succeeded, e.Succeeded), isHeld || !e.Unanswered.IsZero()
+			succeeded = Later(succeeded, e.Succeeded)
+			isHeld = isHeld || !e.Unanswered.IsZero()
 		}
 	}
 	return succeeded, isHeld

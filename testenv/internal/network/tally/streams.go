@@ -189,7 +189,8 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 		m := Message{ID: id, Body: slices.Clone(body), Delivered: now, Deliveries: earlier.Deliveries + 1}
 		isDue := t.summary.Resumed.After(earlier.Delivered)
 		if hidden > 0 {
-			m.Due, isDue = now.Add(hidden), earlier.Due.Sub(now) < settleFor
+			m.Due = now.Add(hidden)
+			isDue = earlier.Due.Sub(now) < settleFor
 		}
 		isUnsettled := s.owes(id) || earlier.IsInDoubt
 		m.IsRepeatedUnasked = earlier.IsRepeatedUnasked || again && (!isDue || !isUnsettled)

@@ -36,15 +36,18 @@ type Deletion struct {
 func (c *Conn) Subscribe(id uint64, source Source, isAtEnd bool) {
 	c.update(func(t *Tally, now time.Time) {
 		if t.consumers == nil {
-			t.consumers, t.summary.Consumers = map[consumer]*consumerState{}, map[string]int{}
+			t.consumers = map[consumer]*consumerState{}
+			t.summary.Consumers = map[string]int{}
 		}
 		// A consumer that repeats its request keeps its permits.
 		if at := (consumer{c, id}); t.consumers[at] == nil && len(t.consumers) < maxKeys && len(t.summary.Consumers) < maxKeys {
-			t.consumers[at], t.summary.Consumers[source.Group] = &consumerState{source: source, subscribed: now}, 0
+			t.consumers[at] = &consumerState{source: source, subscribed: now}
+			t.summary.Consumers[source.Group] = 0
 		}
 		deletions := t.summary.Deletions
 		if i := slices.IndexFunc(deletions, func(d Deletion) bool { return d.Source == source && d.Recreated.IsZero() }); i >= 0 {
-			deletions[i].Recreated, deletions[i].IsAtEnd = c.asked, isAtEnd
+			deletions[i].Recreated = c.asked
+			deletions[i].IsAtEnd = isAtEnd
 		}
 	})
 }
@@ -91,7 +94,8 @@ func (c *Conn) forgetConsumers() {
 
 // countConsumers returns [Reading.Consumers]. A consumer of several partitions counts once.
 func (t *Tally) countConsumers() map[string]int {
-	ofGroup, ofSource := maps.Clone(t.summary.Consumers), map[Source]int{}
+	ofGroup := maps.Clone(t.summary.Consumers)
+	ofSource := map[Source]int{}
 	for at, state := range t.consumers {
 		if source := state.source; at.conn.link.IsOfClient() {
 			ofSource[source]++

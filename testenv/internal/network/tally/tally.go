@@ -171,7 +171,9 @@ func (t *Tally) Read() Reading {
 	r := t.summary
 	r.Sends, r.Deletions = slices.Clone(r.Sends), slices.Clone(r.Deletions)
 	r.Deliveries = slices.Clone(r.Deliveries)
-	r.Consumers, r.WithoutPermits, r.Groups = t.countConsumers(), t.findWithoutPermits(), t.findGroups()
+	r.Consumers = t.countConsumers()
+	r.WithoutPermits = t.findWithoutPermits()
+	r.Groups = t.findGroups()
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
 		for q := range t.open {

@@ -58,7 +58,8 @@ func (t *Tally) Tap(decode Decoder, inner link.Inspector) link.Inspector {
 		}
 		c := t.newConn(conn)
 		readUp, readDown := decode(c)
-		requests, responses := &side{conn: c, read: readUp}, &side{conn: c, read: readDown}
+		requests := &side{conn: c, read: readUp}
+		responses := &side{conn: c, read: readDown}
 		// A response is counted before the client can react to it.
 		requests.next, down = inner(conn, nextUp, func(data []byte) {
 			responses.decode(data)
@@ -156,9 +157,11 @@ func (c *Conn) end() {
 // stopReading is called for bytes that the decoder cannot read.
 func (c *Conn) stopReading() {
 	c.unreadable = true
-	what, effect := "unreadable bytes", "the rest of the connection is not logged"
+	what := "unreadable bytes"
+	effect := "the rest of the connection is not logged"
 	if c.isEncrypted {
-		what, effect = "TLS", "it hides the requests of its connection"
+		what = "TLS"
+		effect = "it hides the requests of its connection"
 	}
 	c.Note(Kind{Name: what}, requestlog.Subject{Options: effect}, requestlog.Result{})
 	c.loseTrack()

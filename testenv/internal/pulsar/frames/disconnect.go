@@ -37,7 +37,9 @@ var (
 // again before the broker has released its name. further holds extra fields for the CLOSE, and also is a frame to send
 // after it.
 func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *framing.Outcome {
-	id, fromBroker, began := c.Uint(wire.Handle), c.Type == r.receives, time.Now()
+	id := c.Uint(wire.Handle)
+	fromBroker := c.Type == r.receives
+	began := time.Now()
 	closing := func(request uint64, fields wire.Fields) []byte {
 		return wire.Command{Type: r.closes, Fields: slices.Clip(fields).WithUint(wire.Handle, id).WithUint(wire.RequestID[r.closes], request)}.Frame()
 	}
@@ -96,7 +98,9 @@ func corrupt(c wire.Command) *framing.Outcome {
 		frame[len(frame)-1]++
 		return frame
 	}
-	id, sequence, began := c.Uint(wire.Handle), c.Uint(wire.Sequence), time.Now()
+	id := c.Uint(wire.Handle)
+	sequence := c.Uint(wire.Sequence)
+	began := time.Now()
 	return &framing.Outcome{Forward: damaged(c), Following: func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame)
 		switch {

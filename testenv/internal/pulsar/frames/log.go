@@ -66,19 +66,23 @@ func (known subjects) describe(name string, command wire.Command) (s requestlog.
 		s = known.consumers[command.Uint(wire.Handle)]
 		s.Options, at = describeAcknowledgement(command)
 	case "FLOW":
-		s, values = known.consumers[command.Uint(wire.Handle)], "permits "+strconv.FormatUint(command.Uint(wire.FlowPermits), 10)
+		s = known.consumers[command.Uint(wire.Handle)]
+		values = "permits " + strconv.FormatUint(command.Uint(wire.FlowPermits), 10)
 	case "UNSUBSCRIBE", "CLOSE_CONSUMER", "GET_LAST_MESSAGE_ID":
 		s = known.consumers[command.Uint(wire.Handle)]
 	case "SEEK":
-		s, at = known.consumers[command.Uint(wire.Handle)], entryOf(command.Nested(seekID))
+		s = known.consumers[command.Uint(wire.Handle)]
+		at = entryOf(command.Nested(seekID))
 		if command.HasUint(seekTime) {
 			s.Options = "to " + time.UnixMilli(int64(command.Uint(seekTime))).UTC().Format("2006-01-02 15:04")
 		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
-		s, at = known.consumers[command.Uint(wire.Handle)], highestOf(command, redeliverIDs)
+		s = known.consumers[command.Uint(wire.Handle)]
+		at = highestOf(command, redeliverIDs)
 		s.Options = seq.When(command.Nested(redeliverIDs) == nil, "all")
 	case "SUBSCRIBE":
-		s, at = known.subscribe(command), entryOf(command.Nested(wire.SubscribeStart))
+		s = known.subscribe(command)
+		at = entryOf(command.Nested(wire.SubscribeStart))
 	case "PRODUCER":
 		s = subjectOfTopic(command.Text(wire.Topic))
 		remember(known.producers, command.Uint(wire.ProducerID), s)

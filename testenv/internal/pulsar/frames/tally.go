@@ -238,7 +238,8 @@ func (c *counter) noteSeek(command wire.Command) {
 
 func (c *counter) noteSubscription(command wire.Command) (confirm func()) {
 	const shared, keyShared, initialPosition, latest = 1, 3, 13, 0
-	id, kind := command.Uint(wire.SubscribeConsumer), command.Uint(wire.SubscribeType)
+	id := command.Uint(wire.SubscribeConsumer)
+	kind := command.Uint(wire.SubscribeType)
 	delete(c.consumers, id)
 	if !command.HasUint(wire.SubscribeDurable) || command.Uint(wire.SubscribeDurable) != 0 {
 		source := tally.Source{Group: command.Text(wire.SubscribeName), Topic: wire.FullName(command.Text(wire.Topic))}

@@ -64,7 +64,8 @@ func (c *Client) Handshake(ctx context.Context) error {
 }
 
 func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
-	broker, authoritative := c.Brokers[rand.N(len(c.Brokers))], uint64(0)
+	broker := c.Brokers[rand.N(len(c.Brokers))]
+	authoritative := uint64(0)
 	for range maxRedirects {
 		to, err := c.dial(ctx, broker)
 		if err != nil {
@@ -141,11 +142,14 @@ func rejection(c wire.Command) error {
 	var code, text wire.Field
 	switch {
 	case c.Type == wire.Error:
-		code, text = wire.ErrorCode, wire.ErrorText
+		code = wire.ErrorCode
+		text = wire.ErrorText
 	case c.Type == wire.SendError:
-		code, text = wire.SendErrorCode, wire.SendErrorText
+		code = wire.SendErrorCode
+		text = wire.SendErrorText
 	case c.Type == wire.LookupResponse && c.Uint(wire.LookupResponseKind) == wire.LookupFailed:
-		code, text = wire.LookupResponseCode, wire.LookupResponseText
+		code = wire.LookupResponseCode
+		text = wire.LookupResponseText
 	case c.Type == wire.CloseProducer, c.Type == wire.CloseConsumer:
 		return errors.New("closed by the broker")
 	default:

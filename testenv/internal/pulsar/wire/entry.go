@@ -126,7 +126,8 @@ func (d *Decoder) Decode(entry []byte) ([]Item, error) {
 		if !ok || size > uint64(len(rest)) {
 			return nil, fmt.Errorf("%w: truncated batch", ErrMalformed)
 		}
-		items, body = append(items, ofBatch.decode(meta, single, rest[:size])), rest[size:]
+		items = append(items, ofBatch.decode(meta, single, rest[:size]))
+		body = rest[size:]
 	}
 	return items, nil
 }

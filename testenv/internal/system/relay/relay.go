@@ -33,7 +33,9 @@ func Run(path string) int {
 	signal.Notify(signals, Endings()...)
 
 	cmd := exec.Command(path, os.Args[1:]...) //nolint:noctx // It runs until it ends by itself or by a forwarded signal.
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+	cmd.Stdin = os.Stdin
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = endWithParent()
 	if err := cmd.Start(); err != nil {
 		return Fail(fmt.Errorf("start the command: %w", err))

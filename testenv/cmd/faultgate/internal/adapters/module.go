@@ -78,7 +78,8 @@ func requirements(lib library.Library, source fs.FS) (gomod, gosum []byte, err e
 	if errors.Is(err, fs.ErrNotExist) {
 		var db findings.Database
 		if db, err = findings.Load(); err == nil {
-			dir, gomod = ".", fmt.Appendf(nil, publishedGoMod, lib.Module, db.Client(lib.Module).Recommended)
+			dir = "."
+			gomod = fmt.Appendf(nil, publishedGoMod, lib.Module, db.Client(lib.Module).Recommended)
 		}
 	}
 	if err != nil {

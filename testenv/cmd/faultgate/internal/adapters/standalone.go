@@ -102,8 +102,11 @@ func (s Standalone) Source() ([]byte, error) {
 		parts.Adapter = strings.Replace(parts.Adapter, "{", fmt.Sprintf("{\nName: %q,", s.Name), 1)
 	}
 	e.use("testing")
-	parts.Library, parts.Suite, parts.Function = found.library, e.use(found.suite), e.newName("UnderTest")
-	parts.Imports, parts.Declarations = e.importBlock(), e.declarations()
+	parts.Library = found.library
+	parts.Suite = e.use(found.suite)
+	parts.Function = e.newName("UnderTest")
+	parts.Imports = e.importBlock()
+	parts.Declarations = e.declarations()
 
 	var b bytes.Buffer
 	if err := standaloneFile.Execute(&b, parts); err != nil {
@@ -145,7 +148,8 @@ func (s Standalone) find(episodes bool) (*adapterSource, error) {
 	if !ok {
 		return nil, fmt.Errorf("there is no adapter for %q", s.Module)
 	}
-	name, suite := evidence.LibraryName(lib.Module), lib.Broker+"test"
+	name := evidence.LibraryName(lib.Module)
+	suite := lib.Broker + "test"
 	at := locations[name]
 	if episodes {
 		at.declaration = at.episodes

@@ -66,7 +66,8 @@ func (s Standalone) Starter() ([]byte, error) {
 		return nil, err
 	}
 	e.use("testing")
-	client, suite := e.use(starterPrefix+"UnderTest"), e.use(lib.Broker+"test")
+	client := e.use(starterPrefix + "UnderTest")
+	suite := e.use(lib.Broker + "test")
 	text, err = format.Source(fmt.Appendf(nil, starterFile, s.Package, e.importBlock(), s.Test, suite, client, e.declarations()))
 	if err != nil {
 		return nil, fmt.Errorf("format the test of %s: %w", name, err)

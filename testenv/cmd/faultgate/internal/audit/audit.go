@@ -189,7 +189,9 @@ func (a auditor) examine(p *findings.Product, d Dependency) Client {
 		return c
 	}
 	tested := p.Tested()
-	c.OldestTested, c.NewestTested, c.Reviewed = tested[0], tested[len(tested)-1], p.Reviewed()
+	c.OldestTested = tested[0]
+	c.NewestTested = tested[len(tested)-1]
+	c.Reviewed = p.Reviewed()
 	c.Searched = p.Searched()
 	c.Coverage = c.coverage()
 	if c.Coverage == Replaced && d.Base != "" {
@@ -251,11 +253,16 @@ func (a auditor) bugsOf(p *findings.Product, d Dependency) (all []Finding) {
 
 func (a auditor) describe(f Finding, d Dependency) Finding {
 	bug := f.source
-	f.Title, f.Description = bug.Title, cmp.Or(bug.Description, bug.Title+".")
-	f.Needs, f.Cause = bug.DescribeNeeds(), bug.Cause
-	f.Affected, f.FailsWith = bug.Range(), bug.Fails()
-	f.Workaround, f.AfterFix = bug.Workaround, bug.AfterFix
-	f.Reports, f.UnreleasedFix = bug.Reports, bug.UnreleasedFix
+	f.Title = bug.Title
+	f.Description = cmp.Or(bug.Description, bug.Title+".")
+	f.Needs = bug.DescribeNeeds()
+	f.Cause = bug.Cause
+	f.Affected = bug.Range()
+	f.FailsWith = bug.Fails()
+	f.Workaround = bug.Workaround
+	f.AfterFix = bug.AfterFix
+	f.Reports = bug.Reports
+	f.UnreleasedFix = bug.UnreleasedFix
 	f.Reproduce = bug.CommandFor(d.Module, d.Version, a.brokerOf(bug.Product()))
 	return f
 }
@@ -263,7 +270,8 @@ func (a auditor) describe(f Finding, d Dependency) Finding {
 // inherited returns the known bugs of the release that a fork is based on. It marks all as possible, because the fork
 // may have fixed them.
 func (a auditor) inherited(p *findings.Product, fork Dependency) []Finding {
-	all, base := []Finding{}, Dependency{Module: fork.Module, Version: fork.Base}
+	all := []Finding{}
+	base := Dependency{Module: fork.Module, Version: fork.Base}
 	for _, f := range seq.Filter(a.bugsOf(p, base), Finding.known) {
 		f = a.describe(f, base)
 		f.Confidence = findings.Possible

@@ -140,7 +140,8 @@ func (m *Module) complete() bool {
 	tidied, onlyClients := false, true
 	for _, r := range m.File().Require {
 		_, client := library.Of(r.Mod.Path)
-		tidied, onlyClients = tidied || r.Indirect, onlyClients && client
+		tidied = tidied || r.Indirect
+		onlyClients = onlyClients && client
 	}
 	return onlyClients || tidied && m.File().Go != nil && version.Compare("go"+m.File().Go.Version, "go1.17") >= 0
 }

@@ -71,7 +71,8 @@ func (c *Client) whyNotAudited() string {
 }
 
 func (c *Client) totals() string {
-	known, confirmed := c.count(Finding.known), c.count(Finding.confirmed)
+	known := c.count(Finding.known)
+	confirmed := c.count(Finding.confirmed)
 	possible, where := len(c.Findings)-known, ""
 	if c.isBroker() {
 		where = " in the broker itself"

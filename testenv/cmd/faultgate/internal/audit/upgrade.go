@@ -161,7 +161,9 @@ func (p *printer) goGet(label string, c Client, u *Upgrade) {
 
 // brokerUpgrades prints the upgrades that are worth offering.
 func (p *printer) brokerUpgrades(c Client) {
-	label, line, recommended := "Upgrade:", c.LineUpgrade, c.Upgrade
+	label := "Upgrade:"
+	line := c.LineUpgrade
+	recommended := c.Upgrade
 	if line != nil && (recommended == nil || line.Version != recommended.Version) {
 		p.brokerUpgrade(label, c, line, "within your release line"+seq.When(!line.Tested, " and not tested"))
 		if recommended != nil && c.gain(recommended.Version) <= c.gain(line.Version) {

@@ -102,7 +102,8 @@ func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, err
 	case f.Broker != "" && !cases[0].About.Broker():
 		return "", fmt.Errorf("%s always starts the same release of its broker", cases[0].Case)
 	}
-	f.fixed, f.cases = selection.WithService(f.fixed, shipped, cases), cases
+	f.fixed = selection.WithService(f.fixed, shipped, cases)
+	f.cases = cases
 	return cases[0].Case, nil
 }
 

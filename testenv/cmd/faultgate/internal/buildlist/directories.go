@@ -102,15 +102,20 @@ func (m *Module) tracks(ctx context.Context, file string) bool {
 // stateOf identifies the content of a directory on this side of the comparison. It returns "" for a directory that the
 // side's commit does not have.
 func (m *Module) stateOf(ctx context.Context, dir string) string {
-	top, tree, state := dir, "HEAD:./", "the current files of "+dir
+	top := dir
+	tree := "HEAD:./"
+	state := "the current files of " + dir
 	if m.commit != nil {
 		rel, inside := m.commit.rel(throughLinks(dir))
 		if !inside {
 			return ""
 		}
-		top, tree, state = m.commit.top, m.commit.hash+":./"+rel, ""
+		top = m.commit.top
+		tree = m.commit.hash + ":./" + rel
+		state = ""
 		if at, e := find(m.commit.files, rel); e.mode == submodule {
-			top, tree = filepath.Join(top, at), e.object+":./"+strings.TrimPrefix(rel[len(at):], "/")
+			top = filepath.Join(top, at)
+			tree = e.object + ":./" + strings.TrimPrefix(rel[len(at):], "/")
 		}
 	} else if changed, err := git(ctx, dir, "status", "--porcelain", "--ignored", "--", "."); err != nil || changed != "" {
 		return state

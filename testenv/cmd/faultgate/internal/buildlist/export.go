@@ -15,7 +15,8 @@ import (
 func (m *Module) Close() {
 	if m != nil && m.removeCopy != nil {
 		m.removeCopy()
-		m.copy, m.removeCopy = "", nil
+		m.copy = ""
+		m.removeCopy = nil
 	}
 }
 
@@ -50,7 +51,8 @@ func (m *Module) copyCommit(ctx context.Context) error {
 		return err
 	}
 	c := m.commit
-	m.copy, m.removeCopy = filepath.Join(temp, "tree"), remove
+	m.copy = filepath.Join(temp, "tree")
+	m.removeCopy = remove
 	if err := c.checkOut(ctx, filepath.Join(temp, "index"), m.copy); err != nil {
 		return err
 	}

@@ -54,7 +54,8 @@ type Module struct {
 // go.mod is looked up in the other side's directory, or else in the current one. If base is a branch, its merge base
 // with head is used.
 func Open(ctx context.Context, base, head string) (b, h *Module, err error) {
-	b, h = &Module{Name: base}, &Module{Name: head}
+	b = &Module{Name: base}
+	h = &Module{Name: head}
 	if err := b.find(ctx, placeOf(ctx, head)); err != nil {
 		return nil, nil, fmt.Errorf("--base: %w", err)
 	}
@@ -109,7 +110,8 @@ func (m *Module) leave(ctx context.Context, head *Module) error {
 	if err != nil {
 		return unresolved("%s: %w", m.Name, err)
 	}
-	m.Commit, m.Branch = commit, m.Name
+	m.Commit = commit
+	m.Branch = m.Name
 	return nil
 }
 
@@ -288,7 +290,8 @@ func (m *Module) follow(ctx context.Context, head *Module) error {
 	}
 	switch len(found) {
 	case 0:
-		m.IsNew, m.gomod = true, &modfile.File{Module: head.gomod.Module}
+		m.IsNew = true
+		m.gomod = &modfile.File{Module: head.gomod.Module}
 		return nil
 	case 1:
 		m.file = filepath.Join(m.commit.top, filepath.FromSlash(found[0]))

@@ -120,7 +120,8 @@ func pairClients(clients []string, parts gobuild.Parts, base, head map[string]bu
 		paired[client] = true
 		for _, former := range clients {
 			if ch.base == nil && family(former) == family(client) {
-				ch.base, paired[former] = buildOf(base, former), true
+				ch.base = buildOf(base, former)
+				paired[former] = true
 			}
 		}
 		all = append(all, ch)

@@ -40,7 +40,8 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 	if len(files) > 1 {
 		names += fmt.Sprintf(" and %d more", len(files)-1)
 	}
-	sc.code, sc.codeFiles = true, files
+	sc.code = true
+	sc.codeFiles = files
 	// Any Go file counts, because only a case that the head has removed may have been built from it.
 	sc.onlyTestFiles = seq.All(slices.Concat(files, seq.Filter(changed, isGoFile)), sc.isTestFile)
 	sc.Note("the code under test changed: " + names)

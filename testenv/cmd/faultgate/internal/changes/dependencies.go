@@ -268,7 +268,8 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 		if err := cmp.Or(errBase, errHead); err != nil {
 			return err
 		}
-		base.Clients, head.Clients = append(base.Clients, before...), append(head.Clients, after...)
+		base.Clients = append(base.Clients, before...)
+		head.Clients = append(head.Clients, after...)
 	}
 	for _, ch := range tested {
 		cases := sc.cases.Of(ch.module())
@@ -291,7 +292,8 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 func (sc *Scope) setImports(ctx context.Context, imports []importChange, base, head *suite.Set) error {
 	var before, after build
 	for _, ch := range imports {
-		before, after = append(before, ch.base), append(after, ch.head)
+		before = append(before, ch.base)
+		after = append(after, ch.head)
 	}
 	var errBase, errHead error
 	base.Dependencies, errBase = sideClients(ctx, before, sc.Base)

@@ -59,7 +59,8 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	}
 	s.PinRevision(former.Commit[:12], slices.Concat(shipped...))
 	for i := range sets {
-		sets[i].Dir, sets[i].Code = filepath.Join(copied, below), former.Label()
+		sets[i].Dir = filepath.Join(copied, below)
+		sets[i].Code = former.Label()
 	}
 	return former.Close, nil
 }

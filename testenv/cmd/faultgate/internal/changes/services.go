@@ -201,7 +201,8 @@ func shippedIn(
 	for _, ch := range changes {
 		_, known := library.Of(ch.module())
 		if slices.Contains(tested, ch.module()) && (known || !ch.head[0].IsDirectory()) {
-			builds, err = append(builds, ch.head.clients()), cmp.Or(err, ch.head.err())
+			builds = append(builds, ch.head.clients())
+			err = cmp.Or(err, ch.head.err())
 		}
 	}
 	return builds, err

@@ -88,7 +88,8 @@ func (sc *Scope) casesInSourceOfBase(ctx context.Context, base *comparison.Side)
 	if dir == "" || err != nil {
 		return nil, err
 	}
-	base.Dir, base.Code = dir, sc.Base.Label()
+	base.Dir = dir
+	base.Code = sc.Base.Label()
 	cases, base.Unlisted, err = sc.Suite.ListIn(ctx, base.Set)
 	return cases, err
 }
@@ -106,7 +107,8 @@ func sideClients(ctx context.Context, b build, side *buildlist.Module) ([]suite.
 			return nil, err
 		}
 		if dir != d.Source {
-			clients[i].Version, clients[i].Label = dir, d.Source+" at "+side.Label()
+			clients[i].Version = dir
+			clients[i].Label = d.Source + " at " + side.Label()
 		}
 	}
 	return clients, nil

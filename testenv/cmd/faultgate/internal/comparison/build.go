@@ -12,7 +12,8 @@ import (
 
 // build builds the tests before any runs, and sets aside the packages that do not compile. It reports whether the head can run.
 func (r *runner) build(ctx context.Context) bool {
-	head, base := r.plan.Suite.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set), results.NewReport()
+	head := r.plan.Suite.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
+	base := results.NewReport()
 	// Without a time limit, the runs report the other failures, which may be those of only one client.
 	isBroken := r.plan.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
 	if isBroken || head.Interrupted || head.Refused() != nil {
@@ -112,7 +113,9 @@ func (r *runner) separateRaces(jobs ...job) (separated []*job) {
 		}
 		for _, e := range slices.Repeat(raced, max(j.times, 1)) {
 			one := j
-			one.cases, one.race, one.times = results.Catalogue{e}, true, min(j.times, 1)
+			one.cases = results.Catalogue{e}
+			one.race = true
+			one.times = min(j.times, 1)
 			separated = append(separated, &one)
 		}
 	}

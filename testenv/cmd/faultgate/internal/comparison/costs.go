@@ -51,7 +51,8 @@ func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
 		}
 		r.costsCompared = len(j.cases)
 		for _, t := range trials {
-			t.group, t.share = j.group, 1
+			t.group = j.group
+			t.share = 1
 		}
 		r.queueOptional(trials...)
 	}

@@ -30,7 +30,8 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 			continue
 		}
 		if len(functions) > 0 {
-			changed, p.Head.Coverage = append(changed, changedModule{path: head.Module, functions: functions}), coverage
+			changed = append(changed, changedModule{path: head.Module, functions: functions})
+			p.Head.Coverage = coverage
 		}
 		coverage.Packages = seq.Set(coverage.Packages, seq.Map(functions, changedcode.Function.Package))
 	}
@@ -41,7 +42,8 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 // decision.
 func (r *runner) coverage() (all []gate.Coverage) {
 	for _, m := range r.changed {
-		c, err := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}, m.err
+		c := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}
+		err := m.err
 		var left []changedcode.Function
 		if err == nil {
 			left, err = changedcode.Unexecuted(m.functions, r.plan.Head.Coverage.Profiles())

@@ -94,7 +94,8 @@ func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) j
 func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
 	o.jobs = r.separateRaces(jobs...)
 	for _, j := range o.jobs {
-		j.round, j.group = o, g
+		j.round = o
+		j.group = g
 	}
 	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.plan.Head }) {
 		_, _ = fmt.Fprintln(r.plan.Stderr, "repeating the cases and trials whose results differ")
@@ -125,11 +126,13 @@ func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) [
 	head.side = &r.plan.Head
 	if overlaps && r.plan.Parallel > 1 && len(cases) <= maxOverlapped {
 		// The machine is idle while a stall uses up its time budget, so extra clusters are worth the earlier decision.
-		head.times, copies = 1, times
+		head.times = 1
+		copies = times
 	}
 	onBase := seq.Map(seq.Group(cases, func(e results.Entry) int { return behind[e.Case] }), func(equal []results.Entry) job {
 		j := base
-		j.cases, j.times = equal, times+behind[equal[0].Case]
+		j.cases = equal
+		j.times = times + behind[equal[0].Case]
 		return j
 	})
 	return append(onBase, slices.Repeat([]job{head}, copies)...)

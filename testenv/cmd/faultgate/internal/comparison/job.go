@@ -164,7 +164,8 @@ func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
 
 func (r *runner) finish(j *job, report *results.Report, cut bool) {
 	r.running = slices.DeleteFunc(r.running, func(other *job) bool { return other == j })
-	j.report, j.cut = report, cut
+	j.report = report
+	j.cut = cut
 	if cut {
 		j.report = j.cutShort()
 	} else {

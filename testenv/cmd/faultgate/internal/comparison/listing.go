@@ -21,7 +21,8 @@ func (s *Side) asListed(cases results.Catalogue) results.Catalogue {
 	cases = slices.Clone(cases)
 	for i, e := range cases {
 		if own := s.Listed.Entry(e.Case); own.Case != "" {
-			cases[i].Package, cases[i].Tests = own.Package, own.Tests
+			cases[i].Package = own.Package
+			cases[i].Tests = own.Tests
 		}
 	}
 	return cases

@@ -99,7 +99,8 @@ type group struct {
 
 // groups sorts the cases into the tiers of the comparison's order, and leaves out the tiers without any.
 func (r *runner) groups() (groups []*group) {
-	order, left := fullOrder, slices.Concat(r.plan.Cases, r.plan.Added)
+	order := fullOrder
+	left := slices.Concat(r.plan.Cases, r.plan.Added)
 	if r.plan.Within > 0 {
 		order = limitedOrder
 	}

@@ -48,7 +48,8 @@ func (r *runner) loop(ctx context.Context) {
 		_, _ = fmt.Fprintf(r.plan.Stderr, "%s of %v starts\n", LimitStarts, r.plan.Within)
 		limited, cancel := context.WithTimeoutCause(ctx, r.plan.Within, errOutOfTime)
 		defer cancel()
-		ctx, r.reserveBegins = limited, time.Now().Add(scale(r.plan.Within, 1-reserveShare))
+		ctx = limited
+		r.reserveBegins = time.Now().Add(scale(r.plan.Within, 1-reserveShare))
 	}
 	for _, g := range r.planned {
 		r.waiting = append(r.waiting, r.firstRuns(g, g.cases)...)

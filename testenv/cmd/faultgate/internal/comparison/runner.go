@@ -51,7 +51,8 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 		repeats: map[string]int{}, sweepsAgain: map[string]int{},
 		ranOnBase: map[string]bool{}, fruitless: map[string]bool{}, announced: map[string]bool{},
 	}
-	p.Parallel, p.Quick = min(p.Parallel, 2), p.Quick || p.Within > 0
+	p.Parallel = min(p.Parallel, 2)
+	p.Quick = p.Quick || p.Within > 0
 	isChosen := p.Parallel > 0
 	if !isChosen {
 		p.Parallel = suite.MaxSides(ctx, p.Suite.Env)
@@ -61,9 +62,14 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 		r.width = min(p.Parallel, suite.MaxRuns(ctx, p.Suite.Env))
 	}
 	policy := &p.Policy
-	policy.Base, policy.Head, policy.Quick = p.Base.Name, p.Head.Name, p.Quick
-	policy.ListedForBoth, policy.ListedForHead = p.listedForBoth(), p.listedForHead()
-	policy.Shared, policy.AddedBugs, policy.Forked = p.sharedBugs(), p.Findings.Added, p.hasFork()
+	policy.Base = p.Base.Name
+	policy.Head = p.Head.Name
+	policy.Quick = p.Quick
+	policy.ListedForBoth = p.listedForBoth()
+	policy.ListedForHead = p.listedForHead()
+	policy.Shared = p.sharedBugs()
+	policy.AddedBugs = p.Findings.Added
+	policy.Forked = p.hasFork()
 	policy.IsPartial = p.IsPartial
 	return r
 }
@@ -87,7 +93,8 @@ func (r *runner) compare(ctx context.Context) (*gate.Comparison, *results.Report
 	} else {
 		all.Coverage = r.coverage()
 	}
-	all.Repeatable, all.Repeated = r.repeatable, r.repeated()
+	all.Repeatable = r.repeatable
+	all.Repeated = r.repeated()
 	all.TimedOut = r.expired || slices.ContainsFunc(r.started, func(j *job) bool { return j.cut })
 	return r.conclude(all)
 }
@@ -120,7 +127,8 @@ func (r *runner) results() gate.Results {
 	for _, j := range r.started {
 		side, completed := all.Head, all.HeadCompleted
 		if j.side == &r.plan.Base {
-			side, completed = all.Base, all.BaseCompleted
+			side = all.Base
+			completed = all.BaseCompleted
 		}
 		report := r.judgeable(j)
 		side.Add(report)

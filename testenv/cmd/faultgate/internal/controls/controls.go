@@ -182,10 +182,13 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 		}
 		failures := slices.Concat(cell.FailedChecks, cell.Warnings)
 		if own := slices.IndexFunc(failures, isOwn); own >= 0 && c.Bad {
-			c.Outcome, c.Reason, c.Seen = results.AsListed, failures[own].Reason, cell
+			c.Outcome = results.AsListed
+			c.Reason = failures[own].Reason
+			c.Seen = cell
 			return
 		} else if own >= 0 {
-			c.Outcome, c.Reason = results.NotAsListed, "listed as known-good, but it failed: "+failures[own].Reason
+			c.Outcome = results.NotAsListed
+			c.Reason = "listed as known-good, but it failed: " + failures[own].Reason
 			return
 		}
 		played = played || cell.Verdict == evidence.Recovered || cell.Accepted()
@@ -195,9 +198,11 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 		unmatched := *c
 		unmatched.At.Check = "none" // no failure has this ID
 		unmatched.Judge(r)
-		c.Outcome, c.Reason = unmatched.Outcome, unmatched.Reason
+		c.Outcome = unmatched.Outcome
+		c.Reason = unmatched.Reason
 	case c.Bad && !e.Rare:
-		c.Outcome, c.Reason = results.NotAsListed, "no replay reproduced the "+c.At.Evidence
+		c.Outcome = results.NotAsListed
+		c.Reason = "no replay reproduced the " + c.At.Evidence
 	default:
 		c.Outcome = results.AsListed
 	}
@@ -230,7 +235,8 @@ func runWithoutBroker(
 	ctx context.Context, s *suite.Suite, set suite.Set, cases results.Catalogue, report *results.Report,
 ) (results.Controls, *results.Report) {
 	usual := s.Only(cases).Run(ctx, set)
-	lockOuts, stalled := results.LockOutsAfter(usual), results.NewReport()
+	lockOuts := results.LockOutsAfter(usual)
+	stalled := results.NewReport()
 	if len(lockOuts) > 0 && ctx.Err() == nil {
 		_, _ = fmt.Fprintln(s.Stderr, "running the cases again with the broker unreachable after the last fault, which they have to detect")
 		again := s.Only(seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil })).WithEnv(lockOuts.Variable())

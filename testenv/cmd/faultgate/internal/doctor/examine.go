@@ -206,7 +206,8 @@ func (m *machine) judgeImages(r *Report) {
 	base := m.settings.BaseImage
 	status, finding := OK, base+" is there"
 	if !m.engine.Base {
-		status, finding = Warn, base+" is missing; the first run pulls it"
+		status = Warn
+		finding = base + " is missing; the first run pulls it"
 	}
 	r.add("base image", status, finding, "")
 	built := "no broker image is built yet"

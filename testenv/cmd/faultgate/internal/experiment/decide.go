@@ -71,7 +71,8 @@ func Decide(today, client, broker, wrapper results.Attempt) Decision {
 		return Decision{Conclusion: results.CannotTell, Reason: reason}
 	}
 	needed := PassesNeeded(today)
-	ofClient, ofBroker := effectOf(client, needed), effectOf(broker, needed)
+	ofClient := effectOf(client, needed)
+	ofBroker := effectOf(broker, needed)
 	ofWrapper := effectOf(wrapper, needed)
 	reason := seq.Join("; ",
 		seq.When(ofClient == unknown, "for the client, "+obstacle(client)),

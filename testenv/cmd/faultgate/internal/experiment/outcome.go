@@ -60,7 +60,8 @@ func failureIn(r *results.Report) (f failure, found bool) {
 		}
 	}
 	if len(f.checks) == 0 {
-		f.checks, f.known = f.known, nil
+		f.checks = f.known
+		f.known = nil
 	}
 	return f, true
 }

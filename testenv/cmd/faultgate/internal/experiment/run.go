@@ -37,7 +37,8 @@ func Run(db findings.Database, latest Latest, today suite.Set, run Runner) (all 
 			r = run(e.upgrades[d.Next].applyTo(today), d.Runs, true)
 			e.countUpgrade(d.Next, r)
 		case Done:
-			e.Conclusion, e.Reason = d.Conclusion, d.Reason
+			e.Conclusion = d.Conclusion
+			e.Reason = d.Reason
 			e.WrapperEndsIt = d.Conclusion != results.CannotTell && e.Wrapper.Passed > 0 &&
 				effectOf(e.Wrapper, PassesNeeded(e.Today)) == ends
 			e.tell(all)
@@ -62,7 +63,8 @@ func (e *experiment) attempt(side Step) *results.Attempt {
 func (e *experiment) countToday(db findings.Database, all *results.Report) {
 	for _, r := range split(all) {
 		if f, found := failureIn(r); found && e.Today.Failed == 0 {
-			e.failure, e.Today.Versions = f, versionsOf(f.cell)
+			e.failure = f
+			e.Today.Versions = versionsOf(f.cell)
 			e.upgrades[Client], e.Client = clientUpgrade(db, f.cell)
 			e.upgrades[Broker], e.Broker = brokerUpgrade(db, f.cell)
 			e.upgrades[Wrapper], e.Wrapper = wrapperUpgrade(e.latest, f.cell)

@@ -48,7 +48,8 @@ func clientUpgrade(db findings.Database, failed results.Cell) (Upgrade, results.
 	case product == nil:
 		return u, results.Attempt{NotTested: "no recommended version of " + failed.Client + " is known"}
 	case product.Module != u.Name:
-		u.To, u.movedTo = adapters.LastRelease(u.Name), product.Module
+		u.To = adapters.LastRelease(u.Name)
+		u.movedTo = product.Module
 	default:
 		u.To = product.Recommended
 	}

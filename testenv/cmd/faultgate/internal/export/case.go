@@ -128,8 +128,11 @@ func (f *Folder) brokerUnderTest() string {
 
 // useCase makes the folder's test run a case with the client version in go.mod.
 func (f *Folder) useCase(c findings.Case, at results.Combination) error {
-	f.Form, f.shownBy, f.brokerVersion = Case, c, at.Broker
-	f.client.Path, f.client.Version = c.Client, at.Client
+	f.Form = Case
+	f.shownBy = c
+	f.brokerVersion = at.Broker
+	f.client.Path = c.Client
+	f.client.Version = at.Client
 	at.Client, at.Broker = "", cmp.Or(at.Broker, f.brokerUnderTest())
 	words := findings.CaseArguments(c.Name, "", strings.ToLower(f.broker), at)
 	run := caseRun{Command: words[0], Arguments: words[1:]}

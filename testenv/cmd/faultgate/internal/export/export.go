@@ -103,9 +103,13 @@ func OfFinding(f *findings.Finding) (*Folder, error) {
 	if err := folder.useProgram(f.Episode.Schedule, checks); err != nil || folder.Form != Program {
 		return folder, err
 	}
-	folder.client.Version, folder.brokerVersion = slices.MaxFunc(f.Episode.Fails, results.ByVersion), f.Episode.Broker
-	folder.stack, folder.rate, folder.rare = f.Episode.Stack, f.Episode.Rate, f.Episode.Rare
-	folder.expected, folder.failure = cmp.Or(expectation(f, findings.Case{}), folder.expected), caseFailure
+	folder.client.Version = slices.MaxFunc(f.Episode.Fails, results.ByVersion)
+	folder.brokerVersion = f.Episode.Broker
+	folder.stack = f.Episode.Stack
+	folder.rate = f.Episode.Rate
+	folder.rare = f.Episode.Rare
+	folder.expected = cmp.Or(expectation(f, findings.Case{}), folder.expected)
+	folder.failure = caseFailure
 	switch {
 	case len(checks) > 0:
 		folder.failure = "With the bug, `TestBug` fails and names the check `" + strings.Join(seq.Set(checks), "` or `") + "`."
@@ -175,7 +179,8 @@ func OfFailure(db findings.Database, f Failure) (*Folder, error) {
 		return nil, err
 	}
 	if known := folder.finding; known != nil {
-		folder.title, folder.observed = known.Title, known.Description
+		folder.title = known.Title
+		folder.observed = known.Description
 		folder.expected = cmp.Or(known.Episode.Expected, folder.expected)
 		if found, err := folder.useStandalone(); found || err != nil {
 			return folder, err
@@ -200,7 +205,8 @@ func (f *Folder) describeLoop(failure Failure) {
 	if loop == nil {
 		return
 	}
-	f.expected, f.failure = "The client's goroutines make progress or wait.", loopFailure
+	f.expected = "The client's goroutines make progress or wait."
+	f.failure = loopFailure
 	f.observed = "A goroutine of the client loops in " + escape.Markdown(loop[1]) + " and keeps a CPU busy."
 	for _, frame := range profileFrame.FindAllStringSubmatch(failure.Output, -1) {
 		f.stack += frame[1] + "\n\t" + frame[2] + "\n"
@@ -223,8 +229,11 @@ func (f *Folder) useStandalone() (found bool, err error) {
 		return false, err
 	}
 	t := tests[i]
-	f.Form, f.source, f.brokerVersion = Standalone, t.source, t.Broker
-	f.expected, f.rate = t.Expected, t.Rate
+	f.Form = Standalone
+	f.source = t.source
+	f.brokerVersion = t.Broker
+	f.expected = t.Expected
+	f.rate = t.Rate
 	f.failure = "With the bug, `TestBug` fails with `" + t.Observed + "`."
 	return true, nil
 }
@@ -236,7 +245,8 @@ func (f *Folder) useProgram(text string, checks []string) error {
 	}
 	source, err := program(f.client.Path, plan, checks)
 	if source != "" {
-		f.Form, f.source = Program, source
+		f.Form = Program
+		f.source = source
 	}
 	return err
 }

@@ -155,7 +155,8 @@ func (f *Folder) preparation(origin Origin) string {
 // callFiles returns the repository paths of the files with the client's calls: the case's own file for an incident, or
 // else the library's adapter. It returns the case's directory if it finds neither.
 func (f *Folder) callFiles(origin Origin) []string {
-	name, dir := f.shownBy.Name, strings.TrimPrefix(f.shownBy.Package, Module+"/")
+	name := f.shownBy.Name
+	dir := strings.TrimPrefix(f.shownBy.Package, Module+"/")
 	if isOfSuite := strings.Count(name, "/") > 1; isOfSuite {
 		inEpisodes := strings.Contains(name, "/"+sweep.Explore+"/") || schedule.IsNamed(path.Base(name))
 		if files, err := adapters.Paths(f.shownBy.Client, inEpisodes); err == nil {

@@ -66,7 +66,8 @@ func (f *Finding) affectsByOrder(version string) Confidence {
 	}
 
 	// Ignore passing versions that have the fix: a backport to an older line says nothing about newer lines.
-	failing, passing := f.failing(), slices.DeleteFunc(f.passing(), f.FixedBy)
+	failing := f.failing()
+	passing := slices.DeleteFunc(f.passing(), f.FixedBy)
 	tested := slices.SortedFunc(slices.Values(slices.Concat(failing, passing)), results.ByVersion)
 	i, exact := slices.BinarySearchFunc(tested, version, results.ByVersion)
 	fails := func(i int) bool { return i >= 0 && i < len(tested) && slices.Contains(failing, tested[i]) }

@@ -79,9 +79,12 @@ func (f *Finding) command(c Case, module string, at results.Combination) string 
 func CaseArguments(name, module, broker string, at results.Combination) []string {
 	args := []string{"run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
-		args, at.Sometimes = []string{sweep.Explore, "-trial", path.Base(name)}, false // A replay already repeats.
+		// A replay already repeats.
+		args = []string{sweep.Explore, "-trial", path.Base(name)}
+		at.Sometimes = false
 	} else if (results.Entry{Case: name}).IsExploration() {
-		args, at.Sometimes = []string{sweep.Explore, "-budget", "5m"}, false
+		args = []string{sweep.Explore, "-budget", "5m"}
+		at.Sometimes = false
 	}
 	if at.Client != "" {
 		args = append(args, "-client", module+"="+at.Client)

@@ -75,9 +75,11 @@ func (e *Episode) Checks() (checks []string) {
 func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
 	plan, _ = schedule.Spellings(plan)
 	return slices.ContainsFunc(e.Failures, func(f Failure) bool {
-		cause, sameCheck := failed.Observed, slices.Contains(f.Checks, failed.Check)
+		cause := failed.Observed
+		sameCheck := slices.Contains(f.Checks, failed.Check)
 		if f.Crash {
-			cause, sameCheck = failed.Reason, failed.Check == evidence.ScenarioCheck
+			cause = failed.Reason
+			sameCheck = failed.Check == evidence.ScenarioCheck
 		}
 		matches, _ := regexp.MatchString(f.Pattern(), strings.Join(strings.Fields(cause), " ")+": "+plan) // Loading validated it.
 		return sameCheck && matches

@@ -138,7 +138,8 @@ func (f *Finding) Stalls() []string {
 	}
 	stalls := f.Impact == "stall" || f.Seen != nil && f.Seen.Symptom == evidence.Stall
 	return slices.DeleteFunc(slices.Clone(f.ShownBy()), func(name string) bool {
-		isClaim, isRare := strings.Count(name, "/") == 2, f.Seen != nil && f.Seen.Sometimes && f.Seen.Case == name
+		isClaim := strings.Count(name, "/") == 2
+		isRare := f.Seen != nil && f.Seen.Sometimes && f.Seen.Case == name
 		return isClaim && (!stalls || isRare)
 	})
 }
@@ -164,7 +165,8 @@ func (s *Sighting) asCase(p *Product, recorded []Case) Case {
 	c := Case{Name: s.Case, Client: p.Module, KnownBad: []results.Combination{at}}
 	if s.Check == "" {
 		listed := seq.Find(recorded, func(c Case) bool { return c.Name == s.Case })
-		c.Package, c.Claim = listed.Package, listed.Claim
+		c.Package = listed.Package
+		c.Claim = listed.Claim
 	}
 	return c
 }

@@ -74,7 +74,8 @@ func (f *Finding) Range() string {
 	if len(affected) == 0 {
 		return f.Fails()
 	}
-	first, last := slices.Index(releases, affected[0]), slices.Index(releases, affected[len(affected)-1])
+	first := slices.Index(releases, affected[0])
+	last := slices.Index(releases, affected[len(affected)-1])
 	text := releases[first]
 	switch {
 	case f.Fixed == "":
@@ -148,9 +149,11 @@ func (f *Finding) versionsWhere(includes func(Confidence) bool) string {
 		v := cmp.Or(versionrange.OfBroker(release), release)
 		switch known := includes(f.Affects(release)); {
 		case known && !affected:
-			bounds, affected = append(bounds, "|| >="+v), true
+			bounds = append(bounds, "|| >="+v)
+			affected = true
 		case !known && affected:
-			bounds, affected = append(bounds, "<"+v), false
+			bounds = append(bounds, "<"+v)
+			affected = false
 		}
 	}
 	return strings.TrimPrefix(strings.Join(bounds, " "), "|| ")
@@ -185,7 +188,8 @@ func (f *Finding) brokerRange() string {
 	}
 	oldest, from := f.Feature, "possibly from "
 	if len(known) > 0 {
-		oldest, from = slices.MinFunc(known, results.ByVersion), "at least from "
+		oldest = slices.MinFunc(known, results.ByVersion)
+		from = "at least from "
 	}
 	if f.Introduced != "" {
 		from = "from "

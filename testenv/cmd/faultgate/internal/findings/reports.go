@@ -32,7 +32,8 @@ func reportName(report string) string {
 
 // HasReport reports whether a text is the URL or the number of one of the bug's reports, or of its unreleased fix.
 func (f *Finding) HasReport(text string) bool {
-	name, number := reportName(text), strings.TrimPrefix(strings.TrimSpace(text), "#")
+	name := reportName(text)
+	number := strings.TrimPrefix(strings.TrimSpace(text), "#")
 	return slices.ContainsFunc(append(slices.Clip(f.Reports), f.UnreleasedFix), func(report string) bool {
 		own := reportName(report)
 		hasNumber := isNumber(number) && (strings.HasSuffix(own, "#"+number) || strings.HasSuffix(own, "-"+number))
@@ -46,7 +47,8 @@ func isNumber(text string) bool { return text != "" && strings.Trim(text, "01234
 // issue of a case counts as a report. A link to a file, such as a changelog, does not.
 func (p *Product) validateReports() error {
 	var errs []error
-	shared, owners := seq.Map(p.SharedReports, reportName), map[string]*Finding{}
+	shared := seq.Map(p.SharedReports, reportName)
+	owners := map[string]*Finding{}
 	for _, f := range p.Findings {
 		for _, report := range seq.Distinct(slices.Concat(f.Reports, issues(f.cases))) {
 			name := reportName(report)

@@ -24,7 +24,8 @@ func (f *Finding) names() string {
 
 // mentions reports whether a text occurs in another, in any case and not as a part of a longer number.
 func mentions(all, text string) bool {
-	all, text = strings.ToLower(all), strings.ToLower(text)
+	all = strings.ToLower(all)
+	text = strings.ToLower(text)
 	if !strings.Contains(all, text) {
 		return false
 	}

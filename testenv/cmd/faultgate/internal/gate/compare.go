@@ -180,7 +180,8 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 			ch.markPredicted()
 		}
 		ch.showsKnownBug = !p.Forked && slices.Contains(p.AddedBugs, ch.Case)
-		ch.listedForBoth, ch.forked = p.ListedForBoth[ch.Case], p.Forked
+		ch.listedForBoth = p.ListedForBoth[ch.Case]
+		ch.forked = p.Forked
 		ch.uncompiledOnBase = slices.ContainsFunc(p.Uncompiled, func(u Uncompiled) bool { return u.Package == ch.cell().Package })
 		switch {
 		case ch.Trial() != "":

@@ -93,7 +93,8 @@ func Decide(r Results, p Policy) *Comparison {
 		c.Needs = c.needs(r, p)
 		return c
 	}
-	c.Coverage, c.own = r.Coverage, p.Own
+	c.Coverage = r.Coverage
+	c.own = p.Own
 	if p.Limit != nil {
 		c.endAtLimit(*p.Limit)
 	}

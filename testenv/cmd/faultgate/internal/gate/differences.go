@@ -130,14 +130,16 @@ func (ch Change) Slowdown() *Slowdown {
 	named := seq.All(slices.Concat(ch.BaseRuns.verdicts(), ch.HeadRuns.verdicts()), func(c *results.Cell) bool {
 		return c.Recoveries != nil
 	})
-	base, head := ch.BaseRuns.slowest(named), ch.HeadRuns.slowest(named)
+	base := ch.BaseRuns.slowest(named)
+	head := ch.HeadRuns.slowest(named)
 	var worst *Slowdown
 	delay := int64(slowerBy)
 	for _, wait := range slices.Sorted(maps.Keys(base)) {
 		b, h := base[wait], head[wait]
 		// Without names, only the budget distinguishes waits.
 		if (named || b.BudgetMS == h.BudgetMS) && h.MS > 2*b.MS && h.MS-b.MS > delay {
-			worst, delay = &Slowdown{wait, b, h}, h.MS-b.MS
+			worst = &Slowdown{wait, b, h}
+			delay = h.MS - b.MS
 		}
 	}
 	return worst

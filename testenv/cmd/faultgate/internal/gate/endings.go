@@ -72,7 +72,8 @@ func describeEnding(runs []evidence.Trait) string {
 func changedEndings(cases []Change) (ways, times []suspect) {
 	for _, ch := range cases {
 		for _, t := range ch.HeadRuns.family(evidence.CallEndings) {
-			base, head := ch.BaseRuns.traits(t.Name), ch.HeadRuns.traits(t.Name)
+			base := ch.BaseRuns.traits(t.Name)
+			head := ch.HeadRuns.traits(t.Name)
 			was, is := steadyValue(base), steadyValue(head)
 			isSteady := was != "" && is != "" && min(len(base), len(head)) >= ch.runs()
 			if !isSteady {

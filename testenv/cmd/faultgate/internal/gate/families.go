@@ -106,7 +106,8 @@ func (r Runs) counts(of evidence.Trait) (counts, rates []float64) {
 				count = float64(t.Count)
 			}
 		}
-		counts, rates = append(counts, count), append(rates, count/seconds)
+		counts = append(counts, count)
+		rates = append(rates, count/seconds)
 	}
 	return counts, rates
 }

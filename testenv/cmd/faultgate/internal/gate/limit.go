@@ -64,7 +64,8 @@ func (c *Comparison) account(r Results, l Limit) *TimeLimit {
 		stage := c.stageOf(g, r)
 		spent.Stages = append(spent.Stages, stage)
 		if stage.Required {
-			required, ran = required+stage.Cases, ran+stage.Ran
+			required = required + stage.Cases
+			ran = ran + stage.Ran
 		}
 	}
 	if l.Costs > 0 {
@@ -93,7 +94,8 @@ func (c *Comparison) account(r Results, l Limit) *TimeLimit {
 }
 
 func (c *Comparison) stageOf(g Group, r Results) Stage {
-	stage, lacking := Stage{Name: g.Name, Required: g.Required, Cases: len(g.Cases)}, r.Lacking(g)
+	stage := Stage{Name: g.Name, Required: g.Required, Cases: len(g.Cases)}
+	lacking := r.Lacking(g)
 	for _, e := range g.Cases {
 		changes := seq.Filter(c.Changes, func(ch Change) bool { return ch.Head.SweepCase() == e.Case })
 		applies := slices.ContainsFunc(changes, func(ch Change) bool { return ch.Head.Verdict != evidence.NotRun && ch.Kind != NotTested })

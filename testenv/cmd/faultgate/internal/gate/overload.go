@@ -56,7 +56,10 @@ func (ch *Change) discardOverloaded() {
 			continue
 		}
 		for c, reason := range reasons {
-			c.Verdict, c.AtFault, c.ReasonKind, c.Reason = evidence.Environment, "", overloaded, reason
+			c.Verdict = evidence.Environment
+			c.AtFault = ""
+			c.ReasonKind = overloaded
+			c.Reason = reason
 		}
 	}
 }

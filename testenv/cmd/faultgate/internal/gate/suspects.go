@@ -30,7 +30,8 @@ func (c *Comparison) suspects() (all []Suspect) {
 		if ch.Trial() != "" || !ch.Head.NeedsBase() {
 			continue
 		}
-		s, n := Suspect{Case: ch.Case, HeadTakes: ch.Head.ScenarioTime()}, ch.heaviest()
+		s := Suspect{Case: ch.Case, HeadTakes: ch.Head.ScenarioTime()}
+		n := ch.heaviest()
 		if ch.Base != nil {
 			s.BaseTakes = ch.Base.ScenarioTime()
 			s.BaseHasRun = slices.ContainsFunc(ch.BaseRuns.verdicts(), isWhole)

@@ -56,7 +56,8 @@ func (l *TimeLimit) String() string {
 			ran = append(ran, fmt.Sprintf("%s (%d of %d)", s.Name, s.Ran, s.Cases))
 			left = append(left, fmt.Sprintf("%s (%d)", s.Name, s.Cases-s.Ran))
 		case s.Cut && s.Trials > 0:
-			ran, left = append(ran, fmt.Sprintf("%s (%d)", s.Name, s.Trials)), append(left, "further "+s.Name)
+			ran = append(ran, fmt.Sprintf("%s (%d)", s.Name, s.Trials))
+			left = append(left, "further "+s.Name)
 		default:
 			ran = append(ran, fmt.Sprintf("%s (%d)", s.Name, max(s.Ran, s.Trials)))
 		}

@@ -59,7 +59,8 @@ func failTrait(c *results.Cell, symptom evidence.Symptom, name, was, is string) 
 		Expected: fmt.Sprintf("%s: %s, as with the base", name, was), Observed: is,
 	}
 	c.FailedChecks = append(slices.Clip(c.FailedChecks), f)
-	c.Verdict, c.AtFault = evidence.NotRecovered, evidence.Client
+	c.Verdict = evidence.NotRecovered
+	c.AtFault = evidence.Client
 	c.Reason = cmp.Or(c.Reason, f.Reason)
 }
 
@@ -69,7 +70,9 @@ type clientTrait struct{ client, name string }
 func (c *Comparison) compareTraits() {
 	paired := slices.DeleteFunc(slices.Clone(c.Changes), func(ch Change) bool { return !ch.Base.HasVerdict() || !ch.Head.HasVerdict() })
 	slices.SortStableFunc(paired, func(a, b Change) int { return cmp.Compare(a.Case, b.Case) })
-	onBase, onHead, judged := map[clientTrait]bool{}, map[clientTrait]bool{}, map[clientTrait]bool{}
+	onBase := map[clientTrait]bool{}
+	onHead := map[clientTrait]bool{}
+	judged := map[clientTrait]bool{}
 	for _, ch := range paired {
 		for _, name := range ch.BaseRuns.traitNames() {
 			onBase[clientTrait{ch.Head.Client, name}] = true
@@ -113,7 +116,9 @@ func (r Runs) traitNames() (names []string) {
 }
 
 func (c *Comparison) compareTrait(ch Change, base, head []evidence.Trait) {
-	name, was, is := head[0].Name, steadyValue(base), steadyValue(head)
+	name := head[0].Name
+	was := steadyValue(base)
+	is := steadyValue(head)
 	switch {
 	case head[0].Blocks:
 	case was != "" && is != "" && was != is:
@@ -145,7 +150,8 @@ func farAbove(high, low []evidence.Trait) bool {
 // quartile returns the nth quartile. It rounds the index away from the median, so that the extremes are used if there
 // are few samples.
 func quartile(samples []float64, n int) float64 {
-	sorted, last := slices.Sorted(slices.Values(samples)), len(samples)-1
+	sorted := slices.Sorted(slices.Values(samples))
+	last := len(samples) - 1
 	if n > 2 {
 		return sorted[last-last/4]
 	}

@@ -85,7 +85,9 @@ func binomial(n, k int) float64 {
 // occurred in all remaining runs.
 func (n CheckCount) mayCount(left int) bool {
 	worst := n
-	worst.Head, worst.HeadRuns, worst.BaseRuns = n.Head+left, n.HeadRuns+left, n.BaseRuns+left
+	worst.Head = n.Head + left
+	worst.HeadRuns = n.HeadRuns + left
+	worst.BaseRuns = n.BaseRuns + left
 	return n.moreOnHead() && worst.weight() > tolerated
 }
 

@@ -47,7 +47,8 @@ type dependencySearch struct {
 
 func (m Module) newDependencySearch(clients []ModuleVersion, isForPins bool) *dependencySearch {
 	d := &dependencySearch{module: m, clients: clients, isForPins: isForPins, rejected: map[string]string{}, broken: map[string]bool{}}
-	d.module.Packages, d.module.Stderr = m.Shipped.packages, io.Discard
+	d.module.Packages = m.Shipped.packages
+	d.module.Stderr = io.Discard
 	return d
 }
 

@@ -76,7 +76,8 @@ func Retraction(ctx context.Context, c ModuleVersion) (string, error) {
 		return "", err
 	}
 	defer remove()
-	outside, env := gocmd.Runner{Dir: scratch}, gocmd.WithoutVendor()
+	outside := gocmd.Runner{Dir: scratch}
+	env := gocmd.WithoutVendor()
 	reason, err := retraction(ctx, outside, env, c)
 	if err == nil {
 		return reason, nil
@@ -109,7 +110,8 @@ func SourceOf(ctx context.Context, c ModuleVersion, scratch string) (string, err
 	if c.IsDirectory() {
 		return c.Version, nil
 	}
-	outside, env := gocmd.Runner{Dir: scratch}, gocmd.WithoutVendor()
+	outside := gocmd.Runner{Dir: scratch}
+	env := gocmd.WithoutVendor()
 	if _, err := outside.RunWith(ctx, env, "mod", "download", c.query()); err != nil {
 		return "", fmt.Errorf("download %s: %w", c.query(), err)
 	}

@@ -94,7 +94,8 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = interruptGrace
 	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
+	cmd.Stdout = &out
+	cmd.Stderr = &said
 	if r.Stderr != nil {
 		cmd.Stderr = io.MultiWriter(r.Stderr, &said)
 	}
@@ -155,7 +156,8 @@ func (r Runner) TmpDir(ctx context.Context) string {
 func (r Runner) Test(ctx context.Context, args, env []string, stdout io.Writer, grace time.Duration) (failed bool, err error) {
 	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
 	cmd := tool.Go(ctx, r.Dir, env, args...)
-	cmd.Stdout, cmd.Stderr = stdout, r.Stderr
+	cmd.Stdout = stdout
+	cmd.Stderr = r.Stderr
 	cmd.SysProcAttr = supervisor.ProcessGroup()
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = cmp.Or(grace, interruptGrace)

@@ -74,7 +74,8 @@ func rankOf(c results.Cell) int {
 }
 
 func versionsOf(c results.Cell) string {
-	client, broker := strings.TrimSpace(c.ClientName()+" "+c.Version()), strings.TrimSpace(c.Broker+" "+c.BrokerVersions())
+	client := strings.TrimSpace(c.ClientName() + " " + c.Version())
+	broker := strings.TrimSpace(c.Broker + " " + c.BrokerVersions())
 	return seq.Join(" on ", client, broker)
 }
 

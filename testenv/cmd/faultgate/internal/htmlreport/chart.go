@@ -44,7 +44,8 @@ func chartOf(runs ...plotted) []panel {
 	length, top := int64(1), 1
 	for _, r := range runs {
 		from, to := extent(r.Details)
-		length, top = max(length, to-from), max(top, sum(r.Details.Series.Acknowledged), sum(r.Details.Series.Consumed))
+		length = max(length, to-from)
+		top = max(top, sum(r.Details.Series.Acknowledged), sum(r.Details.Series.Consumed))
 	}
 	var panels []panel
 	for _, r := range runs {
@@ -78,7 +79,8 @@ func chartOf(runs ...plotted) []panel {
 
 func extent(d evidence.Details) (from, to int64) {
 	s := d.Series
-	from, to = s.StartMS, max(d.EndMS, s.StartMS+int64(len(s.Acknowledged))*s.StepMS)
+	from = s.StartMS
+	to = max(d.EndMS, s.StartMS+int64(len(s.Acknowledged))*s.StepMS)
 	if len(d.Faults) > 0 {
 		from = min(from, d.Faults[0].FromMS)
 	}

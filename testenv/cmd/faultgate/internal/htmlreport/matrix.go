@@ -83,12 +83,15 @@ func matrices(cells []*cell) []matrix {
 
 func matrixOf(title string, trials []*cell, room int) matrix {
 	m := matrix{Title: title}
-	squares, faults, requests := map[[2]string]*square{}, map[string]bool{}, map[string]bool{}
+	squares := map[[2]string]*square{}
+	faults := map[string]bool{}
+	requests := map[string]bool{}
 	for _, c := range trials {
 		_, trial, _ := sweep.SplitCase(c.Case)
 		last := trial[len(trial)-1]
 		at := [2]string{last.Fault, last.Request}
-		faults[last.Fault], requests[last.Request] = true, true
+		faults[last.Fault] = true
+		requests[last.Request] = true
 		squares[at] = cmp.Or(squares[at], &square{})
 		squares[at].add(c)
 		if c.Outcome() == results.NotRun {

@@ -125,7 +125,8 @@ func viewOf(p Page, dir string) view {
 			v.Tiles = append(v.Tiles, tile{m, n})
 		}
 	}
-	v.Grids, v.Sweeps = grids(cells), matrices(cells)
+	v.Grids = grids(cells)
+	v.Sweeps = matrices(cells)
 	detailed := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool { return c.ID == "" })
 	addEvidence(detailed, dir, evidenceBudget)
 	v.Cases = sections(detailed)
@@ -142,7 +143,9 @@ func viewOf(p Page, dir string) view {
 }
 
 func (v *view) addComparison(c *gate.Comparison) {
-	v.Notes, v.Tiles = render.Notes(c), nil // The tiles would mix the runs of both sides.
+	// The tiles would mix the runs of both sides.
+	v.Notes = render.Notes(c)
+	v.Tiles = nil
 	v.Sections = render.Sections(c)
 	for _, ch := range c.Changes {
 		if i, found := slices.BinarySearchFunc(v.Cases, ch.Case, func(s section, name string) int { return cmp.Compare(s.Name, name) }); found {

@@ -150,7 +150,9 @@ func (t *timeline) close(e evidence.Entry) {
 		if p.ended || p.Name != e.Wait.Name {
 			continue
 		}
-		p.ended, p.to, p.Took = true, e.AtMS, duration(*e.Wait.TookMS)
+		p.ended = true
+		p.to = e.AtMS
+		p.Took = duration(*e.Wait.TookMS)
 		// A recovery is timed from the heal, which precedes the start of the wait.
 		p.from = max(0, min(p.from, e.AtMS-*e.Wait.TookMS))
 		return
@@ -217,7 +219,8 @@ func ticks(end int64) []tick {
 		t := tick{percent(100 * float64(at) / float64(end)), "middle", strings.Replace(duration(at), ".00", "", 1)}
 		switch {
 		case at == 0:
-			t.Anchor, t.Text = "start", "0"
+			t.Anchor = "start"
+			t.Text = "0"
 		case at > end-step/4:
 			t.Anchor = "end"
 		}

@@ -126,7 +126,8 @@ func (l List) Bug(bug *findings.Finding) string {
 func (l List) Validate(db findings.Database) error {
 	for _, v := range l {
 		name, version, hasVersion := strings.Cut(v.Text, "@")
-		isBroker, isModule := db.Broker(name) != nil, gomodule.CheckPath(name) == nil
+		isBroker := db.Broker(name) != nil
+		isModule := gomodule.CheckPath(name) == nil
 		namesBug := func(bug *findings.Finding) bool { return bug.HasID(v.Text) || bug.HasNeed(v.Text) }
 		switch {
 		case slices.ContainsFunc(db.Findings(), namesBug):

@@ -152,7 +152,9 @@ func beside(failures, environment []results.Failure) junit.Testsuite {
 }
 
 func named(pkg, test string, t junit.Testcase) junit.Testcase {
-	t.Name, t.Classname, t.Time = cmp.Or(test, pkg, "faultgate"), cmp.Or(pkg, "faultgate"), seconds(0)
+	t.Name = cmp.Or(test, pkg, "faultgate")
+	t.Classname = cmp.Or(pkg, "faultgate")
+	t.Time = seconds(0)
 	return t
 }
 

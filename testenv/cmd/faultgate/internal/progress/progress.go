@@ -83,7 +83,9 @@ func (d *Display) Begin(n int) (end func()) {
 		d.active--
 		if d.active == 0 {
 			d.timer.Stop()
-			d.cases.total, d.trials.total, d.waits = d.cases.done, d.trials.done, nil
+			d.cases.total = d.cases.done
+			d.trials.total = d.trials.done
+			d.waits = nil
 			_ = d.print("")
 		}
 	}
@@ -220,7 +222,8 @@ func (d *Display) print(message string) error {
 	}
 	if message != "" {
 		b.WriteString(message)
-		d.midLine, d.lastLine = !strings.HasSuffix(message, "\n"), time.Now()
+		d.midLine = !strings.HasSuffix(message, "\n")
+		d.lastLine = time.Now()
 	}
 	width := d.width()
 	d.drawn = width > 1 && d.active > 0 && !d.midLine
@@ -254,7 +257,9 @@ const stepInterval = 20 * time.Second
 // done is called. Nothing else may write to w meanwhile, unless w is safe for concurrent use.
 func Step(w io.Writer, activity string) (done func()) {
 	_, _ = fmt.Fprintln(w, activity)
-	began, ticker, ended := time.Now(), time.NewTicker(stepInterval), make(chan struct{})
+	began := time.Now()
+	ticker := time.NewTicker(stepInterval)
+	ended := make(chan struct{})
 	var reporter sync.WaitGroup
 	reporter.Go(func() {
 		for {

@@ -52,13 +52,15 @@ func subjectOf(c results.Cell) Subject { return Subject{c.Subject, c.Client, c.V
 // not apply to a client, appears in all grids of its broker.
 func ClaimGrids(r *results.Report) []ClaimGrid {
 	type brokerVersion struct{ broker, version string }
-	cells, hasVersion := map[brokerVersion][]int{}, map[string]bool{}
+	cells := map[brokerVersion][]int{}
+	hasVersion := map[string]bool{}
 	claims, subjects := map[string]bool{}, map[Subject]bool{}
 	for i, c := range r.Cells {
 		if !inGrid(c) {
 			continue
 		}
-		claims[c.ClaimID], subjects[subjectOf(c)] = true, true
+		claims[c.ClaimID] = true
+		subjects[subjectOf(c)] = true
 		of := brokerVersion{c.Broker, c.BrokerVersion}
 		cells[of] = append(cells[of], i)
 		hasVersion[c.Broker] = hasVersion[c.Broker] || c.BrokerVersion != ""

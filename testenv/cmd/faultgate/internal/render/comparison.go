@@ -84,7 +84,9 @@ func Notes(c *gate.Comparison) []string {
 }
 
 func comparisonTable(c *gate.Comparison, shown func(string) string) Table {
-	base, head, worst := trialTotals{}, trialTotals{}, map[string]gate.Kind{}
+	base := trialTotals{}
+	head := trialTotals{}
+	worst := map[string]gate.Kind{}
 	for _, ch := range c.Changes {
 		base.add(path.Dir(ch.Case), ch.Base)
 		head.add(path.Dir(ch.Case), HeadOf(ch))
@@ -128,14 +130,17 @@ func HeadOf(ch gate.Change) *results.Cell {
 	}
 	head, blocking := *ch.Head, ch.Head.Warnings[i]
 	blocking.Warning = false
-	head.Verdict, head.Reason, head.RecoveryMS = evidence.NotRecovered, blocking.Reason, nil
+	head.Verdict = evidence.NotRecovered
+	head.Reason = blocking.Reason
+	head.RecoveryMS = nil
 	head.FailedChecks = append([]evidence.FailedCheck{blocking}, head.FailedChecks...)
 	head.Warnings = slices.Delete(slices.Clone(head.Warnings), i, i+1)
 	return &head
 }
 
 func withRecovery(c results.Cell, r evidence.Recovery) *results.Cell {
-	c.RecoveryMS, c.BudgetMS = &r.MS, &r.BudgetMS
+	c.RecoveryMS = &r.MS
+	c.BudgetMS = &r.BudgetMS
 	return &c
 }
 

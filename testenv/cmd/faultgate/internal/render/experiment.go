@@ -42,7 +42,8 @@ func distinctFailures(r *results.Report) (kept []Failure) {
 		}
 		if f.Cell.Verdict != evidence.Recovered && !seen[way] {
 			f.Lines = slices.DeleteFunc(f.Lines, func(l evidence.Line) bool { return l.Label == "next" })
-			kept, seen[way] = append(kept, f), true
+			kept = append(kept, f)
+			seen[way] = true
 		}
 	}
 	return kept

@@ -67,7 +67,8 @@ func ExplainChange(ch gate.Change) Failure {
 	remark := reason
 	for _, check := range r.Checks {
 		if before, found := strings.CutSuffix(reason, check.Reason); found {
-			r.Reason, remark = check.Reason, strings.TrimSuffix(before, ": ")
+			r.Reason = check.Reason
+			remark = strings.TrimSuffix(before, ": ")
 		}
 	}
 	if deciding, _ := r.Decisive(); deciding.Reason != own.Reason {

@@ -86,7 +86,8 @@ func reportTable(r *results.Report, shown func(string) string) Table {
 		}
 		verdict, took := trials.verdict(sweepOf(c), &r.Cells[i]), ""
 		if verdict == "" {
-			verdict, took = Verdict(c)+otherBrokers(r, c), recovery(c)
+			verdict = Verdict(c) + otherBrokers(r, c)
+			took = recovery(c)
 		}
 		rows = append(rows, each(shown, verdict, c.Case, clientOf(c), version(c.Broker, c.BrokerVersions()), c.Runtime, took))
 	}

@@ -106,7 +106,8 @@ func (t Table) Markdown() string {
 // widths returns the width of each column within a limit. Sentences wrap before any name is broken, because readers
 // copy names and search logs for them.
 func (t Table) widths(limit int) []int {
-	widths, longestWords := make([]int, len(t.Head)), make([]int, len(t.Head))
+	widths := make([]int, len(t.Head))
+	longestWords := make([]int, len(t.Head))
 	for _, row := range append([][]string{t.Head}, t.Rows...) {
 		for i, cell := range row {
 			widths[i] = max(widths[i], min(text.LongestLineLen(cell), limit))

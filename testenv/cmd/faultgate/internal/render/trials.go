@@ -46,7 +46,9 @@ func groupTrials(all []Failure) []Failure {
 		scope
 		trial, check, symptom string
 	}
-	failed, index, dropped := map[scope][]sweep.Failure{}, map[member]int{}, map[int]bool{}
+	failed := map[scope][]sweep.Failure{}
+	index := map[member]int{}
+	dropped := map[int]bool{}
 	for i, f := range all {
 		_, trial, is := sweep.SplitCase(f.Cell.Case)
 		if !is {

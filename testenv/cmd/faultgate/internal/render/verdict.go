@@ -78,7 +78,8 @@ func ProgressLine(p results.Progress) string {
 	s := fmt.Sprintf("%-4s %6.1fs ", p.Result, p.Elapsed)
 	switch {
 	case p.Cell != nil:
-		client, broker := version(p.Cell.ClientName(), p.Cell.ClientVersion), version(p.Cell.Broker, p.Cell.BrokerVersions())
+		client := version(p.Cell.ClientName(), p.Cell.ClientVersion)
+		broker := version(p.Cell.Broker, p.Cell.BrokerVersions())
 		s += seq.Join(", ", p.Cell.Case, client, cmp.Or(p.Cell.BuiltOn, p.BuiltOn), broker) + ": " + Verdict(*p.Cell)
 		switch {
 		case p.Cell.RecoveryMS != nil && !p.Cell.IsFaultless():

@@ -85,7 +85,8 @@ func FetchHarness(ctx context.Context, module, revision string) (Harness, error)
 	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
 	defer cancel()
 	// Run outside the user's module, whose replace directives would apply.
-	outside, env := gocmd.Runner{Dir: os.TempDir()}, []string{gocmd.InWorkspace("")}
+	outside := gocmd.Runner{Dir: os.TempDir()}
+	env := []string{gocmd.InWorkspace("")}
 	version, err := outside.RunWith(ctx, env, "list", "-m", "-f={{.Version}}", "--", module+"@"+revision)
 	if err == nil {
 		_, err = outside.RunWith(ctx, env, "mod", "download", "--", module+"@"+version)

@@ -89,7 +89,8 @@ func (r *Report) AddMissingTrials(listed Catalogue, selectors []string) {
 			}
 			parent := path.Dir(e.Tests[0])
 			cell := e.cellWithoutVerdict(parent+"/"+trial, r.whyMissing(e.Package, parent))
-			cell.Case, cell.Kind = name, evidence.TrialCase
+			cell.Case = name
+			cell.Kind = evidence.TrialCase
 			r.Cells = append(r.Cells, cell)
 		}
 	}
@@ -160,7 +161,10 @@ func (r *Report) Absent() *Report {
 		e := Entry{Case: c.Case, Kind: c.Kind, Claim: c.Claim, Package: c.Package, Client: c.Client, Broker: c.Broker,
 			ClaimID: c.ClaimID, Subject: c.Subject}
 		cell := e.cellWithoutVerdict(c.Test, "the base does not have this case or its client, or cannot compile it")
-		cell.Verdict, cell.ReasonKind, cell.Result, cell.absent = evidence.NotRun, evidence.Skipped, skipped, true
+		cell.Verdict = evidence.NotRun
+		cell.ReasonKind = evidence.Skipped
+		cell.Result = skipped
+		cell.absent = true
 		base.Cells = append(base.Cells, cell)
 	}
 	return base

@@ -50,7 +50,9 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 		e := byName[cell.Case]
 		if e == nil {
 			e = &Entry{Case: cell.Case, Claim: cell.Claim, Issue: cell.Issue, Package: cell.Package, Client: cell.Client, Broker: cell.Broker, ClaimID: cell.ClaimID, Subject: cell.Subject}
-			e.Kind, e.About, byName[cell.Case] = cell.Kind, l.about, e
+			e.Kind = cell.Kind
+			e.About = l.about
+			byName[cell.Case] = e
 			for _, list := range []struct {
 				text string
 				into any

@@ -178,7 +178,9 @@ func (c *Collector) event(t *test, e Event) {
 	case "pause", "cont":
 		t.paused = e.Action == "pause"
 	case passed, failed, skipped:
-		t.result, t.elapsed, t.failedBuild = e.Action, e.Elapsed, e.FailedBuild
+		t.result = e.Action
+		t.elapsed = e.Elapsed
+		t.failedBuild = e.FailedBuild
 		if t.failedBuild == "" && t.name == "" {
 			c.attribute(t)
 			return

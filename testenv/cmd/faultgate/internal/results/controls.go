@@ -50,24 +50,32 @@ func (c *Control) Judge(r *Report) {
 	noVerdict := slices.IndexFunc(cells, func(cell Cell) bool { return !cell.HasVerdict() })
 	switch {
 	case len(cells) == 0:
-		c.Outcome, c.Reason = Environment, "no test of the case ran with these versions"
+		c.Outcome = Environment
+		c.Reason = "no test of the case ran with these versions"
 		if len(r.Environment) > 0 {
 			c.Reason = strings.TrimSpace(r.Environment[0].Output)
 		}
 	case c.Bad && listed >= 0:
-		c.Outcome, c.Reason, c.Seen = AsListed, cells[listed].Reason, &cells[listed]
+		c.Outcome = AsListed
+		c.Reason = cells[listed].Reason
+		c.Seen = &cells[listed]
 	case c.Bad && bad >= 0:
-		c.Outcome, c.Reason = NotAsListed, "it fails, but not as listed: "+cells[bad].Reason
+		c.Outcome = NotAsListed
+		c.Reason = "it fails, but not as listed: " + cells[bad].Reason
 	case bad >= 0:
-		c.Outcome, c.Reason = NotAsListed, "listed as holding, but: "+cells[bad].Reason
+		c.Outcome = NotAsListed
+		c.Reason = "listed as holding, but: " + cells[bad].Reason
 	case broke >= 0:
-		c.Outcome, c.Reason = NotAsListed, "the claim held, but the test failed: "+cells[broke].Reason
+		c.Outcome = NotAsListed
+		c.Reason = "the claim held, but the test failed: " + cells[broke].Reason
 	case noVerdict >= 0:
-		c.Outcome, c.Reason = Environment, cells[noVerdict].Reason
+		c.Outcome = Environment
+		c.Reason = cells[noVerdict].Reason
 	case c.Bad && c.At.Sometimes:
 		c.Outcome = AsListed // but not seen to fail
 	case c.Bad:
-		c.Outcome, c.Reason = NotAsListed, "listed as failing, but it holds: the check or the entry is wrong"
+		c.Outcome = NotAsListed
+		c.Reason = "listed as failing, but it holds: the check or the entry is wrong"
 	default:
 		c.Outcome = AsListed
 	}
@@ -203,7 +211,8 @@ func StallControl(name string, usual, stalled *Report) Control {
 			outcome, reason = judgeStalled(cell, stalled)
 		}
 		if slices.Index(worstFirst, outcome) < slices.Index(worstFirst, c.Outcome) {
-			c.Outcome, c.Reason = outcome, reason
+			c.Outcome = outcome
+			c.Reason = reason
 		}
 	}
 	if c.Outcome == "" {
@@ -213,7 +222,8 @@ func StallControl(name string, usual, stalled *Report) Control {
 }
 
 func judgeStalled(usual Cell, stalled *Report) (outcome, reason string) {
-	outcome, reason = Environment, "the control did not run"
+	outcome = Environment
+	reason = "the control did not run"
 	for _, cell := range stalled.Cells {
 		switch {
 		case cell.Case != usual.Case || cell.Test != usual.Test:
@@ -224,7 +234,8 @@ func judgeStalled(usual Cell, stalled *Report) (outcome, reason string) {
 		case cell.Holds():
 			return MissesStall, missesStall
 		default:
-			outcome, reason = DetectsStall, cell.Reason
+			outcome = DetectsStall
+			reason = cell.Reason
 		}
 	}
 	return outcome, reason

@@ -41,9 +41,11 @@ func (c *Collector) watch(t *test, line string, complete bool) {
 	}
 	if cr := p.crash; cr != nil && len(cr.lines) < maxCrashLines {
 		if last := len(cr.lines) - 1; cr.partial {
-			line, cr.lines = cr.lines[last]+line, cr.lines[:last]
+			line = cr.lines[last] + line
+			cr.lines = cr.lines[:last]
 		}
-		cr.lines, cr.partial = append(cr.lines, line), !complete && strings.HasPrefix(line, "goroutine ") && len(line) < maxHeaderBytes
+		cr.lines = append(cr.lines, line)
+		cr.partial = !complete && strings.HasPrefix(line, "goroutine ") && len(line) < maxHeaderBytes
 	}
 }
 
@@ -60,11 +62,15 @@ func (c *Collector) attribute(p *test) {
 	}
 	c.crashes = append(c.crashes, cr)
 	if len(cr.suspects) == 1 {
-		cr.printedUnder.output, cr.printedUnder.died = cr.before, ""
+		cr.printedUnder.output = cr.before
+		cr.printedUnder.died = ""
 		t := c.episodeOf(cr.suspects[0], cr.schedule)
 		cr.suspects[0] = t
 		reported := t.result == failed
-		t.crash, t.died, t.result, t.output = cr, cr.lines[0], failed, slices.Concat(t.output, cr.lines)
+		t.crash = cr
+		t.died = cr.lines[0]
+		t.result = failed
+		t.output = slices.Concat(t.output, cr.lines)
 		if !reported {
 			c.finish(t)
 		}
@@ -94,15 +100,22 @@ func (c *Collector) inUnfinishedCase(t *test) bool {
 }
 
 func (cr *crash) judge(cell *Cell, output string) {
-	cell.Output, cell.RecoveryMS, cell.crashed = output, nil, true
-	cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.NotRecovered, evidence.Unknown, evidence.Panicked
+	cell.Output = output
+	cell.RecoveryMS = nil
+	cell.crashed = true
+	cell.Verdict = evidence.NotRecovered
+	cell.AtFault = evidence.Unknown
+	cell.ReasonKind = evidence.Panicked
 	what := strings.TrimSuffix(cr.lines[0]+" at "+cr.site(), " at ")
 	switch {
 	case cr.inHarness():
-		cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
+		cell.Verdict = evidence.Environment
+		cell.AtFault = ""
+		cell.ReasonKind = evidence.NoVerdict
 		cell.Reason = "a bug in testenv crashed the test process: " + what
 	case cr.inClient(cell):
-		cell.AtFault, cell.Reason = evidence.Client, "the client crashed the test process: "+what
+		cell.AtFault = evidence.Client
+		cell.Reason = "the client crashed the test process: " + what
 		cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{
 			Check: evidence.ScenarioCheck, Symptom: evidence.Panic, Reason: cell.Reason, Fault: cell.Details.FaultNames(),
 			Responsible: "the client: the stack below shows whether the library or the code around it panicked",
@@ -192,7 +205,8 @@ func (c *Collector) episodeOf(t *test, plan string) *test {
 		return t
 	}
 	episode := c.test(k)
-	episode.attrs, episode.artifacts = maps.Clone(t.attrs), t.artifacts
+	episode.attrs = maps.Clone(t.attrs)
+	episode.artifacts = t.artifacts
 	episode.attrs["case"] += "/" + plan
 	episode.attrs[evidence.KindAttr] = string(evidence.TrialCase)
 	episode.attrs["claim"] = "the client survives the episode " + plan

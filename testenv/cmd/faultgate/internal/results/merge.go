@@ -94,7 +94,8 @@ func missingShards(sources []source) []Failure {
 	seen, all := map[int]bool{}, 0
 	for _, s := range sources {
 		if number, of, err := ParseShard(s.Shard); err == nil {
-			seen[number], all = true, max(all, of)
+			seen[number] = true
+			all = max(all, of)
 		}
 	}
 	var missing []Failure

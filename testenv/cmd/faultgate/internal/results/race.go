@@ -90,7 +90,8 @@ func (r *firstRace) accesses() (found []access) {
 		}
 		if m := positionLine.FindStringSubmatch(line); m != nil && len(found) > 0 && !found[len(found)-1].found {
 			a := &found[len(found)-1]
-			a.function, a.position = strings.TrimSuffix(strings.TrimSpace(r.lines[i-1]), "()"), path.Base(m[1])
+			a.function = strings.TrimSuffix(strings.TrimSpace(r.lines[i-1]), "()")
+			a.position = path.Base(m[1])
 			a.found = !inStandardLibrary(a.function, m[1])
 		}
 	}
@@ -130,7 +131,9 @@ func (r *firstRace) judge(cell *Cell) {
 	}
 	if len(accesses) > 0 && seq.All(accesses, access.inHarness) {
 		if len(cell.FailedChecks) == 0 {
-			cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
+			cell.Verdict = evidence.Environment
+			cell.AtFault = ""
+			cell.ReasonKind = evidence.NoVerdict
 			cell.Reason = "a data race in testenv: " + observed
 		}
 		return
@@ -140,8 +143,11 @@ func (r *firstRace) judge(cell *Cell) {
 			return f.Check == evidence.ScenarioCheck
 		})
 	}
-	cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.NotRecovered, evidence.Client, dataRace
-	cell.Reason, cell.RecoveryMS = "data race: "+observed, nil
+	cell.Verdict = evidence.NotRecovered
+	cell.AtFault = evidence.Client
+	cell.ReasonKind = dataRace
+	cell.Reason = "data race: " + observed
+	cell.RecoveryMS = nil
 	cell.FailedChecks = append(cell.FailedChecks, evidence.FailedCheck{
 		Check: raceCheck, Symptom: evidence.Violation, Reason: cell.Reason, Observed: observed,
 	})

@@ -42,7 +42,9 @@ func (r *Report) OtherReleases(failed Cell, side evidence.Blame) (own Attempt, p
 	if failed.Verdict != evidence.NotRecovered {
 		return Attempt{}, nil
 	}
-	name, release, other := failed.Broker, Cell.BrokerVersions, Cell.Version
+	name := failed.Broker
+	release := Cell.BrokerVersions
+	other := Cell.Version
 	if side == evidence.Client {
 		name, release, other = failed.ClientName(), other, release
 	}
@@ -126,7 +128,8 @@ func (c *Cell) noteExperiment(result string, keepsSide bool) {
 		if f.Cause == "" && !strings.HasPrefix(f.Responsible, string(evidence.Unknown)) {
 			f.Hint = "" // It is advice for the side that was named.
 		}
-		f.Reason, f.Responsible = reason, result
+		f.Reason = reason
+		f.Responsible = result
 	}
 	if !keepsSide && c.AtFault != "" {
 		c.AtFault, c.Reason = evidence.Unknown, withoutBlame(c.Reason, "")

@@ -74,7 +74,9 @@ const (
 // verdict, else 4 if no case ran, else 0. If any case ran, skipped cases are ignored, unless go test failed them
 // (BROKERFAULT_REQUIRE=1), which gives 3.
 func (r *Report) ExitCode() int {
-	ran, environment, missing := false, r.Interrupted || len(r.Environment) > 0, false
+	ran := false
+	environment := r.Interrupted || len(r.Environment) > 0
+	missing := false
 	for _, c := range r.Cells {
 		switch c.Outcome() {
 		case Failed:

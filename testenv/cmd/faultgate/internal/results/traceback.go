@@ -43,7 +43,8 @@ func parseTraceback(lines []string) traceback {
 	if first < 0 || slices.Contains(lines[:first], "non-Go function") && !strings.Contains(lines[first], "[syscall") {
 		return tb
 	}
-	tb.test, tb.schedule = label(lines[first], panicking.TestLabel), label(lines[first], schedule.Label)
+	tb.test = label(lines[first], panicking.TestLabel)
+	tb.schedule = label(lines[first], schedule.Label)
 	end := first + 1
 	for ; end < len(lines) && lines[end] != "" && !strings.HasPrefix(lines[end], "FAIL\t"); end++ {
 		position, isPosition := strings.CutPrefix(lines[end], "\t")

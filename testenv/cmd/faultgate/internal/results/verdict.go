@@ -189,7 +189,9 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		c.inferVerdict(&cell, t)
 	default:
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
-		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.Environment, evidence.NoVerdict, bad[len(bad)-1].Output
+		cell.Verdict = evidence.Environment
+		cell.ReasonKind = evidence.NoVerdict
+		cell.Reason = bad[len(bad)-1].Output
 	}
 	if race := c.raceOf(t); race != nil {
 		race.judge(&cell)
@@ -237,15 +239,21 @@ func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	cell.ReasonKind = evidence.NoVerdict
 	switch {
 	case t.result == skipped:
-		cell.Verdict, cell.ReasonKind, cell.Reason = evidence.NotRun, evidence.Skipped, "the test was skipped"
+		cell.Verdict = evidence.NotRun
+		cell.ReasonKind = evidence.Skipped
+		cell.Reason = "the test was skipped"
 	case t.result == passed:
-		cell.Verdict, cell.Reason = evidence.Environment, "the test passed without a verdict"
+		cell.Verdict = evidence.Environment
+		cell.Reason = "the test passed without a verdict"
 	case t.result == "":
-		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+cmp.Or(c.diedOf(t), "the stream ended")
+		cell.Verdict = evidence.Environment
+		cell.Reason = "the run was cut off: " + cmp.Or(c.diedOf(t), "the stream ended")
 	case t.result == failed && strings.HasPrefix(t.died, "panic: test timed out"):
-		cell.Verdict, cell.Reason = evidence.Environment, "the run was cut off: "+t.died
+		cell.Verdict = evidence.Environment
+		cell.Reason = "the run was cut off: " + t.died
 	default:
-		cell.Verdict, cell.AtFault = evidence.NotRecovered, evidence.Unknown
+		cell.Verdict = evidence.NotRecovered
+		cell.AtFault = evidence.Unknown
 		cell.Reason = "the test failed without a verdict"
 	}
 }

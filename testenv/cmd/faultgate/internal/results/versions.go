@@ -46,7 +46,8 @@ func (c Cell) PairingName() string { return cmp.Or(c.pairedAs, c.Test) }
 // ByVersion compares semantic versions by semver rules. It compares others, such as Kafka's 0.8.2.1, part by part,
 // numerically if both parts are numbers.
 func ByVersion(a, b string) int {
-	va, vb := "v"+strings.TrimPrefix(a, "v"), "v"+strings.TrimPrefix(b, "v")
+	va := "v" + strings.TrimPrefix(a, "v")
+	vb := "v" + strings.TrimPrefix(b, "v")
 	if semver.IsValid(va) && semver.IsValid(vb) {
 		return semver.Compare(va, vb)
 	}

@@ -57,7 +57,8 @@ func (t taken) read(file *ast.File, in string) {
 			continue
 		}
 		for _, name := range suite.DeclaredNames(d) {
-			t.names[name], t.declared[name] = in, true
+			t.names[name] = in
+			t.declared[name] = true
 		}
 	}
 	ast.Inspect(file, func(n ast.Node) bool {

@@ -166,7 +166,8 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 		return WrittenTest{}, fmt.Errorf("%s has a %s already: give the case another name", file, s.Test)
 	}
 	lib, _ := library.Of(module)
-	entry, broker := entryPoints[evidence.LibraryName(module)], brokerTerms[lib.Broker]
+	entry := entryPoints[evidence.LibraryName(module)]
+	broker := brokerTerms[lib.Broker]
 	if lib.Package == "rocketmqclients" { // It speaks the remoting protocol.
 		broker.address = "NameServerAddress"
 	}

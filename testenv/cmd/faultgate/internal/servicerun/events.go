@@ -25,7 +25,8 @@ const marker = "\x16"
 var unmark = strings.NewReplacer("\x1b\x1b", "\x1b", "\x1b\x0f", "\x0f", "\x1b\x0e", "\x0e", "\x0f", "", "\x0e", "")
 
 func (c *converter) emit(e results.Event) {
-	e.Package, e.Test = "service", c.test
+	e.Package = "service"
+	e.Test = c.test
 	_ = c.out.Encode(e) // a collector never fails
 }
 

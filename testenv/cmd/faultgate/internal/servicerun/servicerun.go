@@ -136,7 +136,8 @@ func Doubtful(report *results.Report) (claims []string) {
 
 // RepeatAlone reruns claims one at a time, and replaces their results in a report. It returns the claims that now pass.
 func (r Run) RepeatAlone(ctx context.Context, claims []string, report *results.Report) (held []string) {
-	r.Service.Claims, r.Parallel = claims, 1
+	r.Service.Claims = claims
+	r.Parallel = 1
 	return replace(report, r.Report(ctx))
 }
 

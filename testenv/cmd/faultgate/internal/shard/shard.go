@@ -96,13 +96,17 @@ func (g Grid) byVersions(n int, takes Takes) []Grid {
 	least := math.Inf(1)
 	for axis, a := range g.Axes {
 		for at := 1; at < len(a.Versions); at++ {
-			low, high := g.with(axis, a.Versions[:at]), g.with(axis, a.Versions[at:])
-			l, h := float64(low.Expected(takes)), float64(high.Expected(takes))
+			low := g.with(axis, a.Versions[:at])
+			high := g.with(axis, a.Versions[at:])
+			l := float64(low.Expected(takes))
+			h := float64(high.Expected(takes))
 			k := int(math.Round(float64(n) * l / (l + h)))
 			k = max(k, 1, n-high.Cells())
 			k = min(k, n-1, low.Cells())
 			if longest := max(l/float64(k), h/float64(n-k)); longest < least {
-				least, best, parts = longest, [2]Grid{low, high}, [2]int{k, n - k}
+				least = longest
+				best = [2]Grid{low, high}
+				parts = [2]int{k, n - k}
 			}
 		}
 	}

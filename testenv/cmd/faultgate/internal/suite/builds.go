@@ -128,8 +128,12 @@ func (s *Suite) Build(ctx context.Context, cases results.Catalogue, set Set) *re
 		return results.NewReport()
 	}
 	one := s.WithEnv("BROKERFAULT_LIST=1").Among(cases)
-	one.Flags, one.Artifacts, one.Finished, one.Begin = withFlags(s.Flags, "-run=^$"), "", nil, nil
-	one.lists, one.builds = true, true
+	one.Flags = withFlags(s.Flags, "-run=^$")
+	one.Artifacts = ""
+	one.Finished = nil
+	one.Begin = nil
+	one.lists = true
+	one.builds = true
 	return one.Run(ctx, set)
 }
 

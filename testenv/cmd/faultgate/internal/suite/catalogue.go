@@ -28,7 +28,8 @@ func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 	if err := s.eachModule(ctx, s.listWith, func(one *Suite, embedded string, own []ModuleVersion) error {
 		one.listWith = own
 		some, uncompiled, err := one.listModule(ctx, embedded)
-		all, s.unlisted = append(all, some...), append(s.unlisted, uncompiled...)
+		all = append(all, some...)
+		s.unlisted = append(s.unlisted, uncompiled...)
 		return err
 	}); err != nil {
 		return nil, err
@@ -45,7 +46,10 @@ func (s *Suite) List(ctx context.Context) (results.Catalogue, error) {
 }
 
 // Want sets Named and Libraries for the listings that follow.
-func (s *Suite) Want(named string, libraries []string) { s.Named, s.Libraries = named, libraries }
+func (s *Suite) Want(named string, libraries []string) {
+	s.Named = named
+	s.Libraries = libraries
+}
 
 // ListWith makes List use these client versions instead of those of go.mod, because they will be built anyway.
 func (s *Suite) ListWith(clients []ModuleVersion) { s.listWith = clients }
@@ -98,7 +102,8 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 	for _, t := range r.Unlisted {
 		if src.mayBeCase(t.Package, t.Test) {
 			name, _, _ := strings.Cut(t.Test, "/")
-			later, tests = append(later, t.Package), append(tests, regexp.QuoteMeta(name))
+			later = append(later, t.Package)
+			tests = append(tests, regexp.QuoteMeta(name))
 		}
 	}
 	if len(tests) > 0 {
@@ -127,7 +132,9 @@ func (s *Suite) listModule(ctx context.Context, label string) (results.Catalogue
 func (s *Suite) listing(ctx context.Context, src *source, packages []string, flags ...string) (*results.Report, error) {
 	one := *s
 	one.Env = append(slices.Clone(s.Env), "BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
-	one.Packages, one.Flags, one.Artifacts = packages, slices.Concat(listsAll, picked(s.Flags, "skip", "tags"), flags), ""
+	one.Packages = packages
+	one.Flags = slices.Concat(listsAll, picked(s.Flags, "skip", "tags"), flags)
+	one.Artifacts = ""
 	one.lists = true
 	began, seen := time.Now(), map[string]bool{}
 	one.Finished = func(p results.Progress) {

@@ -132,7 +132,8 @@ func refused(ctx context.Context, dir string, flags ...string) (reason string) {
 // CheckDirectories checks that the tests can write to their working directories and run programs from them. It runs
 // before the build, because no case can report the problem if go test cannot run its binaries.
 func CheckDirectories(ctx context.Context, module gobuild.Module, in settings.Settings) error {
-	temp, build := directory.Temp(), directory.Build(module.TmpDir(ctx))
+	temp := directory.Temp()
+	build := directory.Build(module.TmpDir(ctx))
 	for _, check := range []func() error{
 		temp.CheckName, temp.CheckWrite, build.CheckWrite,
 		func() error { return build.CheckExecute(ctx) },

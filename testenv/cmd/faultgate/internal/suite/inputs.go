@@ -35,7 +35,9 @@ func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (f
 	if err != nil {
 		return nil, err
 	}
-	built, tested, modules := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	built := map[string]bool{}
+	tested := map[string]bool{}
+	modules := map[string]bool{}
 	embedded := map[string]bool{}
 	tests := src.caseTests(cases)
 	for _, name := range gobuild.Reachable(tests, func(name string) []string { return src.imported[name].Imports }) {
@@ -48,7 +50,8 @@ func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (f
 		if err := cmp.Or(errDir, errRoot); err != nil {
 			return nil, fmt.Errorf("find the source of %s: %w", p.ImportPath, err)
 		}
-		built[dir], modules[root] = true, true
+		built[dir] = true
+		modules[root] = true
 		tested[dir] = tested[dir] || slices.Contains(tests, name)
 		for _, file := range p.EmbedFiles {
 			embedded[filepath.Join(dir, file)] = true

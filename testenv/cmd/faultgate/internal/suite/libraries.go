@@ -124,7 +124,10 @@ func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) 
 	}
 	defer done()
 	one := *s
-	one.Dir, one.Packages, one.builtin, one.Untidy = dir, []string{"./" + lib.Package}, false, true
+	one.Dir = dir
+	one.Packages = []string{"./" + lib.Package}
+	one.builtin = false
+	one.Untidy = true
 	return use(&one)
 }
 

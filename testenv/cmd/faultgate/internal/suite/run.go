@@ -94,7 +94,9 @@ func (r moduleRun) announce() {
 }
 
 func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
-	s, set, module := r.suite, r.set, r.suite.Module()
+	s := r.suite
+	set := r.set
+	module := r.suite.Module()
 	clients, done, err := s.kept.env(ctx, module, set.modules(), s.builds)
 	if err != nil {
 		return nil, err

@@ -153,7 +153,8 @@ func (s Set) name(cell *results.Cell) {
 	}
 	for _, b := range s.Brokers {
 		if cell.BrokerVersion == "" && b.Name == BrokerOf(results.Entry{Package: cell.Package, Broker: cell.Broker}) {
-			cell.Broker, cell.BrokerVersion = b.Name, b.Version
+			cell.Broker = b.Name
+			cell.BrokerVersion = b.Version
 		}
 	}
 }
@@ -167,7 +168,9 @@ func (s Set) verify(cell *results.Cell) {
 		if c.Module != cell.Client || got == c.Version || !semver.IsValid(got) || !exact {
 			continue
 		}
-		cell.Verdict, cell.AtFault, cell.ReasonKind = evidence.Environment, "", evidence.NoVerdict
+		cell.Verdict = evidence.Environment
+		cell.AtFault = ""
+		cell.ReasonKind = evidence.NoVerdict
 		cell.Reason = fmt.Sprintf("the test ran with %s %s, not with the requested %s", c.Module, got, c.Version)
 	}
 }

@@ -221,7 +221,8 @@ func (src *source) shortened() (packages, tests []string) {
 	for _, pkg := range src.packages {
 		for name := range src.declared[pkg] {
 			if strings.HasPrefix(name, "Test") && src.mayBeCase(pkg, name) && src.mentions(pkg, name, "Short") {
-				packages, tests = append(packages, pkg), append(tests, name)
+				packages = append(packages, pkg)
+				tests = append(tests, name)
 			}
 		}
 	}

@@ -166,7 +166,9 @@ func (s *Suite) Quiet() *Suite {
 // Locate moves the suite to brokerfault's cases (see [repo.Locate]).
 func (s *Suite) Locate(ctx context.Context) error {
 	at, err := repo.Locate(ctx, s.Stderr)
-	s.Dir, s.builtin, s.installed = at.Dir, at.Dir != "", at.Installed
+	s.Dir = at.Dir
+	s.builtin = at.Dir != ""
+	s.installed = at.Installed
 	return err
 }
 
@@ -214,7 +216,8 @@ func (s *Suite) Run(ctx context.Context, set Set) *results.Report {
 func (s *Suite) in(set Set) *Suite {
 	one := *s
 	if set.Dir != "" {
-		one.Dir, one.Untidy = set.Dir, true
+		one.Dir = set.Dir
+		one.Untidy = true
 	}
 	return &one
 }

@@ -45,7 +45,8 @@ func (e Editor) tell(format string, args ...any) {
 func (e Editor) NewTrialTest(ctx context.Context, t scaffold.ClientTest) error {
 	subject := ""
 	if sweepCase, trial, is := sweep.SplitCase(t.Trial); is {
-		subject, t.Trial = path.Base(sweepCase), trial.String()
+		subject = path.Base(sweepCase)
+		t.Trial = trial.String()
 	}
 	if _, err := sweep.Parse(t.Trial); err != nil {
 		return fmt.Errorf("--trial: %w", err)

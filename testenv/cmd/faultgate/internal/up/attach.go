@@ -36,10 +36,13 @@ func (s Spec) Attach(addresses []string) (_ Spec, err error) {
 	case "token":
 		a.Token = given("token")
 	default:
-		a.SASL, a.User, a.Password = s.Auth, given("user"), given("password")
+		a.SASL = s.Auth
+		a.User = given("user")
+		a.Password = given("password")
 	}
 	if s.Broker == "pulsar" {
-		a.Admin, a.ListenerName = given("admin"), given("listener_name")
+		a.Admin = given("admin")
+		a.ListenerName = given("listener_name")
 	}
 	if a, err = a.Checked(s.Broker); err != nil {
 		return s, fmt.Errorf("--attach: %w", err)
@@ -52,7 +55,8 @@ func (s Spec) Attach(addresses []string) (_ Spec, err error) {
 	if len(s.Topics) > 0 && s.Broker != "kafka" && a.Admin == "" {
 		return s, fmt.Errorf("--topic with --attach needs Kafka, or Pulsar with the variable %s", variableOf("admin"))
 	}
-	s.Proxies, s.attached = len(a.Addresses), (*testenv.Attached)(&a)
+	s.Proxies = len(a.Addresses)
+	s.attached = (*testenv.Attached)(&a)
 	return s, nil
 }
 

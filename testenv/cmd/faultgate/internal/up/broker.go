@@ -174,7 +174,8 @@ func (b *Broker) keepEvidence() {
 }
 
 func (b *Broker) readValues() error {
-	all, values := b.cluster.values(), map[string]string{"registry": b.registry}
+	all := b.cluster.values()
+	values := map[string]string{"registry": b.registry}
 	for _, name := range b.spec.placeholders() {
 		values[name] = all[name]
 		if slices.Contains(placeholders.InFiles, name) {
@@ -196,7 +197,8 @@ func (b *Broker) Status() Status {
 	defer b.mu.Unlock()
 	s := b.status
 	s.Nodes, _ = b.nodes()
-	s.Values, s.Active = maps.Clone(s.Values), []string{}
+	s.Values = maps.Clone(s.Values)
+	s.Active = []string{}
 	for _, f := range b.faults {
 		if f.isActive {
 			s.Active = append(s.Active, f.String())
@@ -247,7 +249,8 @@ func (b *Broker) hold(s settings.Settings) {
 		Case:     &subject.Case{Name: "up/" + b.spec.Broker, Client: subject.Client{IsProgram: true}},
 		Settings: &s, Scope: b.scope, Ports: b.spec.portsOfLinks(), Progress: b.report, Helper: func() {},
 	})
-	b.holder, b.leases = h, h.Leases()
+	b.holder = h
+	b.leases = h.Leases()
 	b.leases.Relaunch(func(_ string, l *broker.Launch) { l.JVM = slices.Concat(l.JVM, stockMemory[b.spec.Broker]) })
 }
 

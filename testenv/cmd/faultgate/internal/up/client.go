@@ -41,7 +41,8 @@ type Client struct {
 func Find(ctx context.Context, port int) (*Client, error) {
 	candidates, err := published()
 	if url := os.Getenv(apiVariable); url != "" && port == 0 {
-		candidates, err = slices.DeleteFunc(candidates, func(c *Client) bool { return c.url != url }), nil
+		candidates = slices.DeleteFunc(candidates, func(c *Client) bool { return c.url != url })
+		err = nil
 		if len(candidates) == 0 { // The command has changed TMPDIR.
 			candidates = []*Client{{url: url, token: os.Getenv(tokenVariable)}}
 		}

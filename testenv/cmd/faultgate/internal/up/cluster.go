@@ -108,7 +108,8 @@ func startPulsar(h holder, s Spec) (cluster, error) {
 	c := pulsarCluster(p, "http://"+admin)
 	c.nodes = s.numbered(c)
 	if s.Nodes > 1 {
-		c.nodes["bookie"], c.nodes["zookeeper"] = p.Bookie(1), p.MetadataStore()
+		c.nodes["bookie"] = p.Bookie(1)
+		c.nodes["zookeeper"] = p.MetadataStore()
 	}
 	return c, err
 }

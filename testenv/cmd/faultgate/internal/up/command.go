@@ -70,7 +70,8 @@ func (b *Broker) Run(ctx context.Context, c Command) (code int, err error) {
 		return 0, err
 	}
 	cmd.Env = append(cmd.Env, marker)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, exitGrace
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = exitGrace
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		return 0, fmt.Errorf("start the command: %w", err)
 	}
@@ -92,7 +93,9 @@ func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {
 		return placeholders.Expand(text, func(name string) string { return values[name] })
 	}
 	cmd := exec.CommandContext(ctx, c.Args[0], seq.Map(c.Args[1:], expand)...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = c.Stdin, c.Stdout, c.Stderr
+	cmd.Stdin = c.Stdin
+	cmd.Stdout = c.Stdout
+	cmd.Stderr = c.Stderr
 	cmd.Env = append(os.Environ(), apiVariable+"="+status.API, tokenVariable+"="+b.token)
 	for name, value := range values {
 		cmd.Env = append(cmd.Env, variableOf(name)+"="+value)

@@ -30,7 +30,8 @@ func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err erro
 		return nil, failure(Conflict, "heal %s: no such fault is active; the active faults are: %s", name, active)
 	}
 	// They heal concurrently, because a node may need others for its quorum before it is ready.
-	wasActive, errs := make([]bool, len(selected)), make([]error, len(selected))
+	wasActive := make([]bool, len(selected))
+	errs := make([]error, len(selected))
 	var healing sync.WaitGroup
 	for i, f := range selected {
 		healing.Go(func() { wasActive[i], errs[i] = b.healOne(f) })

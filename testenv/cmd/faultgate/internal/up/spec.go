@@ -198,7 +198,8 @@ type Topic struct {
 func ParseTopic(broker, text string) (name string, t Topic, err error) {
 	rest, kind, hasType := strings.Cut(text, ":")
 	if hasType && broker == "rocketmq" { // The name of a Pulsar topic can have colons.
-		text, t.Type = rest, strings.ToUpper(kind)
+		text = rest
+		t.Type = strings.ToUpper(kind)
 		if !slices.Contains([]string{"NORMAL", "FIFO", "DELAY", "TRANSACTION"}, t.Type) {
 			return "", t, errors.New("the type is normal, fifo, delay or transaction")
 		}

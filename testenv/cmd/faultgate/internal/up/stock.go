@@ -86,7 +86,8 @@ func (s Spec) Differences() (all []Difference) {
 	written := s.writtenSettings()
 	for _, name := range slices.Sorted(maps.Keys(written)) {
 		d := known[name]
-		d.Name, d.Value = name, written[name]
+		d.Name = name
+		d.Value = written[name]
 		stock := strings.Split(d.Stock, " / ")
 		if _, isChosen := s.Settings[name]; !isChosen && d.Value != stock[min(s.Nodes, len(stock))-1] && !wiring.MatchString(name) {
 			all = append(all, d)

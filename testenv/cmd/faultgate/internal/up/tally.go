@@ -24,7 +24,8 @@ func (t *Tally) add(effects []string) {
 	t.misses = 0
 	t.Injected++
 	if len(effects) > 0 {
-		t.Hit, t.Effects = t.Hit+1, effects
+		t.Hit = t.Hit + 1
+		t.Effects = effects
 	}
 }
 
@@ -45,7 +46,9 @@ func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 	injected, hit := 0, 0
 	var untested []string
 	for _, t := range tallies {
-		injected, hit, lines = injected+t.Injected, hit+t.Hit, append(lines, t.String())
+		injected = injected + t.Injected
+		hit = hit + t.Hit
+		lines = append(lines, t.String())
 		if t.Hit == 0 {
 			untested = append(untested, t.Fault.String())
 		}

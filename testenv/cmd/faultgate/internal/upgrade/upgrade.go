@@ -57,7 +57,8 @@ func Parse(base, head []string) (Upgrades, []suite.Broker, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		all, after = append(all, u), slices.Delete(after, i, i+1)
+		all = append(all, u)
+		after = slices.Delete(after, i, i+1)
 	}
 	return all, after, nil
 }
@@ -76,7 +77,8 @@ func parseSide(flag string, values []string) ([]suite.Broker, error) {
 // Sides returns the brokers before and after the upgrades.
 func (all Upgrades) Sides() (base, head []suite.Broker) {
 	for _, u := range all {
-		base, head = append(base, suite.Broker{Name: u.Broker, Version: u.From}), append(head, suite.Broker{Name: u.Broker, Version: u.To})
+		base = append(base, suite.Broker{Name: u.Broker, Version: u.From})
+		head = append(head, suite.Broker{Name: u.Broker, Version: u.To})
 	}
 	return base, head
 }

@@ -121,7 +121,8 @@ func (m Machine) Choose() (string, error) {
 // Capacity returns the CPUs and the bytes of memory that brokers can use with a value of
 // BROKERFAULT_BACKEND. A cgroup or an engine in a VM has less than this machine. Unknown memory is unlimited.
 func Capacity(ctx context.Context, backend string) (cpus int, memory uint64) {
-	cpus, memory = platform.CPUs(), platform.OwnLimits().Memory
+	cpus = platform.CPUs()
+	memory = platform.OwnLimits().Memory
 	if host, err := mem.VirtualMemoryWithContext(ctx); err == nil {
 		memory = min(memory, host.Available)
 	}

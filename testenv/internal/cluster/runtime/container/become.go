@@ -44,7 +44,8 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 		}
 	}
 	next.Ports = n.node.Ports // keeps the allocated numbers
-	n.image, n.node = image, next
+	n.image = image
+	n.node = next
 	n.heads = headstart.New(n.cache.Dir, image.key, nil)
 	return nil
 }
@@ -57,7 +58,9 @@ func (n *node) Wipe(ctx context.Context) error {
 	if err := errors.Join(n.remove(ctx), n.removeDisk(ctx)); err != nil {
 		return fmt.Errorf("wipe %s: %w", n.Name(), err)
 	}
-	n.disk, n.begun, n.copied = nil, false, false
+	n.disk = nil
+	n.begun = false
+	n.copied = false
 	return nil
 }
 

@@ -42,7 +42,8 @@ func (r *Runtime) exec(ctx context.Context, container, script string) (output st
 
 // Exec runs a command in a container, and returns its exit status.
 func Exec(ctx context.Context, engine client.APIClient, container string, command client.ExecCreateOptions, output io.Writer) (int, error) {
-	command.AttachStdout, command.AttachStderr = true, true
+	command.AttachStdout = true
+	command.AttachStderr = true
 	made, err := engine.ExecCreate(ctx, container, command)
 	if err != nil {
 		return 0, fmt.Errorf("run a script in %s: %w", container, err)

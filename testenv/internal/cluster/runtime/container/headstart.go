@@ -35,7 +35,8 @@ func (r *Runtime) withClasses(ctx context.Context, plain image, main string, rep
 		return plain
 	}
 	with := plain
-	with.ref, with.archived = ref, main
+	with.ref = ref
+	with.archived = main
 	return with
 }
 

@@ -43,7 +43,8 @@ func findSharer(ctx context.Context, engine client.APIClient, owner *container.I
 		var output strings.Builder
 		_, _ = Exec(ctx, engine, c.ID, client.ExecCreateOptions{Cmd: []string{"readlink", "/proc/self/ns/mnt"}}, &output)
 		if job, err := engine.ContainerInspect(ctx, c.ID, client.ContainerInspectOptions{}); err == nil && output.String() == mounts+"\n" {
-			job.Container.NetworkSettings, job.Container.HostConfig.NetworkMode = owner.NetworkSettings, owner.HostConfig.NetworkMode
+			job.Container.NetworkSettings = owner.NetworkSettings
+			job.Container.HostConfig.NetworkMode = owner.HostConfig.NetworkMode
 			return &job.Container
 		}
 	}

@@ -58,7 +58,8 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 	}
 	s.Version = version.Version
 	if info, err := engine.Info(ctx, client.InfoOptions{}); err == nil { // the survey works without it
-		s.Root, s.Memory = info.Info.DockerRootDir, uint64(info.Info.MemTotal)
+		s.Root = info.Info.DockerRootDir
+		s.Memory = uint64(info.Info.MemTotal)
 	}
 	r := Runtime{engine: engine}
 	if s.Base, err = r.has(ctx, fromHub(base)); err != nil {

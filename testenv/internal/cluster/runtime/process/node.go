@@ -253,7 +253,8 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err != nil {
 		return err
 	}
-	n.jars, n.node = jars, next
+	n.jars = jars
+	n.node = next
 	n.start = n.runtime.store(jars.Key, progress)
 	n.findArchive(ctx)
 	return nil
@@ -263,6 +264,7 @@ func (n *node) Wipe(context.Context) error {
 	if n.runs() {
 		return fmt.Errorf("wipe %s: it is running", n.Name())
 	}
-	n.setUp, n.process = false, nil
+	n.setUp = false
+	n.process = nil
 	return os.RemoveAll(filepath.Join(n.home, n.node.Data))
 }

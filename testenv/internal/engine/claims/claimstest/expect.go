@@ -57,7 +57,8 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 			continue
 		}
 		subject, client := prepare(e.Client)
-		subject.Name, subject.KnownBad = e.Name, map[string][]testenv.Combination{e.Claim: slices.Clone(e.Known)}
+		subject.Name = e.Name
+		subject.KnownBad = map[string][]testenv.Combination{e.Claim: slices.Clone(e.Known)}
 		for _, id := range e.Fails { // a claim continues after listed failures
 			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Check: id, Open: "on purpose"})
 		}

@@ -238,7 +238,10 @@ func (b *Broker) Members(context.Context) (int, error) {
 
 // Evict implements [conformance.Driver].
 func (b *Broker) Evict(context.Context) error {
-	return b.change(func() { b.members, b.generation = nil, b.generation+1 })
+	return b.change(func() {
+		b.members = nil
+		b.generation = b.generation + 1
+	})
 }
 
 // Lookups implements [conformance.Driver].

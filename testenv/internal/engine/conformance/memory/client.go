@@ -48,7 +48,8 @@ func (b *Broker) Client(o Options) conformance.Client {
 	tuning.BufferLimit(0)
 	tuning.ByteLimit(0)
 	c := client{b, o, tuning.MetadataRefresh(5 * time.Minute), tuning.Timeout(0)}
-	o.ReadCommitted, o.RetriesInOrder = true, true
+	o.ReadCommitted = true
+	o.RetriesInOrder = true
 	return conformance.Client{
 		Produce: c.produce, Consume: c.consume, Transact: c.transact, Tuning: tuning, DurableCommits: true, Promises: o.Promises,
 		Release: func() {
@@ -77,7 +78,11 @@ type connection struct {
 
 func (c client) connect(pause time.Duration) *connection {
 	conn, b := &connection{client: c, pause: pause}, c.broker
-	_ = b.change(func() { b.dials, b.open, conn.resets = b.dials+1, b.open+1, b.resets })
+	_ = b.change(func() {
+		b.dials = b.dials + 1
+		b.open = b.open + 1
+		conn.resets = b.resets
+	})
 	if c.Bug == LeaksGoroutine {
 		go func() { <-b.ended }()
 	}
@@ -108,7 +113,8 @@ func (c *connection) request(ctx context.Context, kind Request, apply func() err
 		if c.resets != b.resets && c.Bug == KeepsOldConnection {
 			b.open++
 		}
-		c.resets, b.spinning = b.resets, b.spinning || err != nil && (c.Bug == SpinsAfterError || c.Bug == NoBackOff)
+		c.resets = b.resets
+		b.spinning = b.spinning || err != nil && (c.Bug == SpinsAfterError || c.Bug == NoBackOff)
 	})
 	if err != nil && ctx.Err() == nil {
 		c.firstError.CompareAndSwap(nil, new(time.Now()))

@@ -125,7 +125,8 @@ func (m *consumer) poll(ctx context.Context) error {
 
 func (m *consumer) join() error {
 	if b := m.broker; !slices.Contains(b.members, m.id) {
-		b.members, b.generation = append(b.members, m.id), b.generation+1
+		b.members = append(b.members, m.id)
+		b.generation = b.generation + 1
 	}
 	return nil
 }
@@ -137,7 +138,9 @@ func (m *consumer) fetch() (batch []fetched) {
 		return nil
 	}
 	if m.generation != b.generation {
-		m.generation, m.positions, m.truncations = b.generation, map[int]int64{}, map[int]int{}
+		m.generation = b.generation
+		m.positions = map[int]int64{}
+		m.truncations = map[int]int{}
 	}
 	for i, p := range b.partitions[:m.partitions] {
 		owner := i % len(b.members)
@@ -173,7 +176,8 @@ func (m *consumer) position(i int, p *partition) int64 {
 		at = p.first
 	}
 	m.dirty = m.dirty || at != m.positions[i]
-	m.positions[i], m.truncations[i] = at, len(p.truncations)
+	m.positions[i] = at
+	m.truncations[i] = len(p.truncations)
 	return at
 }
 
@@ -200,7 +204,8 @@ func (m *consumer) handleAll(ctx context.Context, batch []fetched) {
 		case m.Bug != RetriesLater && !m.deliver(ctx, r.value):
 			return
 		}
-		m.positions[r.partition], m.dirty = max(m.positions[r.partition], r.offset+1), true
+		m.positions[r.partition] = max(m.positions[r.partition], r.offset+1)
+		m.dirty = true
 		if m.Bug == CommitsLostOffset {
 			_ = m.broker.change(func() { m.broker.partitions[r.partition].committed = r.offset + 1 })
 			if m.generation != locked(m.broker, func() int { return m.broker.generation }) {

@@ -29,7 +29,8 @@ func (b *Broker) Fault(kind Request, effect Effect, times int) testenv.Fault {
 
 func (b *Broker) outage(name string, effect Effect) testenv.Fault {
 	f := b.Fault(Any, effect, -1)
-	f.Name, f.Bites = name, always
+	f.Name = name
+	f.Bites = always
 	return f.Then(b.ResetConnections().Apply)
 }
 
@@ -88,7 +89,10 @@ func (b *Broker) FailRefreshes() testenv.Fault { return b.Fault(Lookup, Rejected
 func (b *Broker) KeepRebalancing() testenv.Fault {
 	set := func(rebalancing bool) testenv.Probe {
 		return func(context.Context) error {
-			return b.change(func() { b.rebalancing, b.generation = rebalancing, b.generation+1 })
+			return b.change(func() {
+				b.rebalancing = rebalancing
+				b.generation = b.generation + 1
+			})
 		}
 	}
 	return testenv.Fault{Name: "the group keeps rebalancing", Apply: set(true), Bites: always, Heal: set(false)}
@@ -97,6 +101,7 @@ func (b *Broker) KeepRebalancing() testenv.Fault {
 // KeepEmpty returns the fault that evicts all members and rejects new ones.
 func (b *Broker) KeepEmpty() testenv.Fault {
 	f := b.Fault(Join, Rejected, -1).Then(b.Evict)
-	f.Name, f.Bites = "the member is evicted", always
+	f.Name = "the member is evicted"
+	f.Bites = always
 	return f
 }

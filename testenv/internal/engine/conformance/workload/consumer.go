@@ -159,7 +159,8 @@ func (g *Group) Consumes() Goal { return g.ConsumesFirst(g.Topic.Partitions()) }
 // client's partitioner may leave partitions out.
 func (g *Group) ConsumesFirst(partitions int) Goal {
 	var appended time.Time
-	markers, unhandled := make([][]history.ID, partitions), g.Unhandled()
+	markers := make([][]history.ID, partitions)
+	unhandled := g.Unhandled()
 	members, previous := slices.Clone(g.Members), -1
 	return func(ctx context.Context) (int, error) {
 		left, began := unhandled(), time.Now()
@@ -174,7 +175,8 @@ func (g *Group) ConsumesFirst(partitions int) Goal {
 					markers[p] = append(markers[p], last[p])
 				}
 			}
-			appended, previous = time.Now(), left
+			appended = time.Now()
+			previous = left
 		}
 		var stalled []int
 		for p := range markers {

@@ -23,7 +23,9 @@ type Payloads struct {
 func (p *Payloads) Pad(n, shortest, longest int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.oneIn, p.shortest, p.longest = n, shortest, longest
+	p.oneIn = n
+	p.shortest = shortest
+	p.longest = longest
 }
 
 // PadNone makes later records small again.

@@ -79,9 +79,15 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 	calls, cancel := context.WithCancel(p.Env.Context())
 	running, drain := context.WithCancel(calls)
 	one := &Producer{Drain: drain, Cancel: cancel, Created: make(chan struct{}), Idle: make(chan struct{}), Closed: make(chan struct{})}
-	produce, attempt, closing, n := p.Produce, p.newInstance, p.Owner.NewInstance(p.Env.Context()), p.Callers
+	produce := p.Produce
+	attempt := p.newInstance
+	closing := p.Owner.NewInstance(p.Env.Context())
+	n := p.Callers
 	if produce == nil {
-		produce, attempt, closing, n = p.referenceProducer, func() {}, func() {}, p.Topic.Partitions()
+		produce = p.referenceProducer
+		attempt = func() {}
+		closing = func() {}
+		n = p.Topic.Partitions()
 	} else if p.OneCaller {
 		n = 1
 	}
@@ -189,7 +195,8 @@ func (p *Producer) StopsFailing() Goal {
 	return func(ctx context.Context) (int, error) {
 		left, err := round(ctx)
 		if latest := p.latest.Load(); err == nil && latest != before {
-			before, round = latest, p.Acknowledges(2)
+			before = latest
+			round = p.Acknowledges(2)
 			return round(ctx)
 		}
 		return left, err

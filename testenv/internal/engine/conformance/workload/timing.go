@@ -36,7 +36,8 @@ type callTimer struct {
 func (p *Producers) FaultBegins() {
 	p.timer.mu.Lock()
 	defer p.timer.mu.Unlock()
-	p.timer.disturbed, p.timer.healthySince = true, time.Time{}
+	p.timer.disturbed = true
+	p.timer.healthySince = time.Time{}
 }
 
 // FaultsEnd restores the callers' usual pace. lasted is the faults' duration, and an exponential back-off may last as

@@ -102,7 +102,9 @@ func (p pair) Gate(ctx context.Context, faultgate, dir string, within time.Durat
 	clock := new(limitClock)
 	cmd := exec.CommandContext(ctx, faultgate,
 		append([]string{"compare", "-json", "-within", within.String(), "-base", "../base/go.mod"}, flags...)...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = filepath.Join(dir, "head"), &stdout, io.MultiWriter(os.Stderr, clock)
+	cmd.Dir = filepath.Join(dir, "head")
+	cmd.Stdout = &stdout
+	cmd.Stderr = io.MultiWriter(os.Stderr, clock)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	errRun := cmd.Run() // Each decision but "allow" has an exit code.
 	var g Gated
@@ -153,7 +155,8 @@ func (c *limitClock) Write(p []byte) (int, error) {
 	if c.began.IsZero() {
 		c.text.Write(p)
 		if strings.Contains(c.text.String(), comparison.LimitStarts) {
-			c.began, c.idle = time.Now(), idleSeconds()
+			c.began = time.Now()
+			c.idle = idleSeconds()
 		}
 	}
 	return len(p), nil

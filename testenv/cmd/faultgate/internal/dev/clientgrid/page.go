@@ -30,7 +30,8 @@ func (r *Record) grid(broker string, claims []results.Entry) string {
 	for _, claim := range claims {
 		rows = append(rows, []string{claim.ClaimID})
 	}
-	columns, failures := [][]string{{"column", "version", "changed client settings"}}, [][]string{{"column", "claim", "first failed check"}}
+	columns := [][]string{{"column", "version", "changed client settings"}}
+	failures := [][]string{{"column", "claim", "first failed check"}}
 	origins := map[string]bool{}
 	for _, col := range Columns {
 		if col.Broker != broker {
@@ -41,7 +42,8 @@ func (r *Record) grid(broker string, claims []results.Entry) string {
 		for i, claim := range claims {
 			result := r.current(col, claim)
 			rows[i+1] = append(rows[i+1], result.Outcome)
-			versions[result.Client], origins[result.Origin] = true, true
+			versions[result.Client] = true
+			origins[result.Origin] = true
 			if result.Expected != "" {
 				failures = append(failures, []string{col.Name, claim.ClaimID, escape.Markdown(result.Expected)})
 			}

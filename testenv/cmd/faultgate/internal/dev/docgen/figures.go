@@ -92,7 +92,8 @@ func seenRegressions(seen, clean rows) string {
 }
 
 func revertedFixes(fixes rows) string {
-	byEpisodes, bySweep := fixes.count("outcome", "noticed by episodes"), fixes.count("outcome", "noticed by the sweep")
+	byEpisodes := fixes.count("outcome", "noticed by episodes")
+	bySweep := fixes.count("outcome", "noticed by the sweep")
 	low, high := wilsonInterval(byEpisodes+bySweep, len(fixes))
 	return fmt.Sprintf("Of %d bugs that were brought back by reverting their fixes, [episodes](explore.md) noticed %d, "+
 		"and the [sweep](sweep.md) noticed %d more. The 95 %% confidence interval of their combined share is %.0f to %.0f %%.\n",
@@ -119,7 +120,9 @@ func readRows(file string) (rows, error) {
 	}
 	defer func() { _ = f.Close() }()
 	r := csv.NewReader(f)
-	r.Comma, r.Comment, r.LazyQuotes = '\t', '#', true
+	r.Comma = '\t'
+	r.Comment = '#'
+	r.LazyQuotes = true
 	records, err := r.ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", file, err)

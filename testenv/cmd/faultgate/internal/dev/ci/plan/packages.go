@@ -60,7 +60,9 @@ func controlsOf(packages []string) (jobs []control) {
 		case clientsDir + "/rocketmqclients":
 			// The cases of kafkaclients run from the root module instead, because only their embedded copy can be built
 			// with a library's former module path.
-			job.Module, job.Package, job.Flags = clientsDir, "./"+job.Name, "-own"
+			job.Module = clientsDir
+			job.Package = "./" + job.Name
+			job.Flags = "-own"
 		}
 		for _, job.Runtime = range []string{"process", "container"} {
 			// The name servers of old RocketMQ releases connect to the machine's outward address, so they run in containers.

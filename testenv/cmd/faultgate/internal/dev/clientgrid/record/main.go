@@ -104,7 +104,9 @@ func run(ctx context.Context, cases results.Catalogue, col clientgrid.Column, cl
 	for _, c := range report.Cells {
 		log.Print(render.ProgressLine(results.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
 		if shown := c; c.Fails() {
-			shown.Replay, shown.Artifacts = "", "" // The command lacks the build tag, and the directory is temporary.
+			// The command lacks the build tag, and the directory is temporary.
+			shown.Replay = ""
+			shown.Artifacts = ""
 			log.Print(render.Explain(shown))
 		}
 		errs = append(errs, r.Add(col, c, fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())))
@@ -118,7 +120,8 @@ func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$
 func goTest(ctx context.Context, dir string, env []string, args ...string) (*results.Report, error) {
 	var out results.Collector
 	cmd := tool.Go(ctx, dir, env, append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
-	cmd.Stdout, cmd.Stderr = &out, os.Stderr
+	cmd.Stdout = &out
+	cmd.Stderr = os.Stderr
 	err := cmd.Run()
 	report := out.Report(ctx.Err() != nil)
 	if len(report.Cells) == 0 || len(report.Environment) > 0 || report.Interrupted {

@@ -179,9 +179,11 @@ func writeRecord(file string, record any) error {
 // adapters show settings that a wrapper can change.
 func openBugs(cases results.Catalogue) (bugs []knownbugs.Bug) {
 	for _, e := range cases {
-		listed, subject := map[string][]results.Combination{e.ClaimID: e.KnownBad}, strings.TrimSuffix(e.Subject, "-without-workarounds")
+		listed := map[string][]results.Combination{e.ClaimID: e.KnownBad}
+		subject := strings.TrimSuffix(e.Subject, "-without-workarounds")
 		if e.IsSweep() {
-			listed, subject = e.KnownTrials, path.Base(e.Case)
+			listed = e.KnownTrials
+			subject = path.Base(e.Case)
 		}
 		for _, key := range slices.Sorted(maps.Keys(listed)) {
 			for _, bad := range listed[key] {
