@@ -108,7 +108,8 @@ func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
 	var uncommitted []check.Placed
 	topic, err := t.readWithoutAppending(lookLimit)
-	if position := t.group.Position(); err == nil {
+	if err == nil {
+		position := t.group.Position()
 		uncommitted = placedWhere(topic, func(_ *check.View, p check.Placed) bool {
 			return p.Partition == debt.Partition && p.Handled > 0 && !p.Below(position)
 		})

@@ -7,7 +7,7 @@
 //			Client:  testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient},
 //			Name:    "orders-bus",
 //			Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) { ... },
-//			Consume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(value string)) error { ... },
+//			Consume: func(ctx context.Context, at pulsartest.Cluster, topic, subscription string, handle func(string)) error { ... },
 //		})
 //	}
 //

@@ -44,7 +44,8 @@ func (r *run) resumes() {
 	backlog, c := r.newCatchUp(), check.ServiceResumes
 	r.feed.sendNow(1)
 	r.resumed = r.await(c.Within(r.limit), func(ctx context.Context) error {
-		if err := backlog.done(ctx); r.crashLoop() == nil && !backlog.working() {
+		err := backlog.done(ctx)
+		if r.crashLoop() == nil && !backlog.working() {
 			return err
 		}
 		return nil

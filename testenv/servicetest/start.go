@@ -313,8 +313,8 @@ func (s *startup) firstMessage() string {
 }
 
 func (s *startup) address() string {
-	if v := s.broker.addresses(); !s.uses["nameserver"] {
-		return v["brokers"]
+	if !s.uses["nameserver"] {
+		return s.broker.addresses()["brokers"]
 	}
 	return s.broker.addresses()["nameserver"]
 }

@@ -31,7 +31,7 @@ func CreateTopic(ctx context.Context, address, version string, t Topic) error {
 	for partition, brokers := range t.Placement {
 		placed := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: convert[int32](brokers)}
 		one.ReplicaAssignment = append(one.ReplicaAssignment, placed)
-		// as the protocol requires
+		// The protocol requires -1 for both if the replicas are assigned.
 		one.NumPartitions = -1
 		one.ReplicationFactor = -1
 	}

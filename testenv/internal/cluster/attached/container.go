@@ -110,7 +110,8 @@ func (c *container) lastLines(ctx context.Context, id string) string {
 	raw, _ := io.ReadAll(logs) // Partial output is still useful.
 	text := string(raw)
 	// Only the output of a terminal is not multiplexed.
-	if plain := new(strings.Builder); len(raw) > 0 && raw[0] <= byte(stdcopy.Stderr) {
+	if len(raw) > 0 && raw[0] <= byte(stdcopy.Stderr) {
+		plain := new(strings.Builder)
 		_, _ = stdcopy.StdCopy(plain, plain, bytes.NewReader(raw))
 		text = plain.String()
 	}

@@ -86,7 +86,10 @@ func (c *container) readProcesses(output string) (p processes) {
 	listeners, owners := map[string][]string{}, map[string]string{}
 	sockets := socketRow.FindAllStringSubmatch(output, -1)
 	for _, row := range sockets {
-		if port, state, user, inode := row[2], row[5], row[6], row[7]; state == "0A" {
+		if state := row[5]; state == "0A" {
+			port := row[2]
+			user := row[6]
+			inode := row[7]
 			listeners[port] = append(listeners[port], holders["socket:["+inode+"]"]...)
 			owners[port] = user
 		}

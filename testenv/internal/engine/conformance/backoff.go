@@ -44,7 +44,8 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	go func() {
 		var total, pings time.Duration
 		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
-			if sent := time.Now(); extends || requests() >= monitor.MinLoop/4 {
+			sent := time.Now()
+			if extends || requests() >= monitor.MinLoop/4 {
 				r.driver.Ping(ctx)
 				total = total + time.Since(sent)
 				pings = pings + 1
@@ -73,7 +74,8 @@ type busyLoops struct {
 func (r *Run) watchBusyLoops(ctx context.Context) {
 	for ctx.Err() == nil {
 		before := r.history.Now()
-		if running := r.instruments.Running(r.shared.Owner); r.history.Now()-before <= maxQuietEvents {
+		running := r.instruments.Running(r.shared.Owner)
+		if r.history.Now()-before <= maxQuietEvents {
 			r.busy.Sample(running)
 		}
 		r.busy.profiles.Add(1)

@@ -125,7 +125,8 @@ func (r *Run) callAll(api WholeAPI, s episode.Setup, limit time.Duration, endPro
 		works := sync.OnceFunc(func() { close(ready) })
 		parts.Go(func() {
 			defer works()
-			if c := (callers{r, ctx, new(sync.WaitGroup)}); exists {
+			if exists {
+				c := callers{r, ctx, new(sync.WaitGroup)}
 				c.guard(func() { part(c, works) })
 			}
 		})

@@ -303,7 +303,8 @@ func (s *session) consumeAll(o feature.Options, topic string, stored []Stored, a
 // would turn records into tombstones, or the reverse.
 func (s *session) reportNulls() {
 	for part, tested := range map[string]bool{"stored": s.NewProducer != nil, "consumed": s.NewConsumer != nil} {
-		if changes := slices.Compact(slices.Sorted(slices.Values(s.nulls[part]))); s.Nulls && tested {
+		if s.Nulls && tested {
+			changes := slices.Compact(slices.Sorted(slices.Values(s.nulls[part])))
 			s.Report(evidence.Trait{Name: "null and empty when " + part,
 				Value: cmp.Or(strings.Join(changes, ", "), "unchanged"), Blocks: true})
 		}

@@ -51,7 +51,8 @@ func noticeCut(r *engine.Run) { r.Sleep(time.Second) }
 
 func beginClose(r *engine.Run) {
 	r.Group().StopAll()
-	if p := r.Producer(); !r.Group().Exists() {
+	if !r.Group().Exists() {
+		p := r.Producer()
 		p.Drain()
 		r.Env().Go(func(context.Context) { <-p.Idle; p.Close() })
 	}

@@ -148,7 +148,10 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		var response kmsg.Response
 		if key == kmsg.ApiVersions { // Its error tells the client which version to use.
 			c.Succeed(kind)
-		} else if response = decodeAlone(frame, f); response != nil {
+		} else {
+			response = decodeAlone(frame, f)
+		}
+		if response != nil {
 			noteGeneration(c, asked, response, noteResponse(c, key, response, isStale))
 			notePositions(c, response)
 			confirm(response)
@@ -238,8 +241,9 @@ func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
 		offset := p.FieldByName("Offset").Int()
 		confirmations[at] = []func(){c.Commit(source, fmt.Sprint(at), offset)}
+		settle := c.CommitOffset(source.Group, at, offset, isOfMember)
 		// A transaction may yet be aborted.
-		if settle := c.CommitOffset(source.Group, at, offset, isOfMember); request.Key() == int16(kmsg.OffsetCommit) {
+		if request.Key() == int16(kmsg.OffsetCommit) {
 			confirmations[at] = append(confirmations[at], settle)
 		}
 	}

@@ -23,7 +23,8 @@ type produceRequest struct {
 
 func (r *produceRequest) SetVersion(version int16) {
 	r.Version = version
-	if p := &r.Topics[0].Partitions[0]; version < 3 {
+	p := &r.Topics[0].Partitions[0]
+	if version < 3 {
 		p.Records = encodeMessages(r.records)
 	} else {
 		p.Records = encodeBatch(r.header, r.records)

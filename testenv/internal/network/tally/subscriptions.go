@@ -97,7 +97,8 @@ func (t *Tally) countConsumers() map[string]int {
 	ofGroup := maps.Clone(t.summary.Consumers)
 	ofSource := map[Source]int{}
 	for at, state := range t.consumers {
-		if source := state.source; at.conn.link.IsOfClient() {
+		if at.conn.link.IsOfClient() {
+			source := state.source
 			ofSource[source]++
 			ofGroup[source.Group] = max(ofGroup[source.Group], ofSource[source])
 		}
@@ -109,7 +110,8 @@ func (t *Tally) countConsumers() map[string]int {
 func (t *Tally) findWithoutPermits() map[Source]time.Time {
 	found, hasPermits := map[Source]time.Time{}, map[Source]bool{}
 	for at, state := range t.consumers {
-		if source := state.source; at.conn.link.IsOfClient() {
+		if at.conn.link.IsOfClient() {
+			source := state.source
 			found[source] = Later(found[source], state.subscribed)
 			hasPermits[source] = hasPermits[source] || state.hasPermits
 		}

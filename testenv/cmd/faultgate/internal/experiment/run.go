@@ -105,7 +105,8 @@ func (e *experiment) tell(all *results.Report) {
 	var fixes []results.Fix
 	var remains []string
 	for _, side := range []Step{Broker, Client, Wrapper} {
-		if runs := *e.attempt(side); slices.Contains(e.ending(), side) {
+		runs := *e.attempt(side)
+		if slices.Contains(e.ending(), side) {
 			fixes = append(fixes, results.Fix{Side: string(side), Attempts: []results.Attempt{runs}})
 		} else if runs.Failed > 0 {
 			remains = append(remains, runs.Versions)

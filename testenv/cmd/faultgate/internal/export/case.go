@@ -41,7 +41,8 @@ var signature = regexp.MustCompile({{printf "%q" .Signature}})
 // TestBug runs a case of brokerfault, and fails with the bug. README.md links to the case's source.
 func TestBug(t *testing.T) {
 	run := exec.CommandContext(t.Context(), "go", "run", "-mod=mod", "` + Module + `/testenv/cmd/faultgate",
-		"{{.Command}}", "-json", {{if .Client}}"-client", client(t), {{end}}{{range $i, $a := .Arguments}}{{if $i}}, {{end}}{{printf "%q" $a}}{{end}})
+		"{{.Command}}", "-json", {{if .Client}}"-client", client(t), {{end}}
+		{{- range $i, $a := .Arguments}}{{if $i}}, {{end}}{{printf "%q" $a}}{{end}})
 	run.Stderr = os.Stderr
 	out, exit := run.Output()
 	var report struct {

@@ -79,9 +79,8 @@ func (f *Finding) command(c Case, module string, at results.Combination) string 
 func CaseArguments(name, module, broker string, at results.Combination) []string {
 	args := []string{"run", "-case", "^" + regexp.QuoteMeta(name) + "$"}
 	if _, trial, is := sweep.SplitCase(name); is && trial.Command() == sweep.Explore {
-		// A replay already repeats.
 		args = []string{sweep.Explore, "-trial", path.Base(name)}
-		at.Sometimes = false
+		at.Sometimes = false // A replay already repeats.
 	} else if (results.Entry{Case: name}).IsExploration() {
 		args = []string{sweep.Explore, "-budget", "5m"}
 		at.Sometimes = false

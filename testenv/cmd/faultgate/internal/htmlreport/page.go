@@ -143,9 +143,8 @@ func viewOf(p Page, dir string) view {
 }
 
 func (v *view) addComparison(c *gate.Comparison) {
-	// The tiles would mix the runs of both sides.
 	v.Notes = render.Notes(c)
-	v.Tiles = nil
+	v.Tiles = nil // The tiles would mix the runs of both sides.
 	v.Sections = render.Sections(c)
 	for _, ch := range c.Changes {
 		if i, found := slices.BinarySearchFunc(v.Cases, ch.Case, func(s section, name string) int { return cmp.Compare(s.Name, name) }); found {

@@ -110,7 +110,8 @@ func settingLines(r *results.Report) (lines []string) {
 	seen := map[string]map[string][]string{}
 	for _, c := range r.Cells {
 		for name, values := range c.Details.Settings {
-			if client := claimedClient(c); c.Claimed() {
+			if c.Claimed() {
+				client := claimedClient(c)
 				if seen[client] == nil {
 					seen[client] = map[string][]string{}
 				}

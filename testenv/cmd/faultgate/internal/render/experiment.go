@@ -63,7 +63,8 @@ func experimentTable(e *results.Experiment, shown func(string) string) Table {
 
 func attemptResult(a results.Attempt) string {
 	var parts []string
-	if runs := a.Failed + a.Passed; a.Failed > 0 {
+	runs := a.Failed + a.Passed
+	if a.Failed > 0 {
 		parts = append(parts, fmt.Sprintf("%d of %d failed", a.Failed, runs))
 	} else if runs > 0 {
 		parts = append(parts, fmt.Sprintf("%d of %d passed", a.Passed, runs))

@@ -56,8 +56,8 @@ func Locate(ctx context.Context, stderr io.Writer) (Location, error) {
 	outside := gocmd.Runner{Dir: os.TempDir(), Stderr: stderr}
 	text, err := outside.RunWith(ctx, []string{gocmd.InWorkspace("")}, "mod", "download", "-json", info.Main.Path+"@"+info.Main.Version)
 	var got struct{ Dir, Error string }
-	if parse := json.Unmarshal([]byte(text), &got); err == nil {
-		err = parse
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &got)
 	}
 	if err == nil && got.Dir == "" {
 		err = errors.New(got.Error)

@@ -40,7 +40,8 @@ func (c *Collector) watch(t *test, line string, complete bool) {
 		p.crash = &crash{pkg: t.pkg, printedUnder: t, before: slices.Clone(t.output)}
 	}
 	if cr := p.crash; cr != nil && len(cr.lines) < maxCrashLines {
-		if last := len(cr.lines) - 1; cr.partial {
+		if cr.partial {
+			last := len(cr.lines) - 1
 			line = cr.lines[last] + line
 			cr.lines = cr.lines[:last]
 		}

@@ -46,7 +46,8 @@ func (r *Report) OtherReleases(failed Cell, side evidence.Blame) (own Attempt, p
 	release := Cell.BrokerVersions
 	other := Cell.Version
 	if side == evidence.Client {
-		name, release, other = failed.ClientName(), other, release
+		name = failed.ClientName()
+		release, other = other, release
 	}
 	setUp := func(c Cell) [6]string { return [6]string{c.Package, c.Test, c.Case, c.Client, c.Broker, c.Runtime} }
 	runs := map[string]Attempt{}

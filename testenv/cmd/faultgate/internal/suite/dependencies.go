@@ -47,7 +47,8 @@ func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func
 func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []string, err error) {
 	client := build[0].Module
 	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one *Suite, set Set) error {
-		if lib, _ := library.Of(client); one.builtin {
+		if one.builtin {
+			lib, _ := library.Of(client)
 			one.Packages = []string{"./testenv/" + lib.Broker + "test"}
 		}
 		one.Pin(set.Clients)

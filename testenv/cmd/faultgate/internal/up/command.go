@@ -72,7 +72,8 @@ func (b *Broker) Run(ctx context.Context, c Command) (code int, err error) {
 	cmd.Env = append(cmd.Env, marker)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = exitGrace
-	if err := cmd.Run(); cmd.ProcessState == nil {
+	err = cmd.Run()
+	if cmd.ProcessState == nil {
 		return 0, fmt.Errorf("start the command: %w", err)
 	}
 	code = cmd.ProcessState.ExitCode()

@@ -99,7 +99,8 @@ const filler = ".brokerfault-filler"
 // that ignores limits. The kernel rounds a limit up to whole pages of at most 64 KiB.
 const fill = `
 size=$(df -P . | { read -r titles; read -r device size rest; echo "$size"; })
-[ "$size" -le $((limit / 1024 + 64)) ] || { echo "it has $size KiB, not the $((limit / 1024)) of its limit, so other programs may use it"; exit 1; }
+[ "$size" -le $((limit / 1024 + 64)) ] ||
+	{ echo "it has $size KiB, not the $((limit / 1024)) of its limit, so other programs may use it"; exit 1; }
 : >>` + filler + ` || exit 1
 try=0 none=0
 while [ $none -lt 3 ]; do

@@ -103,7 +103,8 @@ func run(ctx context.Context, cases results.Catalogue, col clientgrid.Column, cl
 	var errs []error
 	for _, c := range report.Cells {
 		log.Print(render.ProgressLine(results.Progress{Result: c.Result, Elapsed: float64(c.ElapsedMS) / 1000, Cell: &c}))
-		if shown := c; c.Fails() {
+		if c.Fails() {
+			shown := c
 			// The command lacks the build tag, and the directory is temporary.
 			shown.Replay = ""
 			shown.Artifacts = ""
