@@ -17,15 +17,19 @@ import (
 
 // combinedClaims need two things to coincide, so no single fault of the sweep covers them.
 var combinedClaims = []claim{{
-	Claim: concurrent("leader-isolated", "a consumer that lags skips nothing when its partitions twice move away from a leader that it cannot reach"),
+	Claim: concurrent("leader-isolated",
+		"a consumer that lags skips nothing when its partitions twice move away from a leader that it cannot reach"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(2, 4), oneLeader, start, engine.Repeat(2, engine.With((*driver).isolateLeader), consumerResumes, engine.Heal)},
 }, {
-	Claim: concurrent("leaders-move-again", "a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
+	Claim: concurrent("leaders-move-again",
+		"a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), replicated, start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
+	Steps: steps{since(2, 4), replicated, start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second),
+		engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
 }, {
-	Claim: concurrent("handler-fails-in-move", "a record whose handler fails while the consumer validates its offsets at new leaders is delivered again"),
+	Claim: concurrent("handler-fails-in-move",
+		"a record whose handler fails while the consumer validates its offsets at new leaders is delivered again"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.HandlerErrors,
 	Steps: steps{
 		since(2, 4), replicated, start, engine.Idle,
@@ -35,7 +39,8 @@ var combinedClaims = []claim{{
 		engine.Last(time.Second),
 	},
 }, {
-	Claim: concurrent("coordinator-lookup-slow", "a busy consumer reads and commits again after it has lost its coordinator and a lookup has taken 5 s"),
+	Claim: concurrent("coordinator-lookup-slow",
+		"a busy consumer reads and commits again after it has lost its coordinator and a lookup has taken 5 s"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{
 		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
@@ -45,38 +50,48 @@ var combinedClaims = []claim{{
 		engine.Last(5 * time.Second), engine.Heal, engine.Resume, engine.ResumeWithin(engine.Committing(45 * time.Second)),
 	},
 }, {
-	Claim: concurrent("rebalance-in-start", "a consumer reads all its partitions when another member joins while it waits for its committed offsets"),
+	Claim: concurrent("rebalance-in-start",
+		"a consumer reads all its partitions when another member joins while it waits for its committed offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)), engine.Rebalance, engine.Last(5 * time.Second)},
+	Steps: steps{since(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)),
+		engine.Rebalance, engine.Last(5 * time.Second)},
 }, {
-	Claim: concurrent("member-evicted", "a member that is evicted while its handler is busy rejoins, skips nothing, and keeps the commit that a successor has made meanwhile"),
+	Claim: concurrent("member-evicted",
+		"a member that is evicted while its handler is busy rejoins, skips nothing, "+
+			"and keeps the commit that a successor has made meanwhile"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, classicGroup, engine.EvictWhileBusy((*driver).keepEmpty, (*driver).commitForEmptyGroup)},
 }, {
 	Claim: long("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second), engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
+	Steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second),
+		engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
 }, {
-	Claim: concurrent("errors-recur", "a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
+	Claim: concurrent("errors-recur",
+		"a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	// A failed batch is then alone in its queue, and new records arrive during the back-off.
 	Steps: steps{since(1, 0), oneLeader, start, getsAcks, engine.With((*driver).repeatErrors)},
 }, {
-	Claim: concurrent("moved-in-flight", "when the producer learns of a new leader before its requests to the old one fail, it resumes, and "+stored),
+	Claim: concurrent("moved-in-flight",
+		"when the producer learns of a new leader before its requests to the old one fail, it resumes, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(2, 4), oneLeader, start, getsAcks, engine.With((*driver).moveInFlight)},
 }, {
-	Claim: concurrent("grown-in-rebalance", "a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
+	Claim: concurrent("grown-in-rebalance",
+		"a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.MetadataRefresh,
 	Steps: steps{since(1, 0), start, engine.RequireTuning, engine.With((*driver).growDuringSync)},
 }, {
-	Claim: concurrent("leaders-missing", "while no partition has a leader for 4 s, new calls wait; afterwards the producer resumes, and "+stored),
+	Claim: concurrent("leaders-missing",
+		"while no partition has a leader for 4 s, new calls wait; afterwards the producer resumes, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, engine.CallsWait(4*time.Second,
 		engine.Inject(reject(kmsg.Produce, kerr.NotLeaderForPartition)), engine.Inject(reject(kmsg.Metadata, kerr.LeaderNotAvailable)),
 	)},
 }, {
-	Claim: concurrent("retries-rejected", "when a response is lost, the retries are rejected and the caller gives up, "+stored+", also after further lost responses"),
+	Claim: concurrent("retries-rejected",
+		"when a response is lost, the retries are rejected and the caller gives up, "+stored+", also after further lost responses"),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	// As in callers-give-up, batches of equal size expose a reused sequence number.
 	Steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, getsAcks, engine.Repeat(2,
@@ -87,14 +102,16 @@ var combinedClaims = []claim{{
 		engine.Last(2*time.Second), engine.Heal, engine.Resume,
 	), engine.Rush, engine.Inject(func(d *driver) testenv.Fault { return d.Lose(engine.Acks) }), engine.Last(time.Second)},
 }, {
-	Claim: concurrent("idle-disconnects", "after its connections were closed while it was idle, the producer completes a call of several records that no other call follows"),
+	Claim: concurrent("idle-disconnects",
+		"after its connections were closed while it was idle, the producer completes a call of several records that no other call follows"),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	// Further calls would hide a missed wake-up. The delay lets records queue behind the retry.
 	Steps: steps{engine.Callers(1), start, engine.Inject(func(d *driver) testenv.Fault {
 		return d.kafka.Delay(testenv.KafkaRequests(kmsg.Produce.Int16()), 300*time.Millisecond).Lasting()
 	}), engine.Idle, engine.Repeat(6, engine.SendAloneAfter(onAll((*testenv.Kafka).CloseConnections)))},
 }, {
-	Claim: concurrent("commits-rejected", "a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
+	Claim: concurrent("commits-rejected",
+		"a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	// Clients retry the errors of a coordinator within the request, and others with a later commit.
 	Steps: steps{
@@ -102,20 +119,24 @@ var combinedClaims = []claim{{
 		engine.RetriesCommit(rejectCommits(kerr.UnknownTopicOrPartition, kerr.UnknownServerError)),
 	},
 }, {
-	Claim: concurrent("records-expire", "when retention deletes unread records during an outage, the consumer reads all that remain, whatever their timestamps"),
+	Claim: concurrent("records-expire",
+		"when retention deletes unread records during an outage, the consumer reads all that remain, whatever their timestamps"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, engine.ExpireRecords(onAll((*testenv.Kafka).Cut), (*driver).expire)},
 }, {
-	Claim: concurrent("retention-overtakes", "when retention deletes unread records of a consumer that stays connected, it reads all that remain"),
+	Claim: concurrent("retention-overtakes",
+		"when retention deletes unread records of a consumer that stays connected, it reads all that remain"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), oneLeader, start, engine.ExpireRecords(engine.Inject(holdRequests(kmsg.Fetch)), (*driver).expire)},
 }, {
-	Claim: concurrent("close-unreachable", "a producer closes with records queued while all packets to the brokers are dropped, and "+stored),
+	Claim: concurrent("close-unreachable",
+		"a producer closes with records queued while all packets to the brokers are dropped, and "+stored),
 	// The consumers of franz-go, sarama and confluent-kafka-go need more than 75 s to close then.
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
 }, {
-	Claim: long("commit-unconfirmed", "when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
+	Claim: long("commit-unconfirmed",
+		"when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
 	Steps: steps{since(1, 0), engine.LeaveCommitUnconfirmed(dropResponse(kmsg.EndTxn))},
 }}
@@ -150,7 +171,8 @@ func (d *driver) countEligible(frames testenv.KafkaFrames, code int16) func() in
 }
 
 func failOnce(frames testenv.KafkaFrames, code *kerr.Error) engine.Step {
-	return engine.Repeat(1, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Fail(frames.Only(1), code.Code) }), engine.Heal, engine.Resume)
+	return engine.Repeat(1, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.Fail(frames.Only(1), code.Code) }),
+		engine.Heal, engine.Resume)
 }
 
 func rejectCommits(code, inTransaction *kerr.Error) func(*driver) testenv.Fault {

@@ -33,7 +33,14 @@ func Replay(t testing.TB, c Client, schedule string) {
 func (c Client) explorer() explore.Suite {
 	api, subject := explore.Complete(c.API, c.basicAPI(nil), c.Strict)
 	c.API = api
-	return explore.Suite{Broker: "kafka", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
+	return explore.Suite{
+		Broker:   "kafka",
+		Client:   c.subject(),
+		Subject:  subject,
+		KnownBad: api.KnownBad,
+		Requests: episodeRequests(),
+		Start:    c.startEpisodes,
+	}
 }
 
 // basicAPI adapts Produce, Transact and Consume to an [episode.API]. tuning may be nil.
@@ -64,7 +71,11 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 	if c.Consume != nil || c.TryConsume != nil {
 		api.Consumer = func(at Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
 			at = offer(at, s)
-			consumer := episode.Consumer{Redelivers: c.TryConsume != nil && !c.DeadLetters, Ordered: !c.AnyOrder && c.Key == nil, Promises: promises}
+			consumer := episode.Consumer{
+				Redelivers: c.TryConsume != nil && !c.DeadLetters,
+				Ordered:    !c.AnyOrder && c.Key == nil,
+				Promises:   promises,
+			}
 			consumer.Run = func(ctx context.Context) error {
 				if c.TryConsume != nil {
 					return c.TryConsume(ctx, at, s.Group, s.Topic, app.Handle)
@@ -89,31 +100,32 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 		}
 		usable = false
 	}
-	return episode.Producer{Once: true, Ordered: true, Close: discard, Transact: func(ctx context.Context, values []string, commit bool) (err error) {
-		if !usable {
-			if t, err = open(); err != nil {
-				return err
+	return episode.Producer{Once: true, Ordered: true, Close: discard,
+		Transact: func(ctx context.Context, values []string, commit bool) (err error) {
+			if !usable {
+				if t, err = open(); err != nil {
+					return err
+				}
+				usable = true
 			}
-			usable = true
-		}
-		if err = t.Begin(); err != nil {
-			discard()
-			return explore.ReplacedError{Err: err}
-		}
-		err = t.Send(ctx, s.Topic, values...)
-		commit = commit && err == nil
-		if commit {
-			if err = t.End(ctx, true); err == nil {
-				return nil
+			if err = t.Begin(); err != nil {
+				discard()
+				return explore.ReplacedError{Err: err}
 			}
-		}
-		if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
-			discard()
-			if commit { // A client may reject the abort if the commit may have succeeded.
-				return errors.Join(err, aborted)
+			err = t.Send(ctx, s.Topic, values...)
+			commit = commit && err == nil
+			if commit {
+				if err = t.End(ctx, true); err == nil {
+					return nil
+				}
 			}
-			return explore.ReplacedError{Err: errors.Join(err, aborted)}
-		}
-		return err
-	}}, err
+			if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
+				discard()
+				if commit { // A client may reject the abort if the commit may have succeeded.
+					return errors.Join(err, aborted)
+				}
+				return explore.ReplacedError{Err: errors.Join(err, aborted)}
+			}
+			return err
+		}}, err
 }

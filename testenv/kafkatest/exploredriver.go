@@ -49,19 +49,31 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 	c.form().Check(env)
 	// No broker fails, so only the topics whose leaders move have replicas.
 	k := env.StartKafka(testenv.KafkaSpec{Brokers: episodeBrokers, Security: c.Security, Config: map[string]string{
-		"min.insync.replicas": "1", "offsets.topic.replication.factor": "1",
-		"transaction.state.log.replication.factor": "1", "transaction.state.log.min.isr": "1",
+		"min.insync.replicas":                      "1",
+		"offsets.topic.replication.factor":         "1",
+		"transaction.state.log.replication.factor": "1",
+		"transaction.state.log.min.isr":            "1",
 		// Either broker can be an episode's coordinator, so that a schedule fails as often on every cluster.
-		"offsets.topic.num.partitions": "2", "transaction.state.log.num.partitions": "2",
-		"replica.fetch.backoff.ms": "20", "replica.fetch.wait.max.ms": "100", "file.delete.delay.ms": "1000", "log.segment.delete.delay.ms": "1000",
+		"offsets.topic.num.partitions":         "2",
+		"transaction.state.log.num.partitions": "2",
+		"replica.fetch.backoff.ms":             "20",
+		"replica.fetch.wait.max.ms":            "100",
+		"file.delete.delay.ms":                 "1000",
+
+		"log.segment.delete.delay.ms": "1000",
 		// Only full segments are compacted, and these have 100 MiB by default.
-		"offsets.topic.segment.bytes": "1048576", "transaction.state.log.segment.bytes": "1048576",
+		"offsets.topic.segment.bytes":         "1048576",
+		"transaction.state.log.segment.bytes": "1048576",
 		// The brokers would keep the groups of deleted topics for ten minutes, and transactional IDs for a week.
-		"offsets.retention.check.interval.ms": "30000", "transactional.id.expiration.ms": "600000",
+		"offsets.retention.check.interval.ms":                        "30000",
+		"transactional.id.expiration.ms":                             "600000",
 		"transaction.remove.expired.transaction.cleanup.interval.ms": "60000",
 		// With KIP-848, the broker sets a member's timers.
-		"group.consumer.heartbeat.interval.ms": "100", "group.consumer.min.heartbeat.interval.ms": "100", "group.consumer.assignment.interval.ms": "0",
-		"group.consumer.session.timeout.ms": "2000", "group.consumer.min.session.timeout.ms": "2000",
+		"group.consumer.heartbeat.interval.ms":     "100",
+		"group.consumer.min.heartbeat.interval.ms": "100",
+		"group.consumer.assignment.interval.ms":    "0",
+		"group.consumer.session.timeout.ms":        "2000",
+		"group.consumer.min.session.timeout.ms":    "2000",
 	}})
 	if k.Before(1, 0) {
 		env.Unsupported("Kafka %s lacks requests that episodes need", k.Version())
@@ -94,7 +106,8 @@ func (c Client) episodesOn(t testing.TB, env *testenv.Env, k *testenv.Kafka) exp
 }
 
 func (e *episodeCluster) Ping(ctx context.Context) error {
-	return reference.Admin(ctx, e.reference, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}, func(kmsg.Response) error { return nil })
+	return reference.Admin(ctx, e.reference, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}},
+		func(kmsg.Response) error { return nil })
 }
 
 func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {

@@ -23,13 +23,19 @@ func episodeRequests() []explore.Request {
 	all := requestTable().Episodes(addEpisodeFaults)
 	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producer
 	// episodes use this fault.
-	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"}, Faults: []explore.Fault{
-		explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
-	}}
+	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"},
+		Faults: []explore.Fault{
+			explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
+		}}
 	grow := explore.Fault{Name: "partition-added", Dedicated: true, Inject: explore.OnTopic((*episodeTopic).grow)}
 	move := explore.Fault{Name: "leaders-move", Failover: true, Inject: explore.OnTopic((*episodeTopic).move)}
 	traffic := []string{"stream", "commit", "append"}
-	fenced := explore.Request{Name: "transaction", Weights: w(0, 3, 0), Causes: []string{"commit", "abort"}, Faults: []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}}}
+	fenced := explore.Request{
+		Name:    "transaction",
+		Weights: w(0, 3, 0),
+		Causes:  []string{"commit", "abort"},
+		Faults:  []explore.Fault{{Name: "fenced", Fatal: true, Inject: fence}},
+	}
 	former := explore.OnFrames("former-leader", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.FormerLeaders)))
 	former.Failover = true
 	return append(all, stale, fenced,
@@ -41,11 +47,14 @@ func episodeRequests() []explore.Request {
 func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 	q.Sent = explore.SentFrames(int(key))
 	q.Faults = slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key))
-	if slices.Contains([]kmsg.Key{kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.TxnOffsetCommit}, key) {
+	if slices.Contains([]kmsg.Key{kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup,
+		kmsg.SyncGroup, kmsg.TxnOffsetCommit}, key) {
 		q.Faults = append(q.Faults, eviction(key))
 	}
 	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {
-		throttled := explore.OnFrames("throttled", int(key), link.Up, func(in explore.Injection) framing.Action { return framing.Edit(frames.Throttle(in.For)) })
+		throttled := explore.OnFrames("throttled", int(key), link.Up, func(in explore.Injection) framing.Action {
+			return framing.Edit(frames.Throttle(in.For))
+		})
 		throttled.Timed = true
 		q.Faults = append(q.Faults, throttled)
 	}
@@ -126,9 +135,10 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 	fatal := frames.FatalFailures(key)
 	for _, f := range slices.Concat(frames.AllFailures(key), fatal) {
 		add := func(suffix string, partition int) {
-			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up, func(explore.Injection) framing.Action {
-				return framing.Edit(f.Editor(partition))
-			})
+			fault := explore.OnFrames(explore.ErrorName(f.Name(), f.Applied)+suffix, int(key), link.Up,
+				func(explore.Injection) framing.Action {
+					return framing.Edit(f.Editor(partition))
+				})
 			fault.Fatal = slices.Contains(fatal, f)
 			fault.Denies = f.Denies()
 			fault.Forgets = f.Forgets()
@@ -147,7 +157,8 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 func eviction(key kmsg.Key) explore.Fault {
 	return explore.Fault{Name: "member-evicted", Timed: true, Inject: func(ctx context.Context, in explore.Injection) error {
 		in.Rules.Add(framing.Match{Type: int(key), First: 1}, framing.Edit(func(frame []byte, take func() bool) *framing.Outcome {
-			if member := frames.MemberID(frame); member != "" && take() && in.Topic.(*episodeTopic).reference.Remove(ctx, in.Group, member) == nil {
+			if member := frames.MemberID(frame); member != "" && take() &&
+				in.Topic.(*episodeTopic).reference.Remove(ctx, in.Group, member) == nil {
 				in.Hit()
 				poll.Sleep(ctx, in.For)
 			}

@@ -75,13 +75,14 @@ func (d *driver) killMember(r *conformance.Run) {
 		<-time.After(1500 * time.Millisecond)
 		return r.HandleElsewhere(ctx, int(assigned[0]), func(offset int64) error { return m.Commit(ctx, assigned[0], offset) })
 	}))
-	r.Inject(testenv.Fault{Name: "the other member is killed", Apply: func(context.Context) error { return nil }, Bites: func(ctx context.Context) error {
-		g, err := d.reference.Describe(ctx, d.group)
-		if err == nil && !slices.Contains(g.Members, m.ID) {
-			err = errors.New("it is not in the group")
-		}
-		return err
-	}})
+	r.Inject(testenv.Fault{Name: "the other member is killed", Apply: func(context.Context) error { return nil },
+		Bites: func(ctx context.Context) error {
+			g, err := d.reference.Describe(ctx, d.group)
+			if err == nil && !slices.Contains(g.Members, m.ID) {
+				err = errors.New("it is not in the group")
+			}
+			return err
+		}})
 }
 
 // KeepRebalancing is for claims about a rebalance that blocks the members, which KIP-848 does not have.

@@ -72,7 +72,8 @@ func disconnect(fault func(*testenv.Kafka) testenv.Fault) steps {
 			r.Do(engine.Rush)
 		}
 	})
-	return steps{start, rush, onAll(fault), engine.Heal, engine.ResumeWithin(engine.Sending(limit), engine.Consuming(limit)), engine.Uninterrupted(limit)}
+	return steps{start, rush, onAll(fault), engine.Heal, engine.ResumeWithin(engine.Sending(limit), engine.Consuming(limit)),
+		engine.Uninterrupted(limit)}
 }
 
 // keepUp checks that the clients work while a fault is active.

@@ -61,9 +61,10 @@ func addSweepFaults(q *request, key kmsg.Key) {
 		New:  func(d *driver, e sweep.Extent) testenv.Fault { return d.kafka.Lose(trial.Hits(e, sent)) },
 	}}
 	if in, ok := unanswered[key]; ok {
-		q.Faults = append(q.Faults, variant{Name: "response-dropped", Extents: onlyOnce, OnlyIn: in, Unanswered: true, New: func(d *driver, _ sweep.Extent) testenv.Fault {
-			return d.kafka.Hold(responses.Only(1)) // a broker responds in order
-		}})
+		q.Faults = append(q.Faults, variant{Name: "response-dropped", Extents: onlyOnce, OnlyIn: in, Unanswered: true,
+			New: func(d *driver, _ sweep.Extent) testenv.Fault {
+				return d.kafka.Hold(responses.Only(1)) // a broker responds in order
+			}})
 	}
 	for _, f := range frames.Failures(key) {
 		q.Faults = append(q.Faults, errorResponse(f))
@@ -117,7 +118,8 @@ var roles = []struct {
 	codes  []*kerr.Error
 	lookup kmsg.Key
 }{{
-	[]kmsg.Key{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetFetch, kmsg.OffsetCommit, kmsg.TxnOffsetCommit},
+	[]kmsg.Key{kmsg.JoinGroup, kmsg.SyncGroup, kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetFetch,
+		kmsg.OffsetCommit, kmsg.TxnOffsetCommit},
 	[]*kerr.Error{kerr.NotCoordinator}, kmsg.FindCoordinator,
 }, {
 	[]kmsg.Key{kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn},
@@ -150,20 +152,21 @@ func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver)
 // UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION.
 func groupChange(name, until string, sent testenv.KafkaFrames, change func(*driver, context.Context) error) variant {
 	// In a rebalance, the other member would wait for a SyncGroup response that never comes.
-	return variant{Name: name, Extents: onlyOnce, Except: []sweep.Phase{sweep.Rebalance}, New: func(d *driver, _ sweep.Extent) testenv.Fault {
-		f := d.kafka.Hold(sent.Only(1))
-		held, changed := f.Bites, false
-		f.Name += " until " + until
-		f.Bites = func(ctx context.Context) error {
-			err := held(ctx)
-			if err == nil && !changed {
-				err = change(d, ctx)
-				changed = err == nil
+	return variant{Name: name, Extents: onlyOnce, Except: []sweep.Phase{sweep.Rebalance},
+		New: func(d *driver, _ sweep.Extent) testenv.Fault {
+			f := d.kafka.Hold(sent.Only(1))
+			held, changed := f.Bites, false
+			f.Name += " until " + until
+			f.Bites = func(ctx context.Context) error {
+				err := held(ctx)
+				if err == nil && !changed {
+					err = change(d, ctx)
+					changed = err == nil
+				}
+				return err
 			}
-			return err
-		}
-		return f
-	}}
+			return f
+		}}
 }
 
 // advanceGeneration rejoins under the ID of the only member, like a delayed JoinGroup on an abandoned connection.

@@ -28,24 +28,30 @@ var (
 
 // topologyClaims are about hosts that disappear, and brokers and partitions that move.
 var topologyClaims = []claim{{
-	Claim: long("hosts-unreachable", "after all connections broke and dials timed out for 35 s, the same producer and consumer resume within 45 s"),
+	Claim: long("hosts-unreachable",
+		"after all connections broke and dials timed out for 35 s, the same producer and consumer resume within 45 s"),
 	Setup: setup{spec: threeBrokers},
 	// The usual dial timeouts are at most 30 s.
 	Steps: steps{start, engine.With((*driver).dropDials), engine.NoAcks(35 * time.Second), engine.Heal, bothResume},
 }, {
-	Claim: concurrent("partitions-reassigned", "clients follow partitions that are reassigned away from their leader, and then back to it; "+stored),
+	Claim: concurrent("partitions-reassigned",
+		"clients follow partitions that are reassigned away from their leader, and then back to it; "+stored),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{since(2, 4), replicas(1, 2), start, reassign(3, 2), bothResume, reassign(1, 3), restoreLeaders, bothResume},
 }, {
-	Claim: dedicated("broker-moved", "when a partition leader returns at a new address, producer and consumer find it within 45 s; "+stored),
+	Claim: dedicated("broker-moved",
+		"when a partition leader returns at a new address, producer and consumer find it within 45 s; "+stored),
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{since(2, 4), oneLeader, start, moveLeader, restoreLeaders, bothResume},
 }, {
-	Claim: dedicated("brokers-rotated", "when all brokers are replaced by others behind a stable bootstrap address, the same producer and consumer resume within 45 s; "+stored),
+	Claim: dedicated("brokers-rotated",
+		"when all brokers are replaced by others behind a stable bootstrap address, the same producer and consumer resume within 45 s; "+
+			stored),
 	Setup: setup{spec: oneSpare, optional: true},
 	Steps: steps{since(2, 4), behindBootstrap, start, engine.Idle, onAll((*testenv.Kafka).RotateBrokers), bothResume},
 }, {
-	Claim: dedicated("all-brokers-moved", "when all brokers return at new addresses, the same producer and consumer find them through the bootstrap address within 45 s"),
+	Claim: dedicated("all-brokers-moved",
+		"when all brokers return at new addresses, the same producer and consumer find them through the bootstrap address within 45 s"),
 	Setup: setup{spec: oneBroker, optional: true},
 	Steps: steps{since(2, 4), behindBootstrap, start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.MoveBrokers() }), bothResume},
 }, {
@@ -56,24 +62,33 @@ var topologyClaims = []claim{{
 		onAll(func(k *testenv.Kafka) testenv.Fault { return k.RemoveBroker(2) }), bothResume,
 	},
 }, {
-	Claim: dedicated("address-reused", "when a partition leader returns at a new address and its old one leads to another broker, the same producer and consumer resume within 45 s"),
+	Claim: dedicated("address-reused",
+		"when a partition leader returns at a new address and its old one leads to another broker, "+
+			"the same producer and consumer resume within 45 s"),
 	Setup: setup{spec: threeBrokers, optional: true},
 	Steps: steps{since(2, 4), oneLeader, start, engine.With((*driver).reuseLeaderAddress), restoreLeaders, bothResume},
 }, {
-	Claim: dedicated("leader-powered-off", "when a partition leader's host disappears, so that connections go silent and dials time out, producer and consumer resume within 90 s; "+stored),
+	Claim: dedicated("leader-powered-off",
+		"when a partition leader's host disappears, so that connections go silent and dials time out, "+
+			"producer and consumer resume within 90 s; "+stored),
 	Setup: setup{spec: threeBrokers, optional: true},
-	Steps: steps{oneLeader, start, onLeader((*testenv.Broker).PowerOff), engine.ResumeWithin(engine.Sending(silentHostLimit), engine.Consuming(silentHostLimit))},
+	Steps: steps{oneLeader, start, onLeader((*testenv.Broker).PowerOff),
+		engine.ResumeWithin(engine.Sending(silentHostLimit), engine.Consuming(silentHostLimit))},
 }, {
-	Claim: dedicated("unclean-election", "after an unclean election has truncated a partition, producer and consumer resume within 45 s, and the consumer gets the records that reuse the offsets"),
+	Claim: dedicated("unclean-election",
+		"after an unclean election has truncated a partition, producer and consumer resume within 45 s, "+
+			"and the consumer gets the records that reuse the offsets"),
 	Setup: setup{spec: threeBrokers, optional: true},
 	Steps: steps{since(2, 4), engine.With((*driver).electUnclean)},
 }, {
 	Claim: claims.Claim{
 		Name: "broker-replaced", Heavy: true,
-		Text: "when a partition leader returns with an empty disk and leads again, the same producer and consumer resume within 45 s; " + stored,
+		Text: "when a partition leader returns with an empty disk and leads again, " +
+			"the same producer and consumer resume within 45 s; " + stored,
 	},
 	Setup: setup{spec: threeBrokers, optional: true},
-	Steps: steps{since(2, 4), oneLeader, start, engine.Inject(func(d *driver) testenv.Fault { return d.kafka.ReplaceBroker(d.pinned[0]) }), restoreLeaders, bothResume},
+	Steps: steps{since(2, 4), oneLeader, start,
+		engine.Inject(func(d *driver) testenv.Fault { return d.kafka.ReplaceBroker(d.pinned[0]) }), restoreLeaders, bothResume},
 }}
 
 var moveLeader = engine.Inject(func(d *driver) testenv.Fault { return d.kafka.MoveBrokers(d.pinned[0]) })

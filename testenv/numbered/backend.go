@@ -209,7 +209,8 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form tra
 		topic.Type = "FIFO"
 	}
 	env.Note("the harness creates the group %q, which retries a message after one second", spec.Group)
-	err := errors.Join(r.CreateTopic(ctx, topic), r.CreateGroup(ctx, testenv.RocketMQGroup{Name: spec.Group, Orderly: spec.FIFO, Backoff: time.Second}))
+	err := errors.Join(r.CreateTopic(ctx, topic),
+		r.CreateGroup(ctx, testenv.RocketMQGroup{Name: spec.Group, Orderly: spec.FIFO, Backoff: time.Second}))
 	if err != nil {
 		return backend{}, err
 	}

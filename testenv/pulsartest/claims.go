@@ -38,11 +38,16 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "connections-silent", Concurrent: true,
-		Text: "when open connections go silent, as behind a NAT that has forgotten them, the same producer and the same consumer resume within 120 s",
+		Text: "when open connections go silent, as behind a NAT that has forgotten them, " +
+			"the same producer and the same consumer resume within 120 s",
 	},
 	Steps: running(inject((*testenv.Broker).SilenceConnections), resume(keepAlivePatience)),
 }, {
-	Claim: claims.Claim{Name: "unloaded", Concurrent: true, Text: "after the broker has unloaded the topic, as load balancing does, " + afterwards},
+	Claim: claims.Claim{
+		Name:       "unloaded",
+		Concurrent: true,
+		Text:       "after the broker has unloaded the topic, as load balancing does, " + afterwards,
+	},
 	Steps: running(conformance.Inject((*driver).unload), conformance.Heal, resume(patience)),
 }, {
 	Claim: claims.Claim{
@@ -59,7 +64,8 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "consumer-queue", Concurrent: true,
-		Text: "a consumer whose connection is reset while messages wait in its queue gets them all, and acknowledges none before it was handled",
+		Text: "a consumer whose connection is reset while messages wait in its queue gets them all, " +
+			"and acknowledges none before it was handled",
 	},
 	Setup: setup{unbatched: true},
 	Needs: conformance.Consumer,
@@ -73,7 +79,11 @@ var all = slices.Concat([]claim{{
 	Needs: conformance.Consumer,
 	Steps: running(conformance.With((*driver).resetWithFullQueue), conformance.Heal, conformance.ReadsOnce),
 }, {
-	Claim: claims.Claim{Name: "reader-idle", Concurrent: true, Text: "a reader whose connection is reset after it has caught up reads each message once and in order"},
+	Claim: claims.Claim{
+		Name:       "reader-idle",
+		Concurrent: true,
+		Text:       "a reader whose connection is reset after it has caught up reads each message once and in order",
+	},
 	Setup: setup{unbatched: true, reads: true},
 	Needs: conformance.Consumer,
 	Steps: running(conformance.Idle, conformance.Resume,
@@ -88,7 +98,8 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "receipts-lost", Concurrent: true,
-		Text: "when the receipts of a broker that deduplicates are lost with their connections for 2 s, no message is stored twice, and " + afterwards,
+		Text: "when the receipts of a broker that deduplicates are lost with their connections for 2 s, " +
+			"no message is stored twice, and " + afterwards,
 	},
 	Setup: setup{deduplicates: true},
 	Steps: running(conformance.Inject((*driver).loseReceipts), wait(2*time.Second), conformance.Heal, resume(patience)),
@@ -170,8 +181,12 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 		env.Unsupported("claims about a cluster run with Client.Cluster, in the profile full, or if -run or -case names them")
 	}
 	c.Require(env, conformance.Abilities{
-		Produce: client.Produce != nil, Consume: client.Consume != nil || c.Setup.reads, HandlerErrors: client.TryConsume != nil, DeadLetters: client.DeadLetters,
-		WholeRecords: client.Features.IsSet(), OwnAPI: client.API.Producer != nil || client.API.Consumer != nil,
+		Produce:       client.Produce != nil,
+		Consume:       client.Consume != nil || c.Setup.reads,
+		HandlerErrors: client.TryConsume != nil,
+		DeadLetters:   client.DeadLetters,
+		WholeRecords:  client.Features.IsSet(),
+		OwnAPI:        client.API.Producer != nil || client.API.Consumer != nil,
 	})
 	spec := client.spec()
 	spec.Version, spec.Image = c.StartsWith(env, "pulsar")

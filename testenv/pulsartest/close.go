@@ -31,7 +31,8 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 		traffic.Made(d.env, "a producer", err)
 		stops[i] = sync.OnceFunc(stop)
 		d.env.CloseAtEnd("the producer", stops[i])
-		d.env.Within(fmt.Sprintf("producer %d sends before the fault", i+1), patience, func(ctx context.Context) error { return send(ctx, "1") })
+		d.env.Within(fmt.Sprintf("producer %d sends before the fault", i+1), patience,
+			func(ctx context.Context) error { return send(ctx, "1") })
 	}
 	r.Inject(d.broker.Latency(latency))
 	r.Inject(d.broker.ResetConnections())
@@ -43,12 +44,13 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 			closed.Add(1)
 		})
 	}
-	r.Await(check.ProducerCloses.At(check.Required).Saying("each close returns").Within(time.Minute), conformance.Succeeds(func(context.Context) error {
-		if n := closed.Load(); n < producers {
-			return fmt.Errorf("%d of %d have returned", n, producers)
-		}
-		return nil
-	}))
+	r.Await(check.ProducerCloses.At(check.Required).Saying("each close returns").Within(time.Minute),
+		conformance.Succeeds(func(context.Context) error {
+			if n := closed.Load(); n < producers {
+				return fmt.Errorf("%d of %d have returned", n, producers)
+			}
+			return nil
+		}))
 	r.Do(conformance.Heal)
 	none := d.hasNoProducer(topics...)
 	d.env.Witness("the producer disappears once the client's connections are cut", testenv.Independent(func(ctx context.Context) error {

@@ -37,7 +37,14 @@ func (c Client) explorer() explore.Suite {
 	api, subject := explore.Complete(c.API, c.basicAPI(nil), c.Strict)
 	c.API = api
 	subject.Ledgers = true
-	return explore.Suite{Broker: "pulsar", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: episodeRequests(), Start: c.startEpisodes}
+	return explore.Suite{
+		Broker:   "pulsar",
+		Client:   c.subject(),
+		Subject:  subject,
+		KnownBad: api.KnownBad,
+		Requests: episodeRequests(),
+		Start:    c.startEpisodes,
+	}
 }
 
 // basicAPI adapts Produce and Consume to an [episode.API]. tuning may be nil.
@@ -56,7 +63,10 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 				kept.closeAll()
 			}
 			return episode.Producer{
-				Send: func(ctx context.Context, value string) error { return send(ctx, value) }, Close: kept.closeAll, Concurrent: c.Strict, Once: !c.Repeats,
+				Send:       func(ctx context.Context, value string) error { return send(ctx, value) },
+				Close:      kept.closeAll,
+				Concurrent: c.Strict,
+				Once:       !c.Repeats,
 			}, err
 		}
 	}
@@ -67,7 +77,10 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 			at.Shared = c.Shared
 			at.tuning = tuning
 			consumer := episode.Consumer{
-				Close: kept.closeAll, Redelivers: c.TryConsume != nil && !c.DeadLetters, Ordered: !c.AnyOrder && !c.Shared && c.Key == nil, Exclusive: !c.Shared,
+				Close:      kept.closeAll,
+				Redelivers: c.TryConsume != nil && !c.DeadLetters,
+				Ordered:    !c.AnyOrder && !c.Shared && c.Key == nil,
+				Exclusive:  !c.Shared,
 			}
 			consumer.Run = func(ctx context.Context) error {
 				if c.TryConsume != nil {

@@ -29,7 +29,9 @@ func (d *driver) WrongGroup(ctx context.Context) error {
 	if _, ok := stats.Subscriptions[d.subscription]; err != nil || ok || d.reads {
 		return err
 	}
-	used := slices.DeleteFunc(slices.Sorted(maps.Keys(stats.Subscriptions)), func(name string) bool { return strings.HasPrefix(name, reference.ReaderPrefix) })
+	used := slices.DeleteFunc(slices.Sorted(maps.Keys(stats.Subscriptions)), func(name string) bool {
+		return strings.HasPrefix(name, reference.ReaderPrefix)
+	})
 	return fmt.Errorf("the consumer uses the subscription %q, but was given %q: pass that name to the wrapper, or set Client.Subscription",
 		strings.Join(used, ", "), d.subscription)
 }

@@ -47,7 +47,11 @@ func (c Client) sweep() trial.Sweep[*driver] {
 			c.form().Check(env)
 			broker := env.StartPulsar(c.spec())
 			return func() (*driver, conformance.Client) {
-				d := newDriver(t, env, broker, c.guarded(), setup{partitions: 2, deduplicates: true, several: faults == nil || faults[0].Phase == sweep.Rebalance})
+				d := newDriver(t, env, broker, c.guarded(), setup{
+					partitions:   2,
+					deduplicates: true,
+					several:      faults == nil || faults[0].Phase == sweep.Rebalance,
+				})
 				return d, d.bind(0)
 			}
 		},
@@ -67,7 +71,8 @@ func addSweepFaults(q *request, wire command) {
 	}
 	if response != "" {
 		q.Faults = append(q.Faults, failures(down)...)
-		q.Faults = append(q.Faults, damage("response-lost", down, (*testenv.Pulsar).Lose, nil), damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
+		q.Faults = append(q.Faults, damage("response-lost", down, (*testenv.Pulsar).Lose, nil),
+			damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
 	}
 	if fault, ok := unanswered[command]; ok {
 		w := damage("response-dropped", down, fault, once)
@@ -84,7 +89,9 @@ var unanswered = map[string]func(*testenv.Pulsar, testenv.PulsarCommands) testen
 	"CONNECT": (*testenv.Pulsar).Hold, "PARTITIONED_METADATA": (*testenv.Pulsar).Drop, "LOOKUP": (*testenv.Pulsar).Drop,
 }
 
-func damage(name string, c testenv.PulsarCommands, fault func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault, extents []sweep.Extent) variant {
+func damage(
+	name string, c testenv.PulsarCommands, fault func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault, extents []sweep.Extent,
+) variant {
 	return variant{Name: name, Extents: extents, New: func(d *driver, e sweep.Extent) testenv.Fault {
 		return fault(d.broker, trial.Hits(e, c))
 	}}

@@ -86,7 +86,8 @@ func (d *driver) orStandIn(produce func() (Send, func(), error)) func() (Send, f
 		if send, stop, err := produce(); !errors.Is(err, errors.ErrUnsupported) {
 			return send, stop, err
 		}
-		p, err := rocketmq.Connect(d.broker.Endpoint(), rocketmq.Destination{Topic: d.topic, Ordered: d.client.Ordered, Login: d.server().Login})
+		p, err := rocketmq.Connect(d.broker.Endpoint(),
+			rocketmq.Destination{Topic: d.topic, Ordered: d.client.Ordered, Login: d.server().Login})
 		if err != nil {
 			return nil, nil, err
 		}

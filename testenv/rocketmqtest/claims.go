@@ -34,7 +34,8 @@ const (
 
 const (
 	recovery   = 30 * time.Second
-	afterwards = "the same producer and consumer resume within 30 s; every acknowledged message is stored and consumed, in order if the client is ordered"
+	afterwards = "the same producer and consumer resume within 30 s; every acknowledged message is stored and consumed, " +
+		"in order if the client is ordered"
 )
 
 // start starts the client with few concurrent senders. Each message takes a request, and clients resend after 3 s, so
@@ -51,7 +52,10 @@ var all = slices.Concat([]claim{{
 	Setup: setup{about: proxy},
 	Steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Restart() }),
 }, {
-	Claim: claims.Claim{Name: "name-server-killed", Text: "while the name server is down for 40 s, no message fails or waits for more than 10 s; after its restart, " + afterwards},
+	Claim: claims.Claim{
+		Name: "name-server-killed",
+		Text: "while the name server is down for 40 s, no message fails or waits for more than 10 s; after its restart, " + afterwards,
+	},
 	Setup: setup{about: nameServer},
 	// Clients refresh their routes every 30 s.
 	Steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.NameServer().Kill() },
@@ -59,7 +63,8 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "master-killed", Heavy: true,
-		Text:  "while a master is down, an unordered remoting consumer reads its replica; after the master's restart, all clients resume and skip nothing",
+		Text: "while a master is down, an unordered remoting consumer reads its replica; after the master's restart, " +
+			"all clients resume and skip nothing",
 		Issue: "https://github.com/apache/rocketmq-client-go/issues/699",
 	},
 	Setup: setup{replicated: true, overlapped: true, prepare: (*driver).withoutRenewal},
@@ -91,7 +96,8 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "receive-answer-lost", Concurrent: true,
-		Text:  "after the response to a receive is lost, the same consumer gets its messages and all later ones, in order if the client is ordered",
+		Text: "after the response to a receive is lost, the same consumer gets its messages and all later ones, " +
+			"in order if the client is ordered",
 		Issue: "https://github.com/apache/rocketmq-clients/issues/1321",
 	},
 	Needs: engine.Consumer, Setup: setup{prepare: (*driver).watchAcks},
@@ -106,7 +112,8 @@ var all = slices.Concat([]claim{{
 }, {
 	Claim: claims.Claim{
 		Name: "dead-letter", Concurrent: true,
-		Text:  "a message whose handler always fails reaches the dead-letter queue within 45 s of its last delivery, even if the first request that moves it is lost; the same consumer gets all later messages",
+		Text: "a message whose handler always fails reaches the dead-letter queue within 45 s of its last delivery, " +
+			"even if the first request that moves it is lost; the same consumer gets all later messages",
 		Issue: "https://github.com/apache/rocketmq-clients/issues/1266",
 	},
 	Needs: engine.Consumer, Setup: setup{prepare: (*driver).retryOnce},
@@ -221,7 +228,8 @@ func test(t testing.TB, env *testenv.Env, row claim, c Client) {
 	case row.Setup.overlapped && c.sharesInstance() && !requested:
 		env.Unsupported("the client's claims run one at a time: set Client.Instances, or name this claim in Client.Claims")
 	case row.Setup.replicated && !c.readsReplica() && !requested:
-		env.Unsupported("the client cannot read a replica, so this claim adds little to broker-killed: name it in Client.Claims, or set BROKERFAULT_PROFILE=full")
+		env.Unsupported("the client cannot read a replica, so this claim adds little to broker-killed: " +
+			"name it in Client.Claims, or set BROKERFAULT_PROFILE=full")
 	}
 	c.check(t, env)
 	row.RequireUpgrade(env, "rocketmq")

@@ -130,7 +130,8 @@ func (d *driver) Lose(kind conformance.Frames) testenv.Fault { return d.broker.L
 
 func (d *driver) Lookups() (n int) {
 	for _, name := range []string{
-		"QueryRoute", "QueryAssignment", "Heartbeat", rocketmq.Telemetry, "GET_ROUTEINFO_BY_TOPIC", "GET_CONSUMER_LIST_BY_GROUP", "HEART_BEAT",
+		"QueryRoute", "QueryAssignment", "Heartbeat", rocketmq.Telemetry, "GET_ROUTEINFO_BY_TOPIC",
+		"GET_CONSUMER_LIST_BY_GROUP", "HEART_BEAT",
 	} {
 		n += d.broker.Seen(testenv.RocketMQRequests(name))
 	}
@@ -163,7 +164,12 @@ func (d *driver) Witness(ctx context.Context) error {
 	if d.client.Remoting {
 		return nil
 	}
-	to := rocketmq.Destination{Topic: d.env.UniqueName("witness"), Group: d.env.UniqueName("witness"), Ordered: d.client.Ordered, Login: d.server().Login}
+	to := rocketmq.Destination{
+		Topic:   d.env.UniqueName("witness"),
+		Group:   d.env.UniqueName("witness"),
+		Ordered: d.client.Ordered,
+		Login:   d.server().Login,
+	}
 	if err := d.broker.CreateTopic(ctx, d.topicSpec(to.Topic, 1)); err != nil {
 		return err
 	}

@@ -45,7 +45,14 @@ func (c Client) explorer() explore.Suite {
 	if c.Remoting {
 		requests = remotingTable().Episodes(addFrameFaults)
 	}
-	return explore.Suite{Broker: "rocketmq", Client: c.subject(), Subject: subject, KnownBad: api.KnownBad, Requests: requests, Start: c.startEpisodes}
+	return explore.Suite{
+		Broker:   "rocketmq",
+		Client:   c.subject(),
+		Subject:  subject,
+		KnownBad: api.KnownBad,
+		Requests: requests,
+		Start:    c.startEpisodes,
+	}
 }
 
 // basicAPI adapts Produce and Consume to an [episode.API].
@@ -56,7 +63,11 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 			if err == nil && send == nil {
 				err = traffic.ErrNoSend
 			}
-			return episode.Producer{Send: func(ctx context.Context, value string) error { return send(ctx, value) }, Close: stop, Concurrent: c.Strict}, err
+			return episode.Producer{
+				Send:       func(ctx context.Context, value string) error { return send(ctx, value) },
+				Close:      stop,
+				Concurrent: c.Strict,
+			}, err
 		}
 	}
 	// An ordered group of the remoting protocol waits for a minute whenever an unlock is lost.

@@ -13,7 +13,12 @@ import (
 )
 
 func (d *driver) createGroup(ctx context.Context) error {
-	err := d.broker.CreateGroup(ctx, testenv.RocketMQGroup{Name: d.group, Orderly: d.client.Ordered, MaxRetries: d.retries, Backoff: time.Second})
+	err := d.broker.CreateGroup(ctx, testenv.RocketMQGroup{
+		Name:       d.group,
+		Orderly:    d.client.Ordered,
+		MaxRetries: d.retries,
+		Backoff:    time.Second,
+	})
 	if err != nil || !d.client.Remoting {
 		return err
 	}

@@ -111,7 +111,8 @@ func (a *avroFiles) definitionOf(name string) string {
 		}
 		var defined struct{ Name, Namespace string }
 		text, err := a.spec.readSchemaFile(path)
-		if err == nil && json.Unmarshal([]byte(text), &defined) == nil && strings.HasSuffix("."+defined.Namespace+"."+defined.Name, "."+name) {
+		if err == nil && json.Unmarshal([]byte(text), &defined) == nil &&
+			strings.HasSuffix("."+defined.Namespace+"."+defined.Name, "."+name) {
 			a.read[path] = true
 			return text
 		}

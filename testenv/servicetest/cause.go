@@ -130,7 +130,8 @@ func (c signs) explain(err error, missing []history.ID, input []sighting) error 
 	switch {
 	case c.elsewhere[id] != "":
 		return &evidence.CausedError{Err: err, Cause: "detour through " + c.elsewhere[id], Fix: fmt.Sprintf(
-			"if the service retries messages from that topic, raise -recovery above its delay; if they stay there, add -dead-letter '%s'", c.elsewhere[id])}
+			"if the service retries messages from that topic, raise -recovery above its delay; if they stay there, "+
+				"add -dead-letter '%s'", c.elsewhere[id])}
 	case c.written[id]:
 		return fmt.Errorf("%w; %s was in the output, and has disappeared from it", err, subject)
 	case c.oneWay:
@@ -144,7 +145,8 @@ func (c signs) explain(err error, missing []history.ID, input []sighting) error 
 		return because("early commit", "commit the offset of a message"+confirmLater,
 			"offset %d of partition %d was committed before its output was written", input[at].offset, input[at].stream%keys)
 	case c.confirmed != "":
-		return because("early acknowledgement", "confirm a message"+confirmLater, "%s was %s before its output was written", subject, c.confirmed)
+		return because("early acknowledgement", "confirm a message"+confirmLater, "%s was %s before its output was written",
+			subject, c.confirmed)
 	}
 	return err
 }

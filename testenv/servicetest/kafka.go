@@ -269,14 +269,15 @@ func killLeader(r *run) {
 		lag.Last(time.Second)
 		killed := r.inject(k.Node(firstLeader).Kill())
 		r.heal(lag)
-		r.inject(testenv.Fault{Name: "the follower that lagged is elected", Apply: nothing, BitesWithin: time.Minute, Bites: func(ctx context.Context) error {
-			for p := range r.names.outPartitions {
-				if leader, err := k.Leader(ctx, r.names.outputs[0], p); err != nil || leader != nextLeader {
-					return errors.Join(err, fmt.Errorf("broker %d leads partition %d", leader, p))
+		r.inject(testenv.Fault{Name: "the follower that lagged is elected", Apply: nothing, BitesWithin: time.Minute,
+			Bites: func(ctx context.Context) error {
+				for p := range r.names.outPartitions {
+					if leader, err := k.Leader(ctx, r.names.outputs[0], p); err != nil || leader != nextLeader {
+						return errors.Join(err, fmt.Errorf("broker %d leads partition %d", leader, p))
+					}
 				}
-			}
-			return nil
-		}})
+				return nil
+			}})
 		r.heal(killed)
 		r.resumes()
 		r.require("all replicas are in sync", k.InSync)

@@ -65,7 +65,9 @@ func (p *pulsarBroker) createTopic(ctx context.Context, topic string, partitions
 		{"tenants", tenant, func() error {
 			return p.Admin(ctx, http.MethodPut, "/admin/v2/tenants/"+tenant, map[string][]string{"allowedClusters": clusters}, nil)
 		}},
-		{"namespaces/" + tenant, namespace, func() error { return p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace, nil, nil) }},
+		{"namespaces/" + tenant, namespace, func() error {
+			return p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace, nil, nil)
+		}},
 		{"persistent/" + namespace + "/partitioned", topic, func() error { return p.CreatePartitionedTopic(ctx, topic, partitions) }},
 	} {
 		var existing []string
@@ -78,7 +80,8 @@ func (p *pulsarBroker) createTopic(ctx context.Context, topic string, partitions
 		}
 	}
 	// The reference client has no schema, and its messages must not lock out a consumer that has one.
-	if err := p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace+"/schemaCompatibilityStrategy", "ALWAYS_COMPATIBLE", nil); err != nil {
+	if err := p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace+"/schemaCompatibilityStrategy",
+		"ALWAYS_COMPATIBLE", nil); err != nil {
 		return err
 	}
 	keep := map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}

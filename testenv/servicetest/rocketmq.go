@@ -32,7 +32,10 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	// A consumer gives a message up after 16 redeliveries, which must outlast any fault.
 	backoff := max(5*time.Second, (s.Outage / 12).Round(time.Second))
 	config["messageDelayLevel"] = fmt.Sprintf("%ds %[1]ds %[1]ds", backoff/time.Second)
-	r := &rocketMQBroker{RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig, ACL: s.Auth != ""}), env: env}
+	r := &rocketMQBroker{
+		RocketMQ: env.StartRocketMQ(testenv.RocketMQSpec{Config: config, ProxyConfig: proxyConfig, ACL: s.Auth != ""}),
+		env:      env,
+	}
 	r.remoting = s.uses["nameserver"]
 	r.backoff = backoff
 	r.fifo = s.Ordered && !r.remoting
@@ -136,7 +139,8 @@ func (r *rocketMQBroker) writes() int { return r.Seen(testenv.RocketMQRequests(r
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
 	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.server().Login}
-	if err := errors.Join(r.CreateTopic(ctx, testenv.RocketMQTopic{Name: to.Topic}), r.CreateGroup(ctx, testenv.RocketMQGroup{Name: to.Group})); err != nil {
+	if err := errors.Join(r.CreateTopic(ctx, testenv.RocketMQTopic{Name: to.Topic}),
+		r.CreateGroup(ctx, testenv.RocketMQGroup{Name: to.Group})); err != nil {
 		return err
 	}
 	if r.remoting {

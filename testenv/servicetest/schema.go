@@ -42,7 +42,9 @@ func (s *spec) readSchema() (err error) {
 		return err
 	}
 	id := newIDPrefix().id(1)
-	message, err := s.schema.encode(expand(s.Message, func(name string) string { return cmp.Or(values{"id": id, "key": keyName(0)}[name], name) }))
+	message, err := s.schema.encode(expand(s.Message, func(name string) string {
+		return cmp.Or(values{"id": id, "key": keyName(0)}[name], name)
+	}))
 	if err != nil {
 		return fmt.Errorf("the message template does not fit the schema: %w", err)
 	}

@@ -251,7 +251,8 @@ func (s Service) parse() (*spec, error) {
 	case s.Image == "" && (len(s.Command) == 0 || s.Command[0] == ""):
 		return nil, errors.New("the service has no command")
 	case len(s.Env) > maxVariables || len(strings.Join(slices.Concat(s.Command, s.Env), " ")) > maxCommandBytes:
-		return nil, errors.New("the command and its variables are larger than 256 KiB, or there are more than 1,000 variables: use a config file")
+		return nil, errors.New(
+			"the command and its variables are larger than 256 KiB, or there are more than 1,000 variables: use a config file")
 	case s.Recovery < 0 || s.Grace < 0 || s.Startup < 0 || s.Outage < 0:
 		return nil, errors.New("a duration cannot be negative")
 	case s.Image == "" && containerClient.MatchString(strings.Join(s.Command, " ")):
@@ -417,7 +418,8 @@ func (s *spec) checkTemplates() error {
 		for _, name := range placeholdersIn(t.texts...) {
 			t.uses[name] = true
 			if !slices.Contains(t.known, name) {
-				return fmt.Errorf(`%s has the unknown placeholder {%s}: use {%s}, or write \{%[2]s} to keep the text`, t.what, name, strings.Join(t.known, "}, {"))
+				return fmt.Errorf(`%s has the unknown placeholder {%s}: use {%s}, or write \{%[2]s} to keep the text`,
+					t.what, name, strings.Join(t.known, "}, {"))
 			}
 		}
 		// A configuration may have its own templates, such as the {Port} of a logger.
@@ -433,7 +435,8 @@ func (s *spec) checkTemplates() error {
 	case s.in.shape == viaStdio && strings.Contains(s.Message, "\n"):
 		return errors.New("the message template has several lines, but stdin takes one message a line")
 	case !s.uses["brokers"] && !s.uses["nameserver"] && keptBrokers.MatchString(fmt.Sprint(s.args, s.Env, s.config)):
-		return errors.New("the service is not told where the broker is: a $ or a second pair of braces keeps {brokers} as text, so leave that out")
+		return errors.New(
+			"the service is not told where the broker is: a $ or a second pair of braces keeps {brokers} as text, so leave that out")
 	case !s.uses["brokers"] && !s.uses["nameserver"]:
 		return errors.New("the service is not told where the broker is: put {brokers} into an argument, a variable or the config template")
 	case s.Config != "" && !s.uses["config"]:
@@ -445,12 +448,14 @@ func (s *spec) checkTemplates() error {
 	}
 	for _, port := range placeholdersIn(s.in.target) {
 		if !s.uses[port] && !s.uses["in"] {
-			return fmt.Errorf("the service is not told the port of the input: put {%s} into an argument, a variable or the config template", port)
+			return fmt.Errorf(
+				"the service is not told the port of the input: put {%s} into an argument, a variable or the config template", port)
 		}
 	}
 	for _, port := range placeholdersIn(s.Ready) {
 		if !s.uses[port] && !slices.Contains(placeholdersIn(s.in.target), port) {
-			return fmt.Errorf("the service is not told the port of the readiness URL: put {%s} into an argument, a variable or the config template", port)
+			return fmt.Errorf(
+				"the service is not told the port of the readiness URL: put {%s} into an argument, a variable or the config template", port)
 		}
 	}
 	return nil

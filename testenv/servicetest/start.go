@@ -210,8 +210,9 @@ func (s *startup) probe(ctx context.Context) error {
 		return nil
 	case working > 0:
 		// The keys are sent together, so a service that writes one result for a batch may never show one of them.
-		return s.suspect("keys", s.Recovery/2, fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
-			"if the service merges messages, check its state with -verify", working, s.callers()))
+		return s.suspect("keys", s.Recovery/2,
+			fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
+				"if the service merges messages, check its state with -verify", working, s.callers()))
 	}
 	// A low rate spares a slow service a backlog. One that stays silent may be waiting for a full batch.
 	if !s.connected.IsZero() && time.Since(s.connected) > 4*time.Second || s.in.shape != viaTopic && s.feed.rejection() == nil {
@@ -273,22 +274,26 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 		return s.suspect("reader", idleFor, errors.New(readErr.Error())) // The command may be wrong, so it is not the harness's error.
 	}
 	if len(output.deadLetters) > 0 {
-		return s.suspect("dead letters", idleFor, fmt.Errorf("all messages go to the dead-letter topic: check whether the service accepts the message %s",
-			s.firstMessage()))
+		return s.suspect("dead letters", idleFor,
+			fmt.Errorf("all messages go to the dead-letter topic: check whether the service accepts the message %s",
+				s.firstMessage()))
 	}
 	if s.staleRecords < 0 {
 		s.staleRecords = output.anonymous
 	}
 	// Startup log lines prove nothing, so require about one record per message.
 	if n := output.anonymous - s.staleRecords; n >= 50 && n >= s.history.Len()/2 {
-		return s.suspect("id", idleFor/2, fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
-			"or check its state with -verify", s.prefix.id(1), output.example))
+		return s.suspect("id", idleFor/2,
+			fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
+				"or check its state with -verify", s.prefix.id(1), output.example))
 	}
 	if output.anonymous > s.staleRecords {
-		return s.suspect("empty", s.Recovery/2, fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
+		return s.suspect("empty", s.Recovery/2,
+			fmt.Errorf("no output has an ID such as %s; the latest is %q", s.prefix.id(1), output.example))
 	}
-	return s.suspect("empty", s.Recovery/2, fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
-		s.secrets.hide(s.Out), s.firstMessage()))
+	return s.suspect("empty", s.Recovery/2,
+		fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
+			s.secrets.hide(s.Out), s.firstMessage()))
 }
 
 // suspect returns err, made permanent once the symptom has lasted long enough.

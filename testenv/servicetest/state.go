@@ -119,7 +119,8 @@ var errNoCommand = errors.New("the verify command cannot run")
 func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
 	accepted, uncertain, err := r.sent(ctx)
 	if err == nil {
-		err = errors.Join(writeLines(r.verifyFile("accepted"), append(accepted, invented...)), writeLines(r.verifyFile("uncertain"), uncertain))
+		err = errors.Join(writeLines(r.verifyFile("accepted"), append(accepted, invented...)),
+			writeLines(r.verifyFile("uncertain"), uncertain))
 	}
 	if err == nil && r.out.shape == viaTopic { // Reading extends {output}.
 		_, err = r.read(ctx)
@@ -252,7 +253,8 @@ func (s *startup) awaitState() {
 	s.report.Conclude(passes, s.settlesAfter(sample))
 	s.feed.fitTo(sample / time.Since(began).Seconds())
 	if s.broker.links().BytesFromClients() == s.bytes {
-		s.report.Conclude(check.ServiceStarts, errors.New("the verify command passes, but the service has not connected to the broker of the test"))
+		s.report.Conclude(check.ServiceStarts,
+			errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
 
 	s.onlyState = s.out.shape == nowhere || s.Filters || s.awaitOptional(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil

@@ -447,7 +447,8 @@ func addInstance(r *run) {
 		r.env.Unsupported("a second instance does not join: %v; its log ends with:\n%s", err, second.log.lastLines())
 	}
 	// It has joined already, since a service that cannot scale out is not at fault.
-	r.inject(testenv.Fault{Name: "a second instance joins", Apply: func(context.Context) error { r.feed.burst(); return nil }, Bites: joined}).Last(5 * time.Second)
+	r.inject(testenv.Fault{Name: "a second instance joins", Apply: func(context.Context) error { r.feed.burst(); return nil },
+		Bites: joined}).Last(5 * time.Second)
 	r.resumes()
 	r.loadAndWait()
 	r.inject(testenv.Fault{

@@ -35,7 +35,8 @@ func newBisect() *cobra.Command {
 		"the broker to bisect: pulsar, kafka or rocketmq; or NAME=VERSION to fix its version while a client is bisected")
 	f.StringVar(&b.good, "good", "", "a version with which the case recovers")
 	f.StringVar(&b.bad, "bad", "", "a version with which the case fails")
-	f.StringSliceVar(&b.versions, "versions", nil, "the releases to search; by default the go command's list, or the known releases of the broker")
+	f.StringSliceVar(&b.versions, "versions", nil,
+		"the releases to search; by default the go command's list, or the known releases of the broker")
 	return c
 }
 

@@ -72,7 +72,8 @@ func newCompare() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&p.base, "base", "", "the go.mod, or the git revision, before the change; for a branch, its merge base")
 	f.StringArrayVar(&p.brokers, "broker", nil, "your broker's version: pulsar, kafka or rocketmq=VERSION; a version may also be an image")
-	f.StringArrayVar(&p.baseBrokers, "base-broker", nil, "your broker's version or image before the change, if --broker is an upgrade; --base is then optional")
+	f.StringArrayVar(&p.baseBrokers, "base-broker", nil,
+		"your broker's version or image before the change, if --broker is an upgrade; --base is then optional")
 	f.IntVar(&p.parallel, "parallel", 0, "2 runs the sides concurrently, 1 in sequence; the default depends on CPUs and memory")
 	f.BoolVar(&p.reuse, "reuse", false, "reuse the base's verdicts from an earlier run with the same versions, cases and settings")
 	f.BoolVar(&p.quick, "quick", false,
@@ -80,7 +81,8 @@ func newCompare() *cobra.Command {
 	f.BoolVar(&p.failFast, "fail-fast", false, "stop at the first confirmed regression")
 	f.BoolVar(&p.strict, "strict", false, "also block on changes, and on failures that were seen once")
 	f.DurationVar(&p.within, "within", 0, "decide within this time, such as 5m, counted after builds and downloads; implies --quick")
-	addEpisodeFlags(c, &p.episodes, "how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
+	addEpisodeFlags(c, &p.episodes,
+		"how long each changed client runs random episodes on the head; the base may take three times as long to replay them; 0 runs none")
 	f.StringSliceVar(&p.ignored, "ignore", nil,
 		"accept known bugs by ID or need; leave MODULE@VERSION, or all of MODULE, untested; with --own, give up the named case")
 	f.StringVar(&p.head, "head", "go.mod", "the go.mod, or the git revision, after the change")
@@ -89,7 +91,8 @@ func newCompare() *cobra.Command {
 
 func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.base == "" && len(p.baseBrokers) == 0 {
-		return errors.New("--base is needed: the go.mod, or the git revision, before the change; or --base-broker for an upgrade of the broker")
+		return errors.New(
+			"--base is needed: the go.mod, or the git revision, before the change; or --base-broker for an upgrade of the broker")
 	}
 	if err := rejectRunFlag(goTestFlags, "compare, which selects the tests itself"); err != nil {
 		return err
@@ -231,7 +234,8 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 		s.AddEnv(evidence.SameVersions + "=1")
 	}
 	if p.episodes.Budget == 0 {
-		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration), slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
+		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration),
+			slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
 	} else if len(plan.Cases.Explorations())+len(plan.Added.Explorations()) > 0 {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}

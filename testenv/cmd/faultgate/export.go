@@ -89,7 +89,8 @@ func listExports(c *cobra.Command, db findings.Database) error {
 		}
 		rows = append(rows, []string{f.Status(), f.Impact, string(folder.Form), f.Title + " (" + f.ID() + ")"})
 	}
-	_, err := fmt.Fprint(c.OutOrStdout(), render.Columns([]string{"status", "impact", "form", "bug (ID)"}, rows, terminalWidth(c.OutOrStdout())))
+	_, err := fmt.Fprint(c.OutOrStdout(),
+		render.Columns([]string{"status", "impact", "form", "bug (ID)"}, rows, terminalWidth(c.OutOrStdout())))
 	return err
 }
 

@@ -36,8 +36,9 @@ func newInject() *cobra.Command {
 		Short: "inject a fault into the broker of faultgate up, or list the faults",
 		Long: "inject returns once the fault is proven to have taken effect. Without a fault, it lists them.\n" +
 			"It exits with 1 if the fault had no effect, 2 if it is mistyped, and 3 if no broker is up. The broker stays up.",
-		Example: "  faultgate inject kill\n  faultgate inject latency 200ms -node 2\n  faultgate inject fail-request Produce NOT_LEADER_OR_FOLLOWER",
-		RunE:    f.inject,
+		Example: "  faultgate inject kill\n  faultgate inject latency 200ms -node 2\n" +
+			"  faultgate inject fail-request Produce NOT_LEADER_OR_FOLLOWER",
+		RunE: f.inject,
 	}
 	f.addFlags(c)
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print the response of the API")

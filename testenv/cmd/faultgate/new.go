@@ -89,7 +89,8 @@ func newNew() *cobra.Command {
 				return err
 			}
 			if !isBelow(root, ".") {
-				return fmt.Errorf("without --client it writes into the scenario packages of brokerfault, in its checkout, %s: for a case in a module of your own, "+
+				return fmt.Errorf("without --client it writes into the scenario packages of brokerfault, in its checkout, "+
+					"%s: for a case in a module of your own, "+
 					"name the library with --client, and the incident with --issue or --claim", root)
 			}
 			k.Root = root
@@ -110,7 +111,8 @@ func newNew() *cobra.Command {
 	f.StringVar(&trial, "trial", "", "the name of a trial as sweep prints it, or a schedule as explore does")
 	f.StringVar(&k.Package, "package", "", "the directory of the package, by default this one or a service's brokertests; "+
 		"without --client or --trial, a scenario package")
-	f.StringVar(&k.Name, "name", "", "the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
+	f.StringVar(&k.Name, "name", "",
+		"the case's name, or that of your wrapper: lower-case words with hyphens between, like unconfirmed-commit or orders-bus")
 	f.StringVar(&k.Issue, "issue", "", "the URL of the public report, if there is one")
 	f.StringVar(&k.Claim, "claim", "", "a sentence: what must hold")
 	f.Var(&k.Kind, "kind", "whose bug the case is about: producer (the default), consumer or broker")

@@ -41,7 +41,8 @@ func newReport() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVarP(&p.html, "output", "o", "report.html", "the page to write; - is stdout")
-	f.StringVar(&p.markdown, "markdown", "", "write a page of Markdown to this file, and the HTML page only if --output is given too; - is stdout")
+	f.StringVar(&p.markdown, "markdown", "",
+		"write a page of Markdown to this file, and the HTML page only if --output is given too; - is stdout")
 	return c
 }
 

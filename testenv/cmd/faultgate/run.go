@@ -52,7 +52,8 @@ func newRun() *cobra.Command {
 		RunE: r.run,
 	}
 	r.addFlags(c)
-	c.Flags().StringVar(&r.at, "at", "", "with --own: run today's tests against the service's code and client versions of this git revision")
+	c.Flags().StringVar(&r.at, "at", "",
+		"with --own: run today's tests against the service's code and client versions of this git revision")
 	c.Flags().StringVar(&r.shard, "shard", "", "the shard as plan prints it, such as 1/4, so that merge notices a missing shard")
 	return c
 }
@@ -61,8 +62,10 @@ func (r *run) addFlags(c *cobra.Command) {
 	r.add(c)
 	r.addVersions(c)
 	r.addFiles(c)
-	c.Flags().StringArrayVar(&r.dependencies, "dependency", nil, "build with this version of a module that a client imports: MODULE=VERSION")
-	c.Flags().IntVar(&r.parallel, "parallel", 0, "how many combinations of versions to run concurrently; the default depends on CPUs and memory")
+	c.Flags().StringArrayVar(&r.dependencies, "dependency", nil,
+		"build with this version of a module that a client imports: MODULE=VERSION")
+	c.Flags().IntVar(&r.parallel, "parallel", 0,
+		"how many combinations of versions to run concurrently; the default depends on CPUs and memory")
 	c.Flags().BoolVar(&r.tryUpgrades, evidence.TryUpgradesFlag, false,
 		"find out whether the recommended version of the client or of the broker ends the failure of one case")
 }

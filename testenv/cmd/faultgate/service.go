@@ -68,9 +68,14 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f, v := c.Flags(), &s.service
 	f.StringVarP(&s.file, "file", "f", "", "a YAML file with these flags as keys, the command, and accepted failures; flags override it")
 	f.StringVar(&s.broker, "broker", "", "kafka, pulsar or rocketmq, optionally with =VERSION; a version may also be an image")
-	f.StringArrayVar(&s.in, "in", nil, "the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
-	f.StringArrayVar(&s.out, "out", nil, "the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; repeat it for more topics")
-	f.StringVar(&v.Verify, "verify", "", "a shell command that checks the service's state after each recovery; it reads the accepted messages as lines of JSON, and fails the claim by its exit code")
+	f.StringArrayVar(&s.in, "in", nil,
+		"the input: a topic, stdin, or a URL such as http://127.0.0.1:{port}/orders; repeat it for more topics")
+	f.StringArrayVar(&s.out, "out", nil,
+		"the output: a topic, stdout, file:PATH, http for requests to {out}, or command:SCRIPT that prints what is stored; "+
+			"repeat it for more topics")
+	f.StringVar(&v.Verify, "verify", "",
+		"a shell command that checks the service's state after each recovery; it reads the accepted messages as lines of JSON, "+
+			"and fails the claim by its exit code")
 	f.BoolVar(&s.onlyCheck, "check", false, "only validate the flags and the file, and print how they are read; no broker is started")
 	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a dead-letter topic; a message that reaches it does not count as lost")
@@ -80,18 +85,24 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}, {in} and {out}")
 	f.StringArrayVar(&v.Headers, "header", nil, "a header of each message: NAME=VALUE, with the placeholders of --message")
-	f.StringVar(&v.Schema, "schema", "", "an Avro or Protobuf schema (order.avsc, order.proto, order.proto#Refund) by which --message is encoded; with {registry}, in Confluent's wire format")
+	f.StringVar(&v.Schema, "schema", "",
+		"an Avro or Protobuf schema (order.avsc, order.proto, order.proto#Refund) by which --message is encoded; "+
+			"with {registry}, in Confluent's wire format")
 	f.BoolVar(&v.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
-	f.StringVar(&v.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
+	f.StringVar(&v.Auth, "auth", "",
+		"the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, "+
+			"token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&v.ExactlyOnce, "exactly-once", false, "the service promises that no message is in the output twice")
 	f.BoolVar(&v.Ordered, "ordered", false, "the service promises to keep the order of each key")
 	f.DurationVar(&v.Recovery, "recovery", 90*time.Second, "how long the service may take to resume, and a message to reach the output")
 	f.DurationVar(&v.Grace, "grace", 30*time.Second, "how long the service may take to exit after SIGTERM")
 	f.DurationVar(&v.Startup, "startup", 2*time.Minute, "how long the service may take to connect to the broker, or to be ready")
 	f.StringVar(&v.Ready, "ready", "", "a URL that responds with 2xx once the service has started, such as http://127.0.0.1:{port}/ready")
-	f.DurationVar(&v.Outage, "outage", servicetest.DefaultOutage, "how long the faults of the claims outage, writes-rejected and broker-killed last")
+	f.DurationVar(&v.Outage, "outage", servicetest.DefaultOutage,
+		"how long the faults of the claims outage, writes-rejected and broker-killed last")
 	f.StringSliceVar(&v.Claims, "claim", nil, "only these claims, such as sigkill,leader-killed")
-	f.StringVar(&s.base, "base", "", "compare with the build before a change: an image, a program that gets the same arguments, or a command split at spaces")
+	f.StringVar(&s.base, "base", "",
+		"compare with the build before a change: an image, a program that gets the same arguments, or a command split at spaces")
 	f.BoolVar(&s.strict, "strict", false, "with --base or --base-broker, also block on changes, and on failures that were seen once")
 	f.StringVar(&s.baseBroker, "base-broker", "", "compare with the broker before an upgrade: NAME=VERSION")
 	f.IntVar(&s.parallel, "parallel", 0, "how many claims run concurrently; the default is four for each CPU")
@@ -181,7 +192,8 @@ func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 
 // spareFile rejects a report path that would overwrite the configuration file of --file.
 func (s *serviceCommand) spareFile() error {
-	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit}, func(report string) bool { return same(report, s.file) }) {
+	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit},
+		func(report string) bool { return same(report, s.file) }) {
 		return fmt.Errorf("a report would overwrite %s; name another file", s.file)
 	}
 	return nil

@@ -59,7 +59,9 @@ func newUp() *cobra.Command {
 	f.StringSliceVar(&u.topics, "topic", nil,
 		"create these topics: NAME or NAME=PARTITIONS; for RocketMQ, :fifo, :delay or :transaction may follow")
 	f.BoolVar(&s.TLS, "tls", false, "Kafka or Pulsar requires TLS, with the CA in the file {ca}")
-	f.StringVar(&s.Auth, "auth", "", "the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, token for Pulsar, keys for RocketMQ")
+	f.StringVar(&s.Auth, "auth", "",
+		"the broker requires authentication: plain, scram-sha-256, scram-sha-512 or certificate for Kafka, "+
+			"token for Pulsar, keys for RocketMQ")
 	f.BoolVar(&s.ACLs, "acls", false, "Kafka enforces ACLs, and allows access to any resource without an ACL")
 	f.IntVar(&s.DiskMiB, "disk", 0, "give each node a disk of this many MiB, for the fault fill-disk; it needs containers")
 	f.StringVar(&u.runtime, "runtime", "", "where brokers run: auto, container or process (BROKERFAULT_BACKEND)")

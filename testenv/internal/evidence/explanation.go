@@ -105,7 +105,8 @@ func (r Result) What() string {
 			words = append(words, f.What())
 		}
 	}
-	return cmp.Or(strings.Join(words, ", "), map[ReasonKind]string{Panicked: "panic", Asserted: "assertion failed"}[r.Kind], string(r.Verdict))
+	return cmp.Or(strings.Join(words, ", "), map[ReasonKind]string{Panicked: "panic", Asserted: "assertion failed"}[r.Kind],
+		string(r.Verdict))
 }
 
 // Explain returns the explanation of a result that failed, has warnings or has no verdict.

@@ -95,9 +95,11 @@ func (p Permission) Denied(ctx context.Context, address string) (bool, error) {
 	case *kmsg.HeartbeatResponse:
 		return r.ErrorCode == kerr.GroupAuthorizationFailed.Code, nil
 	case *kmsg.ProduceResponse:
-		return len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Partitions[0].ErrorCode == kerr.TopicAuthorizationFailed.Code, nil
+		return len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 &&
+			r.Topics[0].Partitions[0].ErrorCode == kerr.TopicAuthorizationFailed.Code, nil
 	case *kmsg.FetchResponse:
-		return len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 && r.Topics[0].Partitions[0].ErrorCode == kerr.TopicAuthorizationFailed.Code, nil
+		return len(r.Topics) == 1 && len(r.Topics[0].Partitions) == 1 &&
+			r.Topics[0].Partitions[0].ErrorCode == kerr.TopicAuthorizationFailed.Code, nil
 	}
 	return false, fmt.Errorf("try the operation: %w", err)
 }

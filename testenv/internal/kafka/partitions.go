@@ -94,7 +94,8 @@ func (p Partition) Reassign(ctx context.Context, controller string) error {
 	r, err := query[*kmsg.AlterPartitionAssignmentsResponse](ctx, controller, &kmsg.AlterPartitionAssignmentsRequest{
 		TimeoutMillis: int32(dial.Limit.Milliseconds()),
 		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
-			Topic: p.Topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.Index, Replicas: convert[int32](p.Replicas)}},
+			Topic:      p.Topic,
+			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: p.Index, Replicas: convert[int32](p.Replicas)}},
 		}},
 	})
 	if err != nil {
@@ -143,7 +144,8 @@ func (p Partition) Elect(ctx context.Context, controller string, election Electi
 // (KIP-101). For the current epoch, that is the end of the log.
 func (p Partition) EpochEnd(ctx context.Context, leader string) (int64, error) {
 	response, err := RoundTrip(ctx, leader, &kmsg.OffsetForLeaderEpochRequest{Version: 2, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{
-		Topic: p.Topic, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: p.Index, CurrentLeaderEpoch: -1, LeaderEpoch: p.Epoch}},
+		Topic:      p.Topic,
+		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: p.Index, CurrentLeaderEpoch: -1, LeaderEpoch: p.Epoch}},
 	}}})
 	if err != nil {
 		return 0, err

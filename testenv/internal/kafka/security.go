@@ -83,7 +83,8 @@ func (s *Security) Check(version string, config map[string]string) error {
 	case s.tls && dist.Before(version, 0, 11):
 		return errors.New("brokers before 0.11 cannot complete a TLS handshake on Java 17, which the harness uses")
 	case s.clientCertificate && s.mechanism != "" && dist.Before(version, 2, 8):
-		return errors.New("brokers before 2.8 ignore client certificates on a SASL listener (KIP-684): use ClientCertificate or SASL, not both")
+		return errors.New(
+			"brokers before 2.8 ignore client certificates on a SASL listener (KIP-684): use ClientCertificate or SASL, not both")
 	case scram && dist.Before(version, 2, 7):
 		return errors.New("brokers before 2.7 have no request that adds a user for SCRAM (KIP-554)")
 	case scram && !HasZooKeeper(version) && dist.Before(version, 3, 5):

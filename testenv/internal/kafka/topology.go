@@ -102,10 +102,12 @@ func (t Topology) checkSettings(version string, id int) error {
 		}
 	}
 	if _, isSet := set["advertised.listeners"]; isSet {
-		return errors.New("advertised.listeners would lead clients past the proxy that injects faults: remove the setting, and set HostNames for brokers that are advertised by name")
+		return errors.New("advertised.listeners would lead clients past the proxy that injects faults: remove the setting, " +
+			"and set HostNames for brokers that are advertised by name")
 	}
 	if roles := set["process.roles"]; roles != "" && !HasZooKeeper(version) && (t.DedicatedController || !strings.Contains(roles, ",")) {
-		return fmt.Errorf("process.roles=%s conflicts with the controller quorum: remove the setting, and use DedicatedController or Spares", roles)
+		return fmt.Errorf(
+			"process.roles=%s conflicts with the controller quorum: remove the setting, and use DedicatedController or Spares", roles)
 	}
 	return nil
 }

@@ -119,7 +119,8 @@ func (s Stack) runs() bool {
 	address, _ := strconv.ParseUint(s.addresses[0], 0, 64)
 	top := runtime.FuncForPC(uintptr(address)).Name() // the text leaves out the runtime's frames
 	waits := func(prefix string) bool { return strings.HasPrefix(top, prefix) }
-	return len(s.addresses) > 2 && !slices.ContainsFunc([]string{"runtime.gopark", "runtime.cgocall", "runtime.notetsleep", "syscall.", "golang.org/x/sys/"}, waits)
+	return len(s.addresses) > 2 &&
+		!slices.ContainsFunc([]string{"runtime.gopark", "runtime.cgocall", "runtime.notetsleep", "syscall.", "golang.org/x/sys/"}, waits)
 }
 
 // moduleFrame matches a function whose package path begins with a domain.

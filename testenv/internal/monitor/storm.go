@@ -63,7 +63,8 @@ func Conclusive(w Window, extend func() Window, note func(format string, args ..
 			note("the back-off is not checked, because the machine stayed overloaded")
 			return w, false
 		}
-		note("%d requests while the broker needs %v for a response, which could hide a retry loop", w.Requests, w.RoundTrip.Round(time.Millisecond))
+		note("%d requests while the broker needs %v for a response, which could hide a retry loop",
+			w.Requests, w.RoundTrip.Round(time.Millisecond))
 		w = extend()
 	}
 	note("%d connections and requests; the limit is %d", w.Attempts, w.Limit)

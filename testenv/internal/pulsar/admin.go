@@ -76,7 +76,13 @@ func AdminWith(ctx context.Context, client *http.Client, base, token, method, pa
 	}
 	if got.StatusCode/100 != 2 {
 		location, _ := got.Location() // nil without one
-		return &AdminError{Call: method + " " + path, Status: got.Status, Message: strings.TrimSpace(string(text)), code: got.StatusCode, location: location}
+		return &AdminError{
+			Call:     method + " " + path,
+			Status:   got.Status,
+			Message:  strings.TrimSpace(string(text)),
+			code:     got.StatusCode,
+			location: location,
+		}
 	}
 	if plain, ok := response.(*plainText); ok {
 		*plain = plainText(text)

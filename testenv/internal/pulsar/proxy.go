@@ -91,7 +91,10 @@ func (t Topology) launchProxy(at broker.Site, security *Security, cluster string
 	files["log4j2.xml"] = broker.Log4j2
 	files["proxy.conf"] = broker.Properties(settings, config)
 	return broker.Launch{
-		Main:  broker.Program{Class: "org.apache.pulsar.proxy.server.ProxyServiceStarter", Args: []string{"--config", path.Join(at.Home, "proxy.conf")}},
+		Main: broker.Program{
+			Class: "org.apache.pulsar.proxy.server.ProxyServiceStarter",
+			Args:  []string{"--config", path.Join(at.Home, "proxy.conf")},
+		},
 		JVM:   smallJVM,
 		Files: files,
 	}

@@ -31,8 +31,9 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 	cluster := ClusterName(config)
 	maps.Copy(files, map[string]string{
 		"standalone.conf": broker.Properties(settings, config),
-		"bookkeeper.conf": broker.Properties(map[string]string{"metadataServiceUri": "metadata-store:rocksdb://" + path.Join(data, "metadata")}, nil),
-		"log4j2.xml":      broker.Log4j2,
+		"bookkeeper.conf": broker.Properties(
+			map[string]string{"metadataServiceUri": "metadata-store:rocksdb://" + path.Join(data, "metadata")}, nil),
+		"log4j2.xml": broker.Log4j2,
 	})
 	return broker.Launch{
 		Main: broker.Program{
@@ -160,7 +161,8 @@ var jvmFlags = []string{
 	// The broker sets these itself, but the tools do not.
 	"-Dbookkeeper.metadata.bookie.drivers=org.apache.pulsar.metadata.bookkeeper.PulsarMetadataBookieDriver",
 	"-Dbookkeeper.metadata.client.drivers=org.apache.pulsar.metadata.bookkeeper.PulsarMetadataClientDriver",
-	"-Djersey.config.allowSystemPropertiesProvider=true", "-Djersey.config.server.wadl.disableWadl=true", "-Djersey.config.server.disableMetainfServicesLookup=true",
+	"-Djersey.config.allowSystemPropertiesProvider=true", "-Djersey.config.server.wadl.disableWadl=true",
+	"-Djersey.config.server.disableMetainfServicesLookup=true",
 	"-Djersey.config.server.resource.validation.disable=true",
 	"--add-opens=java.base/sun.net=ALL-UNNAMED",
 	"--add-opens=java.base/java.io=ALL-UNNAMED",

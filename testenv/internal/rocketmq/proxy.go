@@ -138,7 +138,8 @@ func (p *ProxyClient) Send(ctx context.Context, bodies ...string) error {
 // signed adds the metadata that identifies and authenticates a client.
 func (p *ProxyClient) signed(ctx context.Context) context.Context {
 	ctx = p.to.Login.withSignature(ctx)
-	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO", "x-mq-client-version", "5.1.4", "x-mq-protocol", "v2")
+	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO", "x-mq-client-version",
+		"5.1.4", "x-mq-protocol", "v2")
 }
 
 func (p *ProxyClient) call(ctx context.Context, method string, request []byte) error {

@@ -61,10 +61,11 @@ func (u Users) proxySettings() map[string]string {
 		return nil
 	}
 	return map[string]string{
-		"authenticationEnabled":                "true",
-		"authenticationProvider":               "org.apache.rocketmq.auth.authentication.provider.DefaultAuthenticationProvider",
-		"authenticationMetadataProvider":       "org.apache.rocketmq.proxy.auth.ProxyAuthenticationMetadataProvider",
-		"innerClientAuthenticationCredentials": object(map[string]string{"accessKey": u.Harness.AccessKey, "secretKey": u.Harness.SecretKey}),
+		"authenticationEnabled":          "true",
+		"authenticationProvider":         "org.apache.rocketmq.auth.authentication.provider.DefaultAuthenticationProvider",
+		"authenticationMetadataProvider": "org.apache.rocketmq.proxy.auth.ProxyAuthenticationMetadataProvider",
+		"innerClientAuthenticationCredentials": object(
+			map[string]string{"accessKey": u.Harness.AccessKey, "secretKey": u.Harness.SecretKey}),
 		// Without this the proxy does not sign its requests to the brokers.
 		"enableAclRpcHookForClusterMode": "true",
 		// The proxy caches a user for this long. A broker evicts a user that has changed.

@@ -174,7 +174,8 @@ var (
 	notWord     = regexp.MustCompile(`[^a-z0-9-]+`)
 	settingForm = regexp.MustCompile(`^([a-z0-9-]+)=([a-z0-9-]+)$`)
 	boundForm   = regexp.MustCompile(`^max\.([a-z][a-z-]+)\.(\d{1,9})$`)
-	stepForm    = regexp.MustCompile(`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
+	stepForm    = regexp.MustCompile(
+		`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
 )
 
 // Word normalizes text for use as a setting's name or value.
@@ -206,8 +207,10 @@ func Parse(text string) (Schedule, error) {
 		} else if step, ok := parseStep(part); ok {
 			s.Steps = append(s.Steps, step)
 		} else {
-			return Schedule{}, fmt.Errorf("invalid part %.200q of a schedule: want NAME=VALUE, max.COST.N or WHEN.ACTION[.a|.b|.c][.xTIMES][.DURATIONms], with up to %d times and %v",
-				part, maxTimes, maxTime)
+			return Schedule{},
+				fmt.Errorf("invalid part %.200q of a schedule: want NAME=VALUE, "+
+					"max.COST.N or WHEN.ACTION[.a|.b|.c][.xTIMES][.DURATIONms], with up to %d times and %v",
+					part, maxTimes, maxTime)
 		}
 	}
 	if s.String() != text {
@@ -225,7 +228,12 @@ func parseStep(text string) (Step, bool) {
 		n, _ := strconv.Atoi(digits) // a part that is left out is zero
 		return n
 	}
-	s := Step{At: time.Duration(number(m[2])) * time.Millisecond, Action: m[3], Times: number(m[5]), For: time.Duration(number(m[6])) * time.Millisecond}
+	s := Step{
+		At:     time.Duration(number(m[2])) * time.Millisecond,
+		Action: m[3],
+		Times:  number(m[5]),
+		For:    time.Duration(number(m[6])) * time.Millisecond,
+	}
 	switch {
 	case m[1] != "":
 		s.From = Hit

@@ -96,7 +96,8 @@ func Parse(name string) (Trial, error) {
 	for part := range strings.SplitSeq(name, "_") {
 		m := stepForm.FindStringSubmatch(part)
 		if m == nil || len(t) == MaxSteps {
-			return nil, fmt.Errorf(`invalid trial %.200q: want PHASE.REQUEST.FAULT.EXTENT, or up to %d of them joined by "_"`, name, MaxSteps)
+			return nil,
+				fmt.Errorf(`invalid trial %.200q: want PHASE.REQUEST.FAULT.EXTENT, or up to %d of them joined by "_"`, name, MaxSteps)
 		}
 		s, phases := Step{Phase(m[1]), m[2], m[3], Extent(m[4])}, Phases
 		if len(t) > 0 {

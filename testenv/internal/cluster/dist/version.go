@@ -20,9 +20,11 @@ var plainVersion = regexp.MustCompile(`^[0-9][0-9A-Za-z.+-]*$`)
 func CheckVersion(broker, version string) error {
 	switch {
 	case len(version) > maxVersion:
-		return fmt.Errorf("invalid version of %s: %q... has %d bytes, at most %d are allowed", broker, version[:maxVersion], len(version), maxVersion)
+		return fmt.Errorf("invalid version of %s: %q... has %d bytes, at most %d are allowed",
+			broker, version[:maxVersion], len(version), maxVersion)
 	case !plainVersion.MatchString(version):
-		return fmt.Errorf("invalid version of %s: %q is not a plain version: it starts with a digit and has only letters, digits, '.', '+' and '-', like 3.0.2", broker, version)
+		return fmt.Errorf("invalid version of %s: %q is not a plain version: it starts with a digit and has only letters, "+
+			"digits, '.', '+' and '-', like 3.0.2", broker, version)
 	}
 	_, err := parseRelease(version)
 	return err

@@ -19,7 +19,8 @@ const (
 var (
 	helpLink = regexp.MustCompile(` -> \[Help \d+\]$`)
 	// noise lists the prefixes of boilerplate lines that Maven prints after each failure.
-	noise = []string{"To see the full stack trace", "Re-run Maven", "For more information", "[Help ", "After correcting the problems", "The build could not read", "The project ", "Some problems were encountered"}
+	noise = []string{"To see the full stack trace", "Re-run Maven", "For more information", "[Help ",
+		"After correcting the problems", "The build could not read", "The project ", "Some problems were encountered"}
 )
 
 // errorLines returns the first meaningful [ERROR] lines of Maven's output.
@@ -93,7 +94,8 @@ func (c *Cache) advice(words string) error {
 		return fmt.Errorf("make room in %q and in Maven's local repository, or name another cache directory with BROKERFAULT_CACHE", c.Dir)
 	case has("Checksum validation failed"):
 		return errWrongChecksum
-	case has("Connection refused", "Connect to ", "Connection reset", "timed out", "Unknown host", "UnknownHost", "Network is unreachable", "No route to host", "name resolution", "offline mode"):
+	case has("Connection refused", "Connect to ", "Connection reset", "timed out", "Unknown host", "UnknownHost",
+		"Network is unreachable", "No route to host", "name resolution", "offline mode"):
 		return errors.New("check the network, and proxy and mirrors in Maven's settings.xml: Maven needs its repository")
 	case has("Could not transfer"):
 		return errors.New("the download from the repository in Maven's settings.xml failed: check the repository, and run again")

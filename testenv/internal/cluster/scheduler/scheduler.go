@@ -183,7 +183,8 @@ func (s *Scheduler) joinable(r Request) *slot {
 
 // sharesWith reports whether two tests can use one cluster concurrently.
 func (r Request) sharesWith(other Request) bool {
-	return r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort && (r.Mode == Shared || r.Mode == Exclusive && r.Cohort != "")
+	return r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort &&
+		(r.Mode == Shared || r.Mode == Exclusive && r.Cohort != "")
 }
 
 func (s *Scheduler) open(l *Lease) {

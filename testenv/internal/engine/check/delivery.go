@@ -20,32 +20,54 @@ var (
 		Doc:     "Every handled record is committed.",
 	})
 	ConsumerNoEarlyCommit = define(Check{
-		ID: "consumer/no-early-commit", Text: "no record is committed before it is handled", Symptom: evidence.Loss, Stage: Consumed, Rule: committedEarly,
+		ID:      "consumer/no-early-commit",
+		Text:    "no record is committed before it is handled",
+		Symptom: evidence.Loss,
+		Stage:   Consumed,
+		Rule:    committedEarly,
 		Heading: "committed before they were handled",
 		Doc:     "The committed offset never passes an unhandled record.",
 	})
 	ConsumerOrder = define(Check{
-		ID: "consumer/order", Text: "records are delivered in the promised order", Symptom: evidence.Order, Stage: Consumed, Rule: deliveredLate,
+		ID:      "consumer/order",
+		Text:    "records are delivered in the promised order",
+		Symptom: evidence.Order,
+		Stage:   Consumed,
+		Rule:    deliveredLate,
 		Heading: "passed to the handler out of order",
 		Hint:    "if the consumer is a worker pool, set Client.Key or Client.AnyOrder",
 		Doc:     "First deliveries are in the promised order.",
 	})
 	ConsumerNoPhantoms = define(Check{
-		ID: "consumer/no-phantoms", Text: "no aborted or unknown record is delivered", Symptom: evidence.Phantom, Stage: Consumed, Rule: phantoms,
+		ID:      "consumer/no-phantoms",
+		Text:    "no aborted or unknown record is delivered",
+		Symptom: evidence.Phantom,
+		Stage:   Consumed,
+		Rule:    phantoms,
 		Heading: "delivered, but aborted or never sent",
 		Hint:    "if the consumer is meant to read aborted transactions, unset Client.ReadCommitted",
 		Doc:     "No aborted record or transaction marker is delivered.",
 	})
 	ConsumerNoReplay = define(Check{
-		ID: "consumer/no-replay", Text: "a restarted consumer gets no committed record", Symptom: evidence.Duplicates, Stage: Consumed, Rule: replayed,
+		ID:      "consumer/no-replay",
+		Text:    "a restarted consumer gets no committed record",
+		Symptom: evidence.Duplicates,
+		Stage:   Consumed,
+		Rule:    replayed,
 		Heading: "delivered again",
 		Doc:     "A consumer that restarts or takes over a partition gets no committed record. A reader gets no record twice.",
 	})
 	ConsumerNoRewind = define(Check{
-		ID: "consumer/no-rewind", Level: Expected, Text: "the group never goes back to records that it had committed before the fault", Symptom: evidence.Duplicates,
+		ID:      "consumer/no-rewind",
+		Level:   Expected,
+		Text:    "the group never goes back to records that it had committed before the fault",
+		Symptom: evidence.Duplicates,
 		Heading: "delivered again, or no longer committed",
-		Stage:   Consumed, Rule: rewound, When: func(v *View) bool { return len(replayed(v)) == 0 }, // a replay is also a rewind
-		Doc: "Records that were committed before the fault are not delivered again, and stay committed. It applies to claims that start with one member, on Kafka, and on Pulsar unless a process fails.",
+		Stage:   Consumed,
+		Rule:    rewound,
+		When:    func(v *View) bool { return len(replayed(v)) == 0 }, // a replay is also a rewind
+		Doc: "Records that were committed before the fault are not delivered again, and stay committed. " +
+			"It applies to claims that start with one member, on Kafka, and on Pulsar unless a process fails.",
 	})
 	ConsumerRetryOrder = define(Check{
 		ID: "consumer/retry-order", Level: Expected, Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
@@ -56,10 +78,14 @@ var (
 		Doc:  "No record overtakes one whose handler has failed, within the promised order (Kafka, without `DeadLetters`).",
 	})
 	ConsumerKeepsFailedRecord = define(Check{
-		ID: "consumer/keeps-failed-record", Level: Expected, Text: "a record whose handler keeps failing is not committed", Symptom: evidence.Loss,
-		Rule: dropped, Heading: "committed although its handler has only failed",
-		Hint: "if the consumer moves such records elsewhere, set Client.DeadLetters",
-		Doc:  "A record whose handler keeps failing is not committed (in `handler-keeps-failing`).",
+		ID:      "consumer/keeps-failed-record",
+		Level:   Expected,
+		Text:    "a record whose handler keeps failing is not committed",
+		Symptom: evidence.Loss,
+		Rule:    dropped,
+		Heading: "committed although its handler has only failed",
+		Hint:    "if the consumer moves such records elsewhere, set Client.DeadLetters",
+		Doc:     "A record whose handler keeps failing is not committed (in `handler-keeps-failing`).",
 	})
 	ConsumerRetriesCommit = define(Check{
 		ID: "consumer/retries-commit", Level: Advisory, Text: "the rejected commits are repeated", Limit: UsualLimit,
@@ -69,12 +95,19 @@ var (
 	ConsumerReadsRetained = define(Check{
 		ID: "consumer/reads-retained", Level: Expected, Text: "the records that retention has left are handled", Limit: ProducerLimit,
 		Rule: Unhandled, Heading: "not handled",
-		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`). One that reads nothing any more also fails `consumer/resumes`.",
+		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`). " +
+			"One that reads nothing any more also fails `consumer/resumes`.",
 	})
 	ConsumerDetectsTruncation = define(Check{
-		ID: "consumer/detects-truncation", Level: Expected, Text: "the records that replace the truncated ones are handled", Limit: 5 * time.Second,
-		Symptom: evidence.Loss, Needs: []string{"consumer/resumes"}, Rule: Unhandled, Heading: "skipped records",
-		Doc: "After the log was truncated, the consumer gets the records that reuse the offsets (in `unclean-election`).",
+		ID:      "consumer/detects-truncation",
+		Level:   Expected,
+		Text:    "the records that replace the truncated ones are handled",
+		Limit:   5 * time.Second,
+		Symptom: evidence.Loss,
+		Needs:   []string{"consumer/resumes"},
+		Rule:    Unhandled,
+		Heading: "skipped records",
+		Doc:     "After the log was truncated, the consumer gets the records that reuse the offsets (in `unclean-election`).",
 	})
 )
 

@@ -6,7 +6,8 @@ import "github.com/brokerfault/brokerfault/testenv/internal/evidence"
 var (
 	CallsComplete = define(Check{
 		ID: "calls/complete", Text: "every call returns, and every callback is called", Symptom: evidence.Stall,
-		Doc: "Once the faults of an episode have ended, every call returns and every callback is called. In `feature-concurrent-api` and `feature-costs`, every call returns.",
+		Doc: "Once the faults of an episode have ended, every call returns and every callback is called. " +
+			"In `feature-concurrent-api` and `feature-costs`, every call returns.",
 	})
 	CallsOnce = define(Check{
 		ID: "calls/once", Text: "no callback is called twice", Symptom: evidence.Violation,
@@ -19,11 +20,14 @@ var (
 	})
 	CallsErrorsHidden = define(Check{
 		ID: "calls/errors-hidden", Level: Advisory, Text: "no transient error reaches the application", Symptom: evidence.Violation,
-		Doc: "No transient error reaches the application (in episodes): a producer with `Retries` fails no send, one with `RetriesFor` none early, and a consumer neither calls `Error` nor, once it has delivered records, returns from `Run`.",
+		Doc: "No transient error reaches the application (in episodes): a producer with `Retries` fails no send, " +
+			"one with `RetriesFor` none early, and a consumer neither calls `Error` nor, once it has delivered records, " +
+			"returns from `Run`.",
 	})
 	CostsBounded = define(Check{
 		ID: "costs/bounded", Text: "the episode costs no more than its schedule allows", Symptom: evidence.Violation,
-		Doc: "Fewer than a quarter of the replays of a schedule exceed its bound of failures, errors, duplicates, time or requests (in episodes).",
+		Doc: "Fewer than a quarter of the replays of a schedule exceed its bound of failures, errors, duplicates, " +
+			"time or requests (in episodes).",
 	})
 	ConsumerPauses = define(Check{
 		ID: "consumer/pauses", Level: Advisory, Text: "a paused consumer stops fetching", Symptom: evidence.Violation,
@@ -32,7 +36,8 @@ var (
 	CallsCancel = define(Check{
 		ID: "calls/cancel", Level: Advisory, Text: "a call returns when its context ends", Symptom: evidence.Violation,
 		Act: hangs,
-		Doc: "With `Cancels`, a call returns within half a second of the end of its context. With `Timeout`, a send completes within twice that time and half a second (in episodes).",
+		Doc: "With `Cancels`, a call returns within half a second of the end of its context. With `Timeout`, " +
+			"a send completes within twice that time and half a second (in episodes).",
 	})
 	ProducerFlushes = define(Check{
 		ID: "producer/flushes", Text: "Flush waits for all earlier sends", Symptom: evidence.Violation,

@@ -22,8 +22,12 @@ var (
 		Doc: "The client sends no request that the release lacks, also while it closes. `ApiVersions` is exempt.",
 	})
 	ProtocolAdmin = define(Check{
-		ID: "protocol/admin", Level: Advisory, Text: "each admin call succeeds, with the same result for every protocol", Symptom: evidence.Incompatible,
-		Doc: "Each call of `Features.Admin` succeeds, and has the same result with the broker's own protocol and each imitated one (in `feature-concurrent-api`).",
+		ID:      "protocol/admin",
+		Level:   Advisory,
+		Text:    "each admin call succeeds, with the same result for every protocol",
+		Symptom: evidence.Incompatible,
+		Doc: "Each call of `Features.Admin` succeeds, " +
+			"and has the same result with the broker's own protocol and each imitated one (in `feature-concurrent-api`).",
 	})
 )
 
@@ -51,7 +55,8 @@ var (
 	})
 	RecordsEmpty = define(Check{
 		ID: "records/empty", Level: Advisory, Text: "an empty message outside a batch is consumed", Symptom: evidence.Loss,
-		Doc: "A Pulsar consumer gets unbatched messages without a payload (in `feature-empty-values`). pulsar-client-go v0.21.0 discards them unless they have a property.",
+		Doc: "A Pulsar consumer gets unbatched messages without a payload (in `feature-empty-values`). " +
+			"pulsar-client-go v0.21.0 discards them unless they have a property.",
 	})
 	RecordsSelected = define(Check{
 		ID: "records/selected", Text: "the consumer gets no other record", Symptom: evidence.Violation,

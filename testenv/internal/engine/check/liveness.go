@@ -32,7 +32,8 @@ const (
 var (
 	ProducerStarts = define(Check{
 		ID: "producer/starts", Text: "every caller's records are acknowledged" + BeforeFault, Limit: ProducerLimit,
-		Doc: "`Produce` returns a producer, and every caller gets an acknowledgement. Before the first fault, a failure has the verdict *environment*.",
+		Doc: "`Produce` returns a producer, and every caller gets an acknowledgement. Before the first fault, " +
+			"a failure has the verdict *environment*.",
 	})
 	ProducerResumes = define(Check{
 		ID: "producer/resumes", Text: "every caller's records are acknowledged", Limit: ProducerLimit,
@@ -43,8 +44,10 @@ var (
 		Doc: "Every call returns after the fault.",
 	})
 	ProducerWithholdsAck = define(Check{
-		ID: "producer/withholds-ack", Text: "no record is acknowledged while the broker cannot store it safely", Symptom: evidence.Violation,
-		Doc: "No call is acknowledged while the broker cannot store its records safely.",
+		ID:      "producer/withholds-ack",
+		Text:    "no record is acknowledged while the broker cannot store it safely",
+		Symptom: evidence.Violation,
+		Doc:     "No call is acknowledged while the broker cannot store its records safely.",
 	})
 	ProducerUninterrupted = define(Check{
 		ID: "producer/uninterrupted", Text: "acknowledgements never pause for long", Symptom: evidence.Violation,
@@ -82,7 +85,8 @@ var (
 	SendCancels = define(Check{
 		ID: "send/cancels", Level: Expected, Text: "Send returns when its context ends", Limit: 10 * time.Second,
 		Act: hangs,
-		Doc: "`Send` returns when its context ends (in `calls-cancelled`, `callers-give-up` and `buffers-full`), and within 30 s when `stop` has returned too (in `close-during-outage` and `close-unreachable`).",
+		Doc: "`Send` returns when its context ends (in `calls-cancelled`, `callers-give-up` and `buffers-full`), " +
+			"and within 30 s when `stop` has returned too (in `close-during-outage` and `close-unreachable`).",
 	})
 	SendTimesOut = define(Check{
 		ID: "send/times-out", Level: Expected, Text: "Send returns after its timeout during an outage", Limit: 20 * time.Second,
@@ -95,7 +99,8 @@ var (
 var (
 	ConsumerStarts = define(Check{
 		ID: "consumer/starts", Text: "every partition is consumed" + BeforeFault, Limit: ConsumerLimit,
-		Doc: "The consumer joins the group that it was given, and handles a record of every partition. Before the first fault, a failure has the verdict *environment*.",
+		Doc: "The consumer joins the group that it was given, and handles a record of every partition. " +
+			"Before the first fault, a failure has the verdict *environment*.",
 	})
 	ConsumerResumes = define(Check{
 		ID: "consumer/resumes", Text: "every partition is consumed", Limit: ConsumerLimit,
@@ -106,8 +111,11 @@ var (
 		Doc: "The committed offset of every partition advances after a fault of the coordinator.",
 	})
 	ConsumerFirstRecords = define(Check{
-		ID: "consumer/first-records", Text: "the first records of the new topic are handled", Limit: 3 * time.Second, Needs: []string{"consumer/resumes"},
-		Doc: "A recreated topic is read from its first record (in `topic-recreated`).",
+		ID:    "consumer/first-records",
+		Text:  "the first records of the new topic are handled",
+		Limit: 3 * time.Second,
+		Needs: []string{"consumer/resumes"},
+		Doc:   "A recreated topic is read from its first record (in `topic-recreated`).",
 	})
 	ConsumerPrefetches = define(Check{
 		ID: "consumer/prefetches", Text: "its queue is full again", Limit: UsualLimit,
@@ -130,8 +138,11 @@ var (
 		Doc: "A settled group gets each new record once.",
 	})
 	ConsumerKeepsRunning = define(Check{
-		ID: "consumer/keeps-running", Level: Expected, Text: "Consume does not return before its context ends", Needs: []string{"consumer/resumes"},
-		Doc: "Once it has delivered records, `Consume` returns only for its context or a handler's error.",
+		ID:    "consumer/keeps-running",
+		Level: Expected,
+		Text:  "Consume does not return before its context ends",
+		Needs: []string{"consumer/resumes"},
+		Doc:   "Once it has delivered records, `Consume` returns only for its context or a handler's error.",
 	})
 	ConsumerCloses = define(Check{
 		ID: "consumer/closes", Level: Expected, Text: "Consume returns when its context ends", Limit: ConsumerLimit,
@@ -139,19 +150,31 @@ var (
 		Doc: "`Consume` returns when its context ends.",
 	})
 	ConsumerStopsHandling = define(Check{
-		ID: "consumer/stops-handling", Level: Expected, Text: "no records are handled after Consume has returned", Symptom: evidence.Violation,
-		Act: callsBack,
-		Doc: "After `Consume` has returned, the handler is called at most 32 more times (Kafka, Pulsar). In episodes, a consumer with `Drains` has no call under way.",
+		ID:      "consumer/stops-handling",
+		Level:   Expected,
+		Text:    "no records are handled after Consume has returned",
+		Symptom: evidence.Violation,
+		Act:     callsBack,
+		Doc: "After `Consume` has returned, the handler is called at most 32 more times (Kafka, Pulsar). In episodes, " +
+			"a consumer with `Drains` has no call under way.",
 	})
 	// One request may get lost, and static members stay on purpose.
 	ConsumerLeaves = define(Check{
-		ID: "consumer/leaves", Level: Advisory, Text: "a closed consumer leaves its group", Symptom: evidence.Violation, Needs: []string{"consumer/closes"},
-		Doc: "A consumer that is closed leaves its group (in `repeated-restarts`). A static member gets this warning.",
+		ID:      "consumer/leaves",
+		Level:   Advisory,
+		Text:    "a closed consumer leaves its group",
+		Symptom: evidence.Violation,
+		Needs:   []string{"consumer/closes"},
+		Doc:     "A consumer that is closed leaves its group (in `repeated-restarts`). A static member gets this warning.",
 	})
 	// At-least-once delivery does not need a final commit.
 	ConsumerCommitsAtClose = define(Check{
-		ID: "consumer/commits-at-close", Level: Advisory, Text: "a closed consumer has committed what it has handled", Symptom: evidence.Duplicates, Needs: []string{"consumer/closes"},
-		Doc: "A consumer that is closed commits what it has handled, in at least two of four stops (in `repeated-restarts`).",
+		ID:      "consumer/commits-at-close",
+		Level:   Advisory,
+		Text:    "a closed consumer has committed what it has handled",
+		Symptom: evidence.Duplicates,
+		Needs:   []string{"consumer/closes"},
+		Doc:     "A consumer that is closed commits what it has handled, in at least two of four stops (in `repeated-restarts`).",
 	})
 	// The broker delivers such a message again, which at-least-once delivery allows.
 	ConsumerAcknowledges = define(Check{
@@ -162,8 +185,12 @@ var (
 	})
 	// Some libraries leave it to the caller to drop the records of a lost partition.
 	ConsumerNoStaleCommit = define(Check{
-		ID: "consumer/no-stale-commit", Level: Advisory, Text: "an evicted member does not take back its successor's commit", Symptom: evidence.Duplicates,
-		Doc: "An evicted member does not commit below its successor's offset (in `member-evicted`). kafka-go gets this warning, as does franz-go with `CommitRecords` and without `BlockRebalanceOnPoll`.",
+		ID:      "consumer/no-stale-commit",
+		Level:   Advisory,
+		Text:    "an evicted member does not take back its successor's commit",
+		Symptom: evidence.Duplicates,
+		Doc: "An evicted member does not commit below its successor's offset (in `member-evicted`). kafka-go gets this warning, " +
+			"as does franz-go with `CommitRecords` and without `BlockRebalanceOnPoll`.",
 	})
 )
 
@@ -190,7 +217,8 @@ var (
 	RetriesBackOff = define(Check{
 		ID: "retries/back-off", Level: Expected, Text: "the client backs off between retries", Needs: []string{"retries/back-off"},
 		Act: storms,
-		Doc: "During a fault, each producer and consumer makes at most 100 connections and lookups a second, plus 5 for each of the first four records of a call.",
+		Doc: "During a fault, each producer and consumer makes at most 100 connections and lookups a second, " +
+			"plus 5 for each of the first four records of a call.",
 	})
 	RetriesSlowDown = define(Check{
 		ID: "retries/slow-down", Level: Expected, Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,
@@ -212,25 +240,39 @@ var (
 		Doc: "No goroutine keeps running for about 8 s while there is little traffic.",
 	})
 	GoroutinesReleased = define(Check{
-		ID: "goroutines/released", Level: Expected, Text: "the closed clients leave no goroutines running", Limit: LingerLimit, Symptom: evidence.Violation,
-		Act:   leaks,
-		Needs: []string{"producer", "consumer", "connections/released"},
-		Doc:   "Closed producers and consumers, including those that failed to start, leave no goroutines.",
+		ID:      "goroutines/released",
+		Level:   Expected,
+		Text:    "the closed clients leave no goroutines running",
+		Limit:   LingerLimit,
+		Symptom: evidence.Violation,
+		Act:     leaks,
+		Needs:   []string{"producer", "consumer", "connections/released"},
+		Doc:     "Closed producers and consumers, including those that failed to start, leave no goroutines.",
 	})
 	ConnectionsReleased = define(Check{
-		ID: "connections/released", Level: Expected, Text: "the closed clients leave no connections open", Limit: ProducerLimit, Symptom: evidence.Violation,
-		Act: leaks,
-		Doc: "Open connections do not add up over restarts (in `repeated-restarts`).",
+		ID:      "connections/released",
+		Level:   Expected,
+		Text:    "the closed clients leave no connections open",
+		Limit:   ProducerLimit,
+		Symptom: evidence.Violation,
+		Act:     leaks,
+		Doc:     "Open connections do not add up over restarts (in `repeated-restarts`).",
 	})
 	ResourcesBounded = define(Check{
-		ID: "resources/bounded", Level: Expected, Text: "no connections or goroutines pile up", Limit: LingerLimit, Symptom: evidence.Violation,
-		Act:   leaks,
-		Needs: []string{"producer", "consumer"},
-		Doc:   "Connections and goroutines of a running client do not grow with each of eight outages (in `repeated-outages`). On Linux, a connection counts until the client closes its socket.",
+		ID:      "resources/bounded",
+		Level:   Expected,
+		Text:    "no connections or goroutines pile up",
+		Limit:   LingerLimit,
+		Symptom: evidence.Violation,
+		Act:     leaks,
+		Needs:   []string{"producer", "consumer"},
+		Doc: "Connections and goroutines of a running client do not grow with each of eight outages (in `repeated-outages`). " +
+			"On Linux, a connection counts until the client closes its socket.",
 	})
 	BrokerNoProducer = define(Check{
 		ID: "broker/no-producer", Text: "the broker has no producer", Limit: 10 * time.Second, Needs: []string{"producer"},
-		Doc: "A closed Pulsar producer is not left registered on the broker (in `closed-while-reconnecting`). In `creation-times-out` it is a warning without `Strict`.",
+		Doc: "A closed Pulsar producer is not left registered on the broker (in `closed-while-reconnecting`). " +
+			"In `creation-times-out` it is a warning without `Strict`.",
 	})
 	BrokerNoProducerLater = define(Check{
 		ID: "broker/no-producer-later", Text: "none comes back", Needs: []string{"producer"},

@@ -11,11 +11,13 @@ import (
 var (
 	ServiceStarts = define(Check{
 		ID: "service/starts", Text: "the service handles messages before the fault", Limit: 90 * time.Second,
-		Doc: "The service connects, uses the given topics and group, and a message of each key reaches the output. A failure has the verdict *environment*.",
+		Doc: "The service connects, uses the given topics and group, and a message of each key reaches the output. " +
+			"A failure has the verdict *environment*.",
 	})
 	ServiceResumes = define(Check{
 		ID: "service/resumes", Text: "new messages reach the output", Limit: 90 * time.Second,
-		Doc: "After a fault, a new message of each key reaches the output within `-recovery`. A service that is steadily working off its backlog by then may finish it.",
+		Doc: "After a fault, a new message of each key reaches the output within `-recovery`. " +
+			"A service that is steadily working off its backlog by then may finish it.",
 	})
 	ServiceStaysUp = define(Check{
 		ID: "service/stays-up", Text: "the service does not keep exiting after the fault", Symptom: evidence.Violation,
@@ -24,7 +26,8 @@ var (
 	ServiceExits = define(Check{
 		ID: "service/exits", Text: "the service exits when it is asked to", Limit: 30 * time.Second,
 		Act: "its process does not exit, which no fault excuses",
-		Doc: "The service exits within `-grace` after SIGTERM or the end of stdin. During an outage it is a warning, and the grace period begins again afterwards.",
+		Doc: "The service exits within `-grace` after SIGTERM or the end of stdin. During an outage it is a warning, " +
+			"and the grace period begins again afterwards.",
 	})
 	ServiceBacksOff = define(Check{
 		ID: "service/backs-off", Text: "the service backs off between retries", Symptom: evidence.Violation,
@@ -50,9 +53,13 @@ var (
 		Doc: "No message is held back until the service is restarted, as one is that was neither acknowledged nor retried.",
 	})
 	OutputNoDuplicates = define(Check{
-		ID: "output/no-duplicates", Text: "no message is in the output twice", Symptom: evidence.Duplicates, Rule: unlessExcused(duplicated),
-		Heading: "repeated", When: func(v *View) bool { return !v.Repeats },
-		Doc: "No accepted message is in the output twice. It applies with `-exactly-once`.",
+		ID:      "output/no-duplicates",
+		Text:    "no message is in the output twice",
+		Symptom: evidence.Duplicates,
+		Rule:    unlessExcused(duplicated),
+		Heading: "repeated",
+		When:    func(v *View) bool { return !v.Repeats },
+		Doc:     "No accepted message is in the output twice. It applies with `-exactly-once`.",
 	})
 	OutputOrder = define(Check{
 		ID: "output/order", Text: "the messages of a key are in order", Symptom: evidence.Order, Rule: unlessExcused(storedLate),

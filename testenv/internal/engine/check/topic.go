@@ -11,7 +11,8 @@ import (
 var (
 	TopicAsSent = define(Check{
 		ID: "topic/as-sent", Text: "they are stored as they were sent", Limit: 15 * time.Second,
-		Doc: "Before any fault, the client's records are in the topic that it was given, with the values that were sent. A wrapper that encodes values needs `Encode` and `Decode`.",
+		Doc: "Before any fault, the client's records are in the topic that it was given, with the values that were sent. " +
+			"A wrapper that encodes values needs `Encode` and `Decode`.",
 	})
 	TopicNoLoss = define(Check{
 		ID: "topic/no-loss", Text: "every acknowledged record is stored", Symptom: evidence.Loss, Stage: Stored, Rule: lost,
@@ -19,7 +20,11 @@ var (
 		Doc:     "Every acknowledged record is stored.",
 	})
 	TopicNoDuplicates = define(Check{
-		ID: "topic/no-duplicates", Text: "no acknowledged record is stored more often than promised", Symptom: evidence.Duplicates, Stage: Stored, Rule: duplicated,
+		ID:      "topic/no-duplicates",
+		Text:    "no acknowledged record is stored more often than promised",
+		Symptom: evidence.Duplicates,
+		Stage:   Stored,
+		Rule:    duplicated,
 		Heading: "stored more than once",
 		Hint:    "if the producer is not meant to be idempotent, set Client.Repeats",
 		Doc: "No acknowledged record is stored twice. It applies to Kafka without `Repeats`, " +
@@ -55,9 +60,13 @@ var (
 		Doc: "A transaction is visible entirely or not at all.",
 	})
 	TopicAbortHolds = define(Check{
-		ID: "topic/abort-holds", Level: Expected, Text: "no transaction is visible whose abort was reported as successful", Symptom: evidence.Phantom,
-		Rule: visibleThoughRevoked, Heading: "the commit failed and the abort succeeded, but these records are committed",
-		Doc: "An abort that follows a failed commit succeeds only if the records are not committed (in `commit-unconfirmed`).",
+		ID:      "topic/abort-holds",
+		Level:   Expected,
+		Text:    "no transaction is visible whose abort was reported as successful",
+		Symptom: evidence.Phantom,
+		Rule:    visibleThoughRevoked,
+		Heading: "the commit failed and the abort succeeded, but these records are committed",
+		Doc:     "An abort that follows a failed commit succeeds only if the records are not committed (in `commit-unconfirmed`).",
 	})
 )
 

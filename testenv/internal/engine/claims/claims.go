@@ -200,7 +200,8 @@ func (subject Subject) CheckedName() (string, error) {
 		name = evidence.LibraryName(subject.Client.Module)
 	}
 	if !plainName.MatchString(name) {
-		return "", fmt.Errorf("the client's name %q is invalid: set Client.Name to letters, digits, dots and dashes, such as \"orders-bus\"", name)
+		return "", fmt.Errorf(
+			"the client's name %q is invalid: set Client.Name to letters, digits, dots and dashes, such as \"orders-bus\"", name)
 	}
 	if subject.Empty {
 		return "", fmt.Errorf("the client %q has no functions, so nothing would be tested: set Client.Produce or Client.Consume", name)
@@ -221,13 +222,15 @@ func (s Suite[T]) check(subject Subject) (string, error) {
 	}
 	for _, claim := range subject.Claims {
 		if !slices.Contains(all, claim) {
-			return "", fmt.Errorf("%s is to be tested for the claim %q, which does not exist: the claims are %s", name, claim, strings.Join(all, ", "))
+			return "", fmt.Errorf("%s is to be tested for the claim %q, which does not exist: the claims are %s",
+				name, claim, strings.Join(all, ", "))
 		}
 	}
 	for _, listed := range []map[string][]testenv.Combination{subject.KnownBad, subject.KnownGood} {
 		for _, claim := range slices.Sorted(maps.Keys(listed)) {
 			if !slices.Contains(all, claim) && !sweep.IsKey(claim) {
-				return "", fmt.Errorf("KnownBad or KnownGood of %s lists the claim %q, which does not exist: the claims are %s", name, claim, strings.Join(all, ", "))
+				return "", fmt.Errorf("KnownBad or KnownGood of %s lists the claim %q, which does not exist: the claims are %s",
+					name, claim, strings.Join(all, ", "))
 			}
 		}
 	}

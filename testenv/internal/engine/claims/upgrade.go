@@ -32,6 +32,7 @@ func (c Claim) StartsWith(env *testenv.Env, broker string) (version, image strin
 // RequireUpgrade ends the rolling upgrade test as not run if no upgrade is configured.
 func (c Claim) RequireUpgrade(env *testenv.Env, broker string) {
 	if _, _, ok := Upgrade(env, broker); !ok && c.Name == RollingUpgrade {
-		env.Unsupported("it runs with faultgate compare -base-broker, with %s=%s=VERSION, or in the profile full", settings.UpgradeFrom, broker)
+		env.Unsupported("it runs with faultgate compare -base-broker, with %s=%s=VERSION, or in the profile full",
+			settings.UpgradeFrom, broker)
 	}
 }

@@ -136,7 +136,14 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 func Shared[S any](d Driver, adapt func(*Claim[S]) bool, overrides map[string]func(*Claim[S])) (all []Claim[S]) {
 	unused := maps.Clone(overrides)
 	for _, c := range table {
-		row := Claim[S]{Claim: c.Claim, Needs: c.Needs, AboutConsumer: c.AboutConsumer, Uses: c.Uses, Retries: c.Retries, Steps: slices.Clone(c.Steps)}
+		row := Claim[S]{
+			Claim:         c.Claim,
+			Needs:         c.Needs,
+			AboutConsumer: c.AboutConsumer,
+			Uses:          c.Uses,
+			Retries:       c.Retries,
+			Steps:         slices.Clone(c.Steps),
+		}
 		if c.On != nil && !c.On(d) || !adapt(&row) {
 			continue
 		}

@@ -82,7 +82,9 @@ func ExpireRecords[D Driver](fault Step, expire func(D, context.Context) error) 
 // It checks that the clients resume, and that the consumer gets the records that reuse those offsets.
 // The fault calls write for the records that it will lose. holdFetches keeps the consumer away until the log
 // has grown again: one that saw it shorter would find its offset out of range, and rewind by luck.
-func TruncateLog[D Driver](limit time.Duration, fault func(d D, write testenv.Probe) testenv.Fault, holdFetches func(D) testenv.Fault) Step {
+func TruncateLog[D Driver](
+	limit time.Duration, fault func(d D, write testenv.Probe) testenv.Fault, holdFetches func(D) testenv.Fault,
+) Step {
 	return func(r *Run) {
 		settle(r)
 		before, held := r.history.Len(), holdFetches(r.driver.(D))

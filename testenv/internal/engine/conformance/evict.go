@@ -41,7 +41,9 @@ func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx 
 		defer r.group.Commits.WatchClosely()()
 		r.Do(Last(2*time.Second), releaseHandler)
 		r.Allow(Period, Until(func() bool { return stale() != nil }))
-		r.Verify(check.ConsumerNoStaleCommit, func(context.Context) error { return check.Listing("the committed offset went back", stale()) })
+		r.Verify(check.ConsumerNoStaleCommit, func(context.Context) error {
+			return check.Listing("the committed offset went back", stale())
+		})
 	}
 }
 

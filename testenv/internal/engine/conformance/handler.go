@@ -70,7 +70,9 @@ func keepFailing(r *Run) {
 		return
 	}
 	defer r.group.Commits.WatchClosely()()
-	r.Allow(r.Scaled(check.ConsumerLimit), Until(func() bool { return r.history.IsHandled(f.Target()) || len(check.Query(topic, c.Rule)) > 0 }))
+	r.Allow(r.Scaled(check.ConsumerLimit), Until(func() bool {
+		return r.history.IsHandled(f.Target()) || len(check.Query(topic, c.Rule)) > 0
+	}))
 	c.Heading = fmt.Sprintf("committed after %d errors", f.Deliveries())
 	if !r.judge(topic, c) {
 		r.excuse(c, check.Query(topic, c.Rule))

@@ -55,7 +55,8 @@ func restartRepeatedly(r *Run) {
 	})
 	r.Verify(check.ConsumerCommitsAtClose, func(context.Context) error {
 		if uncommitted >= restarts-1 { // a periodic commit may cover one stop by chance
-			return fmt.Errorf("its last records were not committed after %d of %d stops, so its successor handles them again", uncommitted, restarts)
+			return fmt.Errorf("its last records were not committed after %d of %d stops, so its successor handles them again",
+				uncommitted, restarts)
 		}
 		return nil
 	})

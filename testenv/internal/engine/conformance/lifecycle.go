@@ -67,7 +67,8 @@ func interruptProducer(r *Run) {
 	p.Cancel()
 	closeProducer(r)
 	if !r.leaks.unclosed {
-		r.Await(check.SendCancels.Saying("Send returns when its producer is closed and its context has ended").Within(check.UsualLimit), r.callsReturn())
+		r.Await(check.SendCancels.Saying("Send returns when its producer is closed and its context has ended").Within(check.UsualLimit),
+			r.callsReturn())
 	}
 }
 
@@ -130,7 +131,8 @@ func (r *Run) cancels(fault Step, records int) bool {
 	begin()
 	pending := "the call is pending; if the library takes no context, set Client.IgnoresContext"
 	if !r.client.Strict {
-		pending = "the call is pending, so a shutdown would hang (Client.Strict also tests stop); if the library takes no context, set Client.IgnoresContext"
+		pending = "the call is pending, so a shutdown would hang (Client.Strict also tests stop); " +
+			"if the library takes no context, set Client.IgnoresContext"
 	}
 	return r.Await(check.SendCancels, workload.Closed(r.producer.Idle, pending))
 }

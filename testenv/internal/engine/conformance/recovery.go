@@ -41,7 +41,10 @@ func Consuming(limit time.Duration) Recovery {
 			return nil
 		}
 		return &wait{
-			run: r, check: check.ConsumerResumes.Saying("the same consumer reads every partition").Within(limit), goal: r.group.Consumes(), stated: true,
+			run:    r,
+			check:  check.ConsumerResumes.Saying("the same consumer reads every partition").Within(limit),
+			goal:   r.group.Consumes(),
+			stated: true,
 			broken: func() error { return testenv.WithSymptom(testenv.Stall, r.group.GaveUp.Take()) },
 		}
 	}

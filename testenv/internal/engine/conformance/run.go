@@ -69,14 +69,32 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client, transaction
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &Run{t: t, env: env, driver: d, instruments: instrumentsOf(d), client: client, scale: s.Scale, history: history.New(client.ofRecords(transactional))}
+	r := &Run{
+		t:           t,
+		env:         env,
+		driver:      d,
+		instruments: instrumentsOf(d),
+		client:      client,
+		scale:       s.Scale,
+		history:     history.New(client.ofRecords(transactional)),
+	}
 	hooks.Of(env).Record.KeepHistory(r.history)
 	r.topic = &workload.Topic{Store: d, History: r.history, Key: client.Key}
 	r.shared = &workload.Shared{Env: env, Topic: r.topic, Owner: monitor.NewOwner()}
-	r.group = &workload.Group{Shared: r.shared, Commits: workload.NewCommits(r.history, r.committed), Consume: client.Consume, OneMember: client.OneMember}
+	r.group = &workload.Group{
+		Shared:    r.shared,
+		Commits:   workload.NewCommits(r.history, r.committed),
+		Consume:   client.Consume,
+		OneMember: client.OneMember,
+	}
 	r.producers = &workload.Producers{
-		Shared: r.shared, Produce: client.Produce, Callers: workload.MaxCallers, OneCaller: client.OneCaller,
-		ClosesDuringSends: client.closesDuringSends(), HungFor: r.Limit(check.ProducerNoTimeouts.Within(hungFor)), HasConsumer: r.group.Exists,
+		Shared:            r.shared,
+		Produce:           client.Produce,
+		Callers:           workload.MaxCallers,
+		OneCaller:         client.OneCaller,
+		ClosesDuringSends: client.closesDuringSends(),
+		HungFor:           r.Limit(check.ProducerNoTimeouts.Within(hungFor)),
+		HasConsumer:       r.group.Exists,
 	}
 	r.producers.BurstSize.Store(workload.MaxCallers)
 	if transactional {

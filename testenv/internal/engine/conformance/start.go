@@ -162,7 +162,8 @@ func (r *Run) storedAsSent(ctx context.Context) error {
 	}
 	poll.Sleep(ctx, 500*time.Millisecond)
 	if foreign := check.Query(topic, check.NeverSent); len(foreign) > 0 {
-		return fmt.Errorf("%s is stored, and no value that was sent: if the client encodes values, set Client.Encode and Client.Decode", foreign[0])
+		return fmt.Errorf("%s is stored, and no value that was sent: if the client encodes values, set Client.Encode and Client.Decode",
+			foreign[0])
 	}
 	return fmt.Errorf("nothing is stored (%v): the client must send to the topic that it is given", r.driver)
 }
@@ -170,7 +171,8 @@ func (r *Run) storedAsSent(ctx context.Context) error {
 // lacks reports whether the starting producer or consumer returns errors.ErrUnsupported, and the claim can continue
 // with the other one.
 func (r *Run) lacks(started Goal) bool {
-	if !r.eitherPart || !r.hasProducer() || !r.group.Exists() || r.Allow(2*time.Second, started) || !errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
+	if !r.eitherPart || !r.hasProducer() || !r.group.Exists() || r.Allow(2*time.Second, started) ||
+		!errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
 		return false
 	}
 	for _, m := range r.group.Members {

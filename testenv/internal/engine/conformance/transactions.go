@@ -11,23 +11,25 @@ import (
 
 // abortTransactions alternates aborted and committed transactions of the reference client on all partitions.
 func abortTransactions(r *Run) {
-	r.Inject(testenv.Fault{Name: "transactions are aborted", Bites: r.writable, BitesWithin: time.Minute, Apply: func(ctx context.Context) error {
-		for _, outcome := range []history.Kind{history.Aborted, history.Acknowledged, history.Aborted, history.Aborted, history.Acknowledged} {
-			records := make([]history.Span, r.topic.Partitions())
-			values := make([][]string, r.topic.Partitions())
-			for p := range records {
-				records[p] = r.topic.Issue(history.Reference, 3)
-				values[p] = r.topic.Texts(records[p])
+	r.Inject(testenv.Fault{Name: "transactions are aborted", Bites: r.writable, BitesWithin: time.Minute,
+		Apply: func(ctx context.Context) error {
+			for _, outcome := range []history.Kind{history.Aborted, history.Acknowledged, history.Aborted, history.Aborted,
+				history.Acknowledged} {
+				records := make([]history.Span, r.topic.Partitions())
+				values := make([][]string, r.topic.Partitions())
+				for p := range records {
+					records[p] = r.topic.Issue(history.Reference, 3)
+					values[p] = r.topic.Texts(records[p])
+				}
+				if err := r.driver.(Transactor).Transact(ctx, values, outcome == history.Acknowledged); err != nil {
+					return err
+				}
+				for _, span := range records {
+					r.history.Append(history.Event{Kind: outcome, Span: span})
+				}
 			}
-			if err := r.driver.(Transactor).Transact(ctx, values, outcome == history.Acknowledged); err != nil {
-				return err
-			}
-			for _, span := range records {
-				r.history.Append(history.Event{Kind: outcome, Span: span})
-			}
-		}
-		return nil
-	}})
+			return nil
+		}})
 }
 
 // LeaveCommitUnconfirmed returns the steps of a claim in which a fault drops the response to a commit, and an

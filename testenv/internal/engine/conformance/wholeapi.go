@@ -27,7 +27,8 @@ import (
 func WholeAPIClaim[S any](setup S, step Step) Claim[S] {
 	return Claim[S]{
 		Claim: FeatureClaim("concurrent-api",
-			"all calls of the client's own API return when they are made concurrently, on Kafka also admin calls and with each older protocol"),
+			"all calls of the client's own API return when they are made concurrently, "+
+				"on Kafka also admin calls and with each older protocol"),
 		Uses: OwnAPI, Setup: setup, Steps: []Step{CreateTopic, step},
 	}
 }
@@ -144,8 +145,10 @@ func (r *Run) callAll(api WholeAPI, s episode.Setup, limit time.Duration, endPro
 			limit = max(limit, adminLimit)
 		}
 		deadline := began.Add(r.Scaled(limit))
-		if !r.Allow(max(workload.PollInterval, time.Until(deadline)), workload.Closed(part, "it has not started")) && r.shared.Fatal.Load() == nil {
-			r.env.Note("group %s: the %s has not got through its first calls in time", s.Group, []string{"producer", "transaction", "consumer", "admin client"}[i])
+		if !r.Allow(max(workload.PollInterval, time.Until(deadline)), workload.Closed(part, "it has not started")) &&
+			r.shared.Fatal.Load() == nil {
+			r.env.Note("group %s: the %s has not got through its first calls in time",
+				s.Group, []string{"producer", "transaction", "consumer", "admin client"}[i])
 		}
 	}
 	r.Sleep(mixFor)
@@ -228,7 +231,11 @@ func (c callers) produce(open func(episode.Setup) (episode.Producer, error), s e
 func (c callers) consume(open func(episode.Setup, episode.Application) (episode.Consumer, error), s episode.Setup, works func()) {
 	delivered := make(chan struct{})
 	notify := sync.OnceFunc(func() { close(delivered); works() })
-	consumer, err := open(s, episode.Application{Handle: func(string) error { notify(); return nil }, Error: func(error) {}, ByDesign: func(error) {}})
+	consumer, err := open(s, episode.Application{
+		Handle:   func(string) error { notify(); return nil },
+		Error:    func(error) {},
+		ByDesign: func(error) {},
+	})
 	if err != nil {
 		return
 	}

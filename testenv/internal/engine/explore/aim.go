@@ -28,7 +28,14 @@ func (d *draft) addAimedFault() {
 		d.addCall(schedule.Step{From: schedule.Ready, Action: join, Who: fault.Who})
 	}
 	// A request that fails late is still in flight during the calls.
-	delay := schedule.Step{From: fault.From, At: fault.At, Action: q.Name + ".request-delayed", Who: fault.Who, Times: 1, For: milliseconds(oneOf(d.r, 30, 100))}
+	delay := schedule.Step{
+		From:   fault.From,
+		At:     fault.At,
+		Action: q.Name + ".request-delayed",
+		Who:    fault.Who,
+		Times:  1,
+		For:    milliseconds(oneOf(d.r, 30, 100)),
+	}
 	if _, exists := d.find(delay.Action); exists && !f.Timed && d.r.IntN(3) == 0 {
 		d.addFault(delay)
 	}
@@ -47,7 +54,8 @@ func (d *draft) provoke(q Request, fault schedule.Step) {
 			return
 		}
 		step := after(fault, time.Millisecond, schedule.Step{Action: cause, Who: fault.Who})
-		if j := slices.IndexFunc(d.requests, func(q Request) bool { return q.Name == step.Target() && d.hasRequest(q, d.Kind) }); j >= 0 && step.IsFault() {
+		if j := slices.IndexFunc(d.requests,
+			func(q Request) bool { return q.Name == step.Target() && d.hasRequest(q, d.Kind) }); j >= 0 && step.IsFault() {
 			f, _ := d.find(cause)
 			if f.Counted {
 				step.Times = 1
@@ -75,7 +83,11 @@ func (d *draft) aimAt(fault, call schedule.Step) schedule.Step {
 // interrupt adds a call, a burst of calls or another fault, just after a fault has taken effect or while it lasts.
 func (d *draft) interrupt(fault schedule.Step) {
 	lasts := max(40, int(fault.For.Milliseconds()))
-	hit := schedule.Step{From: schedule.Hit, Request: fault.Target(), At: milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(20), d.r.IntN(lasts)))}
+	hit := schedule.Step{
+		From:    schedule.Hit,
+		Request: fault.Target(),
+		At:      milliseconds(oneOf(d.r, 0, d.r.IntN(4), d.r.IntN(20), d.r.IntN(lasts))),
+	}
 	switch n := d.r.IntN(6); {
 	case n == 0:
 		second := d.drawExtent(d.drawFault("second"))
@@ -87,7 +99,8 @@ func (d *draft) interrupt(fault schedule.Step) {
 			d.addCall(after(hit, 0, d.aimAt(fault, d.drawCall(call))))
 		}
 	default:
-		call := dealOne(d, "interruption of "+fault.Target(), slices.DeleteFunc(d.usableCalls(), func(a action) bool { return !a.interrupts })...)
+		call := dealOne(d, "interruption of "+fault.Target(),
+			slices.DeleteFunc(d.usableCalls(), func(a action) bool { return !a.interrupts })...)
 		d.addCall(after(hit, 0, d.aimAt(fault, d.drawCall([]action{call}))))
 	}
 }

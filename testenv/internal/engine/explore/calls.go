@@ -118,7 +118,11 @@ func (r *run) callback(name string, who int, then func(error)) func(error) {
 	return func(err error) {
 		once.Do(func() { then(err) })
 		if !r.complete(c, err) {
-			r.fail(failure{check: check.CallsOnce, cause: "the callback of " + name + " is called twice", detail: "the second time with: " + cmp.Or(text(err), "nil")})
+			r.fail(failure{
+				check:  check.CallsOnce,
+				cause:  "the callback of " + name + " is called twice",
+				detail: "the second time with: " + cmp.Or(text(err), "nil"),
+			})
 		}
 	}
 }

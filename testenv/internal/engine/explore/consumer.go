@@ -83,7 +83,8 @@ func (r *run) consume() {
 	if r.plan.Has(warmUp) && !c.warmUp() {
 		return
 	}
-	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() && c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
+	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() &&
+		c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
 		r.releaseSlot()
 		c.judge()
 		r.checkReleased(c.promises.Load().Promises)
@@ -256,7 +257,11 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	}
 	c.lastError.CompareAndSwap(overcome, nil) // it would split one cause of a later stall into many
 	i.latch.anytime, i.Others = i.CloseAnytime, c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
-		commit: i.Commit != nil, cancel: i.Commit != nil, commitAsync: i.CommitAsync != nil, pause: i.Pause != nil, failHandler: i.Redelivers,
+		commit:      i.Commit != nil,
+		cancel:      i.Commit != nil,
+		commitAsync: i.CommitAsync != nil,
+		pause:       i.Pause != nil,
+		failHandler: i.Redelivers,
 	})
 	m.current.Store(i)
 	c.promises.CompareAndSwap(nil, &i.Consumer)
@@ -483,7 +488,8 @@ func hasOneOwner(t *check.Topic) bool {
 				continue
 			}
 			deliveries := v.Record(records[len(records)-1].ID).Deliveries
-			if len(deliveries) == 0 || slices.ContainsFunc(deliveries, func(d history.Delivery) bool { return d.Member != deliveries[0].Member }) {
+			if len(deliveries) == 0 ||
+				slices.ContainsFunc(deliveries, func(d history.Delivery) bool { return d.Member != deliveries[0].Member }) {
 				return false
 			}
 		}

@@ -44,7 +44,8 @@ var callTimes = map[string]string{
 
 // costNames returns all costs that a kind of episode can have, except failures.
 func (g generator) costNames(kind schedule.Kind) []string {
-	names := []string{constructorErrors, recoveryTime, cancelTime, otherTime, faultRetries, costs.Unreported, callTimes["the constructor"], callTimes["Close"]}
+	names := []string{constructorErrors, recoveryTime, cancelTime, otherTime, faultRetries, costs.Unreported,
+		callTimes["the constructor"], callTimes["Close"]}
 	if kind == schedule.Consumer {
 		names = append(names, commitErrors, consumerErrors, runErrors, settleTime, deliveredTwice, callTimes["Commit"], callTimes["Run"])
 	} else {
@@ -167,7 +168,10 @@ func failuresOf(c check.Check) string { return schedule.Word(c.ID) + costs.Failu
 func (o *outcome) applyBound() {
 	b := o.plan.Bound
 	excess := failure{
-		check: check.CostsBounded, symptom: check.CostsBounded.Symptom, cause: fmt.Sprintf("%s exceeds %d", b.Cost, b.Max), detail: fmt.Sprint("it is ", o.costs[b.Cost]),
+		check:   check.CostsBounded,
+		symptom: check.CostsBounded.Symptom,
+		cause:   fmt.Sprintf("%s exceeds %d", b.Cost, b.Max),
+		detail:  fmt.Sprint("it is ", o.costs[b.Cost]),
 	}
 	if o.boundedError != nil {
 		excess.detail += fmt.Sprintf(", and the first is %.200q", o.boundedError)

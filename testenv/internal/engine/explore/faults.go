@@ -70,24 +70,25 @@ func ErrorName(code string, applied bool) string {
 const unread = "connections.unread"
 
 // connections has the faults that every broker's links have.
-var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: dials, Causes: []string{stream, commit, join, appendRecords}, Faults: []Fault{
-	onLinks("reset", (*link.Link).Reset, nil),
-	onLinks("closed", (*link.Link).End, nil),
-	onLinks("silent", (*link.Link).Silence, (*link.Link).ForgetSilent),
-	onLinks("cut", func(l *link.Link) int {
-		defer l.Cut()
-		return l.Open()
-	}, (*link.Link).Restore),
-	onHosts("down", setDown, false), onHosts("one-down", setDown, true), onHosts("unreachable", (*link.Link).SetUnreachable, false),
-	{Name: "unread", Timed: true, Inject: func(ctx context.Context, in Injection) error {
-		for _, l := range in.allLinks() {
-			defer l.StopReading()()
-		}
-		in.Hit()
-		poll.Sleep(ctx, in.For)
-		return nil
-	}},
-}}
+var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: dials,
+	Causes: []string{stream, commit, join, appendRecords}, Faults: []Fault{
+		onLinks("reset", (*link.Link).Reset, nil),
+		onLinks("closed", (*link.Link).End, nil),
+		onLinks("silent", (*link.Link).Silence, (*link.Link).ForgetSilent),
+		onLinks("cut", func(l *link.Link) int {
+			defer l.Cut()
+			return l.Open()
+		}, (*link.Link).Restore),
+		onHosts("down", setDown, false), onHosts("one-down", setDown, true), onHosts("unreachable", (*link.Link).SetUnreachable, false),
+		{Name: "unread", Timed: true, Inject: func(ctx context.Context, in Injection) error {
+			for _, l := range in.allLinks() {
+				defer l.StopReading()()
+			}
+			in.Hit()
+			poll.Sleep(ctx, in.For)
+			return nil
+		}},
+	}}
 
 // onLinks returns a fault of all links of a path. apply returns how many connections it has hit. heal may be nil.
 func onLinks(name string, apply func(*link.Link) int, heal func(*link.Link)) Fault {

@@ -53,9 +53,12 @@ var actions = map[schedule.Kind][]action{
 		{name: cancel, weight: 1, interrupts: true}, {name: closeClient, weight: 1, interrupts: true},
 	},
 	schedule.Consumer: {
-		{name: appendRecords, weight: 2, times: 3}, {name: join, weight: 4, actors: 3, interrupts: true}, {name: leave, weight: 3, actors: 3, interrupts: true},
-		{name: closeClient, weight: 1, actors: 3, interrupts: true}, {name: commit, weight: 2, actors: 2}, {name: commitAsync, weight: 2, actors: 2},
-		{name: pause, weight: 2, actors: 2, timed: true}, {name: blockHandler, weight: 1, actors: 2, timed: true}, {name: failHandler, weight: 1, actors: 2, times: 3},
+		{name: appendRecords, weight: 2, times: 3}, {name: join, weight: 4, actors: 3, interrupts: true},
+		{name: leave, weight: 3, actors: 3, interrupts: true},
+		{name: closeClient, weight: 1, actors: 3, interrupts: true}, {name: commit, weight: 2, actors: 2},
+		{name: commitAsync, weight: 2, actors: 2},
+		{name: pause, weight: 2, actors: 2, timed: true}, {name: blockHandler, weight: 1, actors: 2, timed: true},
+		{name: failHandler, weight: 1, actors: 2, times: 3},
 		{name: closeInOutage, weight: 1, actors: 2, timed: true, interrupts: true}, {name: cancel, weight: 1, actors: 2},
 	},
 }
@@ -98,7 +101,13 @@ func calls(kind schedule.Kind, others ...string) []action {
 // not always hidden by common ones (swarm testing).
 func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	r := rand.New(rand.NewPCG(seed, 0))
-	d := draft{generator: g, Schedule: schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0}, r: r, span: oneOf(r, spans[kind]...), actors: oneOf(r, 1, 2, 2, 3)}
+	d := draft{
+		generator: g,
+		Schedule:  schedule.Schedule{Kind: kind, Defaults: r.IntN(24) == 0},
+		r:         r,
+		span:      oneOf(r, spans[kind]...),
+		actors:    oneOf(r, 1, 2, 2, 3),
+	}
 	if d.decks == nil {
 		d.decks = newDecks(seed)
 	}
@@ -236,7 +245,8 @@ func (d *draft) addCall(step schedule.Step) {
 // steps seldom do both.
 func meetHandler(r *rand.Rand, handler schedule.Step) []schedule.Step {
 	records := after(handler, 0, schedule.Step{Action: appendRecords, Times: 3})
-	change := after(handler, milliseconds(oneOf(r, 3, 10, 30, 60)), schedule.Step{Action: oneOf(r, leave, leave, closeClient), Who: handler.Who})
+	change := after(handler, milliseconds(oneOf(r, 3, 10, 30, 60)),
+		schedule.Step{Action: oneOf(r, leave, leave, closeClient), Who: handler.Who})
 	if r.IntN(3) == 0 {
 		change.Action = join
 		change.Who = 3

@@ -260,7 +260,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		}
 		return p.resolve("Enqueue", record, err)
 	case p.Send != nil && (wait || p.SendAsync == nil):
-		return p.resolve("Send", record, p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
+		return p.resolve("Send", record,
+			p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
 	}
 	outcome := make(chan error, 1)
 	var accepted atomic.Pointer[time.Duration]
@@ -278,7 +279,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 			p.advance()
 		}
 	})
-	if err := p.callWith(ctx, p.Promises, "SendAsync", who, func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
+	if err := p.callWith(ctx, p.Promises, "SendAsync", who,
+		func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
 		return err
 	}
 	accepted.Store(new(p.now()))

@@ -49,7 +49,9 @@ func excuseRareExcess(outcomes []*outcome) {
 // playWaves replays a schedule in batches. Episodes after the first batch start only before the context starting ends,
 // and all are abandoned when the context until ends. undecided counts the abandoned episodes, unless enough others have
 // failed.
-func (s *session) playWaves(starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool) (outcomes []*outcome, undecided int) {
+func (s *session) playWaves(
+	starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool,
+) (outcomes []*outcome, undecided int) {
 	var mu sync.Mutex
 	owed := 0
 	failed := 0

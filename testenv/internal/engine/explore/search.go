@@ -158,18 +158,19 @@ func (s *search) shrink(f *discovery) {
 	if acquire(s.drawing, s.shrinkers) {
 		defer func() { <-s.shrinkers }()
 	}
-	plan := shrink(rand.New(rand.NewPCG(uint64(size(f.first.plan)), 2)), f.first.plan, func(plans []schedule.Schedule) []*schedule.Schedule {
-		failed := make([]*schedule.Schedule, len(plans))
-		for i, o := range s.playAll(plans, limits{until: s.shrinking, patience: shrinkPatience, firstUse: !f.isLeak()}) {
-			if o.has(f.key()) {
-				failed[i] = &o.plan
+	plan := shrink(rand.New(rand.NewPCG(uint64(size(f.first.plan)), 2)), f.first.plan,
+		func(plans []schedule.Schedule) []*schedule.Schedule {
+			failed := make([]*schedule.Schedule, len(plans))
+			for i, o := range s.playAll(plans, limits{until: s.shrinking, patience: shrinkPatience, firstUse: !f.isLeak()}) {
+				if o.has(f.key()) {
+					failed[i] = &o.plan
+				}
 			}
-		}
-		if s.shrinking.Err() != nil {
-			return nil
-		}
-		return failed
-	})
+			if s.shrinking.Err() != nil {
+				return nil
+			}
+			return failed
+		})
 	if s.isOnlySlow(plan, f) {
 		plan = f.first.plan
 	}
@@ -192,7 +193,8 @@ func (s *search) isOnlySlow(reduced schedule.Schedule, f *discovery) bool {
 	until, abandon := context.WithTimeout(s.ctx, s.patienceFor(reduced)+overtime)
 	defer abandon()
 	fails := func(plan schedule.Schedule, patience float64) bool {
-		outcomes := s.playAll(slices.Repeat([]schedule.Schedule{plan}, controlsPerRound), limits{until: until, patience: patience, firstUse: !f.isLeak()})
+		outcomes := s.playAll(slices.Repeat([]schedule.Schedule{plan}, controlsPerRound),
+			limits{until: until, patience: patience, firstUse: !f.isLeak()})
 		return slices.ContainsFunc(outcomes, func(o *outcome) bool { return o.has(f.key()) })
 	}
 	// A rare failure may show with neither schedule, and the reduced one then says more.

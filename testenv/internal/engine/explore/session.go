@@ -135,7 +135,9 @@ func (s *session) park(p *Path) {
 
 // start waits for a slot, and plays a schedule in the background. It starts nothing if ctx ends first. done gets the
 // outcome, unless l.until ends and so abandons the episode.
-func (s *session) start(ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome)) (started bool) {
+func (s *session) start(
+	ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome),
+) (started bool) {
 	leave := running.enter(ctx)
 	if leave == nil {
 		return false

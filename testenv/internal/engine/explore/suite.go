@@ -96,7 +96,9 @@ func (s Suite) explorer(t testing.TB) *explorer {
 	for _, bad := range s.KnownBad {
 		pattern, invalid := regexp.Compile(bad.Fails)
 		if _, exists := check.Find(bad.Check); invalid != nil || !exists {
-			err = errors.Join(err, fmt.Errorf("invalid entry of API.KnownBad: Check (%q) must be the ID of a check, and Fails (%q) a regular expression", bad.Check, bad.Fails))
+			err = errors.Join(err,
+				fmt.Errorf("invalid entry of API.KnownBad: Check (%q) must be the ID of a check, and Fails (%q) a regular expression",
+					bad.Check, bad.Fails))
 		}
 		e.patterns = append(e.patterns, pattern)
 	}

@@ -26,11 +26,13 @@ func (g generator) find(action string) (Fault, bool) {
 func (g generator) validate(s schedule.Schedule) error {
 	ofCheck := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == s.Bound.Cost })
 	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !ofCheck && !slices.Contains(names, s.Bound.Cost) {
-		return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s", s.Kind, s.Bound.Cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
+		return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s",
+			s.Kind, s.Bound.Cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
 	}
 	for _, step := range s.Steps {
 		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {
-			return fmt.Errorf("the step %q waits for an unknown request: %s", step, g.choices(s.Kind, schedule.Step{Action: step.Request + "."}))
+			return fmt.Errorf("the step %q waits for an unknown request: %s",
+				step, g.choices(s.Kind, schedule.Step{Action: step.Request + "."}))
 		}
 		var takesWho, takesTimes, takesFor bool
 		known := calls(s.Kind)
@@ -58,7 +60,8 @@ func (g generator) validate(s schedule.Schedule) error {
 		}
 		if takesWho != (step.Who > 0) || takesTimes != (step.Times > 0) || takesFor != (step.For > 0) {
 			parts := map[bool]string{true: "needs", false: "takes no"}
-			return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms", step, parts[takesWho], parts[takesTimes], parts[takesFor])
+			return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms",
+				step, parts[takesWho], parts[takesTimes], parts[takesFor])
 		}
 	}
 	return nil

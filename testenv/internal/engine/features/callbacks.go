@@ -60,7 +60,8 @@ func callbacks(s *session) {
 	reported := check.RecordsOptionApplies.Within(check.ConsumerLimit)
 	stored := s.append(numbered(topic, "first", 2))
 	first := s.consume(options[0])
-	if first == nil || !first.receives("every record", stored) || !s.Await(reported.Saying("all partitions are assigned to one member"), o.divided(1)) {
+	if first == nil || !first.receives("every record", stored) ||
+		!s.Await(reported.Saying("all partitions are assigned to one member"), o.divided(1)) {
 		return
 	}
 	second := s.consume(options[1])

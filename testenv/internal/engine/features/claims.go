@@ -43,7 +43,8 @@ var (
 		"pause", "while one of two busy topics is paused, the other is consumed; the paused one resumes without a gap", pause,
 	}
 	Callback = Feature{
-		"rebalance-callbacks", "rebalance callbacks report each partition's owner, and commits in them succeed, also at the close", callbacks,
+		"rebalance-callbacks",
+		"rebalance callbacks report each partition's owner, and commits in them succeed, also at the close", callbacks,
 	}
 	Creation = Feature{
 		"auto-creation", "a producer can have its topic created on first use; whether it does so by default is noted", creation,

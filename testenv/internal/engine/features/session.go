@@ -125,21 +125,22 @@ func (s *session) produce(what string, o feature.Options, records []feature.Reco
 		partitions = 1
 	}
 	stored, found := s.awaitStored(check.RecordsStored.Saying("every record is stored "+what), records, partitions)
-	if !found || !s.Verify(check.RecordsStoredIntact.Saying("every field is stored as it was sent "+what), func(context.Context) (err error) {
-		for i, want := range records {
-			got := stored[i]
-			s.nulls["stored"] = append(s.nulls["stored"], nullChanges(want, got.Record)...)
-			err = errors.Join(err, differences(want, got.Record))
-			if o.Partitions != nil && got.Partition != want.Partition {
-				err = errors.Join(err,
-					fmt.Errorf("record %s is in partition %d, not %d", id(want), got.Partition, want.Partition))
+	if !found || !s.Verify(check.RecordsStoredIntact.Saying("every field is stored as it was sent "+what),
+		func(context.Context) (err error) {
+			for i, want := range records {
+				got := stored[i]
+				s.nulls["stored"] = append(s.nulls["stored"], nullChanges(want, got.Record)...)
+				err = errors.Join(err, differences(want, got.Record))
+				if o.Partitions != nil && got.Partition != want.Partition {
+					err = errors.Join(err,
+						fmt.Errorf("record %s is in partition %d, not %d", id(want), got.Partition, want.Partition))
+				}
+				if o.Compression != "" && len(want.Value) > compressible && got.Codec != o.Compression {
+					err = errors.Join(err, fmt.Errorf("record %s has the codec %s", id(want), got.Codec))
+				}
 			}
-			if o.Compression != "" && len(want.Value) > compressible && got.Codec != o.Compression {
-				err = errors.Join(err, fmt.Errorf("record %s has the codec %s", id(want), got.Codec))
-			}
-		}
-		return err
-	}) {
+			return err
+		}) {
 		return nil
 	}
 	return stored

@@ -24,7 +24,8 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 		has    func(conformance.Client) bool
 	}{
 		{conformance.Consumer, phasesOf[conformance.Consumer], func(c conformance.Client) bool { return c.Consume != nil }},
-		{conformance.Producer, []sweep.Phase{sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close}, func(c conformance.Client) bool { return c.Produce != nil }},
+		{conformance.Producer, []sweep.Phase{sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close},
+			func(c conformance.Client) bool { return c.Produce != nil }},
 		{conformance.Producer, []sweep.Phase{sweep.Transact}, hasTransactions},
 	} {
 		d, client := bind()
@@ -37,7 +38,8 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 		trialClaim(tour.part, tour.phases[0], func(r *conformance.Run) {
 			meters := s.meters(d, tour.part)
 			for _, name := range tour.phases {
-				if name == sweep.Redeliver && !slices.ContainsFunc(s.Requests, func(q Request[D]) bool { return slices.Contains(q.Phases, name) }) {
+				if name == sweep.Redeliver &&
+					!slices.ContainsFunc(s.Requests, func(q Request[D]) bool { return slices.Contains(q.Phases, name) }) {
 					continue
 				}
 				if name != sweep.Rebalance || !client.OneMember {

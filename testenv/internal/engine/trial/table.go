@@ -102,7 +102,8 @@ func (w Fault[D]) extents(in sweep.Phase) []sweep.Extent {
 }
 
 func (q Request[D]) trials(phase sweep.Phase, w Fault[D]) (trials []sweep.Trial) {
-	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) || w.OnlyIn != "" && w.OnlyIn != phase {
+	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) ||
+		w.OnlyIn != "" && w.OnlyIn != phase {
 		return nil
 	}
 	for _, extent := range w.extents(phase) {

@@ -64,7 +64,12 @@ var load = sync.OnceValues(func() (graph, error) {
 })
 
 func decode(listing []byte) (graph, error) {
-	g := graph{imports: map[string][]string{}, modules: map[string]string{}, sources: map[string]pins.Source{}, replaced: map[string]string{}}
+	g := graph{
+		imports:  map[string][]string{},
+		modules:  map[string]string{},
+		sources:  map[string]pins.Source{},
+		replaced: map[string]string{},
+	}
 	for d := json.NewDecoder(bytes.NewReader(listing)); d.More(); {
 		var p struct {
 			ImportPath string

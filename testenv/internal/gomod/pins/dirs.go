@@ -53,7 +53,9 @@ func (m *Module) Services() ([]*Module, error) {
 		}
 	}
 	services := slices.DeleteFunc(slices.Clone(found), func(s *Module) bool {
-		return IsBrokerfault(s.Path) || slices.ContainsFunc(found, func(other *Module) bool { return other.dependsOn(s) && !s.dependsOn(other) })
+		return IsBrokerfault(s.Path) || slices.ContainsFunc(found, func(other *Module) bool {
+			return other.dependsOn(s) && !s.dependsOn(other)
+		})
 	})
 	if len(services) == 0 || anyPackage(m.Dir, (*build.Package).IsCommand) {
 		return nil, nil

@@ -45,9 +45,12 @@ const (
 // that it may have applied. Codes that report a change of a group's state are left out: a client may rely on that
 // change, so a test has to cause it.
 var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
-	kmsg.Produce:              {[]int16{unknownTopic, notLeader, tooFewReplicas, concurrentTransactions, storageError}, []int16{notLeader, timedOut, tooFewAfterAppend, storageError}},
-	kmsg.Fetch:                {[]int16{unknownTopic, notLeader, storageError, unknownFetchSession, invalidFetchEpoch, fencedLeaderEpoch, unknownLeaderEpoch, unknownTopicID}, nil},
-	kmsg.ListOffsets:          {[]int16{unknownTopic, leaderNotAvailable, notLeader, storageError, fencedLeaderEpoch, unknownLeaderEpoch, offsetNotAvailable}, nil},
+	kmsg.Produce: {[]int16{unknownTopic, notLeader, tooFewReplicas, concurrentTransactions, storageError},
+		[]int16{notLeader, timedOut, tooFewAfterAppend, storageError}},
+	kmsg.Fetch: {[]int16{unknownTopic, notLeader, storageError, unknownFetchSession, invalidFetchEpoch,
+		fencedLeaderEpoch, unknownLeaderEpoch, unknownTopicID}, nil},
+	kmsg.ListOffsets: {[]int16{unknownTopic, leaderNotAvailable, notLeader, storageError, fencedLeaderEpoch,
+		unknownLeaderEpoch, offsetNotAvailable}, nil},
 	kmsg.OffsetForLeaderEpoch: {[]int16{unknownTopic, notLeader, storageError, fencedLeaderEpoch, unknownLeaderEpoch}, nil},
 	kmsg.Metadata:             {[]int16{unknownTopic, leaderNotAvailable}, nil},
 	kmsg.FindCoordinator:      {[]int16{noCoordinator}, nil},
@@ -55,14 +58,20 @@ var codes = map[kmsg.Key]struct{ rejected, applied []int16 }{
 	kmsg.SyncGroup:            {[]int16{noCoordinator, notCoordinator, rebalancing}, []int16{noCoordinator, notCoordinator, rebalancing}},
 	kmsg.Heartbeat:            {[]int16{noCoordinator, notCoordinator}, nil},
 	kmsg.LeaveGroup:           {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, nil},
-	kmsg.OffsetCommit:         {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator}, []int16{timedOut, noCoordinator, notCoordinator}},
-	kmsg.OffsetFetch:          {[]int16{coordinatorLoading, noCoordinator, notCoordinator, unstableOffset}, nil},
-	kmsg.InitProducerID:       {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
-	kmsg.AddPartitionsToTxn:   {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
-	kmsg.AddOffsetsToTxn:      {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
-	kmsg.TxnOffsetCommit:      {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, serverError}, []int16{timedOut, noCoordinator, notCoordinator}},
-	kmsg.EndTxn:               {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions}, []int16{noCoordinator, notCoordinator}},
-	ConsumerGroupHeartbeat:    {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
+	kmsg.OffsetCommit: {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator},
+		[]int16{timedOut, noCoordinator, notCoordinator}},
+	kmsg.OffsetFetch: {[]int16{coordinatorLoading, noCoordinator, notCoordinator, unstableOffset}, nil},
+	kmsg.InitProducerID: {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions},
+		[]int16{noCoordinator, notCoordinator}},
+	kmsg.AddPartitionsToTxn: {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions},
+		[]int16{noCoordinator, notCoordinator}},
+	kmsg.AddOffsetsToTxn: {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions},
+		[]int16{noCoordinator, notCoordinator}},
+	kmsg.TxnOffsetCommit: {[]int16{unknownTopic, coordinatorLoading, noCoordinator, notCoordinator, serverError},
+		[]int16{timedOut, noCoordinator, notCoordinator}},
+	kmsg.EndTxn: {[]int16{coordinatorLoading, noCoordinator, notCoordinator, concurrentTransactions},
+		[]int16{noCoordinator, notCoordinator}},
+	ConsumerGroupHeartbeat: {[]int16{coordinatorLoading, noCoordinator, notCoordinator}, []int16{noCoordinator, notCoordinator}},
 }
 
 // rare lists further rejections, which the sweep over a request's errors does not inject. Kafka 4.2 sends
@@ -123,7 +132,8 @@ func (f Failure) Check() error {
 		}
 		return cmp.Or(strings.Join(names, ", "), "none")
 	}
-	return fmt.Errorf("%s is not a transient error of these frames; valid for %s requests (not applied): %s; valid for their responses (maybe applied): %s",
+	return fmt.Errorf("%s is not a transient error of these frames; valid for %s requests (not applied): %s; "+
+		"valid for their responses (maybe applied): %s",
 		f.Name(), f.Key.Name(), valid(false), valid(true))
 }
 
@@ -131,7 +141,8 @@ func (f Failure) Check() error {
 func (f Failure) OfPartition() bool {
 	switch f.Key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch:
-		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID && f.Code != serverError && f.Code != topicDenied
+		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID &&
+			f.Code != serverError && f.Code != topicDenied
 	case kmsg.Metadata:
 		return f.Code == leaderNotAvailable
 	}
@@ -186,7 +197,8 @@ func (f Failure) fits(request kmsg.Request) bool {
 
 // readOnly reports whether the request only reads, so that it can be forwarded although the client gets an error.
 func (f Failure) readOnly() bool {
-	return slices.Contains([]kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}, f.Key)
+	return slices.Contains(
+		[]kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}, f.Key)
 }
 
 // The codes of errors that a client need not retry.

@@ -184,7 +184,8 @@ func merge(response, rejection kmsg.Response) {
 	for _, rejected := range children("Topics", fieldsOf(rejection)) {
 		topics := children("Topics", fieldsOf(response))
 		i := slices.IndexFunc(topics, func(t reflect.Value) bool {
-			return t.FieldByName("Topic").Equal(rejected.FieldByName("Topic")) && t.FieldByName("TopicID").Equal(rejected.FieldByName("TopicID"))
+			return t.FieldByName("Topic").Equal(rejected.FieldByName("Topic")) &&
+				t.FieldByName("TopicID").Equal(rejected.FieldByName("TopicID"))
 		})
 		if i < 0 {
 			addChild(fieldsOf(response).FieldByName("Topics")).Set(rejected)

@@ -150,7 +150,8 @@ func setError(part reflect.Value, code int16) {
 	if failed.FieldByName("Leader").IsValid() { // a client ignores metadata with an older epoch
 		copyFields(failed, part, "LeaderEpoch")
 	}
-	for _, name := range []string{"Leader", "Offset", "BaseOffset", "EndOffset", "HighWatermark", "NodeID", "Port", "ProducerID", "ProducerEpoch"} {
+	for _, name := range []string{"Leader", "Offset", "BaseOffset", "EndOffset", "HighWatermark", "NodeID", "Port",
+		"ProducerID", "ProducerEpoch"} {
 		if f := failed.FieldByName(name); f.IsValid() {
 			f.SetInt(-1)
 		}

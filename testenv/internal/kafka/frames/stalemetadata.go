@@ -15,7 +15,9 @@ func OmitNewestPartition(frame []byte, take func() bool) *framing.Outcome {
 		for i, t := range response.Topics {
 			if newest := int32(len(t.Partitions) - 1); newest > 0 {
 				omitted = true
-				response.Topics[i].Partitions = slices.DeleteFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Partition == newest })
+				response.Topics[i].Partitions = slices.DeleteFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
+					return p.Partition == newest
+				})
 			}
 		}
 		return omitted

@@ -56,7 +56,8 @@ func (t Topic) InResponse(frame []byte, f framing.Frame) bool {
 
 func (t Topic) partsOf(message any) []reflect.Value {
 	top := fieldsOf(message)
-	return slices.DeleteFunc(children("Topics", append(children("Groups", top), top)...), func(entry reflect.Value) bool { return !t.is(entry) })
+	return slices.DeleteFunc(children("Topics", append(children("Groups", top), top)...),
+		func(entry reflect.Value) bool { return !t.is(entry) })
 }
 
 func (t Topic) partitionsOf(message any) []reflect.Value {

@@ -132,17 +132,18 @@ func (c *Client) lookUp(ctx context.Context, to target) (id int, err error) {
 			return nil
 		})
 	case leader:
-		err = once(ctx, c, target{}, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &to.name}}}, func(r *kmsg.MetadataResponse) error {
-			for _, t := range r.Topics {
-				for _, p := range t.Partitions {
-					id = int(p.Leader)
-					if int(p.Partition) == to.partition && id >= 0 {
-						return nil
+		err = once(ctx, c, target{}, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &to.name}}},
+			func(r *kmsg.MetadataResponse) error {
+				for _, t := range r.Topics {
+					for _, p := range t.Partitions {
+						id = int(p.Leader)
+						if int(p.Partition) == to.partition && id >= 0 {
+							return nil
+						}
 					}
 				}
-			}
-			return fmt.Errorf("partition %d of %q has no leader", to.partition, to.name)
-		})
+				return fmt.Errorf("partition %d of %q has no leader", to.partition, to.name)
+			})
 	default:
 		request := &kmsg.FindCoordinatorRequest{CoordinatorKey: to.name, CoordinatorType: int8(to.role - groupCoordinator)}
 		err = once(ctx, c, target{}, request, func(r *kmsg.FindCoordinatorResponse) error {

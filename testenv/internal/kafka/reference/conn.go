@@ -26,8 +26,14 @@ const (
 
 // preferred has the request versions that the client uses if the broker has them. The default is 0.
 var preferred = map[kmsg.Key]int16{
-	kmsg.Produce: 7, kmsg.Fetch: 10, kmsg.Metadata: 4, kmsg.FindCoordinator: 1, kmsg.OffsetFetch: 3, kmsg.OffsetCommit: 3, kmsg.JoinGroup: 4,
-	kmsg.ListOffsets: 1,
+	kmsg.Produce:         7,
+	kmsg.Fetch:           10,
+	kmsg.Metadata:        4,
+	kmsg.FindCoordinator: 1,
+	kmsg.OffsetFetch:     3,
+	kmsg.OffsetCommit:    3,
+	kmsg.JoinGroup:       4,
+	kmsg.ListOffsets:     1,
 }
 
 type conn struct {

@@ -113,20 +113,21 @@ type Group struct {
 // Describe returns the state of a group, or the zero Group if it does not exist.
 func (c *Client) Describe(ctx context.Context, group string) (g Group, err error) {
 	classic := true
-	err = retry(ctx, c, coordinatorOf(group), &kmsg.DescribeGroupsRequest{Groups: []string{group}}, func(r *kmsg.DescribeGroupsResponse) error {
-		described := first(r.Groups)
-		g = Group{Assignor: described.Protocol}
-		classic = described.State != "Dead"
-		for _, m := range described.Members {
-			var subscription kmsg.ConsumerMemberMetadata
-			_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
-			g.Members, g.Topics = append(g.Members, m.MemberID), append(g.Topics, subscription.Topics...)
-			if m.ClientID != ID {
-				g.Clients++
+	err = retry(ctx, c, coordinatorOf(group), &kmsg.DescribeGroupsRequest{Groups: []string{group}},
+		func(r *kmsg.DescribeGroupsResponse) error {
+			described := first(r.Groups)
+			g = Group{Assignor: described.Protocol}
+			classic = described.State != "Dead"
+			for _, m := range described.Members {
+				var subscription kmsg.ConsumerMemberMetadata
+				_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
+				g.Members, g.Topics = append(g.Members, m.MemberID), append(g.Topics, subscription.Topics...)
+				if m.ClientID != ID {
+					g.Clients++
+				}
 			}
-		}
-		return kerr.ErrorForCode(described.ErrorCode)
-	})
+			return kerr.ErrorForCode(described.ErrorCode)
+		})
 	if err == nil && !classic {
 		g = c.describeServerSide(ctx, consumerGroupDescribe, group)
 	}
@@ -255,5 +256,6 @@ func (c *Client) ProtocolType(ctx context.Context, group string) (kind string, e
 
 // Remove takes a member out of its group. If the coordinator rejects that, the member has left or will time out.
 func (c *Client) Remove(ctx context.Context, group, member string) error {
-	return retry(ctx, c, coordinatorOf(group), &kmsg.LeaveGroupRequest{Group: group, MemberID: member}, func(kmsg.Response) error { return nil })
+	return retry(ctx, c, coordinatorOf(group), &kmsg.LeaveGroupRequest{Group: group, MemberID: member},
+		func(kmsg.Response) error { return nil })
 }

@@ -35,7 +35,8 @@ func (m *Member) Join(ctx context.Context) error {
 	request := &kmsg.JoinGroupRequest{
 		Group: m.Group, MemberID: m.ID, ProtocolType: "consumer", SessionTimeoutMillis: 6000, RebalanceTimeoutMillis: 6000,
 		// The coordinator rebalances for a known member only if its protocols have changed.
-		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: m.Assignor, Metadata: subscription}, {Name: strconv.Itoa(m.joins), Metadata: subscription}},
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: m.Assignor, Metadata: subscription},
+			{Name: strconv.Itoa(m.joins), Metadata: subscription}},
 	}
 	return retry(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.JoinGroupResponse) error {
 		switch r.ErrorCode {
@@ -73,7 +74,9 @@ func (m *Member) Sync(ctx context.Context) ([]int32, error) {
 // Heartbeat returns an error if the member has to join again.
 func (m *Member) Heartbeat(ctx context.Context) error {
 	request := &kmsg.HeartbeatRequest{Group: m.Group, MemberID: m.ID, Generation: m.generation}
-	return once(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.HeartbeatResponse) error { return kerr.ErrorForCode(r.ErrorCode) })
+	return once(ctx, m.Client, coordinatorOf(m.Group), request, func(r *kmsg.HeartbeatResponse) error {
+		return kerr.ErrorForCode(r.ErrorCode)
+	})
 }
 
 // FindGeneration sets the generation to that of the existing member with m.ID. No response reveals it, so

@@ -16,7 +16,8 @@ const keepAlive = 30 * time.Second
 const noBroker = "127.0.0.1:0"
 
 // toLostBroker holds the CLOSE fields that send a client to a topic's next owner (PIP-307), here an unreachable one.
-var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).WithText(wire.CloseAssignedTLSURL, "pulsar+ssl://"+noBroker)
+var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).WithText(wire.CloseAssignedTLSURL,
+	"pulsar+ssl://"+noBroker)
 
 // role lists the command types of producers or of consumers.
 type role struct {
@@ -41,7 +42,10 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 	fromBroker := c.Type == r.receives
 	began := time.Now()
 	closing := func(request uint64, fields wire.Fields) []byte {
-		return wire.Command{Type: r.closes, Fields: slices.Clip(fields).WithUint(wire.Handle, id).WithUint(wire.RequestID[r.closes], request)}.Frame()
+		return wire.Command{
+			Type:   r.closes,
+			Fields: slices.Clip(fields).WithUint(wire.Handle, id).WithUint(wire.RequestID[r.closes], request),
+		}.Frame()
 	}
 	request := math.MaxInt64 - 2*id - uint64(r.closes) // beyond the request IDs of any client
 	// The two followers share a lock. A client may still write old commands after it has asked to register again.
@@ -65,7 +69,8 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 	down := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame)
 		switch {
-		case notified && r.receives == wire.Message && next.Type == wire.Message && next.Uint(wire.Handle) == id && time.Since(began) <= keepAlive:
+		case notified && r.receives == wire.Message && next.Type == wire.Message && next.Uint(wire.Handle) == id &&
+			time.Since(began) <= keepAlive:
 			return nil, false // the broker was still dispatching it, and it would overtake those that were dropped
 		case notified:
 			isBack = next.Type == r.registered && slices.Contains(registrations, next.Uint(wire.RequestID[r.registered]))

@@ -31,7 +31,8 @@ var failures = []struct {
 	{"PARTITIONED_METADATA", false, []string{"ServiceNotReady", "TooManyRequests"}},
 	{"LOOKUP", false, []string{"ServiceNotReady", "TooManyRequests", "MetadataError"}},
 	{"PRODUCER", false, []string{
-		"ServiceNotReady", "MetadataError", "PersistenceError", "ProducerBusy", "ProducerBlockedQuotaExceededError", "ProducerBlockedQuotaExceededException",
+		"ServiceNotReady", "MetadataError", "PersistenceError", "ProducerBusy", "ProducerBlockedQuotaExceededError",
+		"ProducerBlockedQuotaExceededException",
 	}},
 	{"SUBSCRIBE", false, []string{"ServiceNotReady", "MetadataError", "PersistenceError", "ConsumerBusy"}},
 	{"SEND", false, []string{"PersistenceError", "ChecksumError", "CLOSE_PRODUCER", "CLOSE_TO_LOST_BROKER"}},
@@ -78,12 +79,14 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 		for _, f := range failures {
 			names[f.fromBroker] = append(names[f.fromBroker], f.command)
 		}
-		return framing.Action{}, fmt.Errorf("this command has no transient error: valid commands are %s from clients, and %s from the broker",
-			strings.Join(names[false], ", "), strings.Join(names[true], ", "))
+		return framing.Action{},
+			fmt.Errorf("this command has no transient error: valid commands are %s from clients, and %s from the broker",
+				strings.Join(names[false], ", "), strings.Join(names[true], ", "))
 	case !slices.Contains(codes, code):
 		return framing.Action{}, fmt.Errorf("invalid code %q for %s: valid codes are %s", code, command, strings.Join(codes, ", "))
 	case topic != "" && !NamesTopic(command):
-		return framing.Action{}, fmt.Errorf("%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
+		return framing.Action{},
+			fmt.Errorf("%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
 	}
 	return fail(code, topic), nil
 }
@@ -143,10 +146,12 @@ func rejection(command int, requestID, code uint64) (r wire.Command) {
 	switch command {
 	case wire.Lookup:
 		r.Type = wire.LookupResponse
-		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).WithUint(wire.LookupResponseCode, code).WithText(wire.LookupResponseText, injectedText)
+		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).WithUint(wire.LookupResponseCode,
+			code).WithText(wire.LookupResponseText, injectedText)
 	case wire.Partitions:
 		r.Type = wire.PartitionsResponse
-		r.Fields = r.WithUint(wire.PartitionsResponseKind, wire.PartitionsFailed).WithUint(wire.PartitionsResponseCode, code).WithText(wire.PartitionsResponseText, injectedText)
+		r.Fields = r.WithUint(wire.PartitionsResponseKind, wire.PartitionsFailed).WithUint(wire.PartitionsResponseCode,
+			code).WithText(wire.PartitionsResponseText, injectedText)
 	default:
 		r.Type = wire.Error
 		r.Fields = r.WithUint(wire.ErrorCode, code).WithText(wire.ErrorText, injectedText)

@@ -80,7 +80,10 @@ func (m *Module) Dependencies(ctx context.Context) []Dependency {
 	if !m.complete() {
 		var err error
 		if selected, err = m.buildList(ctx, paths); err != nil {
-			all = append(all, Dependency{Module: m.Path, Error: "go.mod may omit indirect clients, and the module graph is unavailable: " + err.Error()})
+			all = append(all, Dependency{
+				Module: m.Path,
+				Error:  "go.mod may omit indirect clients, and the module graph is unavailable: " + err.Error(),
+			})
 		}
 	}
 	for _, path := range paths {

@@ -65,7 +65,8 @@ func (c *Client) whyNotAudited() string {
 	case c.Coverage != NoData:
 		return ""
 	case c.isBroker():
-		return fmt.Sprintf("no release of this major version is known; the newest tested one is %s. For a vendor's distribution, name the Apache release that it contains", c.NewestTested)
+		return fmt.Sprintf("no release of this major version is known; the newest tested one is %s. "+
+			"For a vendor's distribution, name the Apache release that it contains", c.NewestTested)
 	}
 	return "its path suggests a broker client or a wrapper, but there is no data for it"
 }
@@ -104,7 +105,8 @@ func (c *Client) notes() (notes []string) {
 	case c.Coverage == Older:
 		notes = append(notes, fmt.Sprintf("older than the oldest tested version, %s, so more bugs may be missing", c.OldestTested))
 	case c.Coverage == Newer:
-		notes = append(notes, fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
+		notes = append(notes,
+			fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
 	case c.isBroker() && !slices.Contains(c.product.TestedReleases(), c.Version):
 		note := "not tested"
 		if c.product.LacksRelease(c.Version) {

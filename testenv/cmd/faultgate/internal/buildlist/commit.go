@@ -51,7 +51,8 @@ func entries(ctx context.Context, top string, object int, args ...string) (map[s
 	for line := range strings.SplitSeq(out, "\x00") {
 		about, path, _ := strings.Cut(line, "\t")
 		words := strings.Fields(about)
-		if len(words) == 3 && (words[0] == symlink || words[0] == submodule || slices.Contains(moduleFiles, path[strings.LastIndex(path, "/")+1:])) {
+		if len(words) == 3 &&
+			(words[0] == symlink || words[0] == submodule || slices.Contains(moduleFiles, path[strings.LastIndex(path, "/")+1:])) {
 			all[path] = entry{words[0], words[object]}
 		}
 	}

@@ -88,7 +88,8 @@ func (m *Module) relocate(ctx context.Context, from, to string) error {
 // checkOut writes the commit's files to dir, with those of the submodules that are checked out. Unlike git archive,
 // it includes files with the attribute export-ignore.
 func (c *commit) checkOut(ctx context.Context, index, dir string) error {
-	for _, args := range [][]string{{"read-tree", "--no-recurse-submodules", c.hash}, {"checkout-index", "--all", "--prefix=" + dir + "/"}} {
+	for _, args := range [][]string{{"read-tree", "--no-recurse-submodules", c.hash},
+		{"checkout-index", "--all", "--prefix=" + dir + "/"}} {
 		if _, err := gitWith(ctx, []string{"GIT_INDEX_FILE=" + index}, c.top, args...); err != nil {
 			return err
 		}

@@ -29,7 +29,8 @@ func isBranch(ctx context.Context, dir, revision string) (bool, error) {
 	if revision == "HEAD" || revision == "@" {
 		return false, nil
 	}
-	refs, err := git(ctx, dir, "for-each-ref", "--format=%(refname)", "refs/heads/"+revision, "refs/remotes/"+revision, "refs/tags/"+revision)
+	refs, err := git(ctx, dir, "for-each-ref", "--format=%(refname)", "refs/heads/"+revision, "refs/remotes/"+revision,
+		"refs/tags/"+revision)
 	if err != nil {
 		return false, err
 	}

@@ -48,7 +48,8 @@ func (m *Module) WithTests(ctx context.Context, dir string, onlyTests bool) (str
 	}
 	isCurrent := func(path string) bool {
 		parts := strings.Split(filepath.ToSlash(path), "/")
-		return onlyTests || strings.HasSuffix(path, "_test.go") || path == "go.mod" || path == "go.sum" || slices.Contains(parts, "testdata")
+		return onlyTests || strings.HasSuffix(path, "_test.go") || path == "go.mod" || path == "go.sum" ||
+			slices.Contains(parts, "testdata")
 	}
 	former := map[string]bool{} // the directories in which the revision has files of its own
 	err := eachFile(copied, func(path string, _ fs.DirEntry) error {

@@ -37,7 +37,8 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 		module := ch.module()
 		vendored := func(file string) bool {
 			root, _, found := strings.Cut(file, "/vendor/"+module+"/")
-			return found && slices.ContainsFunc(dirs, func(dir string) bool { return pins.Within(dir, root) }) && !isOfAddOn(file, root, module, sc.Head)
+			return found && slices.ContainsFunc(dirs, func(dir string) bool { return pins.Within(dir, root) }) &&
+				!isOfAddOn(file, root, module, sc.Head)
 		}
 		isEdited := slices.ContainsFunc(edited, vendored)
 		isOverridden := work != "" && sc.Base.Required(module) != sc.Head.Required(module)
@@ -47,9 +48,12 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 		case ignoredBy != "" && isOverridden:
 			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+module+" in go.mod")
 		case isEdited:
-			sc.untested = append(sc.untested, ch.untested("its vendored files were edited, and only modules can be tested: keep the patch in a directory that a replace directive names"))
+			sc.untested = append(sc.untested,
+				ch.untested("its vendored files were edited, and only modules can be tested: "+
+					"keep the patch in a directory that a replace directive names"))
 		case isOverridden:
-			sc.untested = append(sc.untested, ch.untested("go.mod changes its version, but the untracked "+work+" overrides it: compare with GOWORK=off"))
+			sc.untested = append(sc.untested,
+				ch.untested("go.mod changes its version, but the untracked "+work+" overrides it: compare with GOWORK=off"))
 		}
 	}
 	return nil

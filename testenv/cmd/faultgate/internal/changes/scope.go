@@ -213,7 +213,8 @@ func (sc *Scope) classify(changes []clientChange) error {
 		ignoredBy := sc.Known.Ignored.Module(module, ch.head.version())
 		sibling := func(other clientChange) bool { return library.Current(other.module()) == library.Current(module) }
 		switch {
-		case sc.Own && tested && ch.head != nil && ch.head[0].IsDirectory() && (module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)):
+		case sc.Own && tested && ch.head != nil && ch.head[0].IsDirectory() &&
+			(module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)):
 			// The user's own code is compared by its files.
 		case !ch.differs() && sc.upgrades(module) && tested && !sc.Own && ignoredBy != "":
 			sc.Known.Ignored.Hide(ignoredBy, "the tests of "+module+" on the new broker")
@@ -260,7 +261,8 @@ func (sc *Scope) setSecondPathsAside() {
 	taken := pathsOf(sc.changed)
 	sc.same = slices.DeleteFunc(sc.same, func(ch clientChange) bool {
 		module := ch.module()
-		if !sc.upgrades(module) || !slices.ContainsFunc(taken, func(other string) bool { return library.Current(other) == library.Current(module) }) {
+		if !sc.upgrades(module) ||
+			!slices.ContainsFunc(taken, func(other string) bool { return library.Current(other) == library.Current(module) }) {
 			taken = append(taken, module)
 			return false
 		}

@@ -39,10 +39,14 @@ func Base(getenv func(string) string) (string, error) {
 		return e.base()
 	case getenv("GITLAB_CI") != "":
 		return event{
-			name: getenv("CI_PIPELINE_SOURCE"), branch: getenv("CI_COMMIT_BRANCH"), defaultBranch: getenv("CI_DEFAULT_BRANCH"), before: getenv("CI_COMMIT_BEFORE_SHA"),
+			name:          getenv("CI_PIPELINE_SOURCE"),
+			branch:        getenv("CI_COMMIT_BRANCH"),
+			defaultBranch: getenv("CI_DEFAULT_BRANCH"),
+			before:        getenv("CI_COMMIT_BEFORE_SHA"),
 			// Prefer commits to branch names. They are also correct for a merge train, and for a fork, whose remote has
 			// a different target branch.
-			target: cmp.Or(getenv("CI_MERGE_REQUEST_TARGET_BRANCH_SHA"), getenv("CI_MERGE_REQUEST_DIFF_BASE_SHA"), getenv("CI_EXTERNAL_PULL_REQUEST_TARGET_BRANCH_NAME")),
+			target: cmp.Or(getenv("CI_MERGE_REQUEST_TARGET_BRANCH_SHA"), getenv("CI_MERGE_REQUEST_DIFF_BASE_SHA"),
+				getenv("CI_EXTERNAL_PULL_REQUEST_TARGET_BRANCH_NAME")),
 		}.base()
 	}
 	for _, name := range targetVariables {

@@ -45,7 +45,9 @@ func (r *runner) needed(result *gate.Comparison) results.Catalogue {
 
 // isPending reports whether a case has a pending follow-up, or a first run on the base that is worth waiting for.
 func (r *runner) isPending(result *gate.Comparison, e results.Entry) bool {
-	isListed := !slices.ContainsFunc(result.Changes, func(ch gate.Change) bool { return ch.Case == e.Case && ch.Head != nil && !ch.Head.Accepted() })
+	isListed := !slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
+		return ch.Case == e.Case && ch.Head != nil && !ch.Head.Accepted()
+	})
 	return slices.ContainsFunc(slices.Concat(r.running, r.waiting), func(j *job) bool {
 		switch {
 		case !j.cases.Named(e.Case):

@@ -38,7 +38,8 @@ func judgeMemory(r *Report, limit, engine uint64) {
 		r.add("memory", lacking(limit < leastMemory), finding, "raise the limit of this job to "+directory.Size(int64(enoughForComparison)))
 	case engine > 0 && engine < min(v.Available, enoughForComparison):
 		r.add("memory", Warn, finding+", but the container engine has only "+directory.Size(engine),
-			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+" (colima start --memory 6, or Resources in Docker Desktop)")
+			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+
+				" (colima start --memory 6, or Resources in Docker Desktop)")
 	case v.Available < enoughMemory:
 		r.add("memory", Warn, finding+"; a test of three brokers takes up to "+directory.Size(int64(enoughMemory)),
 			"end other programs, or set BROKERFAULT_MEMORY to what the brokers can have")

@@ -87,7 +87,8 @@ func TestBug(t *testing.T) {
 
 // client returns the version, fork or directory that go.mod selects.
 func client(t *testing.T) string {
-	const source = "{{"{{.Path}}={{with .Replace}}{{if .Version}}{{.Path}}@{{.Version}}{{else}}{{.Dir}}{{end}}{{else}}{{or .Version .Dir}}{{end}}"}}"
+	const source = "{{"{{.Path}}={{with .Replace}}{{if .Version}}{{.Path}}@{{.Version}}{{else}}{{.Dir}}{{end}}"}}
+		{{- "{{else}}{{or .Version .Dir}}{{end}}"}}"
 	list := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", source, "{{.Client}}")
 	list.Stderr = os.Stderr
 	out, err := list.Output()

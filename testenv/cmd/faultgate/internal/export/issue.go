@@ -80,7 +80,8 @@ func (f *Folder) describeVersions() string {
 func (f *Folder) issue(origin Origin) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s\n\n", f.title)
-	items := [][2]string{{"Versions", f.describeVersions()}, {"Fault", f.fault}, {"Expected", f.expected}, {"Observed", f.observed}, {"Rate", f.rate}}
+	items := [][2]string{{"Versions", f.describeVersions()}, {"Fault", f.fault}, {"Expected", f.expected},
+		{"Observed", f.observed}, {"Rate", f.rate}}
 	if known := f.finding; known != nil {
 		items = append(items, [][2]string{
 			{"Cause", known.DescribeCause()}, {"Affected", known.Range()}, {"Only with", known.NeedsBroker()}, {"Status", statusOf(known)},
@@ -117,7 +118,8 @@ func (f *Folder) calls(origin Origin) string {
 
 func (f *Folder) fixInstructions() string {
 	if f.finding != nil && f.finding.Product().Module == "" {
-		return "The bug is in the broker. In `bug_test.go`, replace the version after `-broker` with a release or a Docker image that has your fix.\n" +
+		return "The bug is in the broker. In `bug_test.go`, " +
+			"replace the version after `-broker` with a release or a Docker image that has your fix.\n" +
 			"Then run the test again."
 	}
 	return "The test uses the client that `go.mod` selects. Point `go.mod` at your working tree, and run the test again:\n\n" +

@@ -123,7 +123,8 @@ func (f *Finding) On(broker string) *Finding {
 	// This broker version hides the bug in some client versions, so only results on this broker count.
 	elsewhere := func(c results.Combination) bool { return c.Broker != broker }
 	on, c := *f, f.cases[0]
-	c.KnownBad, c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere), slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
+	c.KnownBad, c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere),
+		slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
 	if len(c.KnownBad) == 0 {
 		return nil
 	}

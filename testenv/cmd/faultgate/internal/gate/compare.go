@@ -147,7 +147,15 @@ func (ch *Change) kindWithoutBase() Kind {
 
 // compare pairs the runs of both sides, and judges each pair.
 func compare(b, h *results.Report, p Policy) *Comparison {
-	c := &Comparison{Base: p.Base, Head: p.Head, Subject: p.Subject, Changes: []Change{}, Other: []results.Failure{}, Strict: p.Strict, Known: p.Known}
+	c := &Comparison{
+		Base:    p.Base,
+		Head:    p.Head,
+		Subject: p.Subject,
+		Changes: []Change{},
+		Other:   []results.Failure{},
+		Strict:  p.Strict,
+		Known:   p.Known,
+	}
 	c.Uncompiled = p.Uncompiled
 	type key struct{ name, test string }
 	at := map[key]*Change{}
@@ -210,7 +218,11 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	c.listCosts()
 	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
 	for _, ch := range c.lackingTrials() {
-		c.Other = append(c.Other, results.Failure{Package: ch.Head.Package, Test: ch.Test, Output: "no trial of " + ch.Case + " reached its fault"})
+		c.Other = append(c.Other, results.Failure{
+			Package: ch.Head.Package,
+			Test:    ch.Test,
+			Output:  "no trial of " + ch.Case + " reached its fault",
+		})
 	}
 	if b.Interrupted || h.Interrupted {
 		c.interrupted = true

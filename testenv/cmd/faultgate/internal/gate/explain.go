@@ -47,7 +47,8 @@ func (c *Comparison) Remarks() []string {
 			if cell == nil || cell.BuiltOn == "" {
 				continue
 			}
-			if text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client, cell.BuiltOn); !slices.Contains(lines, text) {
+			if text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client,
+				cell.BuiltOn); !slices.Contains(lines, text) {
 				lines = append(lines, text)
 			}
 		}
@@ -158,7 +159,8 @@ func (c *Comparison) Closing() string {
 	}
 	once := func(ch Change) bool { return ch.BaseRuns.All == 1 && ch.HeadRuns.All == 1 }
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind == Slower && once(ch) }) {
-		parts = append(parts, "a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
+		parts = append(parts,
+			"a single run may be slower by chance, as on a busy machine: to be sure, compare that case again with -- -count=5")
 	}
 	if slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.mayNotWork() && (ch.Base.Holds() || ch.Head.Holds()) }) {
 		parts = append(parts, "one version failed before any fault, and the other recovered: to see whether it works with "+

@@ -126,8 +126,12 @@ func requestLoops(cases []Change) (suspects []suspect) {
 			was, is := slices.Max(before), slices.Min(after)
 			if g.from(was, is) && slices.Min(ratesAfter) >= g.ratio*slices.Max(ratesBefore) && !replacesAnother(ch, t, g) {
 				suspects = append(suspects, suspect{
-					Change: ch, trait: t.Name, name: t.Name + " in " + ch.Case, weight: is / (was + 1),
-					base: fmt.Sprintf("%.0f (%.1f per s)", was, slices.Max(ratesBefore)), head: fmt.Sprintf("%.0f (%.1f per s)", is, slices.Min(ratesAfter)),
+					Change: ch,
+					trait:  t.Name,
+					name:   t.Name + " in " + ch.Case,
+					weight: is / (was + 1),
+					base:   fmt.Sprintf("%.0f (%.1f per s)", was, slices.Max(ratesBefore)),
+					head:   fmt.Sprintf("%.0f (%.1f per s)", is, slices.Min(ratesAfter)),
 				})
 			}
 		}
@@ -247,7 +251,8 @@ func codecCosts(cases []Change) (suspects []suspect) {
 func adminResults(cases []Change) (suspects []suspect) {
 	for _, ch := range cases {
 		for _, t := range ch.HeadRuns.family(evidence.AdminResults) {
-			if was, is := steadyValue(ch.BaseRuns.traits(t.Name)), steadyValue(ch.HeadRuns.traits(t.Name)); was != "" && is != "" && was != is {
+			if was, is := steadyValue(ch.BaseRuns.traits(t.Name)),
+				steadyValue(ch.HeadRuns.traits(t.Name)); was != "" && is != "" && was != is {
 				suspects = append(suspects, suspect{Change: ch, trait: t.Name, name: t.Name, base: was, head: is})
 			}
 		}

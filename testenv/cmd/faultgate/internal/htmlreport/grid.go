@@ -68,7 +68,10 @@ func columnsOf(cells []*cell) (columns []column, columnOf func(*cell) column) {
 	started := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool { return c.BrokerVersion == "" })
 	severalRuntimes := slices.ContainsFunc(started, func(c *cell) bool { return c.Runtime != started[0].Runtime })
 	columnOf = func(c *cell) column {
-		col := column{Client: render.Subject{Name: cmp.Or(c.Subject, c.ClientName()), Module: c.Client, Version: c.Version()}, Broker: c.BrokerVersion}
+		col := column{
+			Client: render.Subject{Name: cmp.Or(c.Subject, c.ClientName()), Module: c.Client, Version: c.Version()},
+			Broker: c.BrokerVersion,
+		}
 		if severalRuntimes && c.BrokerVersion != "" {
 			col.Runtime = c.Runtime
 		}

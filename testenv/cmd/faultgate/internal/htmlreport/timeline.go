@@ -211,7 +211,8 @@ func kindOf(e evidence.Entry, injected bool, lasting [][2]int64) string {
 
 // ticks returns the axis labels: zero, and up to eight round durations.
 func ticks(end int64) []tick {
-	steps := []int64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000, 3_600_000}
+	steps := []int64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 30_000, 60_000, 120_000,
+		300_000, 600_000, 1_200_000, 3_600_000}
 	step := cmp.Or(seq.Find(steps, func(s int64) bool { return end/s <= 6 }), steps[len(steps)-1])
 	step = max(step, end/8)
 	var all []tick

@@ -80,7 +80,10 @@ func groupByCause(all []Failure) (kept []Failure) {
 		if at < 0 {
 			at = len(f.Lines)
 		}
-		f.Lines = slices.Insert(f.Lines, at, evidence.Line{Label: "also fails", Text: strings.Join(first(slices.Compact(claims), maxRows), ", ")})
+		f.Lines = slices.Insert(f.Lines, at, evidence.Line{
+			Label: "also fails",
+			Text:  strings.Join(first(slices.Compact(claims), maxRows), ", "),
+		})
 	}
 	return kept
 }

@@ -80,7 +80,8 @@ func ClaimGrids(r *results.Report) []ClaimGrid {
 		grids = append(grids, claimGrid(r, of.broker, of.version, own))
 	}
 	slices.SortFunc(grids, func(a, b ClaimGrid) int {
-		return cmp.Or(strings.Compare(a.Broker, b.Broker), results.ByVersion(a.BrokerVersion, b.BrokerVersion), strings.Compare(a.BrokerVersion, b.BrokerVersion))
+		return cmp.Or(strings.Compare(a.Broker, b.Broker), results.ByVersion(a.BrokerVersion, b.BrokerVersion),
+			strings.Compare(a.BrokerVersion, b.BrokerVersion))
 	})
 	return grids
 }
@@ -117,7 +118,8 @@ func claimGrid(r *results.Report, broker, brokerVersion string, own []int) Claim
 		}
 	}
 	slices.SortFunc(g.Clients, func(a, b Subject) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), results.ByVersion(a.Version, b.Version), strings.Compare(a.Version, b.Version))
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.Module, b.Module), results.ByVersion(a.Version, b.Version),
+			strings.Compare(a.Version, b.Version))
 	})
 	columns := map[Subject][]int{}
 	for i, s := range g.Clients {

@@ -73,7 +73,8 @@ func Notes(c *gate.Comparison) []string {
 			notes = append(notes, fmt.Sprintf("%s: not run: %s", ch.Case, ch.Reason()))
 		} else if !ch.Notable() {
 			if s := ch.Slowdown(); s != nil && s.Wait != "" && ch.Kind == gate.Slower {
-				notes = append(notes, fmt.Sprintf("%s: slower: %q took %s on base and %s on head", ch.Case, s.Wait, milliseconds(s.Base.MS), milliseconds(s.Head.MS)))
+				notes = append(notes, fmt.Sprintf("%s: slower: %q took %s on base and %s on head",
+					ch.Case, s.Wait, milliseconds(s.Base.MS), milliseconds(s.Head.MS)))
 			}
 			for _, n := range ch.Checks {
 				notes = append(notes, fmt.Sprintf("%s: %v", ch.Case, n))
@@ -145,7 +146,8 @@ func withRecovery(c results.Cell, r evidence.Recovery) *results.Cell {
 }
 
 func brokerOf(ch gate.Change) string {
-	if b, h := ch.Base, ch.Head; b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
+	if b, h := ch.Base,
+		ch.Head; b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
 		return version(h.Broker, b.BrokerVersions()+", "+h.BrokerVersions())
 	}
 	c := cmp.Or(ch.Head, ch.Base, &results.Cell{})

@@ -54,7 +54,11 @@ func NeedsExplanation(c results.Cell) bool {
 // base and head.
 func ExplainChange(ch gate.Change) Failure {
 	reason := ch.Reason()
-	f := Failure{Name: ch.ShortName() + ": " + string(ch.Label()), Change: &ch, Cell: cmp.Or(ch.Head, ch.Base, &results.Cell{Case: ch.Case})}
+	f := Failure{
+		Name:   ch.ShortName() + ": " + string(ch.Label()),
+		Change: &ch,
+		Cell:   cmp.Or(ch.Head, ch.Base, &results.Cell{Case: ch.Case}),
+	}
 	if ch.Base != nil && ch.Base.Reason == reason && f.Cell.Reason != reason {
 		f.Cell = ch.Base
 	}

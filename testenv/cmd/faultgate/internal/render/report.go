@@ -91,7 +91,11 @@ func reportTable(r *results.Report, shown func(string) string) Table {
 		}
 		rows = append(rows, each(shown, verdict, c.Case, clientOf(c), version(c.Broker, c.BrokerVersions()), c.Runtime, took))
 	}
-	t := Table{Head: []string{"verdict", "case", "client", "broker", "runtime", "recovery"}, Rows: rows, Shared: []string{"client", "broker", "runtime"}}
+	t := Table{
+		Head:   []string{"verdict", "case", "client", "broker", "runtime", "recovery"},
+		Rows:   rows,
+		Shared: []string{"client", "broker", "runtime"},
+	}
 	if len(rows) > 1 {
 		t.Shared = append(t.Shared, "case")
 	}
@@ -137,7 +141,8 @@ func summary(r *results.Report) string {
 		}
 	}
 	parts := []string{}
-	for _, v := range []evidence.Verdict{evidence.Passed, evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun} {
+	for _, v := range []evidence.Verdict{evidence.Passed, evidence.Recovered, evidence.NotRecovered, evidence.Environment,
+		evidence.NotRun} {
 		if v == evidence.NotRecovered && slices.ContainsFunc(symptoms, func(s string) bool { return s != string(v) }) {
 			parts = append(parts, fmt.Sprintf("%d failed (%s)", counts[v], tally(symptoms, ", ")))
 		} else if counts[v] > 0 {

@@ -49,7 +49,16 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 		l := cell.listing
 		e := byName[cell.Case]
 		if e == nil {
-			e = &Entry{Case: cell.Case, Claim: cell.Claim, Issue: cell.Issue, Package: cell.Package, Client: cell.Client, Broker: cell.Broker, ClaimID: cell.ClaimID, Subject: cell.Subject}
+			e = &Entry{
+				Case:    cell.Case,
+				Claim:   cell.Claim,
+				Issue:   cell.Issue,
+				Package: cell.Package,
+				Client:  cell.Client,
+				Broker:  cell.Broker,
+				ClaimID: cell.ClaimID,
+				Subject: cell.Subject,
+			}
 			e.Kind = cell.Kind
 			e.About = l.about
 			byName[cell.Case] = e

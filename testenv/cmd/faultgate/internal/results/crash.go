@@ -86,7 +86,8 @@ func (c *Collector) suspects(p *test) []*test {
 		return []*test{p.lastFailed} // Package testing reports the test before it lets the panic through.
 	}
 	return slices.DeleteFunc(slices.Clone(c.order), func(t *test) bool {
-		return t.pkg != p.pkg || t == p || t.result != "" || t.paused || c.inUnfinishedCase(t) || t.attrs["case"] == "" && c.unfinishedBelow(t.key)
+		return t.pkg != p.pkg || t == p || t.result != "" || t.paused || c.inUnfinishedCase(t) ||
+			t.attrs["case"] == "" && c.unfinishedBelow(t.key)
 	})
 }
 
@@ -144,7 +145,10 @@ func (c *Collector) unattributed() []Failure {
 	for i, cr := range c.crashes {
 		same := func(other *crash) bool { return other.pkg == cr.pkg && other.site() == cr.site() }
 		if len(cr.suspects) > 1 && !slices.ContainsFunc(c.crashes[i+1:], same) {
-			found = append(found, Failure{Package: cr.pkg, Output: strings.Join(cr.lines, "\n") + "\nrunning: " + strings.Join(namesOf(cr.suspects), ", ")})
+			found = append(found, Failure{
+				Package: cr.pkg,
+				Output:  strings.Join(cr.lines, "\n") + "\nrunning: " + strings.Join(namesOf(cr.suspects), ", "),
+			})
 		}
 	}
 	return found
@@ -169,7 +173,9 @@ func (c *Collector) Crashed() map[string][]string {
 func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []string) {
 	open := slices.Concat(withheld, c.Crashed()[pkg])
 	incomplete := func(t *test) bool {
-		return t == nil || t.result == "" || t.attrs["case"] == "" && slices.ContainsFunc(open, func(name string) bool { return strings.HasPrefix(name, t.name+"/") })
+		return t == nil || t.result == "" || t.attrs["case"] == "" && slices.ContainsFunc(open, func(name string) bool {
+			return strings.HasPrefix(name, t.name+"/")
+		})
 	}
 	forgotten, results := map[*test]bool{}, map[string]int{}
 	for _, t := range c.order {

@@ -97,7 +97,8 @@ func (tb traceback) inHarness() bool {
 // all code that starts goroutines belongs to the harness or to the client.
 func (tb traceback) inClient(c *Cell) bool {
 	modules := append(strings.Fields(c.BuiltOn), c.Client)
-	return (c.ClaimID != "" || c.IsSweep() || c.Trial() != "") && !tb.onTestGoroutine || slices.ContainsFunc(tb.frames, func(f frame) bool { return slices.ContainsFunc(modules, f.in) })
+	return (c.ClaimID != "" || c.IsSweep() || c.Trial() != "") && !tb.onTestGoroutine ||
+		slices.ContainsFunc(tb.frames, func(f frame) bool { return slices.ContainsFunc(modules, f.in) })
 }
 
 // standardRoots are the first elements of the standard library's import paths.

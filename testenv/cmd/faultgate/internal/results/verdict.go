@@ -128,7 +128,8 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		ElapsedMS: int64(math.Round(t.elapsed * 1000)), Result: cmp.Or(t.result, cutOff),
 		Claim: t.attrs["claim"], ClaimID: t.attrs["claim_id"], Subject: t.attrs["subject"],
 		FixedIn: t.attrs["fixed_in"], Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
-		listing:          listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"], evidence.About(t.attrs["about"])},
+		listing: listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"],
+			evidence.About(t.attrs["about"])},
 		BrokerUpgradedTo: t.attrs["broker_upgraded_to"], ProxyVersion: t.attrs["proxy_version"],
 	}
 	if t.attrs[evidence.ShortenedAttr] == "true" {

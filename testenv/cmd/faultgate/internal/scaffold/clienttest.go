@@ -116,7 +116,8 @@ func (c ClientTest) Module() (string, error) {
 			return lib.Module, nil
 		}
 	}
-	return "", fmt.Errorf("there is no test for the client %q; there are tests for %s: take the one of the same broker, and call your client in its Produce and Consume",
+	return "", fmt.Errorf("there is no test for the client %q; there are tests for %s: take the one of the same broker, "+
+		"and call your client in its Produce and Consume",
 		c.Client, strings.Join(Clients(), ", "))
 }
 

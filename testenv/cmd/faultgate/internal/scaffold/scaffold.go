@@ -91,7 +91,8 @@ func checkName(name, of, example string) error {
 	if len(name) <= longestName && nameForm.MatchString(name) {
 		return nil
 	}
-	return fmt.Errorf("%q is no name of %s: it begins with a letter, and has up to %d lower-case letters and digits with single hyphens between words, like %s",
+	return fmt.Errorf("%q is no name of %s: it begins with a letter, "+
+		"and has up to %d lower-case letters and digits with single hyphens between words, like %s",
 		name, of, longestName, example)
 }
 

@@ -148,7 +148,8 @@ func (s sweepTest) asTrial(test, trial string) string {
 			b.WriteString(line + "\n")
 		}
 	}
-	fmt.Fprintf(&b, "package %s\n\nimport (\n%s)\n\n// %s runs one trial of %s as a standalone case.\n", s.file.Name.Name, s.imports(), test, s.test.Name.Name)
+	fmt.Fprintf(&b, "package %s\n\nimport (\n%s)\n\n// %s runs one trial of %s as a standalone case.\n",
+		s.file.Name.Name, s.imports(), test, s.test.Name.Name)
 	fmt.Fprintf(&b, "func %s%s%s%s, %q%s\n", test, strings.TrimSuffix(s.source(s.test.Name.End(), s.call.Fun.End()), s.all), s.one,
 		s.source(s.call.Lparen, s.call.Args[1].End()), trial, s.source(s.call.Rparen, s.test.End()))
 	return b.String()

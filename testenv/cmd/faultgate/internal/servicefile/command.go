@@ -15,8 +15,10 @@ var (
 	// operators within a word, as in a URL with a query or in tcp(host).
 	keptAsText = regexp.MustCompile(`\$\{[^{}\s'"]*\}|[\w=:/.}@-][&;|(][\w{][^\s$]*`)
 	// Private-use Unicode characters replace those operators while the parser runs.
-	maskOperators   = strings.NewReplacer("$", "\U000F0000", "&", "\U000F0001", ";", "\U000F0002", "|", "\U000F0003", "(", "\U000F0004", ")", "\U000F0005")
-	unmaskOperators = strings.NewReplacer("\U000F0000", "$", "\U000F0001", "&", "\U000F0002", ";", "\U000F0003", "|", "\U000F0004", "(", "\U000F0005", ")")
+	maskOperators = strings.NewReplacer("$", "\U000F0000", "&", "\U000F0001", ";", "\U000F0002", "|", "\U000F0003",
+		"(", "\U000F0004", ")", "\U000F0005")
+	unmaskOperators = strings.NewReplacer("\U000F0000", "$", "\U000F0001", "&", "\U000F0002", ";", "\U000F0003",
+		"|", "\U000F0004", "(", "\U000F0005", ")")
 
 	// Outside quotes, a backslash stays before a letter or a placeholder, as in \d+ and \{word}.
 	escapeOutsideQuotes = regexp.MustCompile(`(\\\{[A-Za-z][\w-]*\})|\\\n|\\([^\w])`)
@@ -29,7 +31,8 @@ var (
 // needsShell returns the error for syntax that only a shell could run. It does not quote the command, which may contain
 // a secret.
 func needsShell(what string) error {
-	return fmt.Errorf("the command has %s, but no shell runs it: put it in single quotes to pass it as text, or write sh -c 'exec ...'", what)
+	return fmt.Errorf("the command has %s, but no shell runs it: put it in single quotes to pass it as text, or write sh -c 'exec ...'",
+		what)
 }
 
 // splitCommand returns the words of a command as a POSIX shell splits it, or an error for what only a shell could do.
@@ -134,7 +137,8 @@ func wordOf(word *syntax.Word, source string, inScript bool) (string, error) {
 			if !inScript && slices.ContainsFunc(part.Parts, isExpansion) {
 				return "", needsShell("an expansion such as $HOME")
 			}
-			text.WriteString(escapeInQuotes.ReplaceAllString(unmaskOperators.Replace(source[part.Left.Offset()+1:part.Right.Offset()]), "$1"))
+			text.WriteString(
+				escapeInQuotes.ReplaceAllString(unmaskOperators.Replace(source[part.Left.Offset()+1:part.Right.Offset()]), "$1"))
 		default:
 			return "", needsShell("an expansion such as $HOME")
 		}

@@ -136,7 +136,8 @@ func commandOf(n *yaml.Node) (words []string, err error) {
 	}
 	words, err = splitCommand(n.Value)
 	if len(words) > 0 && n.Style == 0 && beginsWord(strings.TrimPrefix(n.LineComment, "#")) && strings.HasPrefix(words[len(words)-1], "-") {
-		err = errors.New("a # in the command begins a comment: write the command as a list with that word in quotes, or put a space after the #")
+		err = errors.New(
+			"a # in the command begins a comment: write the command as a list with that word in quotes, or put a space after the #")
 	}
 	if err != nil {
 		return nil, atLine(n, "%v", err)
@@ -152,7 +153,8 @@ func pairsOf(key string, n *yaml.Node, keys []string) (pairs []string, err error
 	isQuoted := n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0
 	isMapping := func(item *yaml.Node) bool { return resolved(item).Kind == yaml.MappingNode }
 	switch {
-	case n.Kind == yaml.ScalarNode && !isQuoted && severalPairs.MatchString(n.Value), n.Kind == yaml.SequenceNode && slices.ContainsFunc(n.Content, isMapping):
+	case n.Kind == yaml.ScalarNode && !isQuoted && severalPairs.MatchString(n.Value),
+		n.Kind == yaml.SequenceNode && slices.ContainsFunc(n.Content, isMapping):
 		return nil, atLine(n, `%s takes lines of the form "NAME: VALUE", or of the form "- NAME=VALUE"`, key)
 	case n.Kind != yaml.MappingNode:
 		return textsOf(n)
@@ -164,7 +166,8 @@ func pairsOf(key string, n *yaml.Node, keys []string) (pairs []string, err error
 			return atLine(value, "merge keys are not supported")
 		// A variable may share a key's name, such as group, if its value is a placeholder.
 		case slices.Contains(keys, name) && !strings.Contains(text, "{"):
-			return atLine(value, `%q is a key of the file, so do not indent it under %s; if it does belong there, write a list of "- NAME=VALUE"`, name, key)
+			return atLine(value,
+				`%q is a key of the file, so do not indent it under %s; if it does belong there, write a list of "- NAME=VALUE"`, name, key)
 		case value.ShortTag() != "!!null":
 			pairs = append(pairs, name+"="+text)
 		}

@@ -40,7 +40,9 @@ func (s *Suite) embeds(module string) bool {
 func (s *Suite) Builtin() bool { return s.builtin }
 
 func (s *Suite) rootPackages() []string {
-	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool { return s.builtin && pins.Within(importPattern(p), clientsModule) })
+	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
+		return s.builtin && pins.Within(importPattern(p), clientsModule)
+	})
 }
 
 func importPattern(pattern string) string {

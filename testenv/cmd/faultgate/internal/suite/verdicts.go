@@ -49,7 +49,8 @@ func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.R
 
 // keep stores a report for later runs, unless a case has no verdict in it, or lacks some of its checks.
 func keep(cache string, s *Suite, set Set, report *results.Report) error {
-	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
+	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 ||
+		code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment || c.IsPartial() }) {
@@ -96,8 +97,15 @@ func cacheFile(cache string, s *Suite, set Set) (string, error) {
 		}
 	}
 	all, err := json.Marshal(map[string]any{
-		"revision": revision, "set": set, "pinned": s.Pinned, "cases": s.only, "packages": s.Packages, "flags": s.Flags, "settings": inForce,
-		"machine": runtime.GOOS + "/" + runtime.GOARCH, "go": runtime.Version(),
+		"revision": revision,
+		"set":      set,
+		"pinned":   s.Pinned,
+		"cases":    s.only,
+		"packages": s.Packages,
+		"flags":    s.Flags,
+		"settings": inForce,
+		"machine":  runtime.GOOS + "/" + runtime.GOARCH,
+		"go":       runtime.Version(),
 	})
 	return filepath.Join(cache, fmt.Sprintf("%x.json", sha256.Sum256(all))), err
 }

@@ -27,7 +27,8 @@ const (
 const statusLimit = 3 * time.Second
 
 // ErrNoneIsUp is returned by [Find] if no broker is running.
-var ErrNoneIsUp = errors.New("no broker is up: start one with faultgate up, as the same user and with the same TMPDIR, and wait until it prints its addresses")
+var ErrNoneIsUp = errors.New(
+	"no broker is up: start one with faultgate up, as the same user and with the same TMPDIR, and wait until it prints its addresses")
 
 // Client calls the API of a broker that another process holds open.
 type Client struct {

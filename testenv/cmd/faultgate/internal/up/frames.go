@@ -70,7 +70,8 @@ func (f frameFault) typesAndCodes(broker, frameType string) (types, codes []stri
 	case "pulsar":
 		return pulsarframes.Types(), pulsarframes.AllCodes(frameType, f.responses)
 	case "rocketmq":
-		return slices.Concat(remotingframes.Names(), rocketmq.Methods), testenv.RocketMQFrames{Request: frameType, Responses: f.responses}.Errors()
+		return slices.Concat(remotingframes.Names(), rocketmq.Methods),
+			testenv.RocketMQFrames{Request: frameType, Responses: f.responses}.Errors()
 	}
 	codes = seq.Map(f.kafkaFailures(frameType), kafkaframes.Failure.Name)
 	return slices.DeleteFunc(kafkaTypes(), func(name string) bool { return name == "Unknown" }), codes
@@ -86,18 +87,23 @@ func kafkaTypes() (names []string) {
 func kafkaKey(frameType string) kmsg.Key { return kmsg.Key(slices.Index(kafkaTypes(), frameType)) }
 
 func (f frameFault) kafkaFailures(frameType string) []kafkaframes.Failure {
-	return slices.DeleteFunc(slices.Clone(kafkaframes.AllFailures(kafkaKey(frameType))), func(other kafkaframes.Failure) bool { return other.Applied != f.responses })
+	return slices.DeleteFunc(slices.Clone(kafkaframes.AllFailures(kafkaKey(frameType))), func(other kafkaframes.Failure) bool {
+		return other.Applied != f.responses
+	})
 }
 
 func (f frameFault) fault(t target) testenv.Fault {
 	switch {
 	case t.pulsar != nil:
-		return actOn(t.pulsar, testenv.PulsarCommands{Type: t.text(0), FromBroker: f.responses, Nth: t.Only}, t.text(1), f.action, t.duration(1))
+		return actOn(t.pulsar, testenv.PulsarCommands{Type: t.text(0), FromBroker: f.responses, Nth: t.Only},
+			t.text(1), f.action, t.duration(1))
 	case t.rocketMQ != nil:
-		return actOn(t.rocketMQ, testenv.RocketMQFrames{Request: t.text(0), Responses: f.responses, Nth: t.Only}, t.text(1), f.action, t.duration(1))
+		return actOn(t.rocketMQ, testenv.RocketMQFrames{Request: t.text(0), Responses: f.responses, Nth: t.Only},
+			t.text(1), f.action, t.duration(1))
 	}
 	code := seq.Find(f.kafkaFailures(t.text(0)), func(failure kafkaframes.Failure) bool { return failure.Name() == t.text(1) }).Code
-	return actOn(t.kafka, testenv.KafkaFrames{Key: kafkaKey(t.text(0)).Int16(), Answers: f.responses, Nth: t.Only}, code, f.action, t.duration(1))
+	return actOn(t.kafka, testenv.KafkaFrames{Key: kafkaKey(t.text(0)).Int16(), Answers: f.responses, Nth: t.Only},
+		code, f.action, t.duration(1))
 }
 
 // framed is a broker with its own types for frames and error codes.

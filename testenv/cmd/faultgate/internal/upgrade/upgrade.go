@@ -43,7 +43,8 @@ func Parse(base, head []string) (Upgrades, []suite.Broker, error) {
 	for _, from := range before {
 		i := slices.IndexFunc(after, func(b suite.Broker) bool { return b.Name == from.Name })
 		if i < 0 {
-			return nil, nil, fmt.Errorf("--base-broker %[1]s=%[2]s needs the version after the change: add --broker %[1]s=VERSION", from.Name, from.Version)
+			return nil, nil, fmt.Errorf("--base-broker %[1]s=%[2]s needs the version after the change: add --broker %[1]s=VERSION",
+				from.Name, from.Version)
 		}
 		u := Upgrade{Broker: from.Name, From: from.Version, To: after[i].Version}
 		if u.From == u.To {

@@ -71,7 +71,8 @@ func currentContext() (name, host string) {
 	if err != nil {
 		return name, ""
 	}
-	text, err := os.ReadFile(filepath.Join(filepath.Dir(path), "contexts", "meta", fmt.Sprintf("%x", sha256.Sum256([]byte(name))), "meta.json"))
+	text, err := os.ReadFile(
+		filepath.Join(filepath.Dir(path), "contexts", "meta", fmt.Sprintf("%x", sha256.Sum256([]byte(name))), "meta.json"))
 	var meta struct {
 		Endpoints map[string]struct{ Host string }
 	}

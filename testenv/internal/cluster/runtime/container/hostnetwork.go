@@ -68,7 +68,10 @@ func (i *Image) missesLoopback(ctx context.Context, network container.NetworkMod
 	defer l.Close()
 	port := strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
 	p, err := i.Start(Program{
-		entrypoint: []string{"bash", "-c", "(: </dev/tcp/127.0.0.1/" + port + ") || exit 7"}, network: network, Stdout: io.Discard, Stderr: io.Discard,
+		entrypoint: []string{"bash", "-c", "(: </dev/tcp/127.0.0.1/" + port + ") || exit 7"},
+		network:    network,
+		Stdout:     io.Discard,
+		Stderr:     io.Discard,
 	})
 	if err != nil {
 		return false

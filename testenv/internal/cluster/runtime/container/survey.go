@@ -75,7 +75,10 @@ func (s *Survey) ask(ctx context.Context, engine client.APIClient, base string) 
 		s.ImageBytes += i.Size
 	}
 	slices.Sort(s.Images)
-	containers, err := engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: make(client.Filters).Add("label", supervisor.Label)})
+	containers, err := engine.ContainerList(ctx, client.ContainerListOptions{
+		All:     true,
+		Filters: make(client.Filters).Add("label", supervisor.Label),
+	})
 	s.Containers = len(containers.Items)
 	return err
 }

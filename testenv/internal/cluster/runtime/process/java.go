@@ -35,7 +35,8 @@ func (j Java) Runs(distribution dist.Distribution) error {
 
 // FindJava finds java in PATH and checks its version.
 func FindJava(ctx context.Context) (Java, error) {
-	const remedy = "install Java 17 or newer (Debian: openjdk-17-jre-headless), put it first in PATH, or use containers (BROKERFAULT_BACKEND=container)"
+	const remedy = "install Java 17 or newer (Debian: openjdk-17-jre-headless), put it first in PATH, " +
+		"or use containers (BROKERFAULT_BACKEND=container)"
 	path, err := exec.LookPath("java")
 	if err != nil {
 		return Java{}, fmt.Errorf("%w: java is not in PATH: %s", ErrNoJava, remedy)

@@ -221,8 +221,9 @@ func (n *node) DumpThreads(context.Context) error {
 }
 
 func (n *node) Disk() (runtime.Disk, error) {
-	return nil, fmt.Errorf("the data of %s is on a disk of this machine that other programs use: run it in a container (BROKERFAULT_BACKEND=container) "+
-		"and give it a DataLimit", n.Name())
+	return nil, fmt.Errorf(
+		"the data of %s is on a disk of this machine that other programs use: run it in a container (BROKERFAULT_BACKEND=container) "+
+			"and give it a DataLimit", n.Name())
 }
 
 func (n *node) Close(ctx context.Context) error {

@@ -48,7 +48,11 @@ func (b *Broker) Unreachable() testenv.Fault { return b.outage("the broker is un
 
 // ResetConnections implements [conformance.Network].
 func (b *Broker) ResetConnections() testenv.Fault {
-	return testenv.Fault{Name: "the connections are reset", Bites: always, Apply: func(context.Context) error { return b.change(func() { b.resets++ }) }}
+	return testenv.Fault{
+		Name:  "the connections are reset",
+		Bites: always,
+		Apply: func(context.Context) error { return b.change(func() { b.resets++ }) },
+	}
 }
 
 // Latency implements [conformance.Network].

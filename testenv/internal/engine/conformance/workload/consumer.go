@@ -188,7 +188,8 @@ func (g *Group) ConsumesFirst(partitions int) Goal {
 			return 0, nil
 		}
 		if took := time.Since(began); took > slowAppend && len(markers[0]) == 1 {
-			return left, evidence.OfHarness(fmt.Errorf("the reference client needed %v to append the first new records", took.Round(time.Second)))
+			return left,
+				evidence.OfHarness(fmt.Errorf("the reference client needed %v to append the first new records", took.Round(time.Second)))
 		}
 		err := fmt.Errorf("no new record of partitions %v was handled (%v)", stalled, g.Topic.Store)
 		for _, m := range members {

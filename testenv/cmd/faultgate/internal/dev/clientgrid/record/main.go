@@ -72,7 +72,8 @@ func record(ctx context.Context) error {
 
 func list(ctx context.Context) (results.Catalogue, error) {
 	tests := seq.Map(clientgrid.Columns, func(col clientgrid.Column) string { return col.Test })
-	report, err := goTest(ctx, root, []string{"BROKERFAULT_LIST=1"}, "-run", oneOf(tests), "./testenv/kafkatest", "./testenv/pulsartest", "./testenv/rocketmqtest")
+	report, err := goTest(ctx, root, []string{"BROKERFAULT_LIST=1"}, "-run", oneOf(tests), "./testenv/kafkatest",
+		"./testenv/pulsartest", "./testenv/rocketmqtest")
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,8 @@ func run(ctx context.Context, cases results.Catalogue, col clientgrid.Column, cl
 		evidence.KeepGoing + "=1", evidence.Overtime + "=" + overtime.String(), "BROKERFAULT_REQUIRE=1", "BROKERFAULT_SCALE=1",
 		"BROKERFAULT_PROFILE=full", // for the optional claims
 	}
-	report, err := goTest(ctx, root+col.Dir, env, "-tags=grid", "-artifacts", "-outputdir", artifacts, "-run", "^"+col.Test+"$/"+oneOf(claims), ".")
+	report, err := goTest(ctx, root+col.Dir, env, "-tags=grid", "-artifacts", "-outputdir", artifacts, "-run",
+		"^"+col.Test+"$/"+oneOf(claims), ".")
 	if err != nil {
 		return fmt.Errorf("%s: %w", col.Name, err)
 	}
