@@ -15,8 +15,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/brokerfault/brokerfault/internal/goenv"
 )
 
 // marker tells a child of a test that its environment is the test's choice.
@@ -78,12 +76,37 @@ func Isolate() {
 	if !isTest || os.Getenv(marker) != "" {
 		return
 	}
-	env := isolated(goenv.Variables(os.Environ()), goenv.Stored(), startsBrokers(os.Args[1:], hasHarnessTag()))
+	env := isolated(variables(os.Environ()), storedGoEnv(), startsBrokers(os.Args[1:], hasHarnessTag()))
 	os.Clearenv()
 	for name, value := range env {
 		_ = os.Setenv(name, value) // Only the nameless variables of Windows are rejected.
 	}
 	resetUmask()
+}
+
+// storedGoEnv returns the values that go env -w has stored. Package gocmd reads that file too, but only packages below
+// testenv may import it.
+func storedGoEnv() map[string]string {
+	file := os.Getenv("GOENV")
+	if file == "off" {
+		return nil
+	}
+	if dir, err := os.UserConfigDir(); file == "" && err == nil {
+		file = filepath.Join(dir, "go", "env")
+	}
+	text, _ := os.ReadFile(file) // Most users have none.
+	return variables(strings.Split(string(text), "\n"))
+}
+
+// variables parses NAME=VALUE entries.
+func variables(entries []string) map[string]string {
+	all := map[string]string{}
+	for _, entry := range entries {
+		if name, value, is := strings.Cut(entry, "="); is && !strings.HasPrefix(name, "#") {
+			all[name] = value
+		}
+	}
+	return all
 }
 
 // isolated returns the environment of a test, given the user's environment and the values stored by go env -w.

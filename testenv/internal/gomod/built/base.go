@@ -9,7 +9,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/gitcmd"
 )
 
 var bases sync.Map // module path to release
@@ -48,7 +48,7 @@ func ReplacedRelease(required, dir string) string {
 func nearestTag(dir string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	git := func(args ...string) (string, error) { return tool.Output(tool.Git(ctx, dir, nil, args...)) }
+	git := func(args ...string) (string, error) { return gitcmd.Output(gitcmd.Command(ctx, dir, nil, args...)) }
 	if dir == "" {
 		return ""
 	}

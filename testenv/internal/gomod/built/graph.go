@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -54,9 +54,9 @@ var load = sync.OnceValues(func() (graph, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
 	defer cancel()
-	cmd := tool.Go(ctx, Dir, nil, append(args, ".")...)
+	cmd := gocmd.Command(ctx, Dir, nil, append(args, ".")...)
 	cmd.Env = environment
-	out, err := tool.Output(cmd)
+	out, err := gocmd.Output(cmd)
 	if err != nil {
 		return graph{}, err
 	}

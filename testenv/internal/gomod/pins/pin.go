@@ -12,8 +12,8 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
@@ -163,7 +163,7 @@ func (m *Module) pinCommand(pins []Dependency) string {
 // SetUpCommands returns the shell commands that prevent the go command from applying the service's go.work or vendor
 // directory to the tests module.
 func (m *Module) SetUpCommands(ctx context.Context) []string {
-	out, _ := tool.Output(tool.Go(ctx, m.Dir, nil, "env", "GOWORK", "GOFLAGS")) // The next go command reports the error.
+	out, _ := gocmd.Output(gocmd.Command(ctx, m.Dir, nil, "env", "GOWORK", "GOFLAGS")) // The next go command reports the error.
 	work, flags, _ := strings.Cut(out, "\n")
 	var commands []string
 	if filepath.IsAbs(work) && !m.InWorkspace() {

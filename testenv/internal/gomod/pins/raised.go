@@ -14,8 +14,9 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/gitcmd"
 )
 
 // Baseline shows whether importing brokerfault has raised the client version of a service whose cases are in the
@@ -99,8 +100,8 @@ func (b Build) libraryName() string {
 
 // loadHarness reads the go.mod of the brokerfault that the module is built with. A vendor directory lacks that file.
 func (m *Module) loadHarness(ctx context.Context) (*Module, error) {
-	cmd := tool.Go(ctx, m.Dir, []string{"GOPROXY=off"}, "list", "-mod=readonly", "-e", "-m", "-f={{.GoMod}}", Harness)
-	path, _ := tool.Output(cmd) // After an error, the output is empty.
+	cmd := gocmd.Command(ctx, m.Dir, []string{"GOPROXY=off"}, "list", "-mod=readonly", "-e", "-m", "-f={{.GoMod}}", Harness)
+	path, _ := gocmd.Output(cmd) // After an error, the output is empty.
 	if path == "" {
 		return nil, errors.New("brokerfault's go.mod is not in the module cache")
 	}
@@ -113,7 +114,7 @@ func (m *Module) readCommitted(ctx context.Context, path string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	text, err := tool.Git(ctx, m.Dir, nil, "cat-file", "blob", "HEAD:./"+filepath.ToSlash(rel)).Output()
+	text, err := gitcmd.Command(ctx, m.Dir, nil, "cat-file", "blob", "HEAD:./"+filepath.ToSlash(rel)).Output()
 	if err != nil {
 		return nil, notCommittedError(rel)
 	}

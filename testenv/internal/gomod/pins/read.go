@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -165,7 +165,7 @@ func (m *Module) addBuildList(ctx context.Context) error {
 	for _, l := range library.All {
 		args = slices.Concat(args, l.Paths(), l.Carriers)
 	}
-	out, err := tool.Output(tool.Go(ctx, m.Dir, []string{"GOWORK=off", "GOFLAGS="}, args...))
+	out, err := gocmd.Output(gocmd.Command(ctx, m.Dir, []string{"GOWORK=off", "GOFLAGS="}, args...))
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/gitcmd"
 )
 
 func git(ctx context.Context, dir string, args ...string) (string, error) {
@@ -16,7 +16,7 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 }
 
 func gitWith(ctx context.Context, env []string, dir string, args ...string) (string, error) {
-	return tool.Output(tool.Git(ctx, dir, env, args...))
+	return gitcmd.Output(gitcmd.Command(ctx, dir, env, args...))
 }
 
 func commitOf(ctx context.Context, dir, revision string) (string, error) {

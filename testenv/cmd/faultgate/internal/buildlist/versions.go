@@ -13,8 +13,8 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -161,7 +161,7 @@ func (m *Module) list(ctx context.Context, dir, work string, args ...string) (st
 	if work == "" {
 		work, mod = "off", "-mod=mod"
 	}
-	return tool.Output(tool.Go(ctx, dir, []string{"GOWORK=" + work, "GOFLAGS="}, append([]string{"list", mod, "-m"}, args...)...))
+	return gocmd.Output(gocmd.Command(ctx, dir, []string{"GOWORK=" + work, "GOFLAGS="}, append([]string{"list", mod, "-m"}, args...)...))
 }
 
 // MayDiffer returns the listed modules whose code may differ between two sides, without running the go command.

@@ -14,11 +14,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
 // Module is a Go module with tests.
@@ -30,6 +31,17 @@ type Module struct {
 	Untidy bool
 	// Shipped, if it is not nil, selects a service's versions of the clients' dependencies.
 	Shipped *Shipped
+}
+
+// BuildDir returns the environment that gives go test and its tests a dedicated temporary directory, because they leave
+// their files behind if they are killed. The name is short because tests may create sockets there, whose path length is
+// limited.
+func (m Module) BuildDir(ctx context.Context) (env []string, remove func(), err error) {
+	dir, remove, err := supervisor.TempDir(directory.Build(m.TmpDir(ctx)).Path, "fg")
+	if err != nil {
+		return nil, nil, err
+	}
+	return []string{"GOTMPDIR=" + dir}, remove, nil
 }
 
 // modCopy is a copy of a module's go.mod, and the go command that edits it.

@@ -12,7 +12,7 @@ import (
 	gomodule "golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 

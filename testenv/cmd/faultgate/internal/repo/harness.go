@@ -17,9 +17,8 @@ import (
 	"golang.org/x/mod/modfile"
 	gomodule "golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 )
 
 // Harness is a revision of brokerfault, as a tests module names it.
@@ -96,7 +95,7 @@ func FetchHarness(ctx context.Context, module, revision string) (Harness, error)
 
 // cachedModule returns the path of the module whose directory in the module cache is dir.
 func cachedModule(ctx context.Context, dir string) (string, error) {
-	cache, err := tool.Output(tool.Go(ctx, os.TempDir(), nil, "env", "GOMODCACHE"))
+	cache, err := gocmd.Output(gocmd.Command(ctx, os.TempDir(), nil, "env", "GOMODCACHE"))
 	if err != nil {
 		return "", err
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/gitcmd"
 )
 
 const (
@@ -66,5 +66,5 @@ func InRepository(dir string) string {
 }
 
 func git(ctx context.Context, dir string, args ...string) (string, error) {
-	return tool.Output(tool.Git(ctx, dir, nil, args...))
+	return gitcmd.Output(gitcmd.Command(ctx, dir, nil, args...))
 }

@@ -10,9 +10,9 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 

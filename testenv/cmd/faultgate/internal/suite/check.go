@@ -15,10 +15,9 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
@@ -117,7 +116,7 @@ func refused(ctx context.Context, dir string, flags ...string) (reason string) {
 	var words bytes.Buffer
 	// The first flag ends the list of packages.
 	args := append([]string{"test", "faultgate.invalid/nowhere", "-json"}, flags...)
-	cmd := tool.Go(ctx, dir, []string{"GO111MODULE=off", gocmd.InWorkspace("")}, args...)
+	cmd := gocmd.Command(ctx, dir, []string{"GO111MODULE=off", gocmd.InWorkspace("")}, args...)
 	cmd.Stderr = &words
 	if ended, is := errors.AsType[*exec.ExitError](cmd.Run()); !is || ended.ExitCode() != 2 {
 		return "" // the run reports other errors

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 )
 
 // Coverage collects the coverage profiles of some packages.

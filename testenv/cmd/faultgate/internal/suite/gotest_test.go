@@ -10,10 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 )
 
 const oneEndsOneHangs = `package cases
@@ -40,7 +40,8 @@ func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	var out results.Collector
 	// TestB begins right after; whether it has recorded its case is not known.
 	out.Finished = func(results.Progress) { cancel() }
-	_, err := gocmd.Runner{Dir: dir}.Test(ctx, []string{"test", "-json", "-count=1", "./..."}, []string{"GOFLAGS=", "GOWORK=off"}, &out, 0)
+	args := []string{"test", "-json", "-count=1", "./..."}
+	_, err := goTest(ctx, gocmd.Runner{Dir: dir}, args, []string{"GOFLAGS=", "GOWORK=off"}, &out, 0)
 	require.NoError(t, err)
 	r := out.Report(true)
 	require.NotEmpty(t, r.Cells)

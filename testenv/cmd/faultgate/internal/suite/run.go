@@ -13,11 +13,11 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 )
 
 // moduleRun is one run of the tests of one module, including the restarts after crashes.
@@ -131,7 +131,7 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		goCommand = gocmd.Runner{Dir: s.Dir, Stderr: withoutUnlinked{s.Stderr}}
 	}
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return goCommand.Test(ctx, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
+		return goTest(ctx, goCommand, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
 			slices.Concat(env, s.sweep.settings(s.only, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
 	}
 	began := time.Now()

@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
@@ -153,7 +153,7 @@ func (e Editor) compilesCommand(ctx context.Context, tests *pins.Module) bool {
 
 func runInModule(ctx context.Context, tests *pins.Module, commands ...string) error {
 	for _, command := range commands {
-		cmd := tool.Go(ctx, tests.Dir, nil, strings.Fields(command)[1:]...)
+		cmd := gocmd.Command(ctx, tests.Dir, nil, strings.Fields(command)[1:]...)
 		if !tests.InWorkspace() {
 			cmd.Env = append(cmd.Environ(), "GOWORK=off")
 		}

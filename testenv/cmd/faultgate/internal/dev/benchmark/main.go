@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -57,7 +57,7 @@ func run() error {
 	}
 	faultgate := filepath.Join(dir, "faultgate")
 	defer func() { _ = os.Remove(faultgate) }()
-	if _, err := tool.Output(tool.Go(ctx, root, nil, "build", "-o", faultgate, "./testenv/cmd/faultgate")); err != nil {
+	if _, err := gocmd.Output(gocmd.Command(ctx, root, nil, "build", "-o", faultgate, "./testenv/cmd/faultgate")); err != nil {
 		return fmt.Errorf("build faultgate: %w", err)
 	}
 	decisions := map[string]int{}

@@ -23,7 +23,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/gitcmd"
 )
 
 const pairsFile = "testenv/testdata/regressions.tsv"
@@ -117,23 +118,31 @@ func (p pair) Gate(ctx context.Context, faultgate, dir string, within time.Durat
 
 // writeService makes a module that requires a version of the client. For a commit, it replaces the preceding release
 // with a directory, like a team's fork.
-func (p pair) writeService(ctx context.Context, dir, version string) (err error) {
-	err = os.MkdirAll(dir, 0o700)
-	run := func(cmd *exec.Cmd) {
-		if err == nil {
-			_, err = tool.Output(cmd)
-		}
+func (p pair) writeService(ctx context.Context, dir, version string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
 	}
-	run(tool.Go(ctx, dir, nil, "mod", "init", "example.com/service"))
+	runGo := func(args ...string) error {
+		_, err := gocmd.Output(gocmd.Command(ctx, dir, nil, args...))
+		return err
+	}
+	if err := runGo("mod", "init", "example.com/service"); err != nil {
+		return err
+	}
 	if !semver.IsValid(version) {
 		fork := dir + "-client"
-		run(tool.Git(ctx, dir, nil, "clone", "--no-checkout", p.repository(), fork))
-		run(tool.Git(ctx, fork, nil, "checkout", "--detach", version))
-		run(tool.Go(ctx, dir, nil, "mod", "edit", "-replace", p.Module+"="+fork))
+		if _, err := gitcmd.Output(gitcmd.Command(ctx, dir, nil, "clone", "--no-checkout", p.repository(), fork)); err != nil {
+			return err
+		}
+		if _, err := gitcmd.Output(gitcmd.Command(ctx, fork, nil, "checkout", "--detach", version)); err != nil {
+			return err
+		}
+		if err := runGo("mod", "edit", "-replace", p.Module+"="+fork); err != nil {
+			return err
+		}
 		version = built.ReplacedRelease("latest", fork)
 	}
-	run(tool.Go(ctx, dir, nil, "get", p.Module+"@"+version))
-	return err
+	return runGo("get", p.Module+"@"+version)
 }
 
 func (p pair) repository() string {

@@ -15,13 +15,13 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 )
 
 // invent publishes a copy of a release in a module proxy's directory, under a higher version that no real release will
 // have, and returns that version. Tests of a bump therefore do not depend on upstream's releases.
 func invent(ctx context.Context, proxy string, m module.Version) (string, error) {
-	out, err := tool.Output(tool.Go(ctx, os.TempDir(), nil, "mod", "download", "-json", m.String()))
+	out, err := gocmd.Output(gocmd.Command(ctx, os.TempDir(), nil, "mod", "download", "-json", m.String()))
 	if err != nil {
 		return "", err
 	}

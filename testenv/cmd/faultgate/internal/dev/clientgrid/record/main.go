@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -122,7 +122,7 @@ func oneOf(names []string) string { return "^(" + strings.Join(names, "|") + ")$
 // goTest returns an error only if there are no usable results: failed claims are expected.
 func goTest(ctx context.Context, dir string, env []string, args ...string) (*results.Report, error) {
 	var out results.Collector
-	cmd := tool.Go(ctx, dir, env, append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
+	cmd := gocmd.Command(ctx, dir, env, append([]string{"test", "-json", "-vet=off", "-count=1", "-timeout=3h"}, args...)...)
 	cmd.Stdout = &out
 	cmd.Stderr = os.Stderr
 	err := cmd.Run()

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 )
 
 // Inputs knows what the packages of a module, and their tests, are built from.
@@ -45,11 +45,11 @@ type listedModule struct {
 
 // Load asks the go command about the module in dir. The ignored files, given by absolute paths, are not part of any key.
 func Load(ctx context.Context, dir string, ignored []string) (*Inputs, error) {
-	toolchain, err := tool.Output(tool.Go(ctx, dir, nil, "env", "GOVERSION", "GOOS", "GOARCH", "GOFLAGS", "GOEXPERIMENT", "CGO_ENABLED"))
+	toolchain, err := gocmd.Output(gocmd.Command(ctx, dir, nil, "env", "GOVERSION", "GOOS", "GOARCH", "GOFLAGS", "GOEXPERIMENT", "CGO_ENABLED"))
 	if err != nil {
 		return nil, err
 	}
-	text, err := tool.Output(tool.Go(ctx, dir, nil, "list", "-deps", "-test", "-json="+listedFields, "./..."))
+	text, err := gocmd.Output(gocmd.Command(ctx, dir, nil, "list", "-deps", "-test", "-json="+listedFields, "./..."))
 	if err != nil {
 		return nil, err
 	}

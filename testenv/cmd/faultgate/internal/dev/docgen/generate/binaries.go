@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/dev/docgen/buildcache"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/tool"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -139,7 +139,7 @@ func (b *binaries) writePage(ctx context.Context, page, dir, test string) error 
 		return nil
 	}
 	log.Printf("build the tests of %s, which write %s", dir, page)
-	if out, err := tool.Go(ctx, root, nil, "test", "-vet=off", pkg, "-run", "^"+test+"$", "-update").CombinedOutput(); err != nil {
+	if out, err := gocmd.Command(ctx, root, nil, "test", "-vet=off", pkg, "-run", "^"+test+"$", "-update").CombinedOutput(); err != nil {
 		return fmt.Errorf("write %s: %w\n%s", page, err, out)
 	}
 	text, err := os.ReadFile(root + page)

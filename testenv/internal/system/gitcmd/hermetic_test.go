@@ -1,4 +1,4 @@
-package tool
+package gitcmd
 
 import "github.com/brokerfault/brokerfault/internal/hermetic"
 
