@@ -38,8 +38,7 @@ func TestConsumerReadsRemainingRecordsAfterRetentionDeletedItsPosition(t *testin
 	held := env.Inject(kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())))
 	env.Within("a record is sent that will be deleted", 10*time.Second, sendsAt(producer, "deleted", now))
 	slow := now.Add(-time.Minute)
-	env.Named("a-sender-with-a-slow-clock-sends-one-that-will-be-left").
-		Within("a backdated record is sent, which will remain", 10*time.Second, sendsAt(producer, "left", slow))
+	env.Within("a backdated record is sent, which will remain", 10*time.Second, sendsAt(producer, "left", slow))
 	env.Within("the others are deleted", 10*time.Second, func(ctx context.Context) error {
 		return deleteFirst(ctx, producer, orders.Name, 2)
 	})

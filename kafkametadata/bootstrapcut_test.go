@@ -25,13 +25,12 @@ func TestClientResumesAfterItsOnlyBootstrapBrokerWasCutOff(t *testing.T) {
 	late := newClient(t, env, kafka, "late")
 	first := newFlush(invoices)
 	first.start(env.Context(), late)
-	env.Named("nothing-is-taken-meanwhile").Holds("the record has no outcome during the outage", 3*time.Second, first.isOpen())
+	env.Holds("the record has no outcome during the outage", 3*time.Second, first.isOpen())
 	cut.Heal()
 
 	// Expectation: the records of both clients are acknowledged within 15 s, and none of the stream is lost.
 	streams[0].resetGap()
-	env.Named("the-first-record-of-the-client-that-started-meanwhile-is-taken").
-		Recovers("the first record of the second client is acknowledged", 15*time.Second, first.ends(isStored))
+	env.Recovers("the first record of the second client is acknowledged", 15*time.Second, first.ends(isStored))
 	env.Recovers("the stream flows again", 15*time.Second, streams[0].advances())
 	readBack(env, kafka, streams...)
 }

@@ -44,7 +44,7 @@ func TestDeletedTopicCausesNoMetadataFloodAndDoesNotSlowOtherTopic(t *testing.T)
 
 	// Expectation: records to the deleted topic fail, and the client sends at most two metadata requests a second. The
 	// other topic is as fast as before, and loses nothing.
-	env.Named("the-other-topic-s-records-go-on").Holds("the stream to the other topic never pauses", observed, spared.neverPauses)
+	env.Holds("the stream to the other topic never pauses", observed, spared.neverPauses)
 	// By default the client requests the topic's metadata four more times, 5 s apart.
 	env.Within("a record to the deleted topic fails", 30*time.Second, func(context.Context) error {
 		if n, _ := deleted.failures(); n == 0 {
@@ -71,7 +71,7 @@ func TestDeletedTopicCausesNoMetadataFloodAndDoesNotSlowOtherTopic(t *testing.T)
 		}
 		return nil
 	}))
-	env.Named("the-other-topic-is-read-on").Holds("the consumer keeps reading the other topic", time.Second, r.keepsReading(invoices))
+	env.Holds("the consumer keeps reading the other topic", time.Second, r.keepsReading(invoices))
 	env.RecordCount("longest_gap_ms_read_"+baseName(invoices), int(r.longestGap(invoices).Milliseconds()))
 	readBack(env, kafka, spared)
 	env.Within("all of the other topic is read", 10*time.Second, r.hasRead(invoices, 1, spared.sent()))

@@ -63,8 +63,7 @@ func badNamesFailAlone(t *testing.T, env *testenv.Env, kafka *testenv.Kafka, opt
 	}
 	mixed := newFlush(append(all, "mixed")...)
 	env.Inject(mixed.asFault(env, kafka, c, "good and bad names in one flush"))
-	env.Named("of-a-mixed-flush-the-bad-names-fail-promptly-and-the-good-ones-do-not").
-		Within(onlyBadNamesFail, promptBudget, mixed.ends(expectedOutcome(kafka)))
+	env.Named("flush/only-bad-names-fail").Within(onlyBadNamesFail, promptBudget, mixed.ends(expectedOutcome(kafka)))
 
 	// Expectation: the valid topics need no recovery. No stream has paused for more than maxGap, 4 s, and their
 	// acknowledged records are stored in order.

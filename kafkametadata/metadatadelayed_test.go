@@ -33,14 +33,11 @@ func TestLateMetadataDelaysNewTopicsOnly(t *testing.T) {
 	}))
 
 	// Expectation: that record is acknowledged soon after the delay, and the stream never pauses.
-	env.Named("the-first-record-to-a-new-topic-is-taken-though-late").
-		Within("the first record to a new topic is acknowledged after the delay", late+2*time.Second, first.ends(isStored))
-	env.Named("it-was-not-taken-before-the-answer-came").
-		Within("it was not acknowledged before the metadata response", time.Second, testenv.NoRetry(first.tookAtLeast(late)))
+	env.Within("the first record to a new topic is acknowledged after the delay", late+2*time.Second, first.ends(isStored))
+	env.Within("it was not acknowledged before the metadata response", time.Second, testenv.NoRetry(first.tookAtLeast(late)))
 	neverPaused(env, streams)
 	delayed.Heal()
-	env.Named("the-first-record-to-another-topic-is-taken").
-		Recovers("the first record to another topic is acknowledged", 3*time.Second, c.sends(receipts))
+	env.Recovers("the first record to another topic is acknowledged", 3*time.Second, c.sends(receipts))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }

@@ -29,14 +29,12 @@ func TestClientResumesAfterItsMetadataResponsesWereDropped(t *testing.T) {
 		return nil
 	}))
 	// The wait exceeds maxGap, so that a pause of the known topic is detected.
-	env.Named("the-first-record-to-a-new-topic-is-not-taken-meanwhile").
-		Holds("the first record to a new topic waits", max(timeout(env), maxGap)+time.Second, first.isOpen())
+	env.Holds("the first record to a new topic waits", max(timeout(env), maxGap)+time.Second, first.isOpen())
 	dropped.Heal()
 
 	// Expectation: that record is acknowledged once the responses arrive again, and the stream has never paused. The
 	// client may have sent a request just before the heal, and its back-off grows to 5 s.
-	env.Named("the-first-record-to-a-new-topic-is-taken").
-		Recovers("the first record to a new topic is acknowledged", timeout(env)+10*time.Second, first.ends(isStored))
+	env.Recovers("the first record to a new topic is acknowledged", timeout(env)+10*time.Second, first.ends(isStored))
 	neverPaused(env, streams)
 	readBack(env, kafka, streams...)
 }

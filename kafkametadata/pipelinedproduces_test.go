@@ -41,16 +41,14 @@ func TestPipelinedRecordsAreStoredOnceAndInOrder(t *testing.T) {
 		b.start(env.Context(), c, records)
 		return nil
 	}))
-	env.Named("the-client-pipelines-four-requests-are-on-their-way-without-an-answer").
-		Within("four Produce requests are in flight", 5*time.Second, func(context.Context) error {
-			if n := kafka.Requests(kmsg.Produce.Int16()) - before; n < 4 {
-				return fmt.Errorf("%d requests are in flight", n)
-			}
-			return nil
-		})
+	env.Within("four Produce requests are in flight", 5*time.Second, func(context.Context) error {
+		if n := kafka.Requests(kmsg.Produce.Int16()) - before; n < 4 {
+			return fmt.Errorf("%d requests are in flight", n)
+		}
+		return nil
+	})
 	held.Heal()
-	env.Named("all-records-are-acknowledged-after-the-answers-release").
-		Recovers("all records are acknowledged after the responses are released", 20*time.Second, b.acknowledged)
+	env.Recovers("all records are acknowledged after the responses are released", 20*time.Second, b.acknowledged)
 
 	// Fault: during each further burst, the responses are delayed, or the third response or request is held, dropped,
 	// or lost with its connection. Each burst has to be acknowledged within 20 s.

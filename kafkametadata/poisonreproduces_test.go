@@ -33,8 +33,7 @@ func TestOneIllegalNameFailsValidTopicsReproduces(t *testing.T) {
 	env.Within("the record to the illegal name fails", promptBudget,
 		bad.ends(func(_ string, err error) error { return isInvalidTopic(err) }))
 	for _, s := range streams {
-		env.Named("a-record-to-"+baseName(s.topic)+"-has-failed-for-the-other-s-name").
-			Within("a record to "+baseName(s.topic)+" has failed because of the illegal name", promptBudget, s.isPoisoned)
+		env.Within("a record to "+baseName(s.topic)+" has failed because of the illegal name", promptBudget, s.isPoisoned)
 		env.Holds("every record to "+baseName(s.topic)+" fails", env.ByProfile(3*time.Second, time.Minute), c.isPoisonedFor(s.topic))
 	}
 	env.Within("a fresh client sends", promptBudget, freshSends(env, kafka, orders))

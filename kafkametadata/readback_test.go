@@ -52,7 +52,7 @@ func readBack(env *testenv.Env, kafka *testenv.Kafka, streams ...*stream) {
 		if s.sent() == 0 {
 			needs = []string{hasOutcomeID}
 		}
-		check := env.Named("what-was-acknowledged-of-"+baseName(s.topic)+"-is-there-once-and-in-order", needs...)
+		check := env.Named(baseName(s.topic)+"/stored", needs...)
 		claim := "the acknowledged records of " + baseName(s.topic) + " are stored once and in order"
 		check.Within(claim, 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 			read, err := readAll(ctx, env, kafka, s.topic)

@@ -81,8 +81,7 @@ func (g *group) keepsOldOffsets(t *testing.T, env *testenv.Env) {
 	t.Helper()
 	g.fills(t, env)
 	sent := int64(g.invoices.sent())
-	env.Named("the-other-topic-s-offsets-are-committed-on").
-		Within("the group keeps committing the other topic", 10*time.Second, g.admin.committedAtLeast(g.name, g.invoices.topic, sent))
+	env.Within("the group keeps committing the other topic", 10*time.Second, g.admin.committedAtLeast(g.name, g.invoices.topic, sent))
 	env.Holds(noOldOffset, env.ByProfile(6*time.Second, 30*time.Second), g.admin.committedAtMost(g.name, g.orders, newRecords))
 	readBack(env, g.kafka, g.invoices)
 }

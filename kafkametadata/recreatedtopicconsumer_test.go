@@ -28,8 +28,7 @@ func TestConsumerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 	// Expectation: the consumer gets an error or the new records, and keeps reading the second topic.
 	env.Recovers(hasErrorOrRecords, env.ByProfile(15*time.Second, time.Minute),
 		g.getsErrorOrReads(g.orders, firstNewNumber, firstNewNumber+newRecords-1))
-	env.Named("the-other-topic-is-read-on").
-		Holds("the consumer keeps reading the other topic", time.Second, g.keepsReading(g.invoices.topic))
+	env.Holds("the consumer keeps reading the other topic", time.Second, g.keepsReading(g.invoices.topic))
 	env.RecordCount("longest_gap_ms_read_"+baseName(g.invoices.topic), int(g.longestGap(g.invoices.topic).Milliseconds()))
 
 	// Expectation: after the topic was purged and added again, the same client reads and commits the new records.

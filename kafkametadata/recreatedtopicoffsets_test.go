@@ -27,13 +27,12 @@ func TestConsumerCommitsNoOldOffsetToARecreatedTopic(t *testing.T) {
 	began := time.Now()
 	// If a commit contains only the topic's name, as on Kafka 3.9.2, the client commits old offsets until it notices the
 	// change. A client that never notices it gets five seconds.
-	env.Named("the-consumer-has-an-error-or-had-its-time-to-have-one").
-		Within("the consumer returns an error, or 5 s have passed", 10*time.Second, func(context.Context) error {
-			if !g.hasError(g.orders) && time.Since(began) < 5*time.Second {
-				return errors.New("no error was returned yet")
-			}
-			return nil
-		})
+	env.Within("the consumer returns an error, or 5 s have passed", 10*time.Second, func(context.Context) error {
+		if !g.hasError(g.orders) && time.Since(began) < 5*time.Second {
+			return errors.New("no error was returned yet")
+		}
+		return nil
+	})
 
 	// Expectation: when the consumer commits again, the group gets no offset beyond the 20 records of the new topic.
 	g.commits.Unlock()

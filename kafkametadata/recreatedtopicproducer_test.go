@@ -30,7 +30,7 @@ func TestProducerOfARecreatedTopicDoesNotStallSilently(t *testing.T) {
 
 	// Expectation: its records are acknowledged or fail within 10 s, and the other topic never pauses.
 	env.Named(hasOutcomeID).Recovers(hasOutcome, 10*time.Second, lost.hasNewOutcome())
-	env.Named("and-goes-on-being-taken-or-failing", hasOutcomeID).
+	env.Named("record/next-has-outcome", hasOutcomeID).
 		Within("the next record is also acknowledged or fails", 5*time.Second, lost.hasNewOutcome())
 	_, latest := lost.failures()
 	env.Note("the latest error of the recreated topic: %v", latest)
@@ -78,7 +78,7 @@ var recreatedProducer = testenv.Case{
 }
 
 const (
-	hasOutcomeID    = "a-record-to-the-new-topic-is-taken-or-fails"
+	hasOutcomeID    = "record/has-outcome"
 	hasOutcome      = "a record to the new topic is acknowledged or fails"
 	staysUnresolved = "a record to the new topic is neither acknowledged nor failed within 10 s"
 )

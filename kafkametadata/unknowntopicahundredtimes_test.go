@@ -64,8 +64,7 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 
 	// Expectation: in a hundred rounds, only the records to unknown topics fail, and the others are stored once and in
 	// order.
-	onlyUnknownFail := env.Named("real-unknown-real-a-hundred-times-only-the-unknown-fail")
-	onlyUnknownFail.Within("in 100 rounds, only the records to unknown topics fail", env.ByProfile(time.Minute, 15*time.Minute),
+	env.Within("in 100 rounds, only the records to unknown topics fail", env.ByProfile(time.Minute, 15*time.Minute),
 		testenv.NoRetry(func(ctx context.Context) error {
 			for n := range rounds {
 				if err := c.send(ctx, known, fmt.Sprint(2*n+1)); err != nil {
@@ -85,18 +84,17 @@ func TestUnknownTopicNeverFailsRecordsToAnExistingTopic(t *testing.T) {
 			}
 			return nil
 		}))
-	env.Named("what-was-acknowledged-is-there-once-and-in-order").
-		Within("the acknowledged records are stored once and in order", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-			read, err := readAll(ctx, env, kafka, known)
-			if err != nil {
-				return err
-			}
-			var all ledger.Ledger
-			for n := range 2 * rounds {
-				all.Acknowledged(known, n+1)
-			}
-			return checkStored(&all, known, 0, read, true)
-		}))
+	env.Within("the acknowledged records are stored once and in order", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+		read, err := readAll(ctx, env, kafka, known)
+		if err != nil {
+			return err
+		}
+		var all ledger.Ledger
+		for n := range 2 * rounds {
+			all.Acknowledged(known, n+1)
+		}
+		return checkStored(&all, known, 0, read, true)
+	}))
 
 	// Expectation: once the unknown topic is created, the same client sends to it.
 	require.NoError(t, kafka.CreateTopic(env.Context(), later, 1))

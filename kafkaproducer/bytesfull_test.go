@@ -44,7 +44,7 @@ func TestSendsBlockedByMaxBufferedBytesResumeAfterBrokerHung(t *testing.T) {
 	for range small {
 		send(room / (2 * small))
 	}
-	env.Named("small-ones-wait-for-room").Within("the small records wait for buffer space", 5*time.Second, f.buffers(1+small))
+	env.Within("the small records wait for buffer space", 5*time.Second, f.buffers(1+small))
 	hung.Heal()
 
 	// Expectation: all eleven records are acknowledged within 30 s, and the same client sends again.

@@ -38,7 +38,7 @@ func TestRecordAfterACanceledOneIsStored(t *testing.T) {
 	}))
 	killed := env.Inject(kafka.Node(leader).Kill())
 	giveUp()
-	env.Named("the-client-gives-the-record-up").Within("the client fails the canceled record", 30*time.Second, canceled.Fails)
+	env.Within("the client fails the canceled record", 30*time.Second, canceled.Fails)
 	dropped.Heal()
 	killed.Heal()
 

@@ -28,13 +28,12 @@ func TestRecordsWaitForALeader(t *testing.T) {
 	killed := env.Inject(kafka.Node(home).Kill())
 	env.Within("the topic has no leader", 30*time.Second, kafka.Leaderless(f.Name, 0))
 	sent, acknowledged, outcomes := 0, 0, make(chan error, 1000)
-	env.Named("it-has-none-while-records-are-sent").
-		Holds("the topic still has no leader while records are sent", 2*time.Second, func(ctx context.Context) error {
-			f.client.ForceMetadataRefresh() // The client also refreshes periodically.
-			f.client.Produce(env.Context(), kgo.StringRecord("order"), func(_ *kgo.Record, err error) { outcomes <- err })
-			sent++
-			return kafka.Leaderless(f.Name, 0)(ctx)
-		})
+	env.Holds("the topic still has no leader while records are sent", 2*time.Second, func(ctx context.Context) error {
+		f.client.ForceMetadataRefresh() // The client also refreshes periodically.
+		f.client.Produce(env.Context(), kgo.StringRecord("order"), func(_ *kgo.Record, err error) { outcomes <- err })
+		sent++
+		return kafka.Leaderless(f.Name, 0)(ctx)
+	})
 	killed.Heal()
 
 	// Expectation: all of those records are acknowledged within 30 s after the broker is back.

@@ -28,21 +28,20 @@ func TestConsumerWithoutGroupReportsRejectedPassword(t *testing.T) {
 	changed := env.Inject(f.untilStored(f.Kafka.ChangePassword()))
 
 	// Expectation: Ping returns the error, and so does PollFetches within 20 s.
-	env.Named("a-ping-returns-that-its-password-is-refused").
-		Within("Ping reports that the password is rejected", 20*time.Second, func(ctx context.Context) error {
-			if err := consumer.Ping(ctx); !passwordRejected(err) {
-				return fmt.Errorf("the ping returned: %w", orNothing(err))
-			}
-			return nil
-		})
-	env.Named("the-consumer-returns-that-its-password-is-refused").Within(consumerReports, 20*time.Second, func(ctx context.Context) error {
+	env.Within("Ping reports that the password is rejected", 20*time.Second, func(ctx context.Context) error {
+		if err := consumer.Ping(ctx); !passwordRejected(err) {
+			return fmt.Errorf("the ping returned: %w", orNothing(err))
+		}
+		return nil
+	})
+	env.Named("poll/reports-rejection").Within(consumerReports, 20*time.Second, func(ctx context.Context) error {
 		if err := consumer.PollFetches(ctx).Err(); !passwordRejected(err) {
 			return fmt.Errorf("it returned: %w", orNothing(err))
 		}
 		return nil
 	})
 	changed.Heal()
-	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
+	env.Named("delivery/resumes").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var silentConsumer = testenv.Case{

@@ -64,7 +64,7 @@ func newFixture(t *testing.T, env *testenv.Env, options ...kgo.Opt) *fixture {
 	f.producer = f.newSecureClient("producer", options...)
 	f.consumer = f.newSecureClient("consumer", kgo.ConsumeTopics(f.Name), kgo.ConsumerGroup(f.Name))
 	env.Witness("a fresh client with the current credentials sends", f.freshClientSends)
-	env.Named("orders-pass-before-the-fault").Within("records are delivered before the fault", 15*time.Second, f.delivers)
+	env.Within("records are delivered before the fault", 15*time.Second, f.delivers)
 	return f
 }
 
@@ -146,9 +146,9 @@ const (
 )
 
 // reportsWithoutFlood checks that both clients return an error that matches reason, and that they do not flood the
-// broker with attempts while their service keeps producing and polling. id and claim name the first of these checks.
-func (f *fixture) reportsWithoutFlood(id, claim string, reason func(error) bool) {
-	f.Env.Named(id).Within(claim, 20*time.Second, f.reports(reason))
+// broker with attempts while their service keeps producing and polling. claim names the first of these checks.
+func (f *fixture) reportsWithoutFlood(claim string, reason func(error) bool) {
+	f.Env.Within(claim, 20*time.Second, f.reports(reason))
 	ctx, stop := context.WithCancel(f.Env.Context())
 	var polling sync.WaitGroup
 	defer polling.Wait() // Otherwise the poller may consume the next order.

@@ -29,10 +29,9 @@ func TestClientsResumeOnceTheyTrustTheNewCA(t *testing.T) {
 	env.Inject(f.Kafka.ResetConnections()) // Open connections keep the old certificate.
 
 	// Expectation: both clients report the error and open few connections. They resume once the store is updated.
-	f.reportsWithoutFlood("both-clients-return-that-they-do-not-know-the-authority",
-		"both clients report an unknown CA", authorityUnknown)
+	f.reportsWithoutFlood("both clients report an unknown CA", authorityUnknown)
 	replaced.Heal()
-	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
+	env.Named("delivery/resumes").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var lateAuthority = testenv.Case{

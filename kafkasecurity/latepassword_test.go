@@ -23,10 +23,9 @@ func TestClientsResumeOnceTheyHaveTheNewPassword(t *testing.T) {
 	changed := env.Inject(f.untilStored(f.Kafka.ChangePassword()))
 
 	// Expectation: both clients report the error and open few connections. They resume once the store is updated.
-	f.reportsWithoutFlood("both-clients-return-that-their-password-is-refused",
-		"both clients report that their password is rejected", passwordRejected)
+	f.reportsWithoutFlood("both clients report that their password is rejected", passwordRejected)
 	changed.Heal()
-	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
+	env.Named("delivery/resumes").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var latePassword = testenv.Case{

@@ -26,7 +26,7 @@ func TestClientsReauthenticateWithTheNewPassword(t *testing.T) {
 	}))
 
 	// Expectation: every record is delivered for the length of two sessions.
-	env.Named("orders-pass-over-two-sessions").Holds("records are delivered for two SASL sessions", 2*session, f.delivers)
+	env.Holds("records are delivered for two SASL sessions", 2*session, f.delivers)
 }
 
 var newPassword = testenv.Case{

@@ -22,10 +22,9 @@ func TestClientsResumeAfterTheirAuthenticationWasRejected(t *testing.T) {
 	rejected := env.Inject(f.Kafka.RefuseLogins())
 
 	// Expectation: both clients report the error and open few connections. They resume once the fault has ended.
-	f.reportsWithoutFlood("both-clients-return-that-their-login-is-refused",
-		"both clients report that their authentication is rejected", passwordRejected)
+	f.reportsWithoutFlood("both clients report that their authentication is rejected", passwordRejected)
 	rejected.Heal()
-	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
+	env.Named("delivery/resumes").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var refusedLogins = testenv.Case{

@@ -24,7 +24,7 @@ func TestClientsConnectToBrokersWithRenewedCertificates(t *testing.T) {
 	env.Inject(f.Kafka.ResetConnections()) // Open connections keep the old certificate.
 
 	// Expectation: records are delivered again within 20 s.
-	env.Named("orders-pass").Recovers("records are delivered again", 20*time.Second, f.delivers)
+	env.Named("delivery/resumes").Recovers("records are delivered again", 20*time.Second, f.delivers)
 }
 
 var renewedCertificate = testenv.Case{

@@ -24,7 +24,7 @@ func TestCloseReturnsWhileMemberJoinsAtHungCoordinator(t *testing.T) {
 	// Setup and fault: on three brokers, the group's coordinator is paused, and then a member starts.
 	j := newJoining(t, env)
 	// Close has nothing to wait for if the member has not begun to join.
-	env.Named("the-member-asks-to-be-let-in").Within("the member begins to join", 12*time.Second, func(context.Context) error {
+	env.Within("the member begins to join", 12*time.Second, func(context.Context) error {
 		if env.Log("member").Count("joining group") == 0 {
 			return errors.New("its log does not show a join")
 		}

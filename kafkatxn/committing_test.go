@@ -122,10 +122,9 @@ func (c *committing) settles() {
 		shows, reported = append(shows, inTransaction...), 1
 	} else if !c.fenced {
 		c.env.Note("the commit returned: %v", err)
-		c.env.Named("what-was-not-committed-is-aborted").
-			Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
-				return aborts(ctx, c.client)
-			}))
+		c.env.Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
+			return aborts(ctx, c.client)
+		}))
 	}
 	if reported == 0 || c.fenced {
 		next = c.rebuilt()
@@ -135,7 +134,7 @@ func (c *committing) settles() {
 	if c.allShow != nil {
 		c.env.Witness("the coordinator had committed: a fresh consumer reads the records", c.allShow)
 	}
-	c.env.Named("what-shows-is-what-was-reported-all-or-nothing-once", "commit/returns").
+	c.env.Named("commit/as-reported", "commit/returns").
 		Within(asReported, 15*time.Second, c.committed.hasRead(append(shows, "next")...))
 }
 

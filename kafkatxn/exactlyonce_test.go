@@ -38,9 +38,9 @@ func TestConsumeTransformProduceIsExactlyOnceUnderKillsAndPauses(t *testing.T) {
 	}
 
 	// Expectation: at least 10,000 records have passed, and the output has each of them once.
-	env.Named("ten-thousand-have-come-out").Within("the output has 10,000 records", 2*time.Minute, p.reaches(atLeast))
+	env.Within("the output has 10,000 records", 2*time.Minute, p.reaches(atLeast))
 	p.feeding.Store(false)
-	env.Named("each-record-that-was-fed-has-come-out-once").Within("the output has each input record once", 60*time.Second, p.exactlyOnce)
+	env.Within("the output has each input record once", 60*time.Second, p.exactlyOnce)
 	env.RecordCount("records", p.out.Distinct())
 	env.RecordCount("sessions", int(p.sessions.Load()))
 	env.RecordCount("aborted_transactions", int(p.aborted.Load()))

@@ -55,13 +55,11 @@ func hang(t *testing.T, c testenv.Case, spec testenv.KafkaSpec) {
 
 	// Expectation: only the read_committed consumer is blocked, for longer than the transaction's timeout. It resumes
 	// after the abort marker.
-	env.Named("a-read-uncommitted-consumer-reads-on").
-		Within("a read_uncommitted consumer keeps reading", 10*time.Second, uncommitted.hasRead("before", "hung", "after"))
+	env.Within("a read_uncommitted consumer keeps reading", 10*time.Second, uncommitted.hasRead("before", "hung", "after"))
 	env.Holds("the read_committed consumer starves, past the transaction's timeout", hangDuration, committed.onlyRead("before"))
 	env.Within("nothing has ended the transaction", 5*time.Second, stray.hangs)
 	hanging.Heal()
-	env.Named("the-read-committed-consumer-moves-on-after-the-abort-marker").
-		Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, committed.hasRead("before", "after"))
+	env.Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, committed.hasRead("before", "after"))
 	env.Within("nothing is open", 5*time.Second, f.stable)
 }
 

@@ -24,7 +24,7 @@ func TestMemberJoinsAtNewCoordinatorWhileOldOneHangs(t *testing.T) {
 
 	// Expectation: the member is admitted and reads within 30 s.
 	env.Witness("a fresh member joins and reads", j.freshJoins(groupID))
-	env.Named("the-member-is-let-in-and-reads").Recovers(joinsAndReads, 30*time.Second, j.reader.hasRead("before"))
+	env.Named("member/joins").Recovers(joinsAndReads, 30*time.Second, j.reader.hasRead("before"))
 }
 
 var joinTakeover = testenv.Case{

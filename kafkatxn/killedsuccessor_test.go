@@ -37,8 +37,7 @@ func TestSuccessorAbortsKilledProducersTransactionImmediately(t *testing.T) {
 	// Expectation: the consumer resumes within 5 s. It sees the successor's record, but not that of the dead producer.
 	env.Recovers("the read_committed consumer reads past the dead transaction", 5*time.Second, committed.hasRead("before", "after"))
 	env.Within("the successor commits", 10*time.Second, testenv.NoRetry(commits(successor, "successor's")))
-	env.Named("its-record-shows-the-dead-producer-s-does-not").
-		Within("only the successor's record becomes visible", 10*time.Second, committed.hasRead("before", "after", "successor's"))
+	env.Within("only the successor's record becomes visible", 10*time.Second, committed.hasRead("before", "after", "successor's"))
 }
 
 var killedSuccessor = testenv.Case{

@@ -38,9 +38,8 @@ func TestKilledProducersTransactionEndsWithItsTimeoutAndNotEarlier(t *testing.T)
 	stillOpen := time.Until(began.Add(timeout)) - 200*time.Millisecond
 	require.Positive(t, stillOpen, "the transaction was over before it was looked at")
 	env.Holds("the transaction stays open until its timeout", stillOpen, committed.onlyRead("before"))
-	env.Named("the-read-committed-consumer-reads-on-at-the-timeout").
-		Recovers("the read_committed consumer resumes at the timeout", timeout+abortInterval+5*time.Second,
-			committed.hasRead("before", "after"))
+	env.Recovers("the read_committed consumer resumes at the timeout", timeout+abortInterval+5*time.Second,
+		committed.hasRead("before", "after"))
 	env.Note("freed %v after the transaction began", time.Since(began).Round(time.Millisecond))
 }
 

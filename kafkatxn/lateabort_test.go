@@ -26,7 +26,7 @@ func TestLateBatchOfAbortedTransactionBlocksNoConsumer(t *testing.T) {
 			l.aborted(l.dropAndAbort)
 
 			// Expectation: the consumer reads the next plain record, and no transaction is open.
-			env.Named("the-read-committed-consumer-reads-on").
+			env.Named("read-committed/resumes").
 				Recovers(readsPastLateBatch, 20*time.Second, l.committed.hasRead("before", "after"))
 			env.Within("nothing is open", 5*time.Second, l.stable)
 		})

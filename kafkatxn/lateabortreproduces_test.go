@@ -33,8 +33,7 @@ func TestLateBatchBlocksConsumerUntilAbortMarkerReproduces(t *testing.T) {
 		Met:   l.committed.hasBeenBlocked,
 	})
 	marked.Heal()
-	env.Named("the-read-committed-consumer-moves-on-after-the-abort-marker").
-		Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, l.committed.hasRead("before", "after"))
+	env.Recovers("the read_committed consumer resumes after the abort marker", 10*time.Second, l.committed.hasRead("before", "after"))
 	env.Within("nothing is open", 5*time.Second, l.stable)
 }
 

@@ -57,13 +57,12 @@ func (l *late) aborted(end testenv.Probe) {
 	l.env.Within("the coordinator has aborted it", transactionTimeout+abortInterval+10*time.Second, l.inState(lateID, "CompleteAbort"))
 	responses := l.kafka.Answers(produce)
 	held.Heal()
-	l.env.Named("the-broker-answers-the-late-batch").
-		Within("the broker responds to the late batch", 10*time.Second, func(context.Context) error {
-			if l.kafka.Answers(produce) == responses {
-				return errors.New("no response has reached the link")
-			}
-			return nil
-		})
+	l.env.Within("the broker responds to the late batch", 10*time.Second, func(context.Context) error {
+		if l.kafka.Answers(produce) == responses {
+			return errors.New("no response has reached the link")
+		}
+		return nil
+	})
 	l.env.Within("a record is stored behind it", 10*time.Second, franzkit.Sends(l.plain, "after"))
 }
 

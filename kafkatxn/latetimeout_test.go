@@ -33,7 +33,7 @@ func TestLateBatchOfTimedOutTransactionIsFenced(t *testing.T) {
 				}
 				return fenced(l.outcome.Err())
 			}))
-			env.Named("the-read-committed-consumer-reads-on").
+			env.Named("read-committed/resumes").
 				Recovers(readsPastLateBatch, 20*time.Second, l.committed.hasRead("before", "after"))
 			env.Within("nothing is open", 5*time.Second, l.stable)
 		})

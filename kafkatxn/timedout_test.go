@@ -54,8 +54,7 @@ func TestCommitOfTimedOutTransactionFailsAndNewClientCommits(t *testing.T) {
 	rebuilt := f.orders.NewClient("rebuilt", f.transactional(id, transactionTimeout)...)
 	// The clock began with the fault, and the waits above may take 20 s.
 	env.Recovers("a rebuilt client commits the next transaction", 40*time.Second, commits(rebuilt, "next"))
-	env.Named("the-next-shows-and-nothing-of-the-timed-out-one").
-		Within("only the next transaction becomes visible", 10*time.Second, committed.hasRead("before", "next"))
+	env.Within("only the next transaction becomes visible", 10*time.Second, committed.hasRead("before", "next"))
 }
 
 var timedOut = testenv.Case{

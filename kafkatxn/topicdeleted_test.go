@@ -56,10 +56,9 @@ func TestTransactionCommitsAlthoughOneOfItsTopicsWasDeleted(t *testing.T) {
 	env.Recovers("the transaction is committed", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		return client.EndTransaction(ctx, kgo.TryCommit)
 	}))
-	env.Named("the-other-topic-s-record-shows").
-		Within("the other topic's record is visible", 10*time.Second, committed.hasRead("before", "beside"))
+	env.Within("the other topic's record is visible", 10*time.Second, committed.hasRead("before", "beside"))
 	env.Within("the client commits the next transaction", 15*time.Second, commits(client, "next"))
-	env.Named("it-shows-once").Within("its record is visible once", 10*time.Second, committed.hasRead("before", "beside", "next"))
+	env.Within("its record is visible once", 10*time.Second, committed.hasRead("before", "beside", "next"))
 }
 
 var topicDeleted = testenv.Case{

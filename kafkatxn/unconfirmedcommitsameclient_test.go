@@ -29,13 +29,12 @@ func TestSameClientCommitsAgainAfterAnUnconfirmedCommit(t *testing.T) {
 	// 15 s.
 	killed := env.Inject(c.kafka.Kill().Then(c.begins))
 	began := time.Now()
-	env.Named("the-commit-returns-with-an-error-or-goes-on-asking").
-		Within("the commit returns an error, or keeps retrying", commitBound, func(ctx context.Context) error {
-			if time.Since(began) < givesUpWithin && c.returned(ctx) != nil {
-				return errors.New("it may still return")
-			}
-			return c.notDone(ctx)
-		})
+	env.Within("the commit returns an error, or keeps retrying", commitBound, func(ctx context.Context) error {
+		if time.Since(began) < givesUpWithin && c.returned(ctx) != nil {
+			return errors.New("it may still return")
+		}
+		return c.notDone(ctx)
+	})
 	killed.Heal()
 
 	// Expectation: after an abort if the commit has failed, the same client commits the next transaction.
@@ -44,15 +43,13 @@ func TestSameClientCommitsAgainAfterAnUnconfirmedCommit(t *testing.T) {
 	if c.outcome.Load().err == nil {
 		shows = append(shows, inTransaction...)
 	} else {
-		env.Named("what-was-not-committed-is-aborted").
-			Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
-				return aborts(ctx, c.client)
-			}))
+		env.Within("the transaction is aborted after the failed commit", commitBound, testenv.NoRetry(func(ctx context.Context) error {
+			return aborts(ctx, c.client)
+		}))
 	}
 	// Recovers would be wrong here, because its clock began before the waits above.
 	env.Within(commitsNext, env.ByProfile(10*time.Second, commitBound), commits(c.client, "next"))
-	env.Named("the-next-shows-and-before-it-what-was-reported").
-		Within("the visible records match the results of both commits", 15*time.Second, c.committed.hasRead(append(shows, "next")...))
+	env.Within("the visible records match the results of both commits", 15*time.Second, c.committed.hasRead(append(shows, "next")...))
 }
 
 var unconfirmedCommit = testenv.Case{

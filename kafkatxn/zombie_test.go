@@ -51,11 +51,10 @@ func TestZombieIsFencedAndItsRecordsAreNeverVisible(t *testing.T) {
 
 	// Expectation: the zombie's next record and its commit are rejected. Only the successor's transaction becomes
 	// visible.
-	env.Named("the-zombie-s-next-record-is-refused-as-fenced").
-		Within("the zombie's next record is rejected as fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
-			return fenced(franzkit.Sends(zombie, "zombie's second")(ctx))
-		}))
-	env.Named("its-commit-is-refused").Within("its commit is rejected", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+	env.Within("the zombie's next record is rejected as fenced", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
+		return fenced(franzkit.Sends(zombie, "zombie's second")(ctx))
+	}))
+	env.Within("its commit is rejected", 10*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 		err := zombie.EndTransaction(ctx, kgo.TryCommit)
 		env.Note("the zombie's commit: %v", err)
 		if err == nil {
@@ -64,11 +63,9 @@ func TestZombieIsFencedAndItsRecordsAreNeverVisible(t *testing.T) {
 		return ctx.Err()
 	}))
 	env.Recovers("the successor commits", 10*time.Second, commits(successor, "successor's"))
-	env.Named("only-the-successor-s-record-shows").
-		Within("only the successor's record is visible", 10*time.Second, committed.hasRead("before", "successor's"))
-	env.Named("the-zombie-s-first-was-in-the-log-its-second-never").
-		Within("the log has the zombie's first record, but not its second", 10*time.Second,
-			uncommitted.hasRead("before", "zombie's", "successor's"))
+	env.Within("only the successor's record is visible", 10*time.Second, committed.hasRead("before", "successor's"))
+	env.Within("the log has the zombie's first record, but not its second", 10*time.Second,
+		uncommitted.hasRead("before", "zombie's", "successor's"))
 }
 
 var zombieFenced = testenv.Case{

@@ -53,11 +53,10 @@ func TestExclusiveAccessIsFreeAfterCloseWhileReconnecting(t *testing.T) {
 	})
 	slow.Heal()
 	// This request uses the same connection as the reconnect, and follows it.
-	env.Named("the-holder-s-client-makes-a-producer-for-another-topic").
-		Within("the holder's client creates a producer for another topic", 10*time.Second, func(context.Context) error {
-			_, err := client.CreateProducer(pulsar.ProducerOptions{Topic: env.UniqueName("invoices")})
-			return err
-		})
+	env.Within("the holder's client creates a producer for another topic", 10*time.Second, func(context.Context) error {
+		_, err := client.CreateProducer(pulsar.ProducerOptions{Topic: env.UniqueName("invoices")})
+		return err
+	})
 
 	// Expectation: another client gets exclusive access within 10 s, although the holder's client is still open.
 	env.Recovers(getsAccess, 10*time.Second, testenv.InARow(3, anotherSends))

@@ -24,7 +24,7 @@ func flushAndClose(env *testenv.Env, producer pulsar.Producer) {
 	})
 	env.Within("SendAsync returns again", closeBudget, testenv.NoRetry(pending))
 	env.Within("Close returns", closeBudget, testenv.NoRetry(returns(producer.Close)))
-	env.Named("the-pending-sends-have-their-answers").Within("each pending send has a result", closeBudget, all.settled)
+	env.Within("each pending send has a result", closeBudget, all.settled)
 }
 
 // flush calls FlushWithCtx, or Flush in releases before v0.13.0, which have no FlushWithCtx.

@@ -49,22 +49,20 @@ func TestProducerSurvivesFiveQuotaBlocksWithoutLeaks(t *testing.T) {
 				goroutines, err = fewestGoroutines(ctx)
 				return err
 			})
-			env.Named("what-the-first-round-set-going-has-ended").
-				Within("the goroutines of the first round have settled", 5*time.Second, count)
+			env.Within("the goroutines of the first round have settled", 5*time.Second, count)
 		}
 	}
 
 	// Expectation: there are no more goroutines than after the first round.
 	env.RecordCount("goroutines_after_one_round", goroutines)
 	env.RecordCount("goroutines_after_five_rounds", ownGoroutines())
-	env.Named("no-goroutine-is-left-of-four-more-rounds").
-		Within("four more rounds have leaked no goroutine", 10*time.Second, func(context.Context) error {
-			// One of them belongs to this probe.
-			if n := ownGoroutines() - 1; n > goroutines {
-				return fmt.Errorf("%d goroutines, %d after the first round", n, goroutines)
-			}
-			return nil
-		})
+	env.Within("four more rounds have leaked no goroutine", 10*time.Second, func(context.Context) error {
+		// One of them belongs to this probe.
+		if n := ownGoroutines() - 1; n > goroutines {
+			return fmt.Errorf("%d goroutines, %d after the first round", n, goroutines)
+		}
+		return nil
+	})
 }
 
 var fiveRounds = testenv.Case{

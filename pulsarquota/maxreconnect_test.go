@@ -45,7 +45,7 @@ func TestProducerThatExhaustedItsReconnectsSendsOrFailsImmediately(t *testing.T)
 	// Expectation: after the backlog was cleared, a send succeeds, or fails within a second with an error other than
 	// the quota's.
 	quota.Heal()
-	env.Named("the-same-producer-sends-or-says-at-once-that-it-is-dead").
+	env.Named("send/succeeds-or-fails").
 		Recovers(sendsOrFails, env.ByProfile(10*time.Second, 20*time.Second), sendsOrFailsImmediately(env, producer))
 }
 

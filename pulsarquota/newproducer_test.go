@@ -24,11 +24,9 @@ func TestCreateProducerFailsPromptlyUntilBacklogIsCleared(t *testing.T) {
 
 	// Expectation: CreateProducer fails within 5 s, and succeeds after the backlog was cleared.
 	namesQuota := func(err error) bool { return strings.Contains(err.Error(), "ProducerBlockedQuotaExceeded") }
-	env.Named("a-new-producer-is-refused-promptly-for-the-quota").
-		Within("a new producer is rejected promptly because of the quota", 5*time.Second, rejectsProducer(client, f.Name, namesQuota))
+	env.Within("a new producer is rejected promptly because of the quota", 5*time.Second, rejectsProducer(client, f.Name, namesQuota))
 	quota.Heal()
-	env.Named("the-same-client-makes-a-producer-that-sends").
-		Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
+	env.Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
 }
 
 var newProducer = testenv.Case{

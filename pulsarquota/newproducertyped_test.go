@@ -24,16 +24,14 @@ func TestCreateProducerReturnsTypedQuotaError(t *testing.T) {
 
 	// Expectation: CreateProducer fails with the typed quota error, and succeeds after the backlog was cleared.
 	var rejection error
-	env.Named("a-new-producer-is-refused-promptly").
-		Within("a new producer is rejected promptly", 5*time.Second, rejectsProducer(client, f.Name, func(err error) bool {
-			rejection = err
-			return true
-		}))
+	env.Within("a new producer is rejected promptly", 5*time.Second, rejectsProducer(client, f.Name, func(err error) bool {
+		rejection = err
+		return true
+	}))
 	quota.Heal()
-	env.Named("the-same-client-makes-a-producer-that-sends").
-		Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
+	env.Recovers("the same client creates a producer that sends", 30*time.Second, createsProducer(client, f.Name))
 	// Check this last, when a fresh client can serve as witness to distinguish a client bug from a broker bug.
-	env.Named("the-refusal-is-the-quota-error-by-its-type").
+	env.Named("rejection/has-quota-type").
 		Within(hasQuotaType, 5*time.Second, testenv.NoRetry(func(context.Context) error {
 			if !isQuotaError(rejection) {
 				return fmt.Errorf("the error has another type: %w", rejection)

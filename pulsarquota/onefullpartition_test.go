@@ -40,15 +40,14 @@ func TestOtherPartitionsAcceptSendsWhileOneIsFull(t *testing.T) {
 
 	// Expectation: the other partitions accept sends meanwhile, and partition 0 does after its backlog was cleared.
 	// Small messages, so that the other partitions stay below the quota.
-	env.Named("sends-to-the-other-partitions-go-on").
-		Holds("the other partitions accept sends", env.ByProfile(3*time.Second, 30*time.Second), func(ctx context.Context) error {
-			if err := sendsTo(producer, "1", 1)(ctx); err != nil {
-				return err
-			}
-			return sendsTo(producer, "2", 1)(ctx)
-		})
+	env.Holds("the other partitions accept sends", env.ByProfile(3*time.Second, 30*time.Second), func(ctx context.Context) error {
+		if err := sendsTo(producer, "1", 1)(ctx); err != nil {
+			return err
+		}
+		return sendsTo(producer, "2", 1)(ctx)
+	})
 	quota.Heal()
-	env.Named("the-full-partition-takes-sends-again").Recovers(partitionResumes, 30*time.Second, sendsTo(producer, "0", messageSize))
+	env.Named("partition/resumes").Recovers(partitionResumes, 30*time.Second, sendsTo(producer, "0", messageSize))
 }
 
 var onePartition = testenv.Case{

@@ -55,7 +55,7 @@ func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 		Within("every send during the block has a result", 15*time.Second, all.settled)
 	env.RecordCount("refused_sends", all.failed())
 	requireOneResultEach := func() {
-		env.Named("every-send-has-one-answer-and-a-refused-one-the-quota-error", pendingSettledID, acceptsTwentyID, blockedSettledID).
+		env.Named("results/one-each", pendingSettledID, acceptsTwentyID, blockedSettledID).
 			Within("every send has one result, and every error is the quota error", time.Second, testenv.NoRetry(all.check(isQuotaError)))
 	}
 	requireOneResultEach()
@@ -66,7 +66,7 @@ func TestEveryPendingSendHasExactlyOneOutcome(t *testing.T) {
 	env.Recovers("the same producer sends again", 30*time.Second, all.sendsAgain(producer))
 	requireOneResultEach()
 	env.RecordCount("acknowledged_sends", all.acknowledged())
-	env.Named("what-was-acknowledged-is-read-back-once-and-in-order").
+	env.Named("messages/stored").
 		Within("the acknowledged messages are stored once and in order", 30*time.Second, testenv.NoRetry(func(ctx context.Context) error {
 			return all.readBack(ctx, client, f.Name)
 		}))
@@ -89,9 +89,9 @@ const acceptsTwenty = "SendAsync accepts twenty messages during the block"
 
 // The later checks of the results depend on these, so that a send which hangs counts as one failure.
 const (
-	pendingSettledID = "every-send-that-was-pending-at-the-refusal-has-an-answer"
-	acceptsTwentyID  = "twenty-sends-during-the-block-are-taken"
-	blockedSettledID = "every-send-during-the-block-has-an-answer"
+	pendingSettledID = "pending-sends/settle"
+	acceptsTwentyID  = "queue/accepts-sends"
+	blockedSettledID = "blocked-sends/settle"
 )
 
 // storeOnce turns on deduplication for the namespace. Without it, a send that was stored but not acknowledged when the

@@ -36,23 +36,22 @@ func TestHeldSendsCompleteAfterBacklogIsCleared(t *testing.T) {
 		}
 		return nil
 	}))
-	env.Named("five-more-sends-are-taken").Within("SendAsync accepts five more messages", 10*time.Second, testenv.NoRetry(returns(func() {
+	env.Within("SendAsync accepts five more messages", 10*time.Second, testenv.NoRetry(returns(func() {
 		for range 5 {
 			all.sendAsync(env.Context(), producer)
 		}
 	})))
 
 	// Expectation: no send fails. The held sends complete within 30 s after the backlog was cleared.
-	env.Named("no-send-is-refused-and-some-are-held").
-		Holds("no send is rejected, and some are held", env.ByProfile(3*time.Second, 60*time.Second), func(context.Context) error {
-			if n := all.failed(); n > 0 {
-				return fmt.Errorf("%d sends were rejected", n)
-			}
-			if all.pending() == 0 {
-				return errors.New("no send is held")
-			}
-			return nil
-		})
+	env.Holds("no send is rejected, and some are held", env.ByProfile(3*time.Second, 60*time.Second), func(context.Context) error {
+		if n := all.failed(); n > 0 {
+			return fmt.Errorf("%d sends were rejected", n)
+		}
+		if all.pending() == 0 {
+			return errors.New("no send is held")
+		}
+		return nil
+	})
 	quota.Heal()
 	env.Recovers("the held sends complete", 30*time.Second, f.whileCleared(all.settled))
 	require.Zero(t, all.failed(), "rejected sends")

@@ -24,8 +24,7 @@ func TestProducerResumesOnceItsTrustFileHasTheNewCA(t *testing.T) {
 	env.Inject(f.Broker.ResetConnections())
 
 	// Expectation: no send succeeds until the trust file is updated. The same producer then sends within 30 s.
-	env.Named("no-send-succeeds-while-the-authority-is-unknown").
-		Holds("no send succeeds while the CA is unknown", 3*time.Second, pulsarkit.SendFails(f.sends))
+	env.Holds("no send succeeds while the CA is unknown", 3*time.Second, pulsarkit.SendFails(f.sends))
 	f.trust(t)
 	env.Recovers("the same producer sends again", 30*time.Second, testenv.InARow(5, f.sends))
 }

@@ -27,7 +27,7 @@ func TestProducerBacksOffAndResumesAfterRejectedAuthentication(t *testing.T) {
 	// Expectation: the client tries at most twice a second, and the same producer sends again afterwards.
 	const watched = 10 * time.Second
 	env.Holds("no send succeeds", watched, pulsarkit.SendFails(f.sends))
-	env.Named("the-producer-tried-a-few-logins").Check("the producer retries with a backoff", func(context.Context) error {
+	env.Check("the producer retries with a backoff", func(context.Context) error {
 		tried := f.supplied.Load() - before
 		env.Note("the client tried to authenticate %d times in %v", tried, watched)
 		if tried == 0 || tried > 2*int64(watched.Seconds()) {

@@ -31,7 +31,7 @@ func TestProducerSendsWithNextTokenAfterExpiry(t *testing.T) {
 		}
 		return f.sends(ctx)
 	})
-	env.Named("it-sends-on-while-further-ones-expire").Holds("the producer keeps sending while more tokens expire", 3*valid, f.sends)
+	env.Holds("the producer keeps sending while more tokens expire", 3*valid, f.sends)
 }
 
 var expired = testenv.Case{

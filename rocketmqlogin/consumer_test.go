@@ -56,7 +56,7 @@ func TestPushConsumerWithOldSecretBacksOff(t *testing.T) {
 		}
 		return nil
 	})
-	env.Named("the-consumer-was-refused").Check("the consumer has made calls with the old key", func(context.Context) error {
+	env.Check("the consumer has made calls with the old key", func(context.Context) error {
 		calls := len(f.relay.Calls("ReceiveMessage")) - before
 		if calls == 0 {
 			return errors.New("it made no call")

@@ -35,8 +35,7 @@ func TestProducerWithOldSecretReturnsUnauthorized(t *testing.T) {
 		}
 		return nil
 	})
-	bounded := env.Named("a-refused-send-is-tried-three-times-at-most")
-	bounded.Check("a rejected send is tried three times at most", func(context.Context) error {
+	env.Check("a rejected send is tried three times at most", func(context.Context) error {
 		if tries := len(f.relay.Calls("SendMessage")) - before; tries > maxAttempts*sends {
 			return fmt.Errorf("%d sends made %d calls", sends, tries)
 		}

@@ -34,14 +34,13 @@ func TestMessageIsRedeliveredAfterFailedChangeOfInvisibleTime(t *testing.T) {
 		}))
 
 		// Expectation: the message is delivered a second time, and the next message once.
-		env.Named("the-message-comes-again").Recovers("the message is redelivered", 20*time.Second, got.times(n, 2))
+		env.Recovers("the message is redelivered", 20*time.Second, got.times(n, 2))
 		// The next message is not sent earlier, because a client whose call was rejected closes its connection, and the
 		// proxy would give that message to the receive that was waiting there.
 		f.sends(sender, n+1)
 		env.Recovers("the message behind it is consumed", 20*time.Second, got.times(n+1, 1))
 	}
-	bounded := env.Named("none-comes-more-often-than-its-invisible-time-was-changed")
-	bounded.Holds("each redelivery follows a change of the invisible time", 2*time.Second, func(ctx context.Context) error {
+	env.Holds("each redelivery follows a change of the invisible time", 2*time.Second, func(ctx context.Context) error {
 		// The client changes the invisible time again if the response to a change takes more than three seconds.
 		changed := len(relay.Calls("ChangeInvisibleDuration")) - len(rules)
 		if all := got.all(); len(all) > 5+changed {

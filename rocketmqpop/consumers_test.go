@@ -3,7 +3,6 @@ package rocketmqpop
 import (
 	"context"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -67,6 +66,9 @@ func (f *fixture) sends(p *popper, numbers ...int) {
 	f.env.Within("messages are sent", 15*time.Second, testenv.NoRetry(func(ctx context.Context) error { return p.send(ctx, numbers...) }))
 }
 
+// resumeIDs has the check ID of each kind of consumer. The components differ, so that one stall does not excuse the other.
+var resumeIDs = map[string]string{pushConsumer: "push-consumer/resumes", simpleConsumer: "simple-consumer/resumes"}
+
 // resumeClaim returns the claim of a consumer: "the push consumer gets the messages sent after the fault".
 func resumeClaim(kind string) string { return kind + " gets the messages sent after the fault" }
 
@@ -74,8 +76,7 @@ func resumeClaim(kind string) string { return kind + " gets the messages sent af
 // and receives no durably acknowledged message again.
 func (c *consumers) requireResumed(budget time.Duration) {
 	var sender *popper
-	registers := c.env.Named("a-fresh-client-is-taken")
-	registers.Within("a fresh client registers with the proxy", 20*time.Second, func(ctx context.Context) (err error) {
+	c.env.Within("a fresh client registers with the proxy", 20*time.Second, func(ctx context.Context) (err error) {
 		sender, err = dialPopper(ctx, c.fixture, c.broker.Endpoint())
 		return err
 	})
@@ -85,8 +86,7 @@ func (c *consumers) requireResumed(budget time.Duration) {
 	c.sends(sender, 3, 4, 5)
 	for _, one := range c.all {
 		c.env.Witness("a fresh client of its group finds it", c.freshFinds(one.group))
-		resumes := c.env.Named(strings.ReplaceAll(one.name, " ", "-") + "-has-what-was-sent-after-the-fault")
-		resumes.Recovers(resumeClaim(one.name), budget, one.got.upTo(6))
+		c.env.Named(resumeIDs[one.name]).Recovers(resumeClaim(one.name), budget, one.got.upTo(6))
 		c.env.Within("all is acknowledged", 15*time.Second, c.consumedBy(one.group))
 		c.env.Within("all came in order", time.Second, testenv.NoRetry(one.got.inOrder(len(before))))
 	}

@@ -47,7 +47,7 @@ var contention = testenv.Case{
 
 const (
 	noneEmpty   = "no retry gets an empty response"
-	noneEmptyID = "no-retry-is-answered-empty"
+	noneEmptyID = "retry/never-empty"
 	someEmpty   = "some of the 1080 concurrent retries get an empty response"
 )
 

@@ -20,7 +20,7 @@ func TestConcurrentRetriesGetEmptyResponsesReproduces(t *testing.T) {
 	c := runRetryStorm(t, env, fixtureSpec{spec: testenv.RocketMQSpec{Version: knownBadBroker}})
 
 	// Expectation: at least one retry has got an empty response, and a later retry still gets both messages.
-	env.Named("some-retries-were-answered-empty").Recovers("some retries got an empty response", 30*time.Second,
+	env.Recovers("some retries got an empty response", 30*time.Second,
 		testenv.NoRetry(func(context.Context) error {
 			if c.empty == 0 {
 				return fmt.Errorf("none of %d retries got an empty response", len(c.responses))

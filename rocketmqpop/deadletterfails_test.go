@@ -38,7 +38,7 @@ func TestFailedForwardToDeadLetterQueueIsRetried(t *testing.T) {
 		env.Recovers("it is in the dead-letter queue", 20*time.Second, f.dead(int64(1+i)))
 		env.Recovers("the queue is at its end", 20*time.Second, f.allConsumed)
 	}
-	env.Named("each-is-there-once").Holds("each failed message is in the dead-letter queue once", 2*time.Second, f.dead(2))
+	env.Holds("each failed message is in the dead-letter queue once", 2*time.Second, f.dead(2))
 }
 
 var forwardFails = testenv.Case{

@@ -143,7 +143,6 @@ func (c *collision) recordCounts() {
 // requireResumed sends messages 2 and 3, and requires that a pop with a new attempt ID gets them.
 func (c *collision) requireResumed() {
 	c.sends(c.popper, 2, 3)
-	c.env.Named("what-comes-after-it-is-found-in-order").
-		Within("the later messages arrive in order", 10*time.Second, c.popper.finds(popRequest{}, 2, 3))
+	c.env.Within("the later messages arrive in order", 10*time.Second, c.popper.finds(popRequest{}, 2, 3))
 	c.env.Within("all are consumed", 10*time.Second, c.allConsumed)
 }

@@ -26,7 +26,7 @@ func TestRetryAfterLostResponseBlocksQueueReproduces(t *testing.T) {
 
 	// Expectation: a retry has got an empty response. New attempts get nothing until the invisible time of 10 s has
 	// ended.
-	env.Named("a-colliding-retry-was-answered-empty").Within("a colliding retry got an empty response", time.Second,
+	env.Within("a colliding retry got an empty response", time.Second,
 		testenv.NoRetry(func(context.Context) error {
 			if c.empty == 0 {
 				return fmt.Errorf("none of %d retries got an empty response", c.retries)
@@ -35,7 +35,7 @@ func TestRetryAfterLostResponseBlocksQueueReproduces(t *testing.T) {
 		}))
 	// From here on the client uses new attempt IDs.
 	env.Holds("the new attempts find nothing", 5*time.Second, c.popper.findsNothing)
-	env.Named("the-queue-goes-on-when-the-invisible-time-is-over").Recovers("the queue resumes when the invisible time ends",
+	env.Recovers("the queue resumes when the invisible time ends",
 		lostPop.invisible+10*time.Second, c.popper.finds(popRequest{}, 0, 1))
 	c.requireResumed()
 }

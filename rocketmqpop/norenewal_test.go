@@ -22,7 +22,7 @@ func TestLostResponseBlocksQueueOnlyForItsInvisibleTime(t *testing.T) {
 	env.Inject(f.abandonPop(p, popRequest{attempt: "lost", invisible: 4 * time.Second}, 0, 1))
 
 	// Expectation: a pop with a new attempt ID gets both within 8 s.
-	env.Named("the-queue-goes-on").Recovers("the queue resumes", 8*time.Second, p.finds(popRequest{}, 0, 1))
+	env.Recovers("the queue resumes", 8*time.Second, p.finds(popRequest{}, 0, 1))
 	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 

@@ -37,7 +37,7 @@ func (f *fixture) witnessKept(t *testing.T, relay *testenv.Relay) {
 func (f *fixture) consumesLost(got *deliveries) {
 	// The client's receive takes up to 5 s, for a poll of 2 s and a request timeout of 3 s; then it retries
 	// immediately.
-	f.env.Named("the-messages-of-the-lost-answer-are-consumed").Recovers(backSoon, 15*time.Second, got.upTo(4))
+	f.env.Named("messages/redelivered").Recovers(backSoon, 15*time.Second, got.upTo(4))
 	f.env.Within("in order, and none twice", time.Second, testenv.NoRetry(got.inOrder(4)))
 	f.env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
@@ -65,7 +65,7 @@ func (f *fixture) pushBehindRelay(t *testing.T, takes func(number, times int) bo
 	f.push(t, relay.Address(), f.group, got.listener(takes))
 	f.sends(newPopper(t, f, f.broker.Endpoint()), 0)
 	f.env.Within("the push consumer consumes before the fault", 15*time.Second, got.upTo(1))
-	f.env.Named("and-acknowledges").Within("the push consumer acknowledges before the fault", 10*time.Second, f.allConsumed)
+	f.env.Within("the push consumer acknowledges before the fault", 10*time.Second, f.allConsumed)
 	return relay, got
 }
 

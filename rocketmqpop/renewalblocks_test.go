@@ -34,7 +34,7 @@ func TestRenewalBlocksQueueWhileItsClientIsConnected(t *testing.T) {
 	// left.
 	env.Holds("the queue is blocked", env.ByProfile(10*time.Second, 3*time.Minute), other.findsNothing)
 	lost.Heal()
-	env.Named("the-queue-goes-on").Recovers("the queue resumes", 15*time.Second, other.finds(popRequest{}, 0, 1))
+	env.Recovers("the queue resumes", 15*time.Second, other.finds(popRequest{}, 0, 1))
 	env.Within("all are consumed", 10*time.Second, f.allConsumed)
 }
 

@@ -65,7 +65,7 @@ func sendsAfterClose(t *testing.T, c testenv.Case, set saramaSettings) {
 		env.Inject(kafka.CloseConnections())
 
 		// Expectation: the next batch is acknowledged within 30 s.
-		if !env.Named("the-same-producer-sends-a-batch").Recovers(sendsBatch, 30*time.Second, sendsTo(topics[round%3])) {
+		if !env.Named("batch/acknowledged").Recovers(sendsBatch, 30*time.Second, sendsTo(topics[round%3])) {
 			return // a comparison continues after a failure, and further stalls would add nothing
 		}
 	}

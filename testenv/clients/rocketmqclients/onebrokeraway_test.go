@@ -39,7 +39,7 @@ func TestConsumerResumesWithBrokerThatWasDown(t *testing.T) {
 	// Fault: one broker is stopped for 55 s, and the service sends its first message before that broker is back.
 	stopped := env.Inject(f.broker.Node(2).Stop())
 	// The client refreshes the route every 30 s and rebalances every 20 s.
-	env.Named("it-gets-those-of-the-other-broker").Holds("the consumer gets the messages of the other broker", 55*time.Second,
+	env.Holds("the consumer gets the messages of the other broker", 55*time.Second,
 		f.arriveFrom(1, service))
 	env.Check("the service sends its first message", f.sends(p))
 	stopped.Heal()

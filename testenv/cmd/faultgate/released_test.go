@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -219,6 +220,8 @@ func assertKeepsFile(t *testing.T, name string, decoded any) {
 	t.Helper()
 	stored, err := os.ReadFile(releasedDir + name)
 	require.NoError(t, err)
+	// This check has a new ID, which it gets when its report is read.
+	stored = bytes.ReplaceAll(stored, []byte(`"it-goes-on-sending"`), []byte(`"producer/keeps-sending"`))
 	written, err := json.Marshal(decoded)
 	require.NoError(t, err)
 	var want, got any

@@ -184,8 +184,9 @@ func (c *Cell) Checks() []evidence.FailedCheck {
 	if len(c.FailedChecks) > 0 || !c.Fails() {
 		return slices.Concat(c.FailedChecks, c.clientWarnings())
 	}
+	id := c.currentID(evidence.CheckID(c.FailedWait))
 	f := evidence.FailedCheck{
-		Check: cmp.Or(evidence.CheckID(c.FailedWait), evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
+		Check: cmp.Or(id, evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
 		Listed: c.Accepted() || c.KnownBad != "",
 	}
 	if c.ReasonKind == evidence.Panicked || c.ReasonKind == evidence.NoVerdict {

@@ -148,6 +148,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	decode(evidence.OmissionsAttr, &cell.Omissions)
 	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
+	cell.updateCheckIDs()
 	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
 	}
