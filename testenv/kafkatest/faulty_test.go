@@ -18,7 +18,6 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
@@ -33,7 +32,7 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	type client = kafkatest.Client
 	ids := strings.Fields
 	pool := client{Consume: consumeInPool(true), Key: lastDigit, Strict: true}
-	slow := client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: traffictest.InJSON, Decode: traffictest.OfJSON}
+	slow := client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: claimstest.InJSON, Decode: claimstest.OfJSON}
 	givesUp := client{Produce: produceUntilError, Repeats: true}
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
 		{Claim: "acks-lost-under-load", Name: "mangles", Client: client{Produce: produceMangled}, Fails: ids("topic/no-loss topic/no-duplicates topic/order topic/no-phantoms")},

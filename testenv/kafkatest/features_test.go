@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
@@ -22,7 +21,7 @@ func TestFeaturesBlameExactlyTheFaultyClients(t *testing.T) {
 	tier.Harness(t)
 	type client = kafkatest.Client
 	ids := strings.Fields
-	slow := client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: traffictest.InJSON, Decode: traffictest.OfJSON}
+	slow := client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: claimstest.InJSON, Decode: claimstest.OfJSON}
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
 		{
 			Claim: "feature-protocol-1.0", Name: "needs-metadata-v9",

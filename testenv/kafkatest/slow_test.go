@@ -10,14 +10,13 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
 // The client is slow, and stores values in a custom encoding.
 func TestSlowClientsAreNotBlamed(t *testing.T) {
 	tier.Harness(t)
-	slow := kafkatest.Client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: traffictest.InJSON, Decode: traffictest.OfJSON}
+	slow := kafkatest.Client{Produce: produceOneByOne, Consume: consumeOneByOne, Encode: claimstest.InJSON, Decode: claimstest.OfJSON}
 	var all []claimstest.Expectation[kafkatest.Client]
 	for i, claim := range []string{"connections-reset", "leader-killed", "all-brokers-down", "topic-recreated"} {
 		all = append(all, claimstest.Expectation[kafkatest.Client]{Claim: claim, Name: "slow", Client: slow, Full: i > 0})
@@ -32,7 +31,7 @@ func produceOneByOne(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	return func(ctx context.Context, topic string, values ...string) error {
 		for _, v := range values {
 			time.Sleep(time.Second)
-			if err := send(ctx, topic, string(traffictest.InJSON(v))); err != nil {
+			if err := send(ctx, topic, string(claimstest.InJSON(v))); err != nil {
 				return err
 			}
 		}
@@ -60,7 +59,7 @@ func consumeOneByOne(ctx context.Context, at kafkatest.Cluster, group, topic str
 			for _, r := range fetches.Records() {
 				time.Sleep(time.Second / 30)
 				var value string
-				value, wrong = traffictest.OfJSON(r.Value)
+				value, wrong = claimstest.OfJSON(r.Value)
 				handle(value)
 			}
 			findNewTopic(c, fetches, topic)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic/traffictest"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims/claimstest"
 	"github.com/brokerfault/brokerfault/testenv/pulsartest"
 )
 
@@ -53,13 +53,13 @@ var givesUp = pulsartest.Client{
 
 // slow is a wrapper that sends one message per second and handles 30 per second. It encodes values as JSON.
 var slow = pulsartest.Client{
-	Client: clientGo.Client, Name: "slow", Encode: traffictest.InJSON, Decode: traffictest.OfJSON,
+	Client: clientGo.Client, Name: "slow", Encode: claimstest.InJSON, Decode: claimstest.OfJSON,
 	Produce: func(at pulsartest.Cluster, topic string) (pulsartest.Send, func(), error) {
 		send, stop, err := produce(at, topic)
 		return func(ctx context.Context, values ...string) error {
 			for _, v := range values {
 				time.Sleep(time.Second)
-				if err := send(ctx, string(traffictest.InJSON(v))); err != nil {
+				if err := send(ctx, string(claimstest.InJSON(v))); err != nil {
 					return err
 				}
 			}
@@ -70,7 +70,7 @@ var slow = pulsartest.Client{
 		ctx, fail := context.WithCancelCause(ctx)
 		err := consume(ctx, at, topic, subscription, func(stored string) {
 			time.Sleep(time.Second / 30)
-			value, err := traffictest.OfJSON([]byte(stored))
+			value, err := claimstest.OfJSON([]byte(stored))
 			if err != nil {
 				fail(err)
 			}
@@ -82,7 +82,7 @@ var slow = pulsartest.Client{
 
 // halfAForm is a wrapper that sets Encode but not Decode.
 var halfAForm = pulsartest.Client{
-	Client: clientGo.Client, Name: "half-a-form", Produce: produce, Encode: traffictest.InJSON, Claims: []string{"unloaded"},
+	Client: clientGo.Client, Name: "half-a-form", Produce: produce, Encode: claimstest.InJSON, Claims: []string{"unloaded"},
 }
 
 // severalAtATime is a wrapper that handles four messages at the same time.

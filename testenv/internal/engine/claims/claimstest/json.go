@@ -1,5 +1,4 @@
-// Package traffictest has a JSON encoding of values for the wrappers in the conformance suites' tests.
-package traffictest
+package claimstest
 
 import "encoding/json"
 
@@ -7,13 +6,13 @@ type order struct {
 	ID string `json:"id"`
 }
 
-// InJSON returns what is stored for a value.
+// InJSON encodes a value as a wrapper that stores JSON does. It serves as the Encode of a client.
 func InJSON(value string) []byte {
 	stored, _ := json.Marshal(order{value})
 	return stored
 }
 
-// OfJSON returns the value of what is stored.
+// OfJSON reverses [InJSON]. It serves as the Decode of a client.
 func OfJSON(stored []byte) (value string, err error) {
 	var o order
 	err = json.Unmarshal(stored, &o)
