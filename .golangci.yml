@@ -57,7 +57,7 @@ linters:
             - "**/testenv/internal/**"
             - "!**/testenv/internal/{engine,hooks}/**"
             - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,service,subject}/**"
-            - "!**/testenv/internal/**/{framingtest,leaktest,linktest,tmpfs}/**"
+            - "!**/testenv/internal/**/{framingtest,linktest}/**"
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/busy, desc: &owners the owners lie above this layer}

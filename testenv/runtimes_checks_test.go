@@ -26,13 +26,13 @@ import (
 	"github.com/moby/moby/client"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/internal/tier"
 	brokerruntime "github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
 )
 
 // requireNoBareEnd requires that no connection opened during happens gets EOF before its first byte. In every runtime,
@@ -391,7 +391,7 @@ func nothing(context.Context) error { return nil }
 
 func TestFullDiskIsNobodysFault(t *testing.T) {
 	dir := t.TempDir()
-	cmd := tmpfs.Command(t, "size=4m", dir, os.Args[0], "-test.run", "^TestScenarioInDirectory$", "-test.v")
+	cmd := hermetic.CommandWithTmpfs(t, "size=4m", dir, os.Args[0], "-test.run", "^TestScenarioInDirectory$", "-test.v")
 	cmd.Env = append(os.Environ(), inDirectory+"=full", "TMPDIR="+dir)
 	out, err := cmd.CombinedOutput()
 	require.Error(t, err, string(out))

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
+	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link/linktest"
 )
 
@@ -19,7 +19,7 @@ const patience = 10 * time.Second
 
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
-	leaktest.Main(m)
+	hermetic.MainWithoutLeaks(m)
 }
 
 // open returns a link to target. The link is closed before the target.

@@ -19,7 +19,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/catalogue"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/tmpfs"
 )
 
 // envExamine turns this test binary into a program that examines the machine and prints JSON,
@@ -75,7 +74,7 @@ func (b *bench) examine() (Report, map[string]Check) {
 	home := b.t.TempDir()
 	cmd := exec.CommandContext(b.t.Context(), os.Args[0])
 	if b.disk != "" {
-		cmd = tmpfs.Command(b.t, b.disk, home, os.Args[0])
+		cmd = hermetic.CommandWithTmpfs(b.t, b.disk, home, os.Args[0])
 	}
 	cmd.Env = append([]string{
 		envExamine + "=1", "PATH=" + b.path, "DOCKER_HOST=" + b.engine, "HOME=" + home, "TMPDIR=" + home,

@@ -21,7 +21,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/monitor/leaktest"
 )
 
 // answerLimit replaces PingLimit.
@@ -40,7 +39,7 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
-	leaktest.Main(m)
+	hermetic.MainWithoutLeaks(m)
 }
 
 // stuck returns an engine that accepts connections and never responds.

@@ -1,15 +1,14 @@
-// Package tmpfs gives tests a full, a read-only or a noexec file system, and leaves nothing
-// behind on the machine.
-package tmpfs
+package hermetic
 
 import (
 	"os/exec"
 	"testing"
 )
 
-// Command returns a command that runs a program with a private tmpfs mounted at dir, with mount options such as
-// "size=1m,noexec". It skips the test if the user may not mount a file system.
-func Command(t testing.TB, options, dir, program string, args ...string) *exec.Cmd {
+// CommandWithTmpfs returns a command that runs a program with a private tmpfs mounted at dir. Mount options such as
+// "size=1m,noexec" give the program a full, a read-only or a noexec file system, and nothing stays on the machine. It
+// skips the test if the user may not mount a file system.
+func CommandWithTmpfs(t testing.TB, options, dir, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	mount, err := exec.LookPath("mount")
 	if err != nil {

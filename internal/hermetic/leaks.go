@@ -1,20 +1,18 @@
-// Package leaktest fails a package whose tests leave goroutines running. It avoids a third-party dependency, which all
-// users would inherit.
-package leaktest
+package hermetic
 
 import (
 	"fmt"
 	"os"
 	"os/signal"
 	"runtime"
+	"runtime/pprof"
 	"testing"
 	"time"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 )
 
-// Main runs the tests and exits. Their goroutines get five seconds to end.
-func Main(m *testing.M) {
+// MainWithoutLeaks runs a package's tests and exits. It fails the package if their goroutines still run five seconds
+// later. A library for this would become a dependency of every user.
+func MainWithoutLeaks(m *testing.M) {
 	// The first use of signals, as by fuzzing, starts a goroutine that never ends.
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt)
@@ -23,7 +21,8 @@ func Main(m *testing.M) {
 	code := m.Run()
 	for began := time.Now(); code == 0 && runtime.NumGoroutine() > before; time.Sleep(10 * time.Millisecond) {
 		if time.Since(began) > 5*time.Second {
-			fmt.Fprintf(os.Stderr, "the tests have left goroutines running; there were %d before:\n%s", before, monitor.Profile())
+			fmt.Fprintf(os.Stderr, "the tests have left goroutines running; there were %d before:\n", before)
+			_ = pprof.Lookup("goroutine").WriteTo(os.Stderr, 1) // The package fails in any case.
 			code = 1
 		}
 	}
