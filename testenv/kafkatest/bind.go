@@ -3,8 +3,8 @@ package kafkatest
 import (
 	"context"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
@@ -54,5 +54,5 @@ func to(send Send, topic string) conformance.Send {
 }
 
 func (d *driver) sendTo(ctx context.Context, topic string) error {
-	return traffic.Call("Send", func() error { return (*d.send.Load())(ctx, topic, "1") })
+	return clientcall.Call("Send", func() error { return (*d.send.Load())(ctx, topic, "1") })
 }

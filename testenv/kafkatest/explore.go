@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 // Explore runs episodes, which are random sequences of calls, settings and faults, for 10 s, or
@@ -55,7 +55,7 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {
 			send, stop, err := c.Produce(offer(at, s))
 			if err == nil && send == nil {
-				err = traffic.ErrNoSend
+				err = clientcall.ErrNoSend
 			}
 			return episode.Producer{
 				Send: func(ctx context.Context, value string) error { return send(ctx, s.Topic, value) }, Close: stop,

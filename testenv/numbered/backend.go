@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
@@ -64,7 +64,7 @@ type backend struct {
 	pulsar store.Pulsar
 }
 
-func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
+func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
 	if _, is := broker.(*testenv.RocketMQ); spec.FIFO && !is {
 		return backend{}, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
 	}
@@ -77,7 +77,7 @@ func create(env *testenv.Env, broker any, spec Spec, form traffic.Form, keys sto
 	return createOnRocketMQ(env, broker.(*testenv.RocketMQ), spec, form, keys)
 }
 
-func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
+func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
 	if spec.Headers != nil && k.Before(0, 11) {
 		return backend{}, fmt.Errorf("Spec.Headers needs Kafka 0.11 or later, and the broker is %s", k.Version())
 	}
@@ -178,7 +178,7 @@ func (s kafkaStore) Committed(ctx context.Context, partitions int) ([]int64, err
 // keeper is a subscription that acknowledges nothing, so that the broker keeps all messages for the checks.
 const keeper = "brokerfault-keeper"
 
-func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
+func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
 	topic := spec.Name
 	if !strings.Contains(topic, "/") {
 		topic = "public/default/" + topic
@@ -202,7 +202,7 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form traffic
 	return b, p.CreateSubscription(env.Context(), topic, keeper)
 }
 
-func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form traffic.Form, keys store.Keys) (backend, error) {
+func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
 	ctx := env.Context()
 	topic := testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
 	if spec.FIFO {

@@ -11,9 +11,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
@@ -83,7 +83,7 @@ type Topic struct {
 
 	env      *testenv.Env
 	spec     Spec
-	form     traffic.Form
+	form     clientcall.Form
 	backend  backend
 	history  *history.History
 	messages *workload.Topic
@@ -127,7 +127,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	test := owners.Test
 	test.Helper()
 	spec.Name, spec.Group = cmp.Or(spec.Name, env.UniqueName("orders")), cmp.Or(spec.Group, env.UniqueName("billing"))
-	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: traffic.Form{Encode: spec.Encode, Decode: spec.Decode}}
+	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
 	t.limit = newLimit()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
@@ -43,7 +43,7 @@ func TestValueAndNumberAsTextMeanTheSameMessage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			topic := &Topic{spec: spec, history: history.New(history.Promises{})}
-			topic.form = traffic.Form{Encode: spec.Encode, Decode: topic.decode}
+			topic.form = clientcall.Form{Encode: spec.Encode, Decode: topic.decode}
 			for id := range topic.history.Send(history.Reference, 2000).IDs() {
 				require.Equal(t, id.String(), topic.form.Value([]byte(id.String())))
 				require.Equal(t, id.String(), topic.form.Value(topic.form.Stored(id.String())))

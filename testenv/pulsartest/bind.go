@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 var connectionGoroutines = regexp.MustCompile(`pulsar-client-go/pulsar/internal\.\(\*connection(Reader)?\)`)
@@ -18,17 +18,17 @@ var connectionGoroutines = regexp.MustCompile(`pulsar-client-go/pulsar/internal\
 // guarded returns a copy of the client whose functions turn panics into errors, and must create a producer within a
 // minute. TryConsume replaces a missing Consume.
 func (c Client) guarded() Client {
-	c.Produce = traffic.Producing(c.Produce)
-	c.Consume, c.TryConsume = traffic.Consumers(c.Consume, c.TryConsume)
+	c.Produce = clientcall.Producing(c.Produce)
+	c.Consume, c.TryConsume = clientcall.Consumers(c.Consume, c.TryConsume)
 	if read := c.Read; read != nil {
 		c.Read = func(ctx context.Context, at Cluster, topic string, handle func(string)) error {
-			return traffic.Call("Read", func() error { return read(ctx, at, topic, handle) })
+			return clientcall.Call("Read", func() error { return read(ctx, at, topic, handle) })
 		}
 	}
 	return c
 }
 
-func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
+func (c Client) form() clientcall.Form { return clientcall.Form{Encode: c.Encode, Decode: c.Decode} }
 
 func (d *driver) cluster() Cluster {
 	at := Cluster{

@@ -10,8 +10,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -28,7 +28,7 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 	for i := range topics {
 		topics[i] = fmt.Sprintf("%s-%d", d.topic, i+1)
 		send, stop, err := d.client.Produce(at, topics[i])
-		traffic.Made(d.env, "a producer", err)
+		clientcall.Made(d.env, "a producer", err)
 		stops[i] = sync.OnceFunc(stop)
 		d.env.CloseAtEnd("the producer", stops[i])
 		d.env.Within(fmt.Sprintf("producer %d sends before the fault", i+1), patience,

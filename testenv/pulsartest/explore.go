@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
@@ -56,7 +56,7 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 			at.tuning = tuning
 			send, stop, err := c.Produce(at, s.Topic)
 			if err == nil && send == nil {
-				err = traffic.ErrNoSend
+				err = clientcall.ErrNoSend
 			}
 			kept.add("the producer", stop)
 			if err != nil {

@@ -8,19 +8,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 // guarded returns a copy of the client whose functions turn panics into errors, and must create a producer within a
 // minute.
 func (c Client) guarded() Client {
-	c.Produce, c.Consume = traffic.Producing(c.Produce), traffic.Consuming("Consume", c.Consume)
+	c.Produce, c.Consume = clientcall.Producing(c.Produce), clientcall.Consuming("Consume", c.Consume)
 	return c
 }
 
-func (c Client) form() traffic.Form { return traffic.Form{Encode: c.Encode, Decode: c.Decode} }
+func (c Client) form() clientcall.Form { return clientcall.Form{Encode: c.Encode, Decode: c.Decode} }
 
 // bind creates the group, and returns the client under test for the driver's topic and group.
 func (d *driver) bind(t testing.TB) conformance.Client {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 )
 
 // episodePatience allows for timers that no client lets its user change: queues are assigned every 20 s, and routes
@@ -61,7 +61,7 @@ func (c Client) basicAPI() (api episode.API[Cluster]) {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {
 			send, stop, err := c.Produce(at, s.Topic)
 			if err == nil && send == nil {
-				err = traffic.ErrNoSend
+				err = clientcall.ErrNoSend
 			}
 			return episode.Producer{
 				Send:       func(ctx context.Context, value string) error { return send(ctx, value) },

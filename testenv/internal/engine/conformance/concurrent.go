@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -60,7 +60,7 @@ func (r *Run) sendConcurrently(ctx context.Context, send Send) error {
 	for _, own := range callers {
 		running.Go(func() {
 			for i := 0; i == 0 || i < len(own) && time.Since(began) < lasts; i++ {
-				own[i].err = traffic.Call("Send", func() error { return send(ctx, own[i].values...) })
+				own[i].err = clientcall.Call("Send", func() error { return send(ctx, own[i].values...) })
 				if own[i].err != nil {
 					poll.Sleep(ctx, lasts/calls)
 				}

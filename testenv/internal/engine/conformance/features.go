@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
@@ -92,7 +92,7 @@ func (r *Run) Completes(c check.Check, calls func(ctx context.Context) error) bo
 	done := make(chan struct{})
 	r.env.Go(func(context.Context) {
 		defer close(done)
-		err = traffic.Call("the client", func() error { return calls(ctx) })
+		err = clientcall.Call("the client", func() error { return calls(ctx) })
 		r.shared.NoteFatal(err, false)
 	})
 	return r.Await(c, func(context.Context) (int, error) {
@@ -134,7 +134,7 @@ func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) boo
 		defer close(closed)
 		<-done
 		if stop != nil {
-			r.shared.NoteFatal(traffic.Call("stop", func() error { stop(); return nil }), true)
+			r.shared.NoteFatal(clientcall.Call("stop", func() error { stop(); return nil }), true)
 		}
 	})
 	return ok && r.Await(check.ProducerCloses, workload.Closed(closed, "it is still running"))

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
@@ -150,7 +150,7 @@ func release(r *Run) {
 	done := make(chan struct{})
 	r.env.Go(func(context.Context) {
 		defer close(done)
-		r.shared.NoteFatal(traffic.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }), true)
+		r.shared.NoteFatal(clientcall.Call("the function given to CloseAtEnd", func() error { r.client.Release(); return nil }), true)
 	})
 	closes := check.ClientCloses
 	if r.leaks.sending { // The client waits for that producer, so its whole limit would only repeat the producer's stall.

@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -172,7 +172,7 @@ type callers struct {
 }
 
 func (c callers) guard(call func()) {
-	c.run.shared.NoteFatal(traffic.Call("the client", func() error { call(); return nil }), true)
+	c.run.shared.NoteFatal(clientcall.Call("the client", func() error { call(); return nil }), true)
 }
 
 func (c callers) repeat(n int, call func()) {

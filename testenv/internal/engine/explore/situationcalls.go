@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	guard "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -203,7 +203,7 @@ func (v *visit) playConsumer() (closeClient func() error) {
 		c.stopped = make(chan struct{})
 		go func() {
 			defer close(c.stopped)
-			c.runErr = guard.Call("Run", func() error { return c.Run(running) })
+			c.runErr = clientcall.Call("Run", func() error { return c.Run(running) })
 		}()
 		return nil
 	}) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
-	guard "github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
@@ -96,7 +96,7 @@ func (v *visit) call(name string, call func() error) bool {
 func (v *visit) record(name string, group *sync.WaitGroup, call func() error) bool {
 	began := time.Now()
 	returned := make(chan error, 1)
-	group.Go(func() { returned <- guard.Call(name, call) })
+	group.Go(func() { returned <- clientcall.Call(name, call) })
 	ending, err := v.await(returned)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false

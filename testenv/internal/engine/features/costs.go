@@ -13,8 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -77,7 +77,7 @@ func (m *codecMeter) consume(ctx context.Context) (stop func()) {
 	m.consuming = true
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() { _ = traffic.Call("Run", func() error { return c.Run(ctx) }) }) // The rounds notice a failure.
+	running.Go(func() { _ = clientcall.Call("Run", func() error { return c.Run(ctx) }) }) // The rounds notice a failure.
 	return func() { cancel(); running.Wait() }
 }
 
@@ -143,7 +143,7 @@ func (m *codecMeter) round(ctx context.Context, producers []feature.Producer, va
 				for r := range records {
 					records[r] = feature.Record{Topic: m.topic, Value: value}
 				}
-				errs[i] = traffic.Call("Send", func() error { return p.Send(ctx, records...) })
+				errs[i] = clientcall.Call("Send", func() error { return p.Send(ctx, records...) })
 				if errs[i] == nil {
 					m.sent.Add(recordsPerCall)
 				}

@@ -13,9 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/feature"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -217,7 +217,7 @@ func (s *session) consume(o feature.Options) *consumer {
 	c.stop = stop
 	s.Env().Go(func(context.Context) {
 		defer close(c.done)
-		c.err = traffic.Call("Run", func() error { return c.Run(ctx) })
+		c.err = clientcall.Call("Run", func() error { return c.Run(ctx) })
 	})
 	return c
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
@@ -54,7 +54,7 @@ func (h Headers) of(value string) (pairs [][2]string) {
 type Kafka struct {
 	Client       *reference.Client
 	Topic, Group string
-	Form         traffic.Form
+	Form         clientcall.Form
 	Keys         Keys
 	Headers      Headers
 }

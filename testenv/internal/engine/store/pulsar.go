@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
@@ -42,7 +42,7 @@ type Pulsar struct {
 	// Topic is a fully qualified name, such as "persistent://public/default/orders".
 	Topic, Subscription string
 	Partitioned         bool
-	Form                traffic.Form
+	Form                clientcall.Form
 	Keys                Keys
 	Headers             Headers
 }

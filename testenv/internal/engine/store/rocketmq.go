@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -29,7 +29,7 @@ type RocketMQ struct {
 	// Queues is the number of queues on each master.
 	Queues int
 	FIFO   bool
-	Form   traffic.Form
+	Form   clientcall.Form
 	Keys   Keys
 	// Headers has the properties. They cannot replace a key of Keys.
 	Headers Headers

@@ -8,8 +8,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
 
@@ -62,7 +62,7 @@ func hasTransactions(c conformance.Client) bool {
 	go func() {
 		t, err := c.Transact()
 		if err == nil && t.Close != nil {
-			err = traffic.Call("Close", func() error { t.Close(); return nil })
+			err = clientcall.Call("Close", func() error { t.Close(); return nil })
 		}
 		result <- err
 	}()

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/traffic"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -115,7 +115,7 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 				return
 			}
 			// A service would still be waiting, so another attempt would hide that.
-			if overdue, ok := errors.AsType[*traffic.OverdueError](err); ok {
+			if overdue, ok := errors.AsType[*clientcall.OverdueError](err); ok {
 				select {
 				case <-overdue.Done:
 				case <-running.Done():
@@ -131,7 +131,7 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 				<-one.Idle
 			}
 			if stop := <-stops; stop != nil {
-				p.NoteFatal(traffic.Call("stop", func() error { stop(); return nil }), true)
+				p.NoteFatal(clientcall.Call("stop", func() error { stop(); return nil }), true)
 			}
 		}()
 	})
@@ -149,7 +149,7 @@ func (p *Producers) referenceProducer() (Send, func(), error) {
 func (p *Producers) call(ctx context.Context, caller, size int, send Send) error {
 	p.Records.Add(int64(min(size, usualCall))) // a client may send each record separately
 	records, began := p.Topic.Issue(caller, size), time.Now()
-	err := traffic.Call("Send", func() error { return send(ctx, p.Topic.Texts(records)...) })
+	err := clientcall.Call("Send", func() error { return send(ctx, p.Topic.Texts(records)...) })
 	if errors.Is(err, errAborted) {
 		return p.call(ctx, caller, size, send)
 	}

@@ -1,4 +1,4 @@
-package traffic
+package clientcall
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package traffic
+package clientcall
 
 import "github.com/brokerfault/brokerfault/internal/hermetic"
 

@@ -1,5 +1,5 @@
-// Package traffic guards the calls of a client under test, and encodes values as that client does.
-package traffic
+// Package clientcall guards the calls of a client under test, and encodes values as that client does.
+package clientcall
 
 import (
 	"context"
