@@ -10,7 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requesttable"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
@@ -25,7 +25,7 @@ type (
 // sweptRequests orders the requests of the sweep. Group requests come first, because their trials may wait for a
 // session timeout.
 func sweptRequests() []request {
-	return requests.Swept(requestTable(), addSweepFaults,
+	return requesttable.Swept(requestTable(), addSweepFaults,
 		"join-group", "sync-group", "consumer-group-heartbeat", "heartbeat", "offset-fetch", "offset-commit", "leave-group",
 		"consumer-metadata", "consumer-find-coordinator", "consumer-api-versions", "list-offsets", "offset-for-leader-epoch",
 		"fetch", "produce", "producer-metadata", "producer-find-coordinator", "producer-api-versions", "init-producer-id",

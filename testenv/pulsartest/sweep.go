@@ -6,7 +6,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requesttable"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -36,7 +36,7 @@ type (
 func (c Client) sweep() trial.Sweep[*driver] {
 	return trial.Sweep[*driver]{
 		Broker: "pulsar",
-		Requests: requests.Swept(requestTable(), addSweepFaults,
+		Requests: requesttable.Swept(requestTable(), addSweepFaults,
 			"subscribe", "producer", "send", "flow", "message", "ack", "consumer-lookup", "producer-lookup",
 			"consumer-metadata", "producer-metadata", "consumer-connect", "producer-connect"),
 		Events: []variant{

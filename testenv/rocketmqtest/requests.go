@@ -5,7 +5,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requesttable"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -22,84 +22,84 @@ const routeInterval = 30 * time.Second
 
 // grpcTable returns the gRPC requests. As in remotingTable, the weights are for episodes of producers, transactions and
 // consumers.
-func grpcTable() requests.Table[call] {
+func grpcTable() requesttable.Table[call] {
 	const p, c = conformance.Producer, conformance.Consumer
 	w := explore.Weights
-	return requests.Table[call]{{
+	return requesttable.Table[call]{{
 		Name: "route", Wire: call{name: "QueryRoute", every: routeInterval},
-		Sweep:   requests.Phases{c: {sweep.Start, sweep.Run}, p: {sweep.Start, sweep.Run}},
+		Sweep:   requesttable.Phases{c: {sweep.Start, sweep.Run}, p: {sweep.Start, sweep.Run}},
 		Weights: w(2, 1, 2), AtStart: true,
 	}, {
-		Name: "heartbeat", Wire: call{name: "Heartbeat", every: 10 * time.Second}, Sweep: requests.Phases{c: {sweep.Run}},
+		Name: "heartbeat", Wire: call{name: "Heartbeat", every: 10 * time.Second}, Sweep: requesttable.Phases{c: {sweep.Run}},
 	}, {
 		Name: "telemetry", Wire: call{name: rocketmq.Telemetry},
-		Sweep:   requests.Phases{c: {sweep.Start}, p: {sweep.Start}},
+		Sweep:   requesttable.Phases{c: {sweep.Start}, p: {sweep.Start}},
 		Weights: w(2, 1, 2), AtStart: true, Causes: []string{"connections.reset"},
 	}, {
-		Name: "send", Wire: call{name: rocketmq.SendMessage}, Sweep: requests.Phases{p: {sweep.Run}},
+		Name: "send", Wire: call{name: rocketmq.SendMessage}, Sweep: requesttable.Phases{p: {sweep.Run}},
 		Weights: w(16, 6, 0), Causes: []string{"send", "send-sync", "commit"},
 	}, {
 		Name: "end-transaction", Wire: call{name: "EndTransaction"},
 		Weights: w(0, 10, 0), Causes: []string{"commit", "abort"},
 	}, {
-		Name: "assignment", Wire: call{name: "QueryAssignment"}, Sweep: requests.Phases{c: {sweep.Start, sweep.Run}},
+		Name: "assignment", Wire: call{name: "QueryAssignment"}, Sweep: requesttable.Phases{c: {sweep.Start, sweep.Run}},
 		Weights: w(0, 0, 2), AtStart: true,
 	}, {
-		Name: "receive", Wire: call{name: rocketmq.ReceiveMessage}, Sweep: requests.Phases{c: {sweep.Run}},
+		Name: "receive", Wire: call{name: rocketmq.ReceiveMessage}, Sweep: requesttable.Phases{c: {sweep.Run}},
 		Weights: w(0, 0, 6), Causes: []string{"append"},
 	}, {
-		Name: "ack", Wire: call{name: rocketmq.AckMessage}, Sweep: requests.Phases{c: {sweep.Run}},
+		Name: "ack", Wire: call{name: rocketmq.AckMessage}, Sweep: requesttable.Phases{c: {sweep.Run}},
 		Weights: w(0, 0, 5), Causes: []string{"append"},
 	}, {
 		Name: "change-invisible-duration", Wire: call{name: "ChangeInvisibleDuration"},
-		Sweep:   requests.Phases{c: {sweep.Redeliver}},
+		Sweep:   requesttable.Phases{c: {sweep.Redeliver}},
 		Weights: w(0, 0, 2), Causes: []string{"fail-handler"},
 	}, {
 		Name: "termination", Wire: call{name: "NotifyClientTermination"},
-		Sweep:   requests.Phases{c: {sweep.Close}, p: {sweep.Close}},
+		Sweep:   requesttable.Phases{c: {sweep.Close}, p: {sweep.Close}},
 		Weights: w(1, 1, 1), Causes: []string{"close"},
 	}}
 }
 
-func remotingTable() requests.Table[call] {
+func remotingTable() requesttable.Table[call] {
 	const p, c = conformance.Producer, conformance.Consumer
 	w := explore.Weights
-	return requests.Table[call]{{
+	return requesttable.Table[call]{{
 		Name: "route", Wire: call{name: "GET_ROUTEINFO_BY_TOPIC", every: routeInterval},
-		Sweep:   requests.Phases{c: {sweep.Start, sweep.Run}, p: {sweep.Start, sweep.Run}},
+		Sweep:   requesttable.Phases{c: {sweep.Start, sweep.Run}, p: {sweep.Start, sweep.Run}},
 		Weights: w(3, 2, 2), AtStart: true,
 	}, {
-		Name: "heartbeat", Wire: call{name: "HEART_BEAT"}, Sweep: requests.Phases{c: {sweep.Start}},
+		Name: "heartbeat", Wire: call{name: "HEART_BEAT"}, Sweep: requesttable.Phases{c: {sweep.Start}},
 		Weights: w(1, 1, 2), AtStart: true,
 	}, {
-		Name: "send", Wire: call{name: "SEND_MESSAGE"}, Sweep: requests.Phases{p: {sweep.Run, sweep.Reconnect}},
+		Name: "send", Wire: call{name: "SEND_MESSAGE"}, Sweep: requesttable.Phases{p: {sweep.Run, sweep.Reconnect}},
 		Weights: w(16, 10, 0), Causes: []string{"send", "send-sync", "commit"},
 	}, {
 		Name: "consumer-list", Wire: call{name: "GET_CONSUMER_LIST_BY_GROUP"},
-		Sweep:   requests.Phases{c: {sweep.Start, sweep.Rebalance}},
+		Sweep:   requesttable.Phases{c: {sweep.Start, sweep.Rebalance}},
 		Weights: w(0, 0, 2), AtStart: true,
 	}, {
 		Name: "query-offset", Wire: call{name: "QUERY_CONSUMER_OFFSET"},
-		Sweep:   requests.Phases{c: {sweep.Start, sweep.Restart}},
+		Sweep:   requesttable.Phases{c: {sweep.Start, sweep.Restart}},
 		Weights: w(0, 0, 2), AtStart: true,
 	}, {
-		Name: "pull", Wire: call{name: "PULL_MESSAGE"}, Sweep: requests.Phases{c: {sweep.Run}},
+		Name: "pull", Wire: call{name: "PULL_MESSAGE"}, Sweep: requesttable.Phases{c: {sweep.Run}},
 		Weights: w(0, 0, 6), Causes: []string{"append"},
 	}, {
 		Name: "update-offset", Wire: call{name: "UPDATE_CONSUMER_OFFSET", every: 10 * time.Second},
-		Sweep:   requests.Phases{c: {sweep.Run, sweep.Close}},
+		Sweep:   requesttable.Phases{c: {sweep.Run, sweep.Close}},
 		Weights: w(0, 0, 2),
 	}, {
-		Name: "send-back", Wire: call{name: "CONSUMER_SEND_MSG_BACK"}, Sweep: requests.Phases{c: {sweep.Redeliver}},
+		Name: "send-back", Wire: call{name: "CONSUMER_SEND_MSG_BACK"}, Sweep: requesttable.Phases{c: {sweep.Redeliver}},
 		Weights: w(0, 0, 2), Causes: []string{"fail-handler"},
 	}, {
-		Name: "lock", Wire: call{name: "LOCK_BATCH_MQ"}, Sweep: requests.Phases{c: {sweep.Start}},
+		Name: "lock", Wire: call{name: "LOCK_BATCH_MQ"}, Sweep: requesttable.Phases{c: {sweep.Start}},
 		Weights: w(0, 0, 1), AtStart: true,
 	}, {
-		Name: "unlock", Wire: call{name: "UNLOCK_BATCH_MQ"}, Sweep: requests.Phases{c: {sweep.Close}},
+		Name: "unlock", Wire: call{name: "UNLOCK_BATCH_MQ"}, Sweep: requesttable.Phases{c: {sweep.Close}},
 		Weights: w(0, 0, 1), Causes: []string{"close"},
 	}, {
-		Name: "unregister", Wire: call{name: "UNREGISTER_CLIENT"}, Sweep: requests.Phases{c: {sweep.Close}},
+		Name: "unregister", Wire: call{name: "UNREGISTER_CLIENT"}, Sweep: requesttable.Phases{c: {sweep.Close}},
 		Weights: w(1, 1, 1), Causes: []string{"close"},
 	}}
 }

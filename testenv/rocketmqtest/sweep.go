@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/requests"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/requesttable"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -60,10 +60,10 @@ type (
 	variant = trial.Fault[*driver]
 )
 
-func grpcRequests() []request { return requests.Swept(grpcTable(), addSweepFaults) }
+func grpcRequests() []request { return requesttable.Swept(grpcTable(), addSweepFaults) }
 
 func remotingRequests() []request {
-	return requests.Swept(remotingTable(), addSweepFaults,
+	return requesttable.Swept(remotingTable(), addSweepFaults,
 		"consumer-route", "heartbeat", "consumer-list", "query-offset", "lock", "unlock")
 }
 

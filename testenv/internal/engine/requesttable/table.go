@@ -1,6 +1,6 @@
-// Package requests defines the table of a broker's requests. Each suite derives both its sweep trials and its episode
+// Package requesttable defines the table of a broker's requests. Each suite derives both its sweep trials and its episode
 // faults from one table, so that both use the same request names.
-package requests
+package requesttable
 
 import (
 	"cmp"
