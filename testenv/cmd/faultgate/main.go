@@ -26,8 +26,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/child"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
 )
 
 //go:generate go generate ./internal/adapters
@@ -35,7 +35,7 @@ import (
 
 func main() {
 	if self, err := os.Executable(); err == nil && isChildOfGoTool() {
-		os.Exit(relay.Run(self))
+		os.Exit(child.Run(self))
 	}
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 }

@@ -47,10 +47,10 @@ func parent() *process.Process { return &process.Process{Pid: int32(os.Getppid()
 // in a tests module with a vendor directory.
 func isChildOfGoTool() bool { return goCallOf(parent()).subcommand == "tool" }
 
-// starter returns the go command that has built and started this command, directly or through package relay.
+// starter returns the go command that has built and started this command, directly or through package child.
 func starter() goCall {
 	p := parent()
-	if args, _ := p.CmdlineSlice(); len(args) > 0 && slices.Equal(args[1:], os.Args[1:]) { // A relay has the same arguments.
+	if args, _ := p.CmdlineSlice(); len(args) > 0 && slices.Equal(args[1:], os.Args[1:]) { // child.Run passes on the same arguments.
 		if above, err := p.Parent(); err == nil {
 			p = above
 		}

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/child"
 )
 
 const (
@@ -34,14 +34,14 @@ func main() { os.Exit(launch()) }
 
 func launch() int {
 	// The signals stay caught until the end, because go tool would exit with 0 if one of them killed this process.
-	ctx, stop := signal.NotifyContext(context.Background(), relay.Endings()...)
+	ctx, stop := signal.NotifyContext(context.Background(), child.Endings()...)
 	defer stop()
 	path, temp, err := build(ctx)
 	defer func() { _ = os.RemoveAll(temp) }()
 	if err != nil {
-		return relay.Fail(err)
+		return child.Fail(err)
 	}
-	return relay.Run(path)
+	return child.Run(path)
 }
 
 // build returns the path of the command. It is in Go's build cache, or else in the directory temp, which the caller

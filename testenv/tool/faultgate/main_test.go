@@ -21,7 +21,7 @@ import (
 	modzip "golang.org/x/mod/zip"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/internal/system/relay"
+	"github.com/brokerfault/brokerfault/testenv/internal/system/child"
 )
 
 // standIn stands for the command. It compiles only with v1.1.0 of its dependency, which the tests module pins to v1.0.0.
@@ -43,7 +43,7 @@ func main() {
 `
 
 // packages are the launcher and its imports, relative to the root of the module.
-var packages = []string{"testenv/tool/faultgate", "testenv/internal/system/relay"}
+var packages = []string{"testenv/tool/faultgate", "testenv/internal/system/child"}
 
 const root = "../../.."
 
@@ -141,7 +141,7 @@ func TestCommandThatCannotBeBuiltIsAProblemOfTheEnvironment(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "faultgate", "run")
 	out, _ := cmd.CombinedOutput()
 	assert.Contains(t, string(out), "faultgate: environment: build the command in ")
-	assert.Equal(t, relay.ExitEnvironment, cmd.ProcessState.ExitCode())
+	assert.Equal(t, child.ExitEnvironment, cmd.ProcessState.ExitCode())
 }
 
 // enterTestsModule publishes a brokerfault that has this launcher and [standIn], and enters a module that requires it.

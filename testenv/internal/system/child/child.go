@@ -1,8 +1,8 @@
-// Package relay runs the faultgate command as a child of the process that go tool has started. With Go 1.26, go tool
+// Package child runs the faultgate command as a child of the process that go tool has started. With Go 1.26, go tool
 // exits with 0 if its tool dies by a signal (golang/go#79540), so a CI step would pass without a verdict.
 //
 // The launcher imports this package, which may therefore import only the standard library.
-package relay
+package child
 
 import (
 	"fmt"
