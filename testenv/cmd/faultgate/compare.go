@@ -27,7 +27,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/core"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -317,7 +316,7 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 // isRequired reports whether a time-limited decision requires a case. A user's own cases are required, because each
 // reproduces an incident.
 func (p *compare) isRequired(e results.Entry) bool {
-	return core.Has(e.Case) || p.own && e.ClaimID == ""
+	return comparison.IsCore(e.Case) || p.own && e.ClaimID == ""
 }
 
 // refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an

@@ -50,8 +50,8 @@ type gate struct {
 
 // data matches the files that need only the static checks: documents, findings, and files generated from cases.
 var data = regexp.MustCompile(`\.md$|^docs/[^/]*\.png$|^LICENSE$` +
-	`|^testenv/cmd/faultgate/internal/(findings/.*\.(yaml|json)|adapters/sources\.txtar)$` +
-	`|^testenv/internal/(knownbugs/[^/]*\.json|engine/core/value\.tsv)$` +
+	`|^testenv/cmd/faultgate/internal/(findings/.*\.(yaml|json)|adapters/sources\.txtar|comparison/value\.tsv)$` +
+	`|^testenv/internal/knownbugs/[^/]*\.json$` +
 	`|^testenv/testdata/trackrecord\.json$`)
 
 // adapter matches a suite's files that adapt a real client and list its known bugs. The suite's other files count as

@@ -1,4 +1,4 @@
-package core
+package comparison
 
 import (
 	"os"
@@ -22,19 +22,19 @@ func TestCoreHasTheCheapCasesThatCaughtBugsWithEveryClient(t *testing.T) {
 		"orders/idle-disconnects":                 false, // not a claim
 		"":                                        false,
 	} {
-		assert.Equal(t, want, Has(name), name)
+		assert.Equal(t, want, IsCore(name), name)
 	}
 }
 
 func TestEachRowNamesACaseOfTheReference(t *testing.T) {
 	var pages string
 	for _, page := range []string{"cases.md", "claims.md"} {
-		text, err := os.ReadFile("../../../../docs/reference/" + page)
+		text, err := os.ReadFile("../../../../../docs/reference/" + page)
 		require.NoError(t, err)
 		pages += string(text)
 	}
-	require.NotEmpty(t, rows())
-	for _, r := range rows() {
+	require.NotEmpty(t, measuredCases())
+	for _, r := range measuredCases() {
 		name := "`" + path.Base(r.name) + "`"
 		isListed := strings.Contains(pages, "| "+name+" |") || strings.Contains(pages, "| ["+name+"](") // A case links its file.
 		assert.True(t, isListed, r.name)
