@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/cijob"
 )
 
 func newBase() *cobra.Command {
@@ -27,7 +26,7 @@ func newBase() *cobra.Command {
 }
 
 func printBase(c *cobra.Command, args []string) error {
-	if err := cijob.Check(os.Getenv); err != nil {
+	if err := buildlist.CheckJob(os.Getenv); err != nil {
 		return err
 	}
 	checkout, err := buildlist.OpenCheckout(c.Context(), func(err error) { complain(c.ErrOrStderr(), fmt.Errorf("warning: %w", err)) })
@@ -40,7 +39,7 @@ func printBase(c *cobra.Command, args []string) error {
 	} else {
 		commit, err = baseOfJob(c.Context(), checkout)
 	}
-	if errors.Is(err, cijob.ErrNoChange) {
+	if errors.Is(err, buildlist.ErrNoChange) {
 		return exitNothing(c, fmt.Errorf("%w; name a branch, a tag or a commit as the base", err))
 	} else if err != nil {
 		return unresolved(c, err)
@@ -51,7 +50,7 @@ func printBase(c *cobra.Command, args []string) error {
 
 // baseOfJob returns the base that the job's variables name, or else the commit at which HEAD left the default branch.
 func baseOfJob(ctx context.Context, checkout *buildlist.Checkout) (string, error) {
-	target, err := cijob.Base(os.Getenv)
+	target, err := buildlist.BaseOfJob(os.Getenv)
 	if err != nil {
 		return "", err
 	}
@@ -59,11 +58,11 @@ func baseOfJob(ctx context.Context, checkout *buildlist.Checkout) (string, error
 		return checkout.Base(ctx, target)
 	}
 	if target, err = checkout.DefaultBranch(ctx); err != nil {
-		return "", fmt.Errorf("%w: %w", cijob.ErrNoChange, err)
+		return "", fmt.Errorf("%w: %w", buildlist.ErrNoChange, err)
 	}
 	commit, err := checkout.Base(ctx, target)
 	if head, _ := checkout.Head(ctx); err == nil && head == commit {
-		return "", fmt.Errorf("%w: HEAD is on the default branch %s", cijob.ErrNoChange, target)
+		return "", fmt.Errorf("%w: HEAD is on the default branch %s", buildlist.ErrNoChange, target)
 	}
 	return commit, err
 }

@@ -1,5 +1,4 @@
-// Package cijob reads the base of a comparison from the environment variables of a CI job.
-package cijob
+package buildlist
 
 import (
 	"cmp"
@@ -28,8 +27,8 @@ type event struct {
 	before string
 }
 
-// Base returns the branch or commit that the job's change is based on. It returns "" if no known variable is set.
-func Base(getenv func(string) string) (string, error) {
+// BaseOfJob returns the branch or commit that the job's change is based on. It returns "" if no known variable is set.
+func BaseOfJob(getenv func(string) string) (string, error) {
 	switch {
 	case getenv("GITHUB_EVENT_PATH") != "":
 		e, err := gitHubEvent(getenv)
@@ -57,8 +56,8 @@ func Base(getenv func(string) string) (string, error) {
 	return "", nil
 }
 
-// Check returns an error for GitHub's pull_request_target event, which does not check out the change.
-func Check(getenv func(string) string) error {
+// CheckJob returns an error for GitHub's pull_request_target event, which does not check out the change.
+func CheckJob(getenv func(string) string) error {
 	if getenv("GITHUB_EVENT_NAME") == "pull_request_target" {
 		return errors.New("pull_request_target checks out the target branch and not the pull request; run this on pull_request")
 	}
