@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changedcode"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -15,7 +14,7 @@ import (
 
 type changedModule struct {
 	path      string
-	functions []changedcode.Function
+	functions []function
 	err       error
 }
 
@@ -33,7 +32,7 @@ func (p *Plan) coverChanges(ctx context.Context, dir string) (changed []changedM
 			changed = append(changed, changedModule{path: head.Module, functions: functions})
 			p.Head.Coverage = coverage
 		}
-		coverage.Packages = seq.Set(coverage.Packages, seq.Map(functions, changedcode.Function.Package))
+		coverage.Packages = seq.Set(coverage.Packages, seq.Map(functions, function.Package))
 	}
 	return changed
 }
@@ -44,14 +43,14 @@ func (r *runner) coverage() (all []gate.Coverage) {
 	for _, m := range r.changed {
 		c := gate.Coverage{Module: m.path, Changed: len(m.functions), Raced: len(r.raced) > 0}
 		err := m.err
-		var left []changedcode.Function
+		var left []function
 		if err == nil {
-			left, err = changedcode.Unexecuted(m.functions, r.plan.Head.Coverage.Profiles())
+			left, err = unexecuted(m.functions, r.plan.Head.Coverage.Profiles())
 		}
 		if err != nil {
 			c.Unknown = err.Error()
 		}
-		c.NotRun = seq.Map(left, func(f changedcode.Function) string { return f.Name })
+		c.NotRun = seq.Map(left, func(f function) string { return f.Name })
 		all = append(all, c)
 	}
 	return all
@@ -60,7 +59,7 @@ func (r *runner) coverage() (all []gate.Coverage) {
 // changedFunctions returns the functions of a client module that are new or changed on the head, or nil if the base
 // lacks the module.
 func changedFunctions(ctx context.Context, base []suite.ModuleVersion, head suite.ModuleVersion, scratch string,
-) ([]changedcode.Function, error) {
+) ([]function, error) {
 	i := slices.IndexFunc(base, func(c suite.ModuleVersion) bool { return library.Current(c.Module) == library.Current(head.Module) })
 	if i < 0 || base[i] == head {
 		return nil, nil
@@ -70,5 +69,5 @@ func changedFunctions(ctx context.Context, base []suite.ModuleVersion, head suit
 	if err := errors.Join(errBase, errHead); err != nil {
 		return nil, err
 	}
-	return changedcode.Functions(head.Module, before, after)
+	return differingFunctions(head.Module, before, after)
 }

@@ -1,6 +1,4 @@
-// Package changedcode finds the functions that differ between two versions of a module, and those among them that no
-// test has executed.
-package changedcode
+package comparison
 
 import (
 	"errors"
@@ -21,11 +19,11 @@ import (
 	"golang.org/x/tools/cover"
 )
 
-// ErrCgo is returned for a module whose code is partly C, which Go's coverage does not see.
-var ErrCgo = errors.New("it uses cgo")
+// errCgo is returned for a module whose code is partly C, which Go's coverage does not see.
+var errCgo = errors.New("it uses cgo")
 
-// Function is a function or method of the newer version.
-type Function struct {
+// function is a function or method of the newer version.
+type function struct {
 	// Name is qualified, as in "kgo.Client.Close".
 	Name string
 	// File is the package's import path and the file's name, as in a coverage profile.
@@ -37,11 +35,11 @@ type Function struct {
 }
 
 // Package returns the import path.
-func (f Function) Package() string { return path.Dir(f.File) }
+func (f function) Package() string { return path.Dir(f.File) }
 
-// Functions returns the functions in the head directory that are new or differ from the base directory. It ignores
+// differingFunctions returns the functions in the head directory that are new or differ from the base directory. It ignores
 // tests, commands, nested modules, and files for other platforms.
-func Functions(module, base, head string) ([]Function, error) {
+func differingFunctions(module, base, head string) ([]function, error) {
 	before, err := declared(module, base)
 	if err != nil {
 		return nil, err
@@ -51,10 +49,10 @@ func Functions(module, base, head string) ([]Function, error) {
 		known[[2]string{f.Package(), f.code}] = true
 	}
 	after, err := declared(module, head)
-	return slices.DeleteFunc(after, func(f Function) bool { return known[[2]string{f.Package(), f.code}] }), err
+	return slices.DeleteFunc(after, func(f function) bool { return known[[2]string{f.Package(), f.code}] }), err
 }
 
-func declared(module, dir string) (all []Function, err error) {
+func declared(module, dir string) (all []function, err error) {
 	root := os.DirFS(dir)
 	err = fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
@@ -75,7 +73,7 @@ func declared(module, dir string) (all []Function, err error) {
 	return all, err
 }
 
-func declaredIn(file, name string) (all []Function, err error) {
+func declaredIn(file, name string) (all []function, err error) {
 	if matches, err := build.Default.MatchFile(filepath.Split(file)); !matches {
 		return nil, err
 	}
@@ -85,7 +83,7 @@ func declaredIn(file, name string) (all []Function, err error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(parsed.Imports, func(i *ast.ImportSpec) bool { return i.Path.Value == `"C"` }) {
-		return nil, ErrCgo
+		return nil, errCgo
 	}
 	for _, d := range parsed.Decls {
 		f, is := d.(*ast.FuncDecl)
@@ -102,13 +100,13 @@ func declaredIn(file, name string) (all []Function, err error) {
 			owner += "." + strings.TrimPrefix(receiver, "*")
 		}
 		line := func(at token.Pos) int { return positions.PositionFor(at, false).Line }
-		all = append(all, Function{owner + "." + f.Name.Name, name, line(f.Pos()), line(f.End()), code.String()})
+		all = append(all, function{owner + "." + f.Name.Name, name, line(f.Pos()), line(f.End()), code.String()})
 	}
 	return all, nil
 }
 
-// Unexecuted returns the functions of which no statement ran in any of the coverage profiles.
-func Unexecuted(functions []Function, profiles []string) ([]Function, error) {
+// unexecuted returns the functions of which no statement ran in any of the coverage profiles.
+func unexecuted(functions []function, profiles []string) ([]function, error) {
 	left := slices.Clone(functions)
 	for _, file := range profiles {
 		parsed, err := cover.ParseProfiles(file)
@@ -116,7 +114,7 @@ func Unexecuted(functions []Function, profiles []string) ([]Function, error) {
 			return nil, fmt.Errorf("read a coverage profile: %w", err)
 		}
 		for _, p := range parsed {
-			left = slices.DeleteFunc(left, func(f Function) bool {
+			left = slices.DeleteFunc(left, func(f function) bool {
 				return f.File == p.FileName && slices.ContainsFunc(p.Blocks, func(b cover.ProfileBlock) bool {
 					return b.Count > 0 && b.StartLine >= f.first && b.StartLine <= f.last
 				})

@@ -1,4 +1,4 @@
-package changedcode
+package comparison
 
 import (
 	"os"
@@ -19,7 +19,7 @@ func directory(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-func names(functions []Function) (all []string) {
+func names(functions []function) (all []string) {
 	for _, f := range functions {
 		all = append(all, f.Name)
 	}
@@ -35,7 +35,7 @@ func TestOnlyChangedCodeOfTheLibraryCounts(t *testing.T) {
 		"bus/a_test.go": "package bus" + added, "bus/a_plan9.go": "package bus" + added, "cmd/main.go": "package main" + added,
 		"nested/go.mod": "", "nested/a.go": "package nested" + added, "testdata/a.go": "not Go",
 	})
-	changed, err := Functions("example.com/m", base, head)
+	changed, err := differingFunctions("example.com/m", base, head)
 	require.NoError(t, err)
 	require.Equal(t, []string{"bus.queue.Push", "bus.added"}, names(changed))
 
@@ -43,13 +43,13 @@ func TestOnlyChangedCodeOfTheLibraryCounts(t *testing.T) {
 		"1": "mode: set\nexample.com/m/bus/a.go:2.27,4.2 1 0\nexample.com/m/bus/a.go:5.14,5.25 1 0\nexample.com/m/bus/b.go:3.14,6.2 1 1\n",
 		"2": "mode: set\nexample.com/m/bus/a.go:2.27,4.2 1 1\n",
 	})
-	left, err := Unexecuted(changed, []string{filepath.Join(profiles, "1"), filepath.Join(profiles, "2")})
+	left, err := unexecuted(changed, []string{filepath.Join(profiles, "1"), filepath.Join(profiles, "2")})
 	require.NoError(t, err)
 	require.Equal(t, []string{"bus.added"}, names(left))
 }
 
 func TestModuleWithCgoIsRejected(t *testing.T) {
 	dir := directory(t, map[string]string{"a.go": "package bus\nimport \"C\""})
-	_, err := Functions("example.com/m", dir, dir)
-	require.ErrorIs(t, err, ErrCgo)
+	_, err := differingFunctions("example.com/m", dir, dir)
+	require.ErrorIs(t, err, errCgo)
 }
