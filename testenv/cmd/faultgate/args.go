@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -95,7 +95,7 @@ func explainFlagError(c *cobra.Command, err error) error {
 	if unknown, is := errors.AsType[*pflag.NotExistError](err); is && unknown.GetSpecifiedShortnames() == "" {
 		var names []string
 		c.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-		if name := spelling.Nearest(unknown.GetSpecifiedName(), names); name != "" {
+		if name := render.NearestName(unknown.GetSpecifiedName(), names); name != "" {
 			return fmt.Errorf("%w; did you mean --%s?", err, name)
 		}
 		return fmt.Errorf("%w; see %s --help", err, c.CommandPath())

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -153,7 +153,7 @@ func withNearestFault(err error) error {
 		return err
 	}
 	names := seq.Map(up.Describe(""), func(d up.Description) string { return d.Name })
-	if name := spelling.Nearest(string(unknown), names); name != "" {
+	if name := render.NearestName(string(unknown), names); name != "" {
 		return fmt.Errorf("%w; did you mean %s?", err, name)
 	}
 	return fmt.Errorf("%w; faultgate inject lists them", err)

@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/spelling"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 )
 
 func parseYAML(text []byte) (*yaml.Node, error) {
@@ -133,7 +133,7 @@ func eachKey(n *yaml.Node, keys []string, visit func(key string, value *yaml.Nod
 			continue
 		}
 		if keys != nil && !slices.Contains(keys, key) {
-			if near := cmp.Or(synonyms[key], spelling.Nearest(key, keys)); slices.Contains(keys, near) {
+			if near := cmp.Or(synonyms[key], render.NearestName(key, keys)); slices.Contains(keys, near) {
 				return atLine(pair[0], "unknown key %q; did you mean %q?", key, near)
 			}
 			return atLine(pair[0], "unknown key %.40q; the keys are %s", key, strings.Join(keys, ", "))

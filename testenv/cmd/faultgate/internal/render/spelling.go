@@ -1,12 +1,11 @@
-// Package spelling suggests the flag, key or fault that a user has probably meant.
-package spelling
+package render
 
 import (
 	"strings"
 )
 
-// Nearest returns the name that a word is probably a misspelling of, or "".
-func Nearest(word string, names []string) (found string) {
+// NearestName returns the name that a word is probably a misspelling of, or "".
+func NearestName(word string, names []string) (found string) {
 	word = strings.ToLower(word)
 	best := min(len(word)/3+1, 3) + 1
 	for _, name := range names {
