@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/testsmodule"
 )
 
@@ -137,9 +137,9 @@ Next:
 `
 
 func newServiceFile(c *cobra.Command) error {
-	if err := servicefile.Create(testsmodule.BrokerOf(testsmodule.Clients("."))); err != nil {
+	if err := service.CreateFile(testsmodule.BrokerOf(testsmodule.Clients("."))); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.OutOrStdout(), "Describe your service in %s, then run:\n  faultgate service -f %[1]s\n", servicefile.Name)
+	_, err := fmt.Fprintf(c.OutOrStdout(), "Describe your service in %s, then run:\n  faultgate service -f %[1]s\n", service.FileName)
 	return err
 }

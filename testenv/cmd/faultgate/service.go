@@ -18,8 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
@@ -182,7 +181,7 @@ func (s *serviceCommand) readFile(c *cobra.Command) error {
 }
 
 func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
-	file, err := servicefile.Read(r, c.Flags())
+	file, err := service.ReadFile(r, c.Flags())
 	s.fileCommand = file.Command
 	s.service.Env = file.Env
 	s.service.Accepted = file.Accepted
@@ -226,8 +225,8 @@ type deployment struct {
 var versionWithoutEquals = regexp.MustCompile(`^(` + strings.Join(evidence.Brokers, "|") + `)[:@ -]+v?(\d+\.[\d.]+)$`)
 
 // newRun returns the run of a deployment on a broker, or an error if they are invalid.
-func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deployment) (run servicerun.Run, err error) {
-	run = servicerun.Run{
+func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deployment) (run service.Run, err error) {
+	run = service.Run{
 		Service: s.service, Parallel: s.parallel, Artifacts: s.artifacts, Finished: s.display.Report,
 		Command: s.replayLine(c, broker, []string{evidence.ClaimInCommand}, d),
 	}
@@ -245,7 +244,7 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 	return run, err
 }
 
-func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *results.Report {
+func (s *serviceCommand) report(ctx context.Context, run service.Run) *results.Report {
 	claims, fixed, _ := run.Service.Plan() // newRun has checked it
 	note := "test " + run.Service.CaseName()
 	if fixed != "" && len(claims) > 1 {
@@ -261,7 +260,7 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 	if slices.Contains(claims, "outage") || slices.Contains(claims, "writes-rejected") || slices.Contains(claims, "broker-killed") {
 		s.note("the long outages last %v (-outage)", run.Service.Outage)
 	}
-	if doubtful := servicerun.Doubtful(report); len(doubtful) > 0 && fixed == "" && run.Parallel != 1 {
+	if doubtful := service.Doubtful(report); len(doubtful) > 0 && fixed == "" && run.Parallel != 1 {
 		_, _ = fmt.Fprintln(s.display, "repeating these claims alone, because the others may have slowed them:",
 			strings.Join(doubtful, ", "))
 		defer s.display.Begin(len(doubtful))()
@@ -269,7 +268,7 @@ func (s *serviceCommand) report(ctx context.Context, run servicerun.Run) *result
 			s.note("%s held only when repeated alone, so the machine may be overloaded (-parallel)", strings.Join(held, ", "))
 		}
 	}
-	for _, note := range servicerun.Untested(report) {
+	for _, note := range service.Untested(report) {
 		s.note("%s", note)
 	}
 	return report

@@ -8,16 +8,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 )
 
 func TestCheckShowsHowTheFileIsReadAndStartsNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const file = "broker: kafka\ncommand: /bin/sh 'a b' {brokers} hunter\nin: a\nverify: ./verify {accepted}\nenv: {PASSWORD: hunter}\n"
-	require.NoError(t, os.WriteFile(servicefile.Name, []byte(file), 0o600))
-	stdout, _ := says(t, results.ExitOK, "service", "-check", "-f", servicefile.Name)
+	require.NoError(t, os.WriteFile(service.FileName, []byte(file), 0o600))
+	stdout, _ := says(t, results.ExitOK, "service", "-check", "-f", service.FileName)
 	assert.Contains(t, stdout, "/bin/sh 'a b' '{brokers}' '${PASSWORD}'\n")
 	assert.NotContains(t, stdout, "writes-rejected")
-	_, stderr := says(t, exitUsage, "service", "-check", "-f", servicefile.Name, "-broker", "kafka:3.9.2")
+	_, stderr := says(t, exitUsage, "service", "-check", "-f", service.FileName, "-broker", "kafka:3.9.2")
 	assert.Contains(t, stderr, "write kafka=3.9.2")
 }

@@ -16,13 +16,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicerun"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // compare runs both sides, and repeats the claims that differ until the gate can decide.
-func (s *serviceCommand) compare(c *cobra.Command, head servicerun.Run) error {
+func (s *serviceCommand) compare(c *cobra.Command, head service.Run) error {
 	is := deployment{head.Service.Image, head.Service.Command}
 	was := s.baseOf(is)
 	baseBroker := cmp.Or(s.baseBroker, s.broker)
@@ -87,7 +87,7 @@ func (s *serviceCommand) baseOf(head deployment) deployment {
 func (d deployment) words() []string { return append(strings.Fields(d.image), d.command...) }
 
 // runSide runs the claims in cases once on the base or the head, and labels the results with name.
-func (s *serviceCommand) runSide(ctx context.Context, run servicerun.Run, name string, cases results.Catalogue) *results.Report {
+func (s *serviceCommand) runSide(ctx context.Context, run service.Run, name string, cases results.Catalogue) *results.Report {
 	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
 	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
 		run.Service.Claims = seq.Map(cases, func(e results.Entry) string { return e.ClaimID })

@@ -17,7 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/servicefile"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -202,7 +202,7 @@ func TestNewWritesAServiceFileThatRunsFromAnotherDirectory(t *testing.T) {
 
 	t.Chdir(filepath.Dir(dir))
 	t.Setenv("BROKERFAULT_LIST", "1")
-	file := filepath.Join(filepath.Base(dir), servicefile.Name)
+	file := filepath.Join(filepath.Base(dir), service.FileName)
 	stdout, _ := says(t, results.ExitNothingRan, "service", "-f", file, "-json", "-outage", "3m")
 	var report results.Report
 	require.NoError(t, json.Unmarshal([]byte(stdout), &report))

@@ -1,4 +1,4 @@
-package servicefile
+package service
 
 import (
 	"strings"
@@ -23,7 +23,7 @@ func read(text string) (File, error) {
 	flags.Duration("recovery", 0, "")
 	flags.Bool("exactly-once", false, "")
 	flags.Int("parallel", 0, "")
-	return Read(strings.NewReader(text), flags)
+	return ReadFile(strings.NewReader(text), flags)
 }
 
 func TestCommandOfTheServiceFileIsSplitAsItsAuthorMeans(t *testing.T) {

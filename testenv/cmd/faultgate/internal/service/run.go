@@ -1,5 +1,6 @@
-// Package servicerun runs the claims of a service without the go command: this program starts itself as their test binary.
-package servicerun
+// Package service does the work of faultgate service. It reads faultgate.yaml, which has the flags and the command, and
+// runs the claims without the go command: this program starts itself as their test binary.
+package service
 
 import (
 	"bufio"

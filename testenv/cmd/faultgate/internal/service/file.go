@@ -1,5 +1,4 @@
-// Package servicefile reads faultgate.yaml, which has the flags and the command of faultgate service.
-package servicefile
+package service
 
 import (
 	"cmp"
@@ -18,8 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
-// Name is the name of the file that [Create] writes.
-const Name = "faultgate.yaml"
+// FileName is the name of the file that [CreateFile] writes.
+const FileName = "faultgate.yaml"
 
 const maxBytes = 1 << 20
 
@@ -36,23 +35,23 @@ type File struct {
 	Accepted []servicetest.Accepted
 }
 
-// Create writes a commented template into the current directory. It never replaces a file. An empty broker means
+// CreateFile writes a commented template into the current directory. It never replaces a file. An empty broker means
 // Kafka.
-func Create(broker string) error {
-	f, err := os.OpenFile(Name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
+func CreateFile(broker string) error {
+	f, err := os.OpenFile(FileName, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return fmt.Errorf("write the file of a service: %w", err)
 	}
 	_, err = io.WriteString(f, strings.Replace(template, "\nbroker: kafka\n", "\nbroker: "+cmp.Or(broker, "kafka")+"\n", 1))
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, os.Remove(Name))
+		return errors.Join(err, os.Remove(FileName))
 	}
 	return nil
 }
 
-// Read reads a service file, and sets each flag that the command line has not set to the value of its key.
+// ReadFile reads a service file, and sets each flag that the command line has not set to the value of its key.
 // Its errors quote no value, because a value may be a secret.
-func Read(r io.Reader, flags *pflag.FlagSet) (File, error) {
+func ReadFile(r io.Reader, flags *pflag.FlagSet) (File, error) {
 	text, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
 	if err != nil {
 		return File{}, err

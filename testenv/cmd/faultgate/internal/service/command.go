@@ -1,4 +1,4 @@
-package servicefile
+package service
 
 import (
 	"errors"

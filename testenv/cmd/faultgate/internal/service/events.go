@@ -1,4 +1,4 @@
-package servicerun
+package service
 
 import (
 	"encoding/json"
