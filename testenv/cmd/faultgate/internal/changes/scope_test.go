@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/upgrade"
 )
@@ -51,4 +52,19 @@ func TestLocalCodeIsNotCalledUncomparedWithTheOwnCases(t *testing.T) {
 		require.Len(t, notes, want)
 		require.Empty(t, sc.untested)
 	}
+}
+
+func TestUpgradeOfAClientWithoutCasesIsUntestedUnlessItIsIgnored(t *testing.T) {
+	enterService(t, nil)
+	goGet(t, otherClient+"@v1.1.0")
+
+	sc, _ := findSinceCommit(t, Scope{})
+	untested := sc.Untested(nil)
+	require.Len(t, untested, 1)
+	require.Equal(t, otherClient, untested[0].Module)
+	require.Contains(t, untested[0].Reason, "-ignore "+otherClient+"@v1.1.0")
+
+	sc, _ = findSinceCommit(t, Scope{Known: gate.Known{Ignored: ignore.New(otherClient + "@v1.1.0")}})
+	require.True(t, sc.IsEmpty())
+	require.False(t, sc.HasSameVersions())
 }

@@ -1,0 +1,51 @@
+package testsmodule
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/hermetic"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
+)
+
+func TestNewTestStaysAndPinsTheClientIfItsModuleCannotBeCompleted(t *testing.T) {
+	enterService(t, hermetic.Files{testsGoMod: pinnedTests[testsGoMod]})
+	hermetic.Files{"go.mod": serviceGoMod("v0.4.2")}.Write(t, ".")
+	t.Setenv("GOPROXY", "off")
+
+	e, stdout, stderr := newEditor()
+	require.NoError(t, e.NewClientTest(t.Context(), scaffold.ClientTest{Dir: ".", Client: "kafka-go"}))
+	assert.Contains(t, read(t, "brokertests/kafkago_test.go"), "func TestKafkaGo(")
+	assert.Contains(t, read(t, testsGoMod), kafkaGo+" => "+kafkaGo+" v0.4.2")
+	assert.Contains(t, stderr.String(), "the test is written, but go.mod is not complete")
+	assert.Contains(t, stdout.String(),
+		"  cd ./brokertests\n  go get -t .\n  faultgate pin\n  go test -count=1 -timeout 30m -v -run '^TestKafkaGo$' .\n")
+}
+
+func TestNewLeavesNoTestsModuleAfterAnError(t *testing.T) {
+	enterService(t, nil)
+	e, _, _ := newEditor()
+	require.ErrorContains(t, e.NewClientTest(t.Context(), scaffold.ClientTest{Dir: ".", Client: "sarma"}), `no test for the client "sarma"`)
+	assert.NoDirExists(t, "brokertests")
+}
+
+func TestNewKeepsADirectoryThatHasTheNameOfTheTestsModule(t *testing.T) {
+	enterService(t, hermetic.Files{"brokertests/notes.txt": "mine"})
+	e, _, _ := newEditor()
+	require.ErrorContains(t, e.NewClientTest(t.Context(), scaffold.ClientTest{Dir: ".", Client: "kafka-go"}), "exists and is not a module")
+	assert.Equal(t, "mine", read(t, "brokertests/notes.txt"))
+}
+
+func TestNewWritesIntoANamedPackageOfTheServiceAndWarns(t *testing.T) {
+	enterService(t, nil)
+	t.Setenv("GOPROXY", "off")
+	e, _, stderr := newEditor()
+	e.HasPackage = true
+	require.NoError(t, e.NewClientTest(t.Context(), scaffold.ClientTest{Dir: "faults", Client: "kafka-go"}))
+	assert.FileExists(t, "faults/kafkago_test.go")
+	assert.NoDirExists(t, "brokertests")
+	assert.Contains(t, stderr.String(), "warning: example.com/orders contains production code")
+	assert.Equal(t, serviceGoMod("v0.4.1"), read(t, "go.mod"))
+}
