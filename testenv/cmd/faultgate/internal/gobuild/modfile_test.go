@@ -36,10 +36,12 @@ func TestRequestedSourceOverridesAReplaceDirective(t *testing.T) {
 	publishClient(t)
 	dir := hermetic.RealTempDir(t)
 	hermetic.Files{"go.mod": hermetic.GoMod(client, ""), "a.go": "package client"}.Write(t, dir)
-	m := newModule(t, "require "+client+" v1.2.0\nreplace "+client+" v1.2.0 => "+client+" v1.1.0", client)
+	m := newModule(t, "require "+client+" v1.2.0\nreplace "+client+" => "+client+" v1.1.0", client)
 	for _, source := range []string{"v1.0.0", fork + "@v1.5.0", dir} {
 		assert.Equal(t, source, versionsWith(t, m, release(client, source))[client])
 	}
+	_, _, err := m.WithClients(t.Context(), []ModuleVersion{release(client, "v1.99.0")})
+	require.ErrorContains(t, err, "find "+client+" v1.99.0: ")
 }
 
 func TestReleaseThatLacksAPackageIsNotBuiltAsANewerOne(t *testing.T) {

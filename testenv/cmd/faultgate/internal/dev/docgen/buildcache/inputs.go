@@ -45,7 +45,8 @@ type listedModule struct {
 
 // Load asks the go command about the module in dir. The ignored files, given by absolute paths, are not part of any key.
 func Load(ctx context.Context, dir string, ignored []string) (*Inputs, error) {
-	toolchain, err := gocmd.Output(gocmd.Command(ctx, dir, nil, "env", "GOVERSION", "GOOS", "GOARCH", "GOFLAGS", "GOEXPERIMENT", "CGO_ENABLED"))
+	env := gocmd.Command(ctx, dir, nil, "env", "GOVERSION", "GOOS", "GOARCH", "GOFLAGS", "GOEXPERIMENT", "CGO_ENABLED")
+	toolchain, err := gocmd.Output(env)
 	if err != nil {
 		return nil, err
 	}
