@@ -217,7 +217,7 @@ type sight struct {
 func (j *Judge) look(wait Check, err error) sight {
 	s := sight{exception: j.record.NewException()}
 	isLate := slices.Contains(symptomsOf(err, true), evidence.Stall) || errors.Is(err, poll.ErrHung) || errors.Is(err, ErrCallHangs)
-	if !isLate || j.c.IsEpisode() {
+	if !isLate || j.c.Generated().MixesClients {
 		s.lines = j.describeReturns()
 		return s
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
-	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 	"github.com/brokerfault/brokerfault/testenv/ledger"
 )
 
@@ -181,12 +180,7 @@ func (j *Judge) isLibraryAlone() bool {
 // library's own adapter. It returns "" if the case already uses that adapter, or if the library has none.
 func libraryAlone(caseName, module, version string) string {
 	claim, client := subject.SplitName(caseName)
-	command := "run -case /" + claim + "/"
-	if trial, err := sweep.Parse(claim); trial.IsEpisode() {
-		command = "explore" // a schedule has the wrapper's own settings
-	} else if err == nil {
-		command = "sweep -trial " + claim
-	}
+	command := subject.ArgumentsFor(claim)
 	pkg, _, _ := strings.Cut(caseName, "/")
 	l, supported := library.Of(module)
 	adapter := (pkg == l.Broker+"test" || pkg == l.Broker+"clients") && strings.HasPrefix(client, evidence.LibraryName(module))

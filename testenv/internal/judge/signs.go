@@ -43,7 +43,9 @@ func Unexplained(why string, err error) error { return WithSigns(verdict.Signs{U
 
 // circumstances are what the rules need to know about a case and its faults.
 type circumstances struct {
-	ofSuite, isEpisode bool
+	ofSuite bool
+	// mixesClients says that the links also carry the requests of other cases.
+	mixesClients bool
 	// mayReplay says that a fault may have made the broker forget acknowledgements.
 	mayReplay bool
 	// awaitsHealing and hasActiveFault describe the faults, and expectsRejections is [Judge.expectsRejections].
@@ -57,9 +59,14 @@ type circumstances struct {
 // signs returns the evidence about a failure from the workload and the links. r must be read before the witness runs.
 func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs {
 	c := circumstances{
-		ofSuite: j.c.OfSuite, isEpisode: j.c.IsEpisode(), mayReplay: j.faults.MayForget() || !j.faults.AreKnown(),
-		awaitsHealing: j.faults.AwaitsHealing(), hasActiveFault: j.faults.AnyActive(), expectsRejections: j.expectsRejections(),
-		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(), setting: j.observedCause(f).Setting,
+		ofSuite:           j.c.OfSuite,
+		mixesClients:      j.c.Generated().MixesClients,
+		mayReplay:         j.faults.MayForget() || !j.faults.AreKnown(),
+		awaitsHealing:     j.faults.AwaitsHealing(),
+		hasActiveFault:    j.faults.AnyActive(),
+		expectsRejections: j.expectsRejections(),
+		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(),
+		setting:           j.observedCause(f).Setting,
 	}
 	return signsIn(f.err).Or(c.signsOfSetting(f)).Or(c.signs(f, r, w))
 }
@@ -85,7 +92,7 @@ func mixesFetches(streams []tally.Stream) bool {
 
 func (c circumstances) signs(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {
 	switch {
-	case c.isEpisode: // The links mix the requests of all episodes.
+	case c.mixesClients:
 		s.Unexplained = r.Rejection(w)
 	case !f.Symptom.Conclusive():
 		return c.signsOfStall(f, r, w)

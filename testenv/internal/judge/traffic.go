@@ -9,10 +9,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// describeTraffic returns the rows of the log of requests for a failure, or "". The links of an episode also carry the
-// requests of other episodes.
+// describeTraffic returns the rows of the log of requests for a failure. It returns "" where the rows would mislead: if the
+// links also carry the requests of other cases, or if the failure is a panic or an error of the harness.
 func (j *Judge) describeTraffic(f failure) string {
-	if j.c.IsEpisode() || f.Symptom == evidence.Panic || evidence.IsOfHarness(f.err) {
+	if j.c.Generated().MixesClients || f.Symptom == evidence.Panic || evidence.IsOfHarness(f.err) {
 		return ""
 	}
 	signs := signsIn(f.err)

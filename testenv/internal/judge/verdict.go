@@ -83,7 +83,7 @@ func (j *Judge) decide() {
 	case len(f.Failures) > 0 || f.Ending.Verdict != "": // the other facts take time to gather, and change nothing
 	case f.Failed:
 		f.FullDisk = j.leases.FullDisk()
-	case !j.c.IsEpisode(): // An episode lists all bugs of its client, whatever its schedule.
+	case !j.c.Generated().ListsAllBugs:
 		f.Tested, f.Inferred = j.knownBad()
 	}
 	j.result = verdict.Decide(f)

@@ -38,7 +38,7 @@ func (l *Lease) logSizes() map[string]int64 {
 
 // LogStart returns the offset from which the lease's holder reads a node's log.
 func (l *Lease) LogStart(n runtime.Node) int64 {
-	if l.set.o.Case.IsTrial() {
+	if l.set.o.Case.Generated().IsOneOfMany {
 		return max(l.LogFrom(n), logfile.Size(n.LogFile())-MaxTrialLog)
 	}
 	return max(l.LogFrom(n), logfile.Start(n.LogFile()))

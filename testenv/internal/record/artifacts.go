@@ -61,7 +61,7 @@ func (r *Record) Save(o Outcome) {
 	if !wantsArtifacts() && (!r.settings.Keep || isClean) {
 		return
 	}
-	if r.c.IsTrial() && isClean && !o.HasFailures {
+	if r.c.Generated().IsOneOfMany && isClean && !o.HasFailures {
 		return // Each of hundreds of trials would copy the broker's log.
 	}
 	dir, err := r.bundleDir()

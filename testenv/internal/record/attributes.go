@@ -157,7 +157,7 @@ const maxLogKinds = 60
 // report their own costs.
 func (r *Record) reportActivity() {
 	r.t.Helper()
-	if !KeepsGoing() || r.c.IsEpisode() {
+	if !KeepsGoing() || r.c.Generated().MixesClients {
 		return
 	}
 	report := func(family evidence.Family, name string, n int) {

@@ -12,7 +12,7 @@ import (
 // NewException describes the most frequent exception that a broker has logged only since the first fault, or in a test
 // without one since the broker was ready. It returns "" if there is none. A broker that serves other tests does not count.
 func (r *Record) NewException() (line string) {
-	if r.c.IsTrial() {
+	if r.c.Generated().IsOneOfMany {
 		return ""
 	}
 	since := "since the fault"

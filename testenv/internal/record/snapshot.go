@@ -79,7 +79,7 @@ func (r *Record) Preserve(blamesBroker bool) {
 
 // dumpGoroutines returns all stacks. For one of many trials it returns only those with the trial's label.
 func (r *Record) dumpGoroutines() []byte {
-	if r.c.IsTrial() {
+	if r.c.Generated().IsOneOfMany {
 		return r.OwnGoroutines()
 	}
 	var dump bytes.Buffer
