@@ -311,7 +311,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 // nothing, because a bug may need a quiet topic or an old commit.
 func (t *Topic) prepareForFault() {
 	t.report.T.Helper()
-	defer t.pace.keepBatch()
+	defer t.pace.freezeBatchSize()
 	defer func() { t.issuedAtFault = history.ID(t.history.Len()) }()
 	t.prepareProducer()
 	t.checkSentValues()

@@ -14,32 +14,45 @@ const (
 	feedInterval = 50 * time.Millisecond
 	// paceSpan is the time over which the consumer's speed is measured.
 	paceSpan = 2 * time.Second
-	// longPause is more than most consumers take to store a batch.
+	// longPause is longer than most consumers need to store a batch. After such a pause, a consumer is probably not
+	// working, but waiting for more messages.
 	longPause = 10 * time.Second
-	// A partition with a full backlog is fed trickle times slower than it was consumed. Feeding cannot stop, because
-	// the consumer may have skipped that backlog.
-	trickle = 20
-	// settledRounds is how often a large backlog has to recur before it counts as the consumer's batch.
+	// trickleFactor is how many times slower than the consumer's speed a partition is fed while its backlog is full.
+	// Feeding must not stop then: if the consumer has skipped the backlog, only a new message shows that it still reads.
+	trickleFactor = 20
+	// settledRounds is after how many rounds the estimate of the batch size is trusted, even if it is large.
 	settledRounds = 3
 )
 
 // pace decides when a partition gets its next message. A slow consumer must not get more than it can handle within a
 // budget, and a consumer that handles only full batches must get enough to fill them. Callers pass in the time.
+//
+// The backlog is the number of messages that are appended and not yet handled. A partition is fed at full speed while
+// its backlog is below its share of a limit, and otherwise gets only a trickle. The limit follows from two estimates:
+//
+//   - The consumer's speed is the most messages that it has handled within one paceSpan.
+//   - Its batch size is measured in rounds. A round ends when the consumer handles a message that was appended during
+//     that round. The round's largest backlog was therefore enough to fill a batch.
 type pace struct {
 	mu         sync.Mutex
 	places     map[history.ID]place
 	partitions []progress
 	// began is the time of the first call of wants.
 	began time.Time
-	// recent holds the times of the messages handled within paceSpan of the latest one. peak is its greatest length.
+
+	// recent holds the times of the messages handled within paceSpan of the latest one.
 	recent []time.Time
-	peak   int
-	// batch is the smallest backlog that is known to make the consumer handle a message. keepsBatch says that batch is
-	// final.
-	batch      int
-	keepsBatch bool
-	// A round lasts until a message is handled that was appended in it. deepest is its greatest backlog after an append.
-	round, deepest int
+	// topSpeed is the greatest length that recent has had. It is zero until a message is handled.
+	topSpeed int
+
+	// round is the number of rounds that have ended.
+	round int
+	// roundBacklog is the largest backlog of the current round.
+	roundBacklog int
+	// batchSize is the smallest roundBacklog of the rounds that have ended. The consumer's batches are no larger.
+	batchSize int
+	// isBatchSizeFrozen says that further rounds do not change batchSize.
+	isBatchSizeFrozen bool
 }
 
 // place is where and when the reference client has appended a message. The index counts from 1 in each partition.
@@ -49,10 +62,13 @@ type place struct {
 	offset int64
 }
 
+// progress is how far the feed and the consumer have got in one partition.
 type progress struct {
-	// appended and handled are the highest indexes. failed counts the failed appends since handled last advanced.
-	appended, handled, failed int
-	appendedAt                time.Time
+	// appended and handled are the highest indexes of the partition's appended and handled messages.
+	appended, handled int
+	// failed counts the failed appends since handled last advanced.
+	failed     int
+	appendedAt time.Time
 }
 
 func (p progress) backlog() int { return max(0, p.appended-p.handled-p.failed) }
@@ -69,40 +85,65 @@ func (p *pace) wants(partition int, now time.Time) bool {
 		p.began = now
 	}
 	at := p.partitions[partition]
-	limit, pause := p.opening(now), time.Second
-	if p.peak > 0 {
-		limit = p.window()
-		if p.mayAwaitBatch(now) {
-			limit = max(limit, p.batch)
-		}
-		pause = max(pause, trickle*paceSpan*time.Duration(len(p.partitions))/time.Duration(p.peak))
-		// The peak overrates a consumer that works in bursts, so the trickle slows as the backlog grows.
-		pause = time.Duration(float64(pause) * float64(at.backlog()) / float64(1+limit/len(p.partitions)))
-	}
-	if at.handled == 0 { // The consumer may have started at the end of the partition.
-		pause = min(pause, paceSpan*time.Duration(len(p.partitions)))
-	}
-	return at.backlog()*len(p.partitions) < limit || now.Sub(at.appendedAt) >= pause
+	limit := p.backlogLimit(now)
+	hasRoom := at.backlog()*len(p.partitions) < limit // Each partition has an equal share of the limit.
+	return hasRoom || now.Sub(at.appendedAt) >= p.trickleInterval(at, limit)
 }
 
-// mayAwaitBatch reports whether the consumer has been idle so long that it may be waiting for a full batch. While the
-// batch size is measured, a short pause must not refill the backlog.
+// backlogLimit returns the backlog of all partitions up to which they are fed at full speed.
+func (p *pace) backlogLimit(now time.Time) int {
+	switch {
+	case p.topSpeed == 0:
+		return p.startingLimit(now)
+	case p.mayAwaitBatch(now):
+		return max(p.runningLimit(), p.batchSize)
+	}
+	return p.runningLimit()
+}
+
+// trickleInterval returns the time between two messages of a partition whose share of the backlog limit is used up.
+func (p *pace) trickleInterval(at progress, limit int) time.Duration {
+	if p.topSpeed == 0 {
+		return time.Second
+	}
+	// The consumer handles topSpeed messages of all partitions in one paceSpan. It therefore handles that many of each
+	// partition in one paceSpan times the number of partitions.
+	spanOfAll := paceSpan * time.Duration(len(p.partitions))
+	interval := max(time.Second, trickleFactor*spanOfAll/time.Duration(p.topSpeed))
+
+	// The top speed overrates a consumer that works in bursts, whose backlog then keeps growing. A backlog of twice the
+	// partition's share therefore doubles the interval. The share is rounded up, so that it is never zero.
+	share := 1 + limit/len(p.partitions)
+	interval = time.Duration(float64(interval) * float64(at.backlog()) / float64(share))
+
+	if at.handled == 0 {
+		// The consumer may have started at the end of the partition, so that only a new message can reach it.
+		return min(interval, spanOfAll)
+	}
+	return interval
+}
+
+// mayAwaitBatch reports whether the consumer has been idle so long that it may be waiting for a full batch. Until the
+// batch size is frozen, only a long pause counts. Refilling the backlog after each short one would keep the backlog of
+// every round large, and the estimate could never shrink.
 func (p *pace) mayAwaitBatch(now time.Time) bool {
 	silence := now.Sub(p.recent[len(p.recent)-1])
-	return silence > longPause || p.keepsBatch && silence > paceSpan
+	return silence > longPause || p.isBatchSizeFrozen && silence > paceSpan
 }
 
-// opening returns the backlog limit for a consumer that has handled nothing yet. It is small during the seconds of a
-// usual start, and then fills any batch: 13 messages after 5 s, 100 after 10 s and 800 after 20 s.
-func (p *pace) opening(now time.Time) int {
+// startingLimit returns the backlog limit for a consumer that has handled nothing yet. It grows with the cube of the
+// time, so it is small during the seconds of a usual start, and then fills any batch: 13 messages after 5 s, about 100
+// after 10 s, and about 800 after 20 s.
+func (p *pace) startingLimit(now time.Time) int {
 	if p.began.IsZero() {
 		return 0
 	}
 	return 1 + int(math.Pow(now.Sub(p.began).Seconds(), 3)/10)
 }
 
-// window returns the backlog limit for a running consumer. It exceeds the peak, so that the peak can grow.
-func (p *pace) window() int { return p.peak*3/2 + 1 }
+// runningLimit returns the backlog limit for a running consumer. It exceeds the top speed by half, so that the consumer
+// has enough messages to show that it can be faster.
+func (p *pace) runningLimit() int { return p.topSpeed*3/2 + 1 }
 
 func (p *pace) backlog() (sum int) {
 	for _, at := range p.partitions {
@@ -120,7 +161,7 @@ func (p *pace) noteAppended(id history.ID, partition int, now time.Time) {
 	at.appended++
 	at.appendedAt = now
 	p.places[id] = place{partition: partition, index: at.appended, round: p.round, offset: -1}
-	p.deepest = max(p.deepest, p.backlog())
+	p.roundBacklog = max(p.roundBacklog, p.backlog())
 }
 
 func (p *pace) noteFailed(partition, messages int) {
@@ -147,35 +188,44 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 	for now.Sub(p.recent[0]) >= paceSpan {
 		p.recent = p.recent[1:]
 	}
-	p.peak = max(p.peak, len(p.recent))
+	p.topSpeed = max(p.topSpeed, len(p.recent))
 }
 
+// endRound lowers the estimate of the batch size to the backlog of the round, and begins the next round.
 func (p *pace) endRound(now time.Time) {
 	switch {
 	case p.round == 0:
-		// A backlog larger than Feed allows comes from Append.
-		fed := p.opening(now) + len(p.partitions)*int(1+min(now.Sub(p.began), time.Minute).Seconds())
-		p.batch = min(p.deepest, fed)
-	case !p.keepsBatch:
-		p.batch = min(p.batch, p.deepest)
+		// Any backlog beyond what Feed can have appended comes from Append, and says nothing about the consumer.
+		p.batchSize = min(p.roundBacklog, p.maxFedAtStart(now))
+	case !p.isBatchSizeFrozen:
+		p.batchSize = min(p.batchSize, p.roundBacklog)
 	}
 	p.round++
-	p.deepest = 0
+	p.roundBacklog = 0
 }
 
-// keepBatch fixes the batch size before a fault. Afterward, redeliveries fill part of each batch, which then looks
-// smaller.
-func (p *pace) keepBatch() {
+// maxFedAtStart returns how many messages Feed can have appended for a consumer that has handled nothing yet: the
+// starting limit, and the trickle of one message a second for each partition. It counts at most a minute of the trickle.
+func (p *pace) maxFedAtStart(now time.Time) int {
+	trickled := int(1 + min(now.Sub(p.began), time.Minute).Seconds())
+	return p.startingLimit(now) + len(p.partitions)*trickled
+}
+
+// freezeBatchSize ends the measurement of the batch size. Call it before a fault, after which redeliveries fill part of
+// each batch and make it look smaller.
+func (p *pace) freezeBatchSize() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.keepsBatch = true
+	p.isBatchSizeFrozen = true
 }
 
-// isSettled reports whether the backlog from before the consumer's start no longer inflates the estimated batch size.
+// isSettled reports whether the estimate of the batch size can be used. The first estimate is often too large, because
+// it is the backlog that has built up before the consumer's start. It is harmless once it is hardly above the running
+// limit, and probably true if several rounds have not lowered it that far.
 func (p *pace) isSettled() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.batch <= p.window()+len(p.partitions) || p.round > settledRounds
+	return p.batchSize <= p.runningLimit()+len(p.partitions) || p.round > settledRounds
 }
 
 // firstUnreached returns a partition of which no message was handled, or -1.

@@ -86,7 +86,7 @@ func TestHealthyConsumersCatchUpWithTheFeed(t *testing.T) {
 					s := &simulation{model: m, pace: newPace(partitions), resumes: m.start}
 					require.Less(t, s.run(time.Hour, func() bool { return s.pace.firstUnreached() < 0 }), 45*time.Second)
 					s.run(75*time.Second, s.pace.isSettled)
-					s.pace.keepBatch()
+					s.pace.freezeBatchSize()
 					s.resumes = s.now + outage
 					s.run(outage, never)
 					for range 3 {
