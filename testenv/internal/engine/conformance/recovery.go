@@ -86,8 +86,9 @@ func (r *Run) recover(waits ...*wait) {
 	}
 	failed := false
 	for _, w := range waits {
+		w.followsFailure = failed
 		switch {
-		case !w.finish(failed):
+		case !w.finish():
 			failed = true
 		case !slices.Contains(r.faults.recovered, w.check.ID):
 			r.faults.recovered = append(r.faults.recovered, w.check.ID)

@@ -35,6 +35,9 @@ type wait struct {
 	broken func() error
 	// ruling is nil unless the goal applies the check's rule.
 	ruling *report.Ruling
+	// followsFailure says that a wait which ran beside this one has failed, and may have held this one up. A failure in
+	// the background then does not count, and finish starts the clock again.
+	followsFailure bool
 
 	limit time.Duration
 	clock *monitor.Stopwatch
@@ -144,9 +147,8 @@ func (w *wait) runAhead() {
 	})
 }
 
-// finish completes the wait and reports its result as the check's. With afresh, a failure in the background does not
-// count, and the clock starts again.
-func (w *wait) finish(afresh bool) bool {
+// finish completes the wait and reports its result as the check's.
+func (w *wait) finish() bool {
 	r, ahead := w.run, w.ahead
 	r.t.Helper()
 	w.interrupted.Store(true)
@@ -155,9 +157,9 @@ func (w *wait) finish(afresh bool) bool {
 			o := <-ahead
 			ahead = nil
 			switch {
-			case o.over && (o.err == nil || !afresh):
+			case o.over && (o.err == nil || !w.followsFailure):
 				return true, o.err
-			case afresh:
+			case w.followsFailure:
 				w.begin()
 			}
 		}
@@ -191,7 +193,23 @@ func (r *Run) Await(c check.Check, g Goal) bool {
 	r.t.Helper()
 	w := &wait{run: r, check: c, goal: g}
 	w.begin()
-	return w.finish(false)
+	return w.finish()
+}
+
+// awaitRule waits until no record violates a rule. After each failed attempt it calls meanwhile, which may be nil.
+func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(context.Context)) bool {
+	r.t.Helper()
+	ruling := r.reporter().Ruling(topic, c)
+	goal := func(ctx context.Context) (int, error) {
+		left, err := ruling.Goal(ctx)
+		if err != nil && meanwhile != nil {
+			meanwhile(ctx)
+		}
+		return left, err
+	}
+	w := &wait{run: r, check: c, ruling: ruling, goal: goal}
+	w.begin()
+	return w.finish()
 }
 
 // Allow gives the client some time to reach a goal. A timeout is not a failure.

@@ -1,9 +1,7 @@
 package conformance
 
 import (
-	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -13,36 +11,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// Aliases has the texts that checks had in earlier releases, by check ID.
-type Aliases map[string][]string
-
-// listed returns the former text of a check that a KnownBad entry names, or "".
-func (a Aliases) listed(id string, entries []testenv.Combination) string {
-	for _, text := range a[id] {
-		if slices.ContainsFunc(entries, func(c testenv.Combination) bool {
-			return c.Fails != "" && (c.Check == "" || c.Check == id) && evidence.FailsAt(c.Fails, text, text+": ")
-		}) {
-			return text
-		}
-	}
-	return ""
-}
-
-// text returns a check's text, or the former text that a KnownBad entry names.
-func (r *Run) text(c check.Check) string {
-	return cmp.Or(r.aliases.listed(c.ID, r.knownBad), c.Text)
-}
-
-// isEverListed reports whether an entry expects a check to fail, with some version.
-func (r *Run) isEverListed(c check.Check) bool {
-	return r.aliases.listed(c.ID, r.knownBad) != "" ||
-		slices.ContainsFunc(r.knownBad, func(bad testenv.Combination) bool { return bad.Check == c.ID })
-}
-
 func (r *Run) reporter() report.Reporter {
 	return report.Reporter{T: r.t, Env: r.env, History: r.history, Claim: r.text}
 }
 
+// forClient returns a check with the client's own time limit, if that is longer.
 func (r *Run) forClient(c check.Check) check.Check {
 	return c.Within(max(c.Limit, r.client.Limits[c.ID]))
 }
@@ -78,22 +51,8 @@ func (r *Run) judgeStage(topic *check.Topic, stage check.Stage) {
 	}
 }
 
-// awaitRule waits until no record violates a rule. After each failed attempt it calls meanwhile, which may be nil.
-func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(context.Context)) bool {
-	r.t.Helper()
-	u := r.reporter().Ruling(topic, c)
-	w := &wait{run: r, check: c, ruling: u, goal: func(ctx context.Context) (int, error) {
-		left, err := u.Goal(ctx)
-		if err != nil && meanwhile != nil {
-			meanwhile(ctx)
-		}
-		return left, err
-	}}
-	w.begin()
-	return w.finish(false)
-}
-
-// excuse marks records that a check has already covered. Later checks ignore them, and all earlier commits.
+// excuse keeps later checks from failing again over records that the check by has already judged. They count these
+// records as handled, and disregard the commits that were observed so far.
 func (r *Run) excuse(by check.Check, records []check.Violation) {
 	for _, v := range records {
 		r.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(v.ID)})
