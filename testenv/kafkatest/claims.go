@@ -128,7 +128,7 @@ var kafkaClaims = []claim{{
 	Claim: concurrent("member-killed",
 		"when another member of the group is killed, the same consumer takes over its partitions within 45 s, at the committed offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 3), start, engine.With((*driver).killMember), consumerResumes},
+	Steps: steps{needsKafka(2, 3), start, engine.With((*driver).killMember), consumerResumes},
 }, {
 	Claim: dedicated("coordinator-paused",
 		"after the group coordinator has hung for 15 s, the same consumer reads and commits again within 45 s, and skips nothing"),
@@ -147,7 +147,7 @@ var kafkaClaims = []claim{{
 		"after a topic was deleted and created again, "+
 			"the same producer sends to the new one and the same consumer reads it from its first record, within 45 s"),
 	Setup: setup{spec: threeBrokers},
-	Steps: steps{since(0, 10, 1), oneLeader, start, engine.RecreateTopic(45*time.Second, recreate)},
+	Steps: steps{needsKafka(0, 10, 1), oneLeader, start, engine.RecreateTopic(45*time.Second, recreate)},
 }, {
 	Claim: claims.Claim{
 		Name: "bad-name", Concurrent: true, Issue: "https://issues.apache.org/jira/browse/KAFKA-1884",
@@ -159,13 +159,13 @@ var kafkaClaims = []claim{{
 }, {
 	Claim: dedicated("quota-exceeded", "clients make progress while the broker enforces a quota of 2 KiB/s, and resume when it is lifted"),
 	Setup: setup{spec: oneBroker},
-	Steps: steps{since(2, 6), start, engine.Rush, engine.Inject((*driver).enforceQuota), engine.Last(8 * time.Second), engine.Resume},
+	Steps: steps{needsKafka(2, 6), start, engine.Rush, engine.Inject((*driver).enforceQuota), engine.Last(8 * time.Second), engine.Resume},
 }, {
 	Claim: inCohort(oneKilled, "transactions-killed",
 		"when the broker is killed that is transaction coordinator and partition leader, transactions resume within 45 s; "+
 			"each committed one is visible once, in order and entirely, and no aborted one is"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(0, 11), leaderToKill(leadAtTransactionCoordinator), start, onLeader((*testenv.Broker).Kill),
+	Steps: steps{needsKafka(0, 11), leaderToKill(leadAtTransactionCoordinator), start, onLeader((*testenv.Broker).Kill),
 		engine.ResumeWithin(engine.Sending(45 * time.Second))},
 }, {
 	Claim: inCohort("rolled", "rolling-restart",
@@ -182,3 +182,14 @@ var kafkaClaims = []claim{{
 	Setup: setup{spec: threeBrokers},
 	Steps: steps{upgrade},
 }}
+
+// sharedClaims returns the claims that the suites of all brokers have, set up for Kafka.
+func sharedClaims() []claim {
+	var driverType *driver // Its methods decide which claims apply.
+	onThreeBrokers := func(c *claim) (keep bool) {
+		c.Setup.spec = threeBrokers
+		c.Steps = append(steps{needsKafka(1, 0)}, c.Steps...)
+		return true
+	}
+	return engine.Shared(driverType, onThreeBrokers, nil)
+}

@@ -20,19 +20,19 @@ var combinedClaims = []claim{{
 	Claim: concurrent("leader-isolated",
 		"a consumer that lags skips nothing when its partitions twice move away from a leader that it cannot reach"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), oneLeader, start, engine.Repeat(2, engine.With((*driver).isolateLeader), consumerResumes, engine.Heal)},
+	Steps: steps{needsKafka(2, 4), oneLeader, start, engine.Repeat(2, engine.With((*driver).isolateLeader), consumerResumes, engine.Heal)},
 }, {
 	Claim: concurrent("leaders-move-again",
 		"a consumer resumes when its partitions move again while it validates its offsets after an earlier move"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), replicated, start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second),
+	Steps: steps{needsKafka(2, 4), replicated, start, engine.Inject((*driver).moveToLaggingLeaders), engine.Last(2 * time.Second),
 		engine.Inject((*driver).moveAll), engine.Last(2 * time.Second)},
 }, {
 	Claim: concurrent("handler-fails-in-move",
 		"a record whose handler fails while the consumer validates its offsets at new leaders is delivered again"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.HandlerErrors,
 	Steps: steps{
-		since(2, 4), replicated, start, engine.Idle,
+		needsKafka(2, 4), replicated, start, engine.Idle,
 		engine.FailHandlerAfter(engine.Inject(func(d *driver) testenv.Fault {
 			return withObstacle(hold(kmsg.OffsetForLeaderEpoch)(d), d.moveAll())
 		}), engine.Last(2*time.Second)),
@@ -43,7 +43,7 @@ var combinedClaims = []claim{{
 		"a busy consumer reads and commits again after it has lost its coordinator and a lookup has taken 5 s"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	Steps: steps{
-		since(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
+		needsKafka(1, 0), start, engine.Rush, engine.Inject(func(d *driver) testenv.Fault {
 			return withObstacle(hold(kmsg.FindCoordinator)(d),
 				d.kafka.Fail(testenv.KafkaRequests(d.commitKey().Int16()).Only(1), kerr.NotCoordinator.Code))
 		}),
@@ -53,40 +53,40 @@ var combinedClaims = []claim{{
 	Claim: concurrent("rebalance-in-start",
 		"a consumer reads all its partitions when another member joins while it waits for its committed offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)),
+	Steps: steps{needsKafka(1, 0), start, engine.RestartUnder(reject(kmsg.OffsetFetch, kerr.CoordinatorLoadInProgress)),
 		engine.Rebalance, engine.Last(5 * time.Second)},
 }, {
 	Claim: concurrent("member-evicted",
 		"a member that is evicted while its handler is busy rejoins, skips nothing, "+
 			"and keeps the commit that a successor has made meanwhile"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, classicGroup, engine.EvictWhileBusy((*driver).keepEmpty, (*driver).commitForEmptyGroup)},
+	Steps: steps{needsKafka(1, 0), start, classicGroup, engine.EvictWhileBusy((*driver).keepEmpty, (*driver).commitForEmptyGroup)},
 }, {
 	Claim: long("moved-in-start", "a consumer reads all its partitions when they move while it looks up or validates its offsets"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second),
+	Steps: steps{needsKafka(2, 4), replicated, start, engine.RestartUnder((*driver).withholdOffsets), engine.Last(2 * time.Second),
 		engine.Inject((*driver).moveAll), engine.Last(6 * time.Second)},
 }, {
 	Claim: concurrent("errors-recur",
 		"a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	// A failed batch is then alone in its queue, and new records arrive during the back-off.
-	Steps: steps{since(1, 0), oneLeader, start, getsAcks, engine.With((*driver).repeatErrors)},
+	Steps: steps{needsKafka(1, 0), oneLeader, start, getsAcks, engine.With((*driver).repeatErrors)},
 }, {
 	Claim: concurrent("moved-in-flight",
 		"when the producer learns of a new leader before its requests to the old one fail, it resumes, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), oneLeader, start, getsAcks, engine.With((*driver).moveInFlight)},
+	Steps: steps{needsKafka(2, 4), oneLeader, start, getsAcks, engine.With((*driver).moveInFlight)},
 }, {
 	Claim: concurrent("grown-in-rebalance",
 		"a consumer reads partitions that are added after its group's assignment was computed, and before it arrives"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers}, Uses: engine.MetadataRefresh,
-	Steps: steps{since(1, 0), start, engine.RequireTuning, engine.With((*driver).growDuringSync)},
+	Steps: steps{needsKafka(1, 0), start, engine.RequireTuning, engine.With((*driver).growDuringSync)},
 }, {
 	Claim: concurrent("leaders-missing",
 		"while no partition has a leader for 4 s, new calls wait; afterwards the producer resumes, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, engine.CallsWait(4*time.Second,
+	Steps: steps{needsKafka(1, 0), start, engine.CallsWait(4*time.Second,
 		engine.Inject(reject(kmsg.Produce, kerr.NotLeaderForPartition)), engine.Inject(reject(kmsg.Metadata, kerr.LeaderNotAvailable)),
 	)},
 }, {
@@ -94,7 +94,7 @@ var combinedClaims = []claim{{
 		"when a response is lost, the retries are rejected and the caller gives up, "+stored+", also after further lost responses"),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	// As in callers-give-up, batches of equal size expose a reused sequence number.
-	Steps: steps{since(1, 0), oneLeader, engine.Callers(1), start, getsAcks, engine.Repeat(2,
+	Steps: steps{needsKafka(1, 0), oneLeader, engine.Callers(1), start, getsAcks, engine.Repeat(2,
 		engine.GiveUpAfter(500*time.Millisecond), engine.Inject(dropResponse(kmsg.Produce)),
 		engine.Inject(func(d *driver) testenv.Fault {
 			return reject(kmsg.Produce, kerr.NotLeaderForPartition)(d).Then(d.kafka.ResetConnections().Apply)
@@ -115,30 +115,30 @@ var combinedClaims = []claim{{
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
 	// Clients retry the errors of a coordinator within the request, and others with a later commit.
 	Steps: steps{
-		since(1, 0), start, engine.RetriesCommit(rejectCommits(kerr.NotCoordinator, kerr.NotCoordinator)),
+		needsKafka(1, 0), start, engine.RetriesCommit(rejectCommits(kerr.NotCoordinator, kerr.NotCoordinator)),
 		engine.RetriesCommit(rejectCommits(kerr.UnknownTopicOrPartition, kerr.UnknownServerError)),
 	},
 }, {
 	Claim: concurrent("records-expire",
 		"when retention deletes unread records during an outage, the consumer reads all that remain, whatever their timestamps"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, engine.ExpireRecords(onAll((*testenv.Kafka).Cut), (*driver).expire)},
+	Steps: steps{needsKafka(1, 0), start, engine.ExpireRecords(onAll((*testenv.Kafka).Cut), (*driver).expire)},
 }, {
 	Claim: concurrent("retention-overtakes",
 		"when retention deletes unread records of a consumer that stays connected, it reads all that remain"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), oneLeader, start, engine.ExpireRecords(engine.Inject(holdRequests(kmsg.Fetch)), (*driver).expire)},
+	Steps: steps{needsKafka(1, 0), oneLeader, start, engine.ExpireRecords(engine.Inject(holdRequests(kmsg.Fetch)), (*driver).expire)},
 }, {
 	Claim: concurrent("close-unreachable",
 		"a producer closes with records queued while all packets to the brokers are dropped, and "+stored),
 	// The consumers of franz-go, sarama and confluent-kafka-go need more than 75 s to close then.
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
+	Steps: steps{needsKafka(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
 }, {
 	Claim: long("commit-unconfirmed",
 		"when the response to a commit is lost in an outage, the transaction is not reported as aborted, and transactions resume"),
 	Needs: engine.TransactionalProducer, Setup: setup{spec: threeBrokers},
-	Steps: steps{since(1, 0), engine.LeaveCommitUnconfirmed(dropResponse(kmsg.EndTxn))},
+	Steps: steps{needsKafka(1, 0), engine.LeaveCommitUnconfirmed(dropResponse(kmsg.EndTxn))},
 }}
 
 func reject(key kmsg.Key, code *kerr.Error) func(*driver) testenv.Fault {

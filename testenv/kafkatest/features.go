@@ -31,11 +31,11 @@ func featureClaims() []claim {
 			Claim: engine.FeatureClaim("protocol-"+p.Name,
 				"a producer, a group and a transaction work with an imitation of the protocol of "+p.Title+"; a failure is a warning"),
 			Setup: setup{spec: oneBroker},
-			Steps: steps{since(p.Needs...), engine.With(func(d *driver, r *engine.Run) { d.imitate(r, p) })},
+			Steps: steps{needsKafka(p.Needs...), engine.With(func(d *driver, r *engine.Run) { d.imitate(r, p) })},
 		})
 	}
 	for i := range all {
-		all[i].Steps = append(steps{since(1, 0)}, all[i].Steps...)
+		all[i].Steps = append(steps{needsKafka(1, 0)}, all[i].Steps...)
 	}
 	return all
 }

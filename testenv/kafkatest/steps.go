@@ -47,7 +47,8 @@ var (
 // replicas places all partitions on these brokers, the leader first.
 func replicas(ids ...int) engine.Step { return arrange(func(d *driver) { d.pinned = ids }) }
 
-func since(release ...int) engine.Step {
+// needsKafka gives the claim the verdict "not run" on a Kafka older than a release. needsKafka(2, 4) means 2.4 or later.
+func needsKafka(release ...int) engine.Step {
 	return arrange(func(d *driver) { d.requireVersion(release...) })
 }
 

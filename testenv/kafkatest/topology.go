@@ -37,28 +37,29 @@ var topologyClaims = []claim{{
 	Claim: concurrent("partitions-reassigned",
 		"clients follow partitions that are reassigned away from their leader, and then back to it; "+stored),
 	Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), replicas(1, 2), start, reassign(3, 2), bothResume, reassign(1, 3), restoreLeaders, bothResume},
+	Steps: steps{needsKafka(2, 4), replicas(1, 2), start, reassign(3, 2), bothResume, reassign(1, 3), restoreLeaders, bothResume},
 }, {
 	Claim: dedicated("broker-moved",
 		"when a partition leader returns at a new address, producer and consumer find it within 45 s; "+stored),
 	Setup: setup{spec: threeBrokers},
-	Steps: steps{since(2, 4), oneLeader, start, moveLeader, restoreLeaders, bothResume},
+	Steps: steps{needsKafka(2, 4), oneLeader, start, moveLeader, restoreLeaders, bothResume},
 }, {
 	Claim: dedicated("brokers-rotated",
 		"when all brokers are replaced by others behind a stable bootstrap address, the same producer and consumer resume within 45 s; "+
 			stored),
 	Setup: setup{spec: oneSpare, optional: true},
-	Steps: steps{since(2, 4), behindBootstrap, start, engine.Idle, onAll((*testenv.Kafka).RotateBrokers), bothResume},
+	Steps: steps{needsKafka(2, 4), behindBootstrap, start, engine.Idle, onAll((*testenv.Kafka).RotateBrokers), bothResume},
 }, {
 	Claim: dedicated("all-brokers-moved",
 		"when all brokers return at new addresses, the same producer and consumer find them through the bootstrap address within 45 s"),
 	Setup: setup{spec: oneBroker, optional: true},
-	Steps: steps{since(2, 4), behindBootstrap, start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.MoveBrokers() }), bothResume},
+	Steps: steps{needsKafka(2, 4), behindBootstrap, start,
+		onAll(func(k *testenv.Kafka) testenv.Fault { return k.MoveBrokers() }), bothResume},
 }, {
 	Claim: dedicated("cluster-resized", "clients follow their partitions to a broker that is added, and back when it is removed; "+stored),
 	Setup: setup{spec: oneSpare, optional: true},
 	Steps: steps{
-		since(2, 4), start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.AddBroker(2) }), reassign(2), bothResume,
+		needsKafka(2, 4), start, onAll(func(k *testenv.Kafka) testenv.Fault { return k.AddBroker(2) }), reassign(2), bothResume,
 		onAll(func(k *testenv.Kafka) testenv.Fault { return k.RemoveBroker(2) }), bothResume,
 	},
 }, {
@@ -66,7 +67,7 @@ var topologyClaims = []claim{{
 		"when a partition leader returns at a new address and its old one leads to another broker, "+
 			"the same producer and consumer resume within 45 s"),
 	Setup: setup{spec: threeBrokers, optional: true},
-	Steps: steps{since(2, 4), oneLeader, start, engine.With((*driver).reuseLeaderAddress), restoreLeaders, bothResume},
+	Steps: steps{needsKafka(2, 4), oneLeader, start, engine.With((*driver).reuseLeaderAddress), restoreLeaders, bothResume},
 }, {
 	Claim: dedicated("leader-powered-off",
 		"when a partition leader's host disappears, so that connections go silent and dials time out, "+
@@ -79,7 +80,7 @@ var topologyClaims = []claim{{
 		"after an unclean election has truncated a partition, producer and consumer resume within 45 s, "+
 			"and the consumer gets the records that reuse the offsets"),
 	Setup: setup{spec: threeBrokers, optional: true},
-	Steps: steps{since(2, 4), engine.With((*driver).electUnclean)},
+	Steps: steps{needsKafka(2, 4), engine.With((*driver).electUnclean)},
 }, {
 	Claim: claims.Claim{
 		Name: "broker-replaced", Heavy: true,
@@ -87,7 +88,7 @@ var topologyClaims = []claim{{
 			"the same producer and consumer resume within 45 s; " + stored,
 	},
 	Setup: setup{spec: threeBrokers, optional: true},
-	Steps: steps{since(2, 4), oneLeader, start,
+	Steps: steps{needsKafka(2, 4), oneLeader, start,
 		engine.Inject(func(d *driver) testenv.Fault { return d.kafka.ReplaceBroker(d.pinned[0]) }), restoreLeaders, bothResume},
 }}
 

@@ -52,9 +52,12 @@ type Client struct {
 	// does: it asks a name server for the brokers, and connects to them without the proxy. Claims about the
 	// proxy have the verdict "not run" then.
 	Remoting bool
-	// Instances says that a Remoting client gives each producer and consumer [Cluster.Instance] as its
-	// instance name. Claims and trials then run concurrently. Without it they run one at a time, a group
-	// has one member, and slow claims run only if Claims names them.
+	// Instances matters only with Remoting. Set it if Produce and Consume pass [Cluster.Instance] to the library as the
+	// instance name, so that the producers and consumers of one process are independent of each other. Claims and trials
+	// then run concurrently.
+	//
+	// Without it, the suite assumes that they share one instance, as those of rocketmq-client-go do by default. Claims
+	// and trials then run one at a time, a group has one member, and a slow claim runs only if Claims names it.
 	Instances bool
 	// Security selects the client's authentication and TLS. The zero value means no authentication.
 	Security Security

@@ -43,7 +43,8 @@ func (s *spec) checkImage() error {
 	return nil
 }
 
-// getImage pulls the image if the engine lacks it, after a test of the route from containers to the links.
+// getImage returns the service's image, and pulls it if the engine lacks it. It first checks that a container can reach
+// this machine's loopback, where the links listen.
 func (s *spec) getImage() (*container.Image, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), pullLimit)
 	defer cancel()
