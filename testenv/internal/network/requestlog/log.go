@@ -16,7 +16,7 @@ import (
 const (
 	// maxStreams bounds the subjects of all nodes.
 	maxStreams = 20_000
-	// A line covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
+	// An entry covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
 	shortestSpan, spanShare = 5 * time.Second, 10
 )
 
@@ -29,7 +29,7 @@ type Log struct {
 	isFaultActive  bool
 	lastConn       int
 	streams        map[streamKey]*stream
-	lines          []*line
+	entries        []*entry
 	dropped        gap
 	// unlisted counts the requests whose subjects did not fit.
 	unlisted int64
@@ -53,20 +53,20 @@ type streamKey struct {
 type stream struct {
 	streamKey
 	totals
-	// runs has the lines that further requests may extend.
-	runs []*line
+	// open has the entries that further requests may extend.
+	open []*entry
 }
 
-// touch says how a fault was involved in a request.
-type touch string
+// involvement says how a fault was involved in a request.
+type involvement string
 
 const (
-	duringFault touch = "active"
-	hitByFault  touch = "hit"
+	duringFault involvement = "active"
+	hitByFault  involvement = "hit"
 )
 
-// line is a run of requests with the same subject and outcome.
-type line struct {
+// entry is a series of requests with the same subject and outcome. It takes one line of the log.
+type entry struct {
 	key streamKey
 	// first and last are when requests were sent. conn is the connection of the last one. The connections from firstConn
 	// on have followed each other.
@@ -74,12 +74,12 @@ type line struct {
 	firstConn       int
 	conn            *Conn
 	marks           int
-	touch           touch
+	involvement     involvement
 	count, withData int64
 	redeliveries    int64
 	lowest, highest Position
 	latest          Result
-	// isEnded says that no further request may extend the line.
+	// isEnded says that no further request may extend the entry.
 	isEnded bool
 }
 
@@ -132,13 +132,13 @@ func (l *Log) Open(node string, c link.Conn) *Conn {
 
 // Pending is a subject of a request that has not ended. The zero value records nothing.
 type Pending struct {
-	conn     *Conn
-	stream   *stream
-	asked    time.Time
-	position Position
-	marks    int
-	hits     int64
-	touch    touch
+	conn        *Conn
+	stream      *stream
+	asked       time.Time
+	position    Position
+	marks       int
+	hits        int64
+	involvement involvement
 }
 
 // Ask counts a request. The caller ends it once, and does so before it closes the connection.
@@ -155,9 +155,9 @@ func (c *Conn) Ask(s Subject, at Position) Pending {
 	p := Pending{conn: c, stream: counted, asked: time.Now(), position: at, marks: len(l.marks), hits: condition.Hits}
 	switch {
 	case condition.IsDisturbed:
-		p.touch = hitByFault
+		p.involvement = hitByFault
 	case l.isFaultActive:
-		p.touch = duringFault
+		p.involvement = duringFault
 	}
 	counted.asked.note(p.asked, !l.faulted.IsZero())
 	return p
@@ -199,7 +199,7 @@ func (p Pending) End(r Result) {
 	if p.marks == 0 && len(l.marks) > 0 {
 		s.inFlight++
 	}
-	l.lineFor(p, r).extend(p, r)
+	l.entryFor(p, r).extend(p, r)
 }
 
 // Close notes that a connection is over, or can no longer be read.
@@ -218,71 +218,71 @@ func (c *Conn) Close() {
 	}
 }
 
-// currentTouch returns how a fault has been involved in a request so far.
-func (p Pending) currentTouch() touch {
+// currentInvolvement returns how a fault has been involved in a request so far.
+func (p Pending) currentInvolvement() involvement {
 	switch condition := p.conn.link.Condition(); {
-	case p.touch == hitByFault, condition.IsDisturbed, condition.Hits != p.hits:
+	case p.involvement == hitByFault, condition.IsDisturbed, condition.Hits != p.hits:
 		return hitByFault
 	case len(p.conn.log.marks) != p.marks:
 		return duringFault
 	}
-	return p.touch
+	return p.involvement
 }
 
-// lineFor returns the line to which a finished request belongs.
-func (l *Log) lineFor(p Pending, r Result) *line {
-	s, touched := p.stream, p.currentTouch()
+// entryFor returns the entry to which a finished request belongs.
+func (l *Log) entryFor(p Pending, r Result) *entry {
+	s, involved := p.stream, p.currentInvolvement()
 	span := max(shortestSpan, p.asked.Sub(l.began)/spanShare)
-	isOver := func(run *line) bool { return run.isEnded || run.marks < p.marks || p.asked.Sub(run.first) > span }
-	for _, run := range s.runs {
-		isSimilar := run.latest.Error == r.Error && run.touch == touched && run.marks == p.marks
-		if !isSimilar || run.conn != p.conn && !run.conn.isClosed || isOver(run) {
+	isOver := func(e *entry) bool { return e.isEnded || e.marks < p.marks || p.asked.Sub(e.first) > span }
+	for _, e := range s.open {
+		isSimilar := e.latest.Error == r.Error && e.involvement == involved && e.marks == p.marks
+		if !isSimilar || e.conn != p.conn && !e.conn.isClosed || isOver(e) {
 			continue
 		}
-		if !run.goesBackTo(r.Position) {
-			return run
+		if !e.goesBackTo(r.Position) {
+			return e
 		}
-		run.isEnded = true
+		e.isEnded = true
 	}
-	if len(l.lines) >= maxLines {
+	if len(l.entries) >= maxLines {
 		l.trim()
 	}
-	run := p.newLine(touched)
-	s.runs = append(slices.DeleteFunc(s.runs, isOver), run)
-	l.lines = append(l.lines, run)
-	return run
+	e := p.newEntry(involved)
+	s.open = append(slices.DeleteFunc(s.open, isOver), e)
+	l.entries = append(l.entries, e)
+	return e
 }
 
-// goesBackTo reports whether a fetch, a delivery or a commit is behind an earlier one of the line. Pulsar's
+// goesBackTo reports whether a fetch, a delivery or a commit is behind an earlier one of the entry. Pulsar's
 // acknowledgements need no order.
-func (run *line) goesBackTo(at Position) bool {
-	isOrdered := run.key.Role == Receive || run.key.Role == Acknowledge && !at.hasLedger
-	return isOrdered && at.isSet && run.highest.isSet && at.isBefore(run.highest)
+func (e *entry) goesBackTo(at Position) bool {
+	isOrdered := e.key.Role == Receive || e.key.Role == Acknowledge && !at.hasLedger
+	return isOrdered && at.isSet && e.highest.isSet && at.isBefore(e.highest)
 }
 
-func (p Pending) newLine(touched touch) *line {
-	return &line{key: p.stream.streamKey, first: p.asked, last: p.asked, firstConn: p.conn.id, marks: p.marks, touch: touched}
+func (p Pending) newEntry(involved involvement) *entry {
+	return &entry{key: p.stream.streamKey, first: p.asked, last: p.asked, firstConn: p.conn.id, marks: p.marks, involvement: involved}
 }
 
-func (run *line) extend(p Pending, r Result) {
-	run.count++
-	run.conn = p.conn
+func (e *entry) extend(p Pending, r Result) {
+	e.count++
+	e.conn = p.conn
 	if r.HasMessages {
-		run.withData++
+		e.withData++
 	}
-	run.redeliveries += r.Redeliveries
-	if p.asked.After(run.last) {
-		run.last = p.asked
+	e.redeliveries += r.Redeliveries
+	if p.asked.After(e.last) {
+		e.last = p.asked
 	}
 	if at := r.Position; at.isSet {
-		if !run.lowest.isSet || at.isBefore(run.lowest) {
-			run.lowest = at
+		if !e.lowest.isSet || at.isBefore(e.lowest) {
+			e.lowest = at
 		}
-		run.highest = run.highest.Max(at)
+		e.highest = e.highest.Max(at)
 	}
 	if r.Values == "" {
-		r.Values = run.latest.Values
+		r.Values = e.latest.Values
 	}
-	r.Throttle = max(r.Throttle, run.latest.Throttle)
-	run.latest = r
+	r.Throttle = max(r.Throttle, e.latest.Throttle)
+	e.latest = r
 }

@@ -26,13 +26,13 @@ const (
 type rank int
 
 const (
-	failing rank = iota
-	isNew
-	stopped
-	running
-	recovered
-	background
-	hidden
+	failing    rank = iota // The requests are rejected, throttled, or wait too long for their responses.
+	isNew                  // They began with the fault, or are unusual.
+	stopped                // The client has stopped sending them.
+	running                // They work as before.
+	recovered              // They were rejected, but are not failing now.
+	background             // They are shown only if there is room.
+	hidden                 // They are never shown.
 )
 
 type row struct {
@@ -139,52 +139,96 @@ func (l *Log) rows(pending []Pending) (all []*row) {
 	return all
 }
 
+// rank returns the rank of a row. Requests that fail come first. The rank of the others depends on their role.
 func (v view) rank(r *row) rank {
-	e := v.latestError(r)
-	isRejected := isRejection(e.name)
-	keepsFailing := isRejected && (e.last.After(r.succeeded.last) || v.now.Sub(e.last) < quiet)
-	isSetUp := v.faulted.IsZero() && r.asked.last.Before(v.WaitBegan) && r.asked.last.Sub(r.asked.first) < time.Second
-	isOld := !v.faulted.IsZero() && r.asked.since == 0
-	isOfQueue := r.Group != "" && r.Partition != "" // A consumer that gets no lock reads nothing, and retries rarely.
+	isOfQueue := r.Group != "" && r.Partition != ""
 	switch {
-	case keepsFailing && isOfQueue:
-		return failing
-	case r.Role == Lookup && !v.faulted.IsZero() && e.before > 0: // Clients look up topics that need not exist.
-		return hidden
-	case keepsFailing && r.Role == Lookup && v.now.Sub(e.last) > quiet:
-		return recovered
-	case keepsFailing, v.isOverdue(r), v.isThrottled(r):
+	case isOfQueue && v.keepsFailing(r): // A consumer that gets no lock on its queue reads nothing, and retries rarely.
 		return failing
 	case r.Role == Lookup:
-		return hidden
-	case r.Role == Start && isOld && !isRejected: // A subscription's type and start position last.
-		if r.Group != "" && r.Options != "" {
-			return background
-		}
-		return hidden
-	case r.Role == Other && (r.asked.since > 0 || v.faulted.IsZero()), r.Role == Start && r.Options != "":
-		return isNew
-	case r.Role == Other:
+		return v.rankLookup(r)
+	case v.isFailing(r):
+		return failing
+	case r.Role == Start:
+		return v.rankStart(r)
+	case r.Role == Other && v.endedBeforeFault(r):
 		return background
-	case r.Role == Start && isRejected:
-		return recovered
-	case r.Role == Start && r.asked.since == 0:
+	case r.Role == Other: // No steady client sends these requests, so each one is news.
+		return isNew
+	}
+	return v.rankRepeated(r)
+}
+
+// rankLookup ranks handshakes and lookups, which matter only if they fail.
+func (v view) rankLookup(r *row) rank {
+	latest := v.latestError(r)
+	switch {
+	case v.hasFault() && latest.before > 0: // The error is not due to the fault. Clients look up topics that need not exist.
 		return hidden
-	case isSetUp, r.Role == Start:
+	case v.keepsFailing(r) && v.now.Sub(latest.last) > quiet: // The client no longer asks.
+		return recovered
+	case v.isFailing(r):
+		return failing
+	}
+	return hidden
+}
+
+// rankStart ranks the requests with which a producer or a consumer starts, if they are not failing. Their options, such
+// as a subscription's type and start position, stay in effect and may explain a failure.
+func (v view) rankStart(r *row) rank {
+	isSettled := v.endedBeforeFault(r) && !v.wasRejected(r)
+	switch {
+	case isSettled && r.Group != "" && r.Options != "":
+		return background
+	case isSettled:
+		return hidden
+	case r.Options != "":
+		return isNew
+	case v.wasRejected(r):
+		return recovered
+	case r.asked.since == 0:
+		return hidden
+	}
+	return background
+}
+
+// rankRepeated ranks the requests that a working client repeats, if they are not failing.
+func (v view) rankRepeated(r *row) rank {
+	isSetUp := !v.hasFault() && r.asked.last.Before(v.WaitBegan) && r.asked.last.Sub(r.asked.first) < time.Second
+	hasStopped := r.waiting == 0 && v.now.Sub(r.asked.last) > quiet
+	hadStoppedEarlier := r.waiting == 0 && v.endedBeforeFault(r) && v.faulted.Sub(r.asked.last) > quiet
+	switch {
+	case isSetUp:
 		return background
 	case r.asked.before == 0 && r.Role != Heartbeat:
 		return isNew
-	case isOld && r.waiting == 0 && v.faulted.Sub(r.asked.last) > quiet && !r.isOfFailure:
+	case hadStoppedEarlier && !r.isOfFailure: // The fault cannot have stopped these requests.
 		return background
-	case r.waiting == 0 && v.now.Sub(r.asked.last) > quiet:
+	case hasStopped:
 		return stopped
 	case r.Role != Heartbeat:
 		return running
-	case isRejected:
+	case v.wasRejected(r): // Heartbeats that work matter only if some have failed.
 		return recovered
 	}
 	return background
 }
+
+func (v view) hasFault() bool { return !v.faulted.IsZero() }
+
+// endedBeforeFault reports whether there is a fault, and none of the row's requests was sent since it began.
+func (v view) endedBeforeFault(r *row) bool { return v.hasFault() && r.asked.since == 0 }
+
+// wasRejected reports whether the latest of the row's errors has come from the broker.
+func (v view) wasRejected(r *row) bool { return isRejection(v.latestError(r).name) }
+
+// keepsFailing reports whether the broker has rejected the row's requests recently, or since their latest success.
+func (v view) keepsFailing(r *row) bool {
+	rejected := v.latestError(r).last
+	return v.wasRejected(r) && (rejected.After(r.succeeded.last) || v.now.Sub(rejected) < quiet)
+}
+
+func (v view) isFailing(r *row) bool { return v.keepsFailing(r) || v.isOverdue(r) || v.isThrottled(r) }
 
 // errorsOf returns the errors since the fault, or all if there is no fault, the latest first.
 func (v view) errorsOf(r *row) []errorTotal {

@@ -19,12 +19,12 @@ type gap struct {
 	first, last time.Time
 }
 
-func (g *gap) add(run *line) {
-	if g.lines == 0 || run.first.Before(g.first) {
-		g.first = run.first
+func (g *gap) add(e *entry) {
+	if g.lines == 0 || e.first.Before(g.first) {
+		g.first = e.first
 	}
-	if run.last.After(g.last) {
-		g.last = run.last
+	if e.last.After(g.last) {
+		g.last = e.last
 	}
 	g.lines++
 }
@@ -37,28 +37,28 @@ func (l *Log) trim() {
 		moments = append(moments, m.at)
 	}
 	moments = append(moments, time.Now())
-	remoteness := make(map[*line]time.Duration, len(l.lines))
-	for _, run := range l.lines {
+	remoteness := make(map[*entry]time.Duration, len(l.entries))
+	for _, e := range l.entries {
 		// The added second lets an error outrank a success at the same moment.
-		remoteness[run] = run.distanceTo(moments) + time.Second
-		if run.latest.Error != "" {
-			remoteness[run] /= errorWeight
+		remoteness[e] = e.distanceTo(moments) + time.Second
+		if e.latest.Error != "" {
+			remoteness[e] /= errorWeight
 		}
 	}
-	slices.SortStableFunc(l.lines, func(a, b *line) int { return cmp.Compare(remoteness[a], remoteness[b]) })
-	for _, run := range l.lines[keptLines:] {
-		run.isEnded = true
-		l.dropped.add(run)
+	slices.SortStableFunc(l.entries, func(a, b *entry) int { return cmp.Compare(remoteness[a], remoteness[b]) })
+	for _, e := range l.entries[keptLines:] {
+		e.isEnded = true
+		l.dropped.add(e)
 	}
-	l.lines = slices.Delete(l.lines, keptLines, len(l.lines))
+	l.entries = slices.Delete(l.entries, keptLines, len(l.entries))
 }
 
-// distanceTo returns the time between the line's requests and the nearest of some sorted moments. It is zero outside
+// distanceTo returns the time between the entry's requests and the nearest of some sorted moments. It is zero outside
 // of their range.
-func (run *line) distanceTo(moments []time.Time) time.Duration {
-	next, _ := slices.BinarySearchFunc(moments, run.first, time.Time.Compare)
+func (e *entry) distanceTo(moments []time.Time) time.Duration {
+	next, _ := slices.BinarySearchFunc(moments, e.first, time.Time.Compare)
 	if next == 0 || next == len(moments) {
 		return 0
 	}
-	return max(0, min(run.first.Sub(moments[next-1]), moments[next].Sub(run.last)))
+	return max(0, min(e.first.Sub(moments[next-1]), moments[next].Sub(e.last)))
 }

@@ -59,59 +59,59 @@ func (l *Log) textLines(pending []Pending, origin time.Time) (all []textLine) {
 	if l.unlisted > 0 {
 		note(time.Now(), "the log is full, so %d requests are left out", l.unlisted)
 	}
-	waiting := linesOf(pending)
-	for _, run := range slices.Concat(l.lines, waiting[:min(len(waiting), maxListed)]) {
-		all = append(all, textLine{run.first, run.text(origin)})
+	waiting := entriesOf(pending)
+	for _, e := range slices.Concat(l.entries, waiting[:min(len(waiting), maxListed)]) {
+		all = append(all, textLine{e.first, e.text(origin)})
 	}
 	slices.SortStableFunc(all, func(a, b textLine) int { return a.at.Compare(b.at) })
 	return all
 }
 
-// linesOf returns a line for the pending requests of each connection and subject.
-func linesOf(pending []Pending) (all []*line) {
+// entriesOf returns an entry for the pending requests of each connection and subject.
+func entriesOf(pending []Pending) (all []*entry) {
 	type key struct {
 		conn   *Conn
 		stream *stream
 	}
-	runs := map[key]*line{}
+	entries := map[key]*entry{}
 	for _, p := range pending {
 		if p.stream == nil {
 			continue
 		}
 		k := key{p.conn, p.stream}
-		if runs[k] == nil {
-			runs[k] = p.newLine(p.currentTouch())
-			all = append(all, runs[k])
+		if entries[k] == nil {
+			entries[k] = p.newEntry(p.currentInvolvement())
+			all = append(all, entries[k])
 		}
-		runs[k].extend(p, Result{Error: "no response yet", Position: p.position})
+		entries[k].extend(p, Result{Error: "no response yet", Position: p.position})
 	}
 	return all
 }
 
-func (run *line) text(origin time.Time) string {
+func (e *entry) text(origin time.Time) string {
 	last := ""
-	conn := strconv.Itoa(run.firstConn)
-	position := run.lowest.String()
-	r := run.latest
-	if run.count > 1 {
-		last = seconds(run.last, origin)
+	conn := strconv.Itoa(e.firstConn)
+	position := e.lowest.String()
+	r := e.latest
+	if e.count > 1 {
+		last = seconds(e.last, origin)
 	}
-	if run.conn.id != run.firstConn {
-		conn += ".." + strconv.Itoa(run.conn.id)
+	if e.conn.id != e.firstConn {
+		conn += ".." + strconv.Itoa(e.conn.id)
 	}
-	if run.highest != run.lowest {
-		position += ".." + run.highest.String()
+	if e.highest != e.lowest {
+		position += ".." + e.highest.String()
 	}
 	outcome := seq.Join(", ",
 		cmp.Or(r.Error, seq.When(r.IsOneWay, "sent"), "ok"),
-		seq.When(run.key.isPoll() && r.Error == "", fmt.Sprintf("%d with messages", run.withData)),
-		seq.When(run.redeliveries > 0, fmt.Sprint(run.redeliveries, run.key.redeliveryUnit(run.redeliveries))),
+		seq.When(e.key.isPoll() && r.Error == "", fmt.Sprintf("%d with messages", e.withData)),
+		seq.When(e.redeliveries > 0, fmt.Sprint(e.redeliveries, e.key.redeliveryUnit(e.redeliveries))),
 		seq.When(r.Throttle > 0, fmt.Sprint("throttled for up to ", r.Throttle)),
 		printable(r.Values),
-		seq.When(run.key.isOfWitness, "by the fresh client of env.Witness"),
+		seq.When(e.key.isOfWitness, "by the fresh client of env.Witness"),
 	)
-	return fmt.Sprintf(lineFormat, seconds(run.first, origin), last, strconv.FormatInt(run.count, 10), conn, dash(run.key.node),
-		dash(string(run.touch)), dash(run.key.Group), run.key.label(), dash(position), outcome)
+	return fmt.Sprintf(lineFormat, seconds(e.first, origin), last, strconv.FormatInt(e.count, 10), conn, dash(e.key.node),
+		dash(string(e.involvement)), dash(e.key.Group), e.key.label(), dash(position), outcome)
 }
 
 // isPoll reports whether the responses may deliver messages.
