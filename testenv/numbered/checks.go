@@ -71,7 +71,7 @@ func (t *Topic) RequireStored() {
 		early.Symptom = evidence.Violation
 		early.Hint = "if the producer only queues a message, use Next in place of Send, and call done with the broker's result; " +
 			"if it reports no result, set OnlyQueues in the topic's Spec"
-		t.report.Conclude(early, check.Listing("acknowledged early, and stored only later", named(late)))
+		t.report.Conclude(early, check.Listing("acknowledged early, and stored only later", t.report.WithNames(late)))
 	}
 	t.judgeWith(topic, t.noDuplicates(), t.signsOfRepeatedSends)
 	t.judgeStoredOrder(topic)
@@ -294,7 +294,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 	t.rejectUnseenMode(topic, unhandled)
 	latest := t.reread(topic)
 	gone := slices.DeleteFunc(slices.Clone(unhandled), func(m check.Violation) bool { return latest.Copies(m.ID) > 0 })
-	err := t.considerUndelivered(unhandled, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, named(unhandled))))
+	err := t.considerUndelivered(unhandled, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, t.report.WithNames(unhandled))))
 	err = t.explainRemoved(latest, len(unhandled), gone, err)
 	if owed := t.stillOwed(latest, unhandled); len(owed) > 0 {
 		c, err = t.explainUnhandled(c, check.Result{Violations: slices.Concat(gone, owed)}, err)

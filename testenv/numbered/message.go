@@ -9,24 +9,13 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
-
-// nameOf returns a message's number as a failure shows it, so that it looks like neither a count nor an offset.
-func nameOf(id history.ID) string { return "#" + id.String() }
-
-// named returns violations whose texts begin with the names of their messages.
-func named(violations []check.Violation) []check.Violation {
-	violations = slices.Clone(violations)
-	for i, v := range violations {
-		violations[i].Text = nameOf(v.ID) + strings.TrimPrefix(v.Text, v.ID.String())
-	}
-	return violations
-}
 
 // step is something that has happened to a message.
 type step struct {
@@ -66,7 +55,7 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 	if !t.hidesAcknowledgements() {
 		steps = append(steps, stepsOfPosition(t.group.Readings(), m, t.history.Promises().Position)...)
 	}
-	s.Message = nameOf(id) + " " + describeSteps(steps, hooks.Of(t.env).Record.Timeline().Started())
+	s.Message = report.NumberOf(id) + " " + describeSteps(steps, hooks.Of(t.env).Record.Timeline().Started())
 	return s
 }
 

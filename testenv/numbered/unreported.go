@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
@@ -83,7 +84,7 @@ func (t *Topic) judgeUnreported(topic *check.Topic) {
 	c := check.ProducerReturns.At(check.Advisory).Saying("each message of Next is stored, or gets a result")
 	c.Symptom = evidence.Loss
 	c.Hint = "call done for each message, also if its send has failed"
-	listed := check.Listing("neither stored nor reported, although later messages were acknowledged", seq.Map(u.overtaken, nameOf))
+	listed := check.Listing("neither stored nor reported, although later messages were acknowledged", seq.Map(u.overtaken, report.NumberOf))
 	err := fmt.Errorf("after %v, %w", time.Since(began).Round(time.Second), listed)
 	t.report.Conclude(c, judge.Unexplained("the producer may have dropped them, or the case may have ignored their errors", err))
 }

@@ -38,11 +38,21 @@ func (r *Record) isDirect() bool {
 	return isDirect
 }
 
+// streamsLocked reports whether entries go to the test's log immediately. The caller has locked held.mu.
+func (r *Record) streamsLocked() bool { return !r.isDirect() || testing.Verbose() || r.held.isReleased }
+
+// isHeld reports whether the log is held back until the test ends.
+func (r *Record) isHeld() bool {
+	r.held.mu.Lock()
+	defer r.held.mu.Unlock()
+	return !r.streamsLocked()
+}
+
 // hold calls keep with the held log, and reports whether it has. It does not if the test's log streams.
 func (r *Record) hold(keep func(*heldLog)) bool {
 	r.held.mu.Lock()
 	defer r.held.mu.Unlock()
-	if !r.isDirect() || testing.Verbose() || r.held.isReleased {
+	if r.streamsLocked() {
 		return false
 	}
 	keep(&r.held)
@@ -75,7 +85,7 @@ func (r *Record) Append(text string) {
 func (r *Record) SayFailure(x evidence.Explanation) {
 	r.t.Helper()
 	e := r.timeline.AddWait(nil, "failed", "%v", x)
-	if r.hold(func(*heldLog) {}) {
+	if r.isHeld() {
 		r.t.Log(r.Format(x))
 	} else {
 		r.t.Log(e.String())

@@ -40,13 +40,19 @@ func (u *Ruling) latest() *check.Result {
 
 // Describe returns the error of a result, with the names of its records. It is nil if the rule holds.
 func (r Reporter) Describe(result check.Result) error {
-	result.Violations = slices.Clone(result.Violations)
-	for i, v := range result.Violations {
+	result.Violations = r.WithNames(result.Violations)
+	return result.Err()
+}
+
+// WithNames returns a copy of violations whose texts begin with the names of their records, in place of their numbers.
+func (r Reporter) WithNames(violations []check.Violation) []check.Violation {
+	violations = slices.Clone(violations)
+	for i, v := range violations {
 		if rest, isNumbered := strings.CutPrefix(v.Text, v.ID.String()); isNumbered && v.ID != 0 {
-			result.Violations[i].Text = r.nameOf(v.ID) + rest
+			violations[i].Text = r.nameOf(v.ID) + rest
 		}
 	}
-	return result.Err()
+	return violations
 }
 
 func (r Reporter) traced(result *check.Result, err error) error {
@@ -66,10 +72,13 @@ func (r Reporter) trace(id history.ID, read int) *evidence.Trace {
 	return trace
 }
 
-// nameOf returns the name of a record in a failure, which looks like neither a count nor an offset.
+// nameOf returns the name of a record in a failure.
 func (r Reporter) nameOf(id history.ID) string {
 	if r.RecordName != nil {
 		return r.RecordName(id)
 	}
-	return "#" + id.String()
+	return NumberOf(id)
 }
+
+// NumberOf returns a record's number as a failure shows it, so that it looks like neither a count nor an offset.
+func NumberOf(id history.ID) string { return "#" + id.String() }
