@@ -52,6 +52,13 @@ linters:
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv$, desc: a package that needs Env belongs in internal/engine}
+        owners:
+          files:
+            - "**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,service}/**"
+            - "!$test"
+          deny:
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/sweep, desc: &seam ask package subject}
+            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/schedule, desc: *seam}
         brokers-and-below:
           files:
             - "**/testenv/internal/**"
