@@ -66,7 +66,7 @@ func (p *printer) absent(r *Report, s search) {
 	}
 	slices.SortStableFunc(absent, func(a, b *findings.Finding) int { return trueFirst(r.resultOf(a) != nil, r.resultOf(b) != nil) })
 	for _, bug := range absent[:min(len(absent), maxAbsent)] {
-		p.line("\n%s", render.Wrap(r.whyAbsent(bug)+": "+bug.Title, render.Limit(p.Width), "  "))
+		p.line("\n%s", evidence.Wrap(r.whyAbsent(bug)+": "+bug.Title, render.Limit(p.Width), "  "))
 		p.field("ID:", bug.ID())
 		p.paragraph("Affected:", bug.Product().Name+" "+seq.Join(", with ", bug.Range(), bug.NeedsBroker()))
 		p.paragraph("Needs:", bug.DescribeNeeds())
@@ -121,7 +121,7 @@ func (p *printer) finding(f Finding) {
 	} else if f.Ignored {
 		status += " (ignored)"
 	}
-	p.line("\n%s", render.Wrap("["+f.Impact+"] "+f.Title, render.Limit(p.Width), "  "))
+	p.line("\n%s", evidence.Wrap("["+f.Impact+"] "+f.Title, render.Limit(p.Width), "  "))
 	p.field("ID:", f.ID)
 	p.field("Status:", status)
 	if !f.Blocking {

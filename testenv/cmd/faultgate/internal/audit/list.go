@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -66,7 +67,7 @@ func (p *printer) notes(c Client) {
 
 func (p *printer) counted(label, counts string) {
 	if counts != "" {
-		p.line("%s", render.Wrap(label+counts, render.Limit(p.Width), "    "))
+		p.line("%s", evidence.Wrap(label+counts, render.Limit(p.Width), "    "))
 	}
 }
 

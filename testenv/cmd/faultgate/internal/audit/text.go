@@ -41,7 +41,7 @@ func (r *Report) Text(v View) string {
 		p.detailed(r)
 		return p.String()
 	}
-	p.line("%s", render.Wrap(r.conclusion(), render.Limit(p.Width), "  "))
+	p.line("%s", evidence.Wrap(r.conclusion(), render.Limit(p.Width), "  "))
 	p.acceptGaps(r)
 	showsDetails := v.All || len(v.Show) > 0
 	if !showsDetails {
@@ -107,7 +107,7 @@ func (p *printer) hidden(r *Report) {
 		p.line("\nWhat each -ignore has hidden:")
 	}
 	for _, v := range r.Ignored {
-		p.line("%s", render.Wrap("  "+v.String(), render.Limit(p.Width), "    "))
+		p.line("%s", evidence.Wrap("  "+v.String(), render.Limit(p.Width), "    "))
 	}
 }
 

@@ -170,7 +170,7 @@ func (d *Display) Report(p results.Progress) {
 	}
 	switch {
 	case d.Verbose && (p.Cell == nil || p.Cell.TestFailed() || !render.IsTrial(p.Cell.Case)):
-		_ = d.print(render.Wrap(render.ProgressLine(p), d.width(), "             ") + "\n")
+		_ = d.print(evidence.Wrap(render.ProgressLine(p), d.width(), "             ") + "\n")
 	case d.width() == 0 && isFailure(p):
 		key := test // A comparison repeats a failure to confirm it.
 		if p.Cell != nil {

@@ -185,7 +185,7 @@ func Fit(report string, width int) string {
 	for i, text := range lines {
 		m := labelled.FindStringSubmatch(text)
 		if isSentence(text) && i < last {
-			lines[i] = Wrap(text, width, "    ")
+			lines[i] = evidence.Wrap(text, width, "    ")
 		}
 		if m == nil || len(m[0]) != evidence.TextColumn {
 			continue

@@ -45,7 +45,7 @@ func knownSections(k gate.Known) []Section {
 func IgnoredLines(l ignore.List) []string { return seq.Map(l, ignore.Value.String) }
 
 func ignoredSection(l ignore.List) Section {
-	lines := seq.Map(IgnoredLines(l), func(text string) string { return Wrap(text, Limit(0)-len("  - "), "") })
+	lines := seq.Map(IgnoredLines(l), func(text string) string { return evidence.Wrap(text, Limit(0)-len("  - "), "") })
 	return Section{"what each -ignore has hidden", lines, len(l)}
 }
 

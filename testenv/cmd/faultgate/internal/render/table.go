@@ -138,7 +138,7 @@ func (t Table) widths(limit int) []int {
 // wrapCell breaks a cell between words, and within a word that is wider than the column.
 func wrapCell(cell string, width int) string {
 	var lines []string
-	for words := range strings.SplitSeq(Wrap(cell, width, ""), "\n") {
+	for words := range strings.SplitSeq(evidence.Wrap(cell, width, ""), "\n") {
 		lines = append(lines, text.WrapText(words, width))
 	}
 	return strings.Join(lines, "\n")
@@ -162,7 +162,7 @@ func Columns(head []string, rows [][]string, width int) string {
 		for i, cell := range row[:last] {
 			lead += fmt.Sprintf("%-*s  ", widths[i], cell)
 		}
-		b.WriteString(Wrap(lead+row[last], Limit(width), strings.Repeat(" ", utf8.RuneCountInString(lead))) + "\n")
+		b.WriteString(evidence.Wrap(lead+row[last], Limit(width), strings.Repeat(" ", utf8.RuneCountInString(lead))) + "\n")
 	}
 	return b.String()
 }
@@ -198,6 +198,3 @@ func Labelled(format string, items [][2]string) (text string) {
 	}
 	return text
 }
-
-// Wrap breaks a line between words so that it fits a width, as a failure's message does.
-func Wrap(s string, width int, indent string) string { return evidence.Wrap(s, width, indent) }
