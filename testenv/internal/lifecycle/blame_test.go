@@ -30,17 +30,36 @@ import (
 
 func TestKafkaBlameRestsOnTheRequests(t *testing.T) {
 	runRows(t,
-		row{"a consumer commits only when a fault revokes its partitions", commitsAtRevoke, "", nil, says(`\[check consumer/commits\]`)},
-		row{"a consumer commits with its first generation", commitsWithFirstGeneration, "client",
-			says("keeps sending OffsetCommit with a generation that the broker has rejected"), nil},
-		row{"a consumer rewinds after a commit whose response was replaced", rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
-			return k.Fail(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()), kerr.RequestTimedOut.Code)
-		}), "", nil, nil},
-		row{"a consumer rewinds after a commit whose response was lost", rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
-			return k.Lose(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()))
-		}), "", nil, nil},
-		row{"retention removes messages that a consumer has not got", missesRetention, "unknown",
-			says("the topic no longer has them"), says("stalled")},
+		row{
+			name:  "a consumer commits only when a fault revokes its partitions",
+			run:   commitsAtRevoke,
+			omits: patterns(`\[check consumer/commits\]`),
+		},
+		row{
+			name:    "a consumer commits with its first generation",
+			run:     commitsWithFirstGeneration,
+			atFault: "client",
+			says:    patterns("keeps sending OffsetCommit with a generation that the broker has rejected"),
+		},
+		row{
+			name: "a consumer rewinds after a commit whose response was replaced",
+			run: rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
+				return k.Fail(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()), kerr.RequestTimedOut.Code)
+			}),
+		},
+		row{
+			name: "a consumer rewinds after a commit whose response was lost",
+			run: rewindsToLastCommit(func(k *testenv.Kafka) testenv.Fault {
+				return k.Lose(testenv.KafkaResponses(kmsg.OffsetCommit.Int16()))
+			}),
+		},
+		row{
+			name:    "retention removes messages that a consumer has not got",
+			run:     missesRetention,
+			atFault: "unknown",
+			says:    patterns("the topic no longer has them"),
+			omits:   patterns("stalled"),
+		},
 	)
 }
 
@@ -142,13 +161,33 @@ func TestRejectedFeedIsAnErrorOfTheHarness(t *testing.T) {
 }
 
 func TestPulsarBlameRestsOnTheRequests(t *testing.T) {
-	seeks := says("it has sent SEEK or UNSUBSCRIBE", `ledger \d+, entry \d+`)
+	seeks := patterns("it has sent SEEK or UNSUBSCRIBE", `ledger \d+, entry \d+`)
 	runRows(t,
-		row{"a consumer seeks back after a cut", seeksBackAfter((*testenv.Broker).Cut), "client", seeks, nil},
-		row{"a consumer seeks back after a pause", seeksBackAfter((*testenv.Broker).Pause), "client", seeks,
-			says("is not checked: the fault")},
-		row{"a consumer seeks back after a kill", seeksBackAfter((*testenv.Broker).Kill), "client", seeks, nil},
-		row{"a case checks where its own seek leads", seeksOnPurpose, "unknown", says("which the case may intend"), nil},
+		row{
+			name:    "a consumer seeks back after a cut",
+			run:     seeksBackAfter((*testenv.Broker).Cut),
+			atFault: "client",
+			says:    seeks,
+		},
+		row{
+			name:    "a consumer seeks back after a pause",
+			run:     seeksBackAfter((*testenv.Broker).Pause),
+			atFault: "client",
+			says:    seeks,
+			omits:   patterns("is not checked: the fault"),
+		},
+		row{
+			name:    "a consumer seeks back after a kill",
+			run:     seeksBackAfter((*testenv.Broker).Kill),
+			atFault: "client",
+			says:    seeks,
+		},
+		row{
+			name:    "a case checks where its own seek leads",
+			run:     seeksOnPurpose,
+			atFault: "unknown",
+			says:    patterns("which the case may intend"),
+		},
 	)
 }
 
@@ -213,7 +252,12 @@ func subscribe(t testing.TB, env *testenv.Env, options pulsar.ClientOptions, ord
 }
 
 func TestReferenceClientSaysNothingAboutAnExclusiveSubscription(t *testing.T) {
-	runRows(t, row{"the broker keeps a half-open consumer", halfOpenConsumer, "unknown", says("last SUBSCRIBE with ConsumerBusy"), nil})
+	runRows(t, row{
+		name:    "the broker keeps a half-open consumer",
+		run:     halfOpenConsumer,
+		atFault: "unknown",
+		says:    patterns("last SUBSCRIBE with ConsumerBusy"),
+	})
 }
 
 // halfOpenConsumer abandons its connection long before the broker does. Pulsar 3.0.2 would let it resubscribe.
@@ -235,8 +279,13 @@ func halfOpenConsumer(t testing.TB) {
 
 func TestPollsThatFailAreNoEmptyPolls(t *testing.T) {
 	redirectRocketMQLog(t)
-	runRows(t, row{"a consumer outlives its proxy", outlivesProxy, "client",
-		says("does not send Telemetry", `(ReceiveMessage|Heartbeat) .*\n.* \d+ got `), says("gets none")})
+	runRows(t, row{
+		name:    "a consumer outlives its proxy",
+		run:     outlivesProxy,
+		atFault: "client",
+		says:    patterns("does not send Telemetry", `(ReceiveMessage|Heartbeat) .*\n.* \d+ got `),
+		omits:   patterns("gets none"),
+	})
 }
 
 // outlivesProxy has a consumer that does not send its settings to a proxy that has restarted.
@@ -257,9 +306,19 @@ func outlivesProxy(t testing.TB) {
 func TestLatePollIsNoFinalRejection(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t,
-		row{"a consumer hangs after one late poll", pollsLate(true), "client",
-			says("the poll was late"), says("no fresh client has repeated")},
-		row{"every poll is late", pollsLate(false), "unknown", says("keeps getting ILLEGAL_POLLING_TIME"), nil},
+		row{
+			name:    "a consumer hangs after one late poll",
+			run:     pollsLate(true),
+			atFault: "client",
+			says:    patterns("the poll was late"),
+			omits:   patterns("no fresh client has repeated"),
+		},
+		row{
+			name:    "every poll is late",
+			run:     pollsLate(false),
+			atFault: "unknown",
+			says:    patterns("keeps getting ILLEGAL_POLLING_TIME"),
+		},
 	)
 }
 

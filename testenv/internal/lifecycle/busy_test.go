@@ -19,14 +19,40 @@ import (
 
 func TestBusyConsumerHasToAskForMessagesAgain(t *testing.T) {
 	runRows(t,
-		row{"it pauses forever", polling{isFed: true, pauses: true}.run, "client",
-			says(`\[check client/recovers\]`, "has neither received nor asked for one since"), nil},
-		row{"it gets messages", polling{isFed: true}.run, "", nil, says("warning")},
-		row{"its topic has no more", polling{backlog: 10}.run, "", nil, says("warning")},
-		row{"it has prefetched a long backlog", polling{backlog: 5000}.run, "", nil, says("warning")},
-		row{"it has done so after an earlier fault", polling{isFed: true, burst: 5000}.run, "", says("prefetched enough"), says("warning")},
-		row{"another group asks for it", polling{isFed: true, hasSibling: true}.run, "", says("those of another group"), says("warning")},
-		row{"the consumer is another client", consumerBesideABusyClientIsClosed, "", nil, nil},
+		row{
+			name:    "it pauses forever",
+			run:     polling{isFed: true, pauses: true}.run,
+			atFault: "client",
+			says:    patterns(`\[check client/recovers\]`, "has neither received nor asked for one since"),
+		},
+		row{
+			name:  "it gets messages",
+			run:   polling{isFed: true}.run,
+			omits: patterns("warning"),
+		},
+		row{
+			name:  "its topic has no more",
+			run:   polling{backlog: 10}.run,
+			omits: patterns("warning"),
+		},
+		row{
+			name:  "it has prefetched a long backlog",
+			run:   polling{backlog: 5000}.run,
+			omits: patterns("warning"),
+		},
+		row{
+			name:  "it has done so after an earlier fault",
+			run:   polling{isFed: true, burst: 5000}.run,
+			says:  patterns("prefetched enough"),
+			omits: patterns("warning"),
+		},
+		row{
+			name:  "another group asks for it",
+			run:   polling{isFed: true, hasSibling: true}.run,
+			says:  patterns("those of another group"),
+			omits: patterns("warning"),
+		},
+		row{name: "the consumer is another client", run: consumerBesideABusyClientIsClosed},
 	)
 }
 

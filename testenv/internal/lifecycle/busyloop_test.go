@@ -17,15 +17,38 @@ import (
 func TestBusyLoopShowsInACase(t *testing.T) {
 	const check, where = `\[check goroutines/no-busy-loop\]`, `last seen in spintest.\(\*Buffer\).Reserve at spintest.go`
 	runRows(t,
-		row{"a call loops during the outage", looping{}.run, "",
-			says("warning", check, "a call of spintest", where, "ForbidBusyLoops"), nil},
-		row{"the case forbids that", looping{forbids: true}.run, "client", says(check, where), nil},
-		row{"a goroutine loops from then on", looping{start: (*spintest.Buffer).ReserveInBackground}.run, "",
-			says("warning", check, where), nil},
-		row{"the loop may be the case's", looping{start: reserveInHandler}.run, "", nil, says("warning")},
-		row{"the case forbids that too", looping{start: reserveInHandler, forbids: true}.run, "unknown",
-			says(check, "the case's call of"), nil},
-		row{"the case sends without a pause", sendsWithoutAPause, "", nil, says("warning")},
+		row{
+			name: "a call loops during the outage",
+			run:  looping{}.run,
+			says: patterns("warning", check, "a call of spintest", where, "ForbidBusyLoops"),
+		},
+		row{
+			name:    "the case forbids that",
+			run:     looping{forbids: true}.run,
+			atFault: "client",
+			says:    patterns(check, where),
+		},
+		row{
+			name: "a goroutine loops from then on",
+			run:  looping{start: (*spintest.Buffer).ReserveInBackground}.run,
+			says: patterns("warning", check, where),
+		},
+		row{
+			name:  "the loop may be the case's",
+			run:   looping{start: reserveInHandler}.run,
+			omits: patterns("warning"),
+		},
+		row{
+			name:    "the case forbids that too",
+			run:     looping{start: reserveInHandler, forbids: true}.run,
+			atFault: "unknown",
+			says:    patterns(check, "the case's call of"),
+		},
+		row{
+			name:  "the case sends without a pause",
+			run:   sendsWithoutAPause,
+			omits: patterns("warning"),
+		},
 	)
 }
 

@@ -22,29 +22,67 @@ import (
 func TestCompactionExcusesOnlyWhatItCanHaveRemoved(t *testing.T) {
 	const excused = "compaction has removed them"
 	runRows(t,
-		row{"a correct producer", producesToCompacted(promptly, ""), "",
-			says(`topic/no-loss excuses \d+ messages?: ` + excused), says("acknowledged early")},
-		row{"a producer drops the latest of a key", producesToCompacted(promptly, "20"), "client", says("not stored: #20\n"), nil},
-		row{"a producer drops what is not compacted yet", producesToCompacted(never, "7"), "client",
-			says("not stored: #7\n"), says(excused)},
-		row{"a producer drops what a later message would replace", producesToCompacted(promptly, "2"), "client",
-			says("too few offsets are missing"), nil},
-		row{"a correct consumer is late", consumesCompacted(promptly, nil), "",
-			says(`consumer/complete excuses \d+ messages?: ` + excused), nil},
-		row{"a consumer drops what is not compacted yet", consumesCompacted(never, func(r *kgo.Record) bool { return r.Offset == 7 }),
-			"client", says("lost: ", `not handled: #8 \(`), says(excused)},
-		row{"a consumer stops polling", stopsPollingCompacted, "client",
-			says("stalled: ", "the topic has the settings cleanup.policy=compact\n"), nil},
+		row{
+			name:  "a correct producer",
+			run:   producesToCompacted(promptly, ""),
+			says:  patterns(`topic/no-loss excuses \d+ messages?: ` + excused),
+			omits: patterns("acknowledged early"),
+		},
+		row{
+			name:    "a producer drops the latest of a key",
+			run:     producesToCompacted(promptly, "20"),
+			atFault: "client",
+			says:    patterns("not stored: #20\n"),
+		},
+		row{
+			name:    "a producer drops what is not compacted yet",
+			run:     producesToCompacted(never, "7"),
+			atFault: "client",
+			says:    patterns("not stored: #7\n"),
+			omits:   patterns(excused),
+		},
+		row{
+			name:    "a producer drops what a later message would replace",
+			run:     producesToCompacted(promptly, "2"),
+			atFault: "client",
+			says:    patterns("too few offsets are missing"),
+		},
+		row{
+			name: "a correct consumer is late",
+			run:  consumesCompacted(promptly, nil),
+			says: patterns(`consumer/complete excuses \d+ messages?: ` + excused),
+		},
+		row{
+			name:    "a consumer drops what is not compacted yet",
+			run:     consumesCompacted(never, func(r *kgo.Record) bool { return r.Offset == 7 }),
+			atFault: "client",
+			says:    patterns("lost: ", `not handled: #8 \(`),
+			omits:   patterns(excused),
+		},
+		row{
+			name:    "a consumer stops polling",
+			run:     stopsPollingCompacted,
+			atFault: "client",
+			says:    patterns("stalled: ", "the topic has the settings cleanup.policy=compact\n"),
+		},
 	)
 }
 
 func TestRemovedMessagesAreCountedAndAccuseNobody(t *testing.T) {
 	runRows(t,
-		row{"the retention is too short", outlivesRetention, "unknown",
-			says("lost: ", `not handled: #1, #2, #3, #4 and \d+ more; the topic no longer has them \(2[01] in all\)`,
-				"retention.ms=1000"), nil},
-		row{"a consumer deletes what it has dropped", dropsAndDeletes, "unknown",
-			says("lost: ", "not handled: #8[ ;]", "a client of the case has sent DeleteRecords"), nil},
+		row{
+			name:    "the retention is too short",
+			run:     outlivesRetention,
+			atFault: "unknown",
+			says: patterns("lost: ", `not handled: #1, #2, #3, #4 and \d+ more; the topic no longer has them \(2[01] in all\)`,
+				"retention.ms=1000"),
+		},
+		row{
+			name:    "a consumer deletes what it has dropped",
+			run:     dropsAndDeletes,
+			atFault: "unknown",
+			says:    patterns("lost: ", "not handled: #8[ ;]", "a client of the case has sent DeleteRecords"),
+		},
 	)
 }
 
@@ -177,39 +215,49 @@ func dropsAndDeletes(t testing.TB) {
 }
 
 func TestPulsarLossShowsThePoliciesOfItsTopic(t *testing.T) {
-	runRows(t, row{"the topic is deleted", func(t testing.TB) {
-		env, p, _, client := connectToPulsar(t, numbered.Spec{})
-		namespace, err := p.CreateNamespace(env.Context(), env.UniqueName("expiring"))
-		require.NoError(t, err)
-		require.NoError(t, p.Admin(env.Context(), http.MethodPost, "/admin/v2/namespaces/"+namespace+"/messageTTL", 3600, nil))
-		orders := numbered.NewTopic(env, p, numbered.Spec{Name: namespace + "/orders"})
-		orders.Append(8)
-		fault := env.Inject(p.Latency(10 * time.Millisecond))
-		require.NoError(t, p.Admin(env.Context(), http.MethodDelete, "/admin/v2/persistent/"+orders.Name+"?force=true", nil, nil))
-		consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
-		require.NoError(t, err)
-		handleAll(env, consumer, orders)
-		fault.Heal()
-		orders.RequireHandled(5 * time.Second)
-	}, "unknown", says(`no longer has them \(8 in all\)`, `messageTTL=3600, retention=\{"retentionTimeInMinutes":-1`), nil})
+	runRows(t, row{
+		name: "the topic is deleted",
+		run: func(t testing.TB) {
+			env, p, _, client := connectToPulsar(t, numbered.Spec{})
+			namespace, err := p.CreateNamespace(env.Context(), env.UniqueName("expiring"))
+			require.NoError(t, err)
+			require.NoError(t, p.Admin(env.Context(), http.MethodPost, "/admin/v2/namespaces/"+namespace+"/messageTTL", 3600, nil))
+			orders := numbered.NewTopic(env, p, numbered.Spec{Name: namespace + "/orders"})
+			orders.Append(8)
+			fault := env.Inject(p.Latency(10 * time.Millisecond))
+			require.NoError(t, p.Admin(env.Context(), http.MethodDelete, "/admin/v2/persistent/"+orders.Name+"?force=true", nil, nil))
+			consumer, err := client.Subscribe(pulsar.ConsumerOptions{Topic: orders.Name, SubscriptionName: orders.Group})
+			require.NoError(t, err)
+			handleAll(env, consumer, orders)
+			fault.Heal()
+			orders.RequireHandled(5 * time.Second)
+		},
+		atFault: "unknown",
+		says:    patterns(`no longer has them \(8 in all\)`, `messageTTL=3600, retention=\{"retentionTimeInMinutes":-1`),
+	})
 }
 
 func TestRocketMQLossShowsTheRetentionOfItsBroker(t *testing.T) {
-	runRows(t, row{"the topic is deleted", func(t testing.TB) {
-		const deleteTopicInBroker = 215
-		env := testenv.Incident(t, "", rmq.NewProducer, testenv.Case{Concurrent: true, NoFault: true})
-		r := env.StartRocketMQ(testenv.RocketMQSpec{})
-		orders := numbered.NewTopic(env, r, numbered.Spec{})
-		orders.Append(8)
-		orders.Handled([]byte("1"))
-		// The broker indexes a message after it has stored it. A late index would survive the deletion of the topic.
-		require.Eventually(t, func() bool {
-			values, err := orders.Read(env.Context())
-			return err == nil && len(values[0]) == 8
-		}, time.Minute, 50*time.Millisecond)
-		_, err := r.Admin(env.Context(), deleteTopicInBroker, testenv.RocketMQCommand{Fields: map[string]string{"topic": orders.Name}})
-		require.NoError(t, err)
-		require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: orders.Name, Queues: 1}))
-		orders.RequireHandled(time.Second)
-	}, "unknown", says("7 of these 8 have left the topic", `diskMaxUsedSpaceRatio=\d+, fileReservedTime=\d+`), nil})
+	runRows(t, row{
+		name: "the topic is deleted",
+		run: func(t testing.TB) {
+			const deleteTopicInBroker = 215
+			env := testenv.Incident(t, "", rmq.NewProducer, testenv.Case{Concurrent: true, NoFault: true})
+			r := env.StartRocketMQ(testenv.RocketMQSpec{})
+			orders := numbered.NewTopic(env, r, numbered.Spec{})
+			orders.Append(8)
+			orders.Handled([]byte("1"))
+			// The broker indexes a message after it has stored it. A late index would survive the deletion of the topic.
+			require.Eventually(t, func() bool {
+				values, err := orders.Read(env.Context())
+				return err == nil && len(values[0]) == 8
+			}, time.Minute, 50*time.Millisecond)
+			_, err := r.Admin(env.Context(), deleteTopicInBroker, testenv.RocketMQCommand{Fields: map[string]string{"topic": orders.Name}})
+			require.NoError(t, err)
+			require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: orders.Name, Queues: 1}))
+			orders.RequireHandled(time.Second)
+		},
+		atFault: "unknown",
+		says:    patterns("7 of these 8 have left the topic", `diskMaxUsedSpaceRatio=\d+, fileReservedTime=\d+`),
+	})
 }

@@ -65,7 +65,7 @@ func runRows(t *testing.T, rows ...row) {
 	assert.NoError(t, running.Wait())
 }
 
-func says(patterns ...string) []string { return patterns }
+func patterns(all ...string) []string { return all }
 
 // forGood makes a frame fault permanent, to simulate a broker bug.
 func forGood(f testenv.Fault) testenv.Fault {
@@ -87,17 +87,53 @@ func consume(t testing.TB, env *testenv.Env, k *testenv.Kafka, handle func(*kgo.
 
 func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
-		row{"workers commit out of order", workersCommit, "client",
-			says("position set back: ", "it has sent a commit of an offset below an earlier one"), says("Repeats", "evicted")},
-		row{"a held commit arrives late", commitIsHeld, "", says("no-stale-commit excuses .* has overwritten a later one"), nil},
-		row{"a queueing producer is rejected for good", sendsAreRejected, "unknown",
-			says(`\[check requests/work-again\]`, `Produce .*\n.*\d+ got NOT_ENOUGH_REPLICAS, the last at `,
-				"next: .* -try-upgrades"), nil},
-		row{"an earlier send succeeds late", earlierSendSucceedsLate, "unknown", says(`\[check requests/work-again\]`), nil},
-		row{"an old password", oldPassword(false), "client", says(`got SASL_AUTHENTICATION_FAILED, the last at `), nil},
-		row{"an old password with TLS", oldPassword(true), "client", says(`got SASL_AUTHENTICATION_FAILED, the last at `), nil},
-		row{"a new certificate", newCertificate, "", says("work-again is not checked"), nil},
-		row{"an old certificate", oldCertificate, "", says("cannot see the messages inside this TLS", "work-again is not checked"), nil},
+		row{
+			name:    "workers commit out of order",
+			run:     workersCommit,
+			atFault: "client",
+			says:    patterns("position set back: ", "it has sent a commit of an offset below an earlier one"),
+			omits:   patterns("Repeats", "evicted"),
+		},
+		row{
+			name: "a held commit arrives late",
+			run:  commitIsHeld,
+			says: patterns("no-stale-commit excuses .* has overwritten a later one"),
+		},
+		row{
+			name:    "a queueing producer is rejected for good",
+			run:     sendsAreRejected,
+			atFault: "unknown",
+			says: patterns(`\[check requests/work-again\]`, `Produce .*\n.*\d+ got NOT_ENOUGH_REPLICAS, the last at `,
+				"next: .* -try-upgrades"),
+		},
+		row{
+			name:    "an earlier send succeeds late",
+			run:     earlierSendSucceedsLate,
+			atFault: "unknown",
+			says:    patterns(`\[check requests/work-again\]`),
+		},
+		row{
+			name:    "an old password",
+			run:     oldPassword(false),
+			atFault: "client",
+			says:    patterns(`got SASL_AUTHENTICATION_FAILED, the last at `),
+		},
+		row{
+			name:    "an old password with TLS",
+			run:     oldPassword(true),
+			atFault: "client",
+			says:    patterns(`got SASL_AUTHENTICATION_FAILED, the last at `),
+		},
+		row{
+			name: "a new certificate",
+			run:  newCertificate,
+			says: patterns("work-again is not checked"),
+		},
+		row{
+			name: "an old certificate",
+			run:  oldCertificate,
+			says: patterns("cannot see the messages inside this TLS", "work-again is not checked"),
+		},
 	)
 }
 
@@ -238,17 +274,41 @@ func TestClientsGetTheBrokersPresentCertificateFromTheLinks(t *testing.T) {
 
 func TestKafka4VerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
-		row{"heartbeats go to another coordinator", heartbeatsFail(kerr.NotCoordinator), "unknown",
-			says(`\[check requests/work-again\]`, `ConsumerGroupHeartbeat .*(\n.*){1,2} \d+ got NOT_COORDINATOR`), nil},
-		row{"heartbeats find no coordinator", heartbeatsFail(kerr.CoordinatorNotAvailable), "unknown",
-			says("keeps sending ConsumerGroupHeartbeat, and keeps getting COORDINATOR_NOT_AVAILABLE"), nil},
-		row{"a share consumer", shareConsumer(""), "", says("order is not checked", "holds .*position never goes back"), nil},
-		row{"a share consumer accepts without handling", shareConsumer(loses), "client",
-			says("lost: .*consumer/complete"), nil},
-		row{"a fenced member may not rejoin", memberIsFenced, "unknown",
-			says("keeps sending ConsumerGroupHeartbeat, and keeps getting FENCED_MEMBER_EPOCH"), nil},
-		row{"the broker gives partitions to a member of another topic", patternIsKept, "unknown",
-			says("observed: .* has 2 consumers"), nil},
+		row{
+			name:    "heartbeats go to another coordinator",
+			run:     heartbeatsFail(kerr.NotCoordinator),
+			atFault: "unknown",
+			says:    patterns(`\[check requests/work-again\]`, `ConsumerGroupHeartbeat .*(\n.*){1,2} \d+ got NOT_COORDINATOR`),
+		},
+		row{
+			name:    "heartbeats find no coordinator",
+			run:     heartbeatsFail(kerr.CoordinatorNotAvailable),
+			atFault: "unknown",
+			says:    patterns("keeps sending ConsumerGroupHeartbeat, and keeps getting COORDINATOR_NOT_AVAILABLE"),
+		},
+		row{
+			name: "a share consumer",
+			run:  shareConsumer(""),
+			says: patterns("order is not checked", "holds .*position never goes back"),
+		},
+		row{
+			name:    "a share consumer accepts without handling",
+			run:     shareConsumer(loses),
+			atFault: "client",
+			says:    patterns("lost: .*consumer/complete"),
+		},
+		row{
+			name:    "a fenced member may not rejoin",
+			run:     memberIsFenced,
+			atFault: "unknown",
+			says:    patterns("keeps sending ConsumerGroupHeartbeat, and keeps getting FENCED_MEMBER_EPOCH"),
+		},
+		row{
+			name:    "the broker gives partitions to a member of another topic",
+			run:     patternIsKept,
+			atFault: "unknown",
+			says:    patterns("observed: .* has 2 consumers"),
+		},
 	)
 }
 
@@ -348,9 +408,19 @@ func patternIsKept(t testing.TB) {
 
 func TestPulsarVerdictsFollowItsResponses(t *testing.T) {
 	runRows(t,
-		row{"a reader reopens at the end", readerSkipsToEnd, "unknown", says("lost: .*consumer/complete"), nil},
-		row{"the broker replays a compacted topic", compactedTopicIsReplayed, "unknown",
-			says(`handled: .* \(again\)`), says("Repeats")},
+		row{
+			name:    "a reader reopens at the end",
+			run:     readerSkipsToEnd,
+			atFault: "unknown",
+			says:    patterns("lost: .*consumer/complete"),
+		},
+		row{
+			name:    "the broker replays a compacted topic",
+			run:     compactedTopicIsReplayed,
+			atFault: "unknown",
+			says:    patterns(`handled: .* \(again\)`),
+			omits:   patterns("Repeats"),
+		},
 	)
 }
 
@@ -418,14 +488,33 @@ func compactedTopicIsReplayed(t testing.TB) {
 func TestRocketMQVerdictsFollowItsResponses(t *testing.T) {
 	redirectRocketMQLog(t)
 	runRows(t,
-		row{"asynchronous sends overtake each other", sendsAsynchronously, "", says("topic/order is not checked"), nil},
-		row{"failed acknowledgements cause duplicates", ignoresFailedAcknowledgements(false), "client",
-			says("duplicated: ", `AckMessage .*(\n.*){1,2} \d+ got the gRPC status Unavailable`), nil},
-		row{"an acknowledgement is applied, and its message dropped", dropsMessageAfterFailedAcknowledgement, "client",
-			says("lost: .*consumer/complete"), nil},
-		row{"a lasting fault rejects every acknowledgement", acknowledgementsAreRejected, "",
-			says(`rejected \(warning\)`, `AckMessage .*(\n.*){1,2} \d+ got INVALID_RECEIPT_HANDLE`), nil},
-		row{"a consumer drops those duplicates", ignoresFailedAcknowledgements(true), "", nil, says("warning +check failed")},
+		row{
+			name: "asynchronous sends overtake each other",
+			run:  sendsAsynchronously,
+			says: patterns("topic/order is not checked"),
+		},
+		row{
+			name:    "failed acknowledgements cause duplicates",
+			run:     ignoresFailedAcknowledgements(false),
+			atFault: "client",
+			says:    patterns("duplicated: ", `AckMessage .*(\n.*){1,2} \d+ got the gRPC status Unavailable`),
+		},
+		row{
+			name:    "an acknowledgement is applied, and its message dropped",
+			run:     dropsMessageAfterFailedAcknowledgement,
+			atFault: "client",
+			says:    patterns("lost: .*consumer/complete"),
+		},
+		row{
+			name: "a lasting fault rejects every acknowledgement",
+			run:  acknowledgementsAreRejected,
+			says: patterns(`rejected \(warning\)`, `AckMessage .*(\n.*){1,2} \d+ got INVALID_RECEIPT_HANDLE`),
+		},
+		row{
+			name:  "a consumer drops those duplicates",
+			run:   ignoresFailedAcknowledgements(true),
+			omits: patterns("warning +check failed"),
+		},
 	)
 }
 

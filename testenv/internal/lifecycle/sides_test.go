@@ -28,24 +28,78 @@ import (
 
 func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
-		row{"an operator deletes the offsets", offsetsChange(deleteGroup), "unknown", says(`handled: .*#1 to #3 \(again\)`), nil},
-		row{"an operator moves the offsets ahead", offsetsChange(skipMessages), "unknown",
-			says(`handled: .*2 messages missing: #4 to #5`), nil},
-		row{"a consumer resumes at the end of a new topic", resumesAtEndOfNewTopic, "unknown",
-			says(`handled: .*5 messages missing: #4 to #8`, `ListOffsets \(latest\) .* 0 +1 +[\d.]+s`), nil},
-		row{"a member outside the case keeps the partition", partitionIsTaken, "unknown",
-			says("observed: .* has 2 consumers", "handled: +no message at all"), nil},
-		row{"fetches return nothing", fetchesReturnNothing, "unknown",
-			says("handled: +no message since the fault; the last was #3", `Fetch .*(\n.*){0,3}last stable offset 3`), nil},
-		row{"a consumer leaves one partition paused", pausesPartition, "client",
-			says("it does not fetch partition 1, which is assigned to it", `\n +Fetch +1 +\d+ +\d+ +[\d.]+s`), nil},
-		row{"a consumer stops polling", stopsPolling(false), "client", says(`it has not asked for messages for \d+s`), nil},
-		row{"a consumer skips ahead", movesAfterFault(+5), "client", says(`it has fetched offset \d+ .* instead of \d+`), nil},
-		row{"a consumer goes back", movesAfterFault(-1000), "client", says(`it has fetched message #\d+ again`), nil},
-		row{"a producer hides rejections", hidesRejections, "client",
-			says(`it has reported \w+ messages as sent(, and| than) the broker has confirmed`), nil},
-		row{"a call fails during the fault", failsDuringFault, "unknown", says(`\[check client/never-fails\]`), nil},
-		row{"the case's witness reads what the consumer does not", stopsPolling(true), "client", says("a fresh consumer reads"), nil},
+		row{
+			name:    "an operator deletes the offsets",
+			run:     offsetsChange(deleteGroup),
+			atFault: "unknown",
+			says:    patterns(`handled: .*#1 to #3 \(again\)`),
+		},
+		row{
+			name:    "an operator moves the offsets ahead",
+			run:     offsetsChange(skipMessages),
+			atFault: "unknown",
+			says:    patterns(`handled: .*2 messages missing: #4 to #5`),
+		},
+		row{
+			name:    "a consumer resumes at the end of a new topic",
+			run:     resumesAtEndOfNewTopic,
+			atFault: "unknown",
+			says:    patterns(`handled: .*5 messages missing: #4 to #8`, `ListOffsets \(latest\) .* 0 +1 +[\d.]+s`),
+		},
+		row{
+			name:    "a member outside the case keeps the partition",
+			run:     partitionIsTaken,
+			atFault: "unknown",
+			says:    patterns("observed: .* has 2 consumers", "handled: +no message at all"),
+		},
+		row{
+			name:    "fetches return nothing",
+			run:     fetchesReturnNothing,
+			atFault: "unknown",
+			says:    patterns("handled: +no message since the fault; the last was #3", `Fetch .*(\n.*){0,3}last stable offset 3`),
+		},
+		row{
+			name:    "a consumer leaves one partition paused",
+			run:     pausesPartition,
+			atFault: "client",
+			says:    patterns("it does not fetch partition 1, which is assigned to it", `\n +Fetch +1 +\d+ +\d+ +[\d.]+s`),
+		},
+		row{
+			name:    "a consumer stops polling",
+			run:     stopsPolling(false),
+			atFault: "client",
+			says:    patterns(`it has not asked for messages for \d+s`),
+		},
+		row{
+			name:    "a consumer skips ahead",
+			run:     movesAfterFault(+5),
+			atFault: "client",
+			says:    patterns(`it has fetched offset \d+ .* instead of \d+`),
+		},
+		row{
+			name:    "a consumer goes back",
+			run:     movesAfterFault(-1000),
+			atFault: "client",
+			says:    patterns(`it has fetched message #\d+ again`),
+		},
+		row{
+			name:    "a producer hides rejections",
+			run:     hidesRejections,
+			atFault: "client",
+			says:    patterns(`it has reported \w+ messages as sent(, and| than) the broker has confirmed`),
+		},
+		row{
+			name:    "a call fails during the fault",
+			run:     failsDuringFault,
+			atFault: "unknown",
+			says:    patterns(`\[check client/never-fails\]`),
+		},
+		row{
+			name:    "the case's witness reads what the consumer does not",
+			run:     stopsPolling(true),
+			atFault: "client",
+			says:    patterns("a fresh consumer reads"),
+		},
 	)
 }
 
@@ -256,18 +310,32 @@ func failsDuringFault(t testing.TB) {
 }
 
 func TestRemovedMessagesAreLostUnlessTheCaseAskedForThat(t *testing.T) {
-	lost := says("lost: .*consumer/complete", "the topic no longer has them", "partition 0 now begins at offset 8")
+	lost := patterns("lost: .*consumer/complete", "the topic no longer has them", "partition 0 now begins at offset 8")
 	recreates := func(t testing.TB, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
 		require.NoError(t, k.DeleteTopic(env.Context(), orders.Name))
 		require.NoError(t, k.CreateTopic(env.Context(), orders.Name, 1))
 	}
 	runRows(t,
-		row{"unread records are deleted", removesBacklog(0, false, deleteRecords), "unknown", lost, nil},
-		row{"unread records with keys are deleted", removesBacklog(2, false, deleteRecords), "unknown", lost, nil},
-		row{"the set-up deletes records", removesBacklog(0, true, deleteRecords), "", nil, nil},
-		row{"the case recreates the topic", removesBacklog(0, false, recreates), "", nil, nil},
-		row{"a producer's records are deleted", deletesSentRecords, "unknown",
-			says("lost: .*topic/no-loss", "partition 0 now begins at offset 8"), nil},
+		row{
+			name:    "unread records are deleted",
+			run:     removesBacklog(0, false, deleteRecords),
+			atFault: "unknown",
+			says:    lost,
+		},
+		row{
+			name:    "unread records with keys are deleted",
+			run:     removesBacklog(2, false, deleteRecords),
+			atFault: "unknown",
+			says:    lost,
+		},
+		row{name: "the set-up deletes records", run: removesBacklog(0, true, deleteRecords)},
+		row{name: "the case recreates the topic", run: removesBacklog(0, false, recreates)},
+		row{
+			name:    "a producer's records are deleted",
+			run:     deletesSentRecords,
+			atFault: "unknown",
+			says:    patterns("lost: .*topic/no-loss", "partition 0 now begins at offset 8"),
+		},
 	)
 }
 
@@ -309,17 +377,40 @@ func removesBacklog(keys int, inSetUp bool, remove func(testing.TB, *testenv.Env
 func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 	const zombie = `\[check consumer/rejoins\]`
 	runRows(t,
-		row{"a fault leaves a quiet topic alone", topicIsQuiet(true), "",
-			says("the reference client appends 3 messages", "the reference client appends a message to each partition"),
-			says("commits is not checked: the group")},
-		row{"a quiet consumer has not committed", topicIsQuiet(false), "", says("commits is not checked: the group"), nil},
-		row{"a member keeps its rejected generation", zombieMember{keeps: 10 * time.Second}.run, "",
-			says(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`), nil},
-		row{"a member drops its rejected generation soon", zombieMember{keeps: time.Second}.run, "", nil, says(zombie)},
-		row{"a strict case forbids that", zombieMember{keeps: 10 * time.Second, isStrict: true}.run, "client",
-			says(zombie), says(`\(warning\)`)},
-		row{"the warning stays beside a failure", zombieMember{keeps: 10 * time.Second, fails: true}.run, "unknown",
-			says(`also: +zombie member \(warning\).*stop handling the buffered ones`), nil},
+		row{
+			name:  "a fault leaves a quiet topic alone",
+			run:   topicIsQuiet(true),
+			says:  patterns("the reference client appends 3 messages", "the reference client appends a message to each partition"),
+			omits: patterns("commits is not checked: the group"),
+		},
+		row{
+			name: "a quiet consumer has not committed",
+			run:  topicIsQuiet(false),
+			says: patterns("commits is not checked: the group"),
+		},
+		row{
+			name: "a member keeps its rejected generation",
+			run:  zombieMember{keeps: 10 * time.Second}.run,
+			says: patterns(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`),
+		},
+		row{
+			name:  "a member drops its rejected generation soon",
+			run:   zombieMember{keeps: time.Second}.run,
+			omits: patterns(zombie),
+		},
+		row{
+			name:    "a strict case forbids that",
+			run:     zombieMember{keeps: 10 * time.Second, isStrict: true}.run,
+			atFault: "client",
+			says:    patterns(zombie),
+			omits:   patterns(`\(warning\)`),
+		},
+		row{
+			name:    "the warning stays beside a failure",
+			run:     zombieMember{keeps: 10 * time.Second, fails: true}.run,
+			atFault: "unknown",
+			says:    patterns(`also: +zombie member \(warning\).*stop handling the buffered ones`),
+		},
 	)
 }
 
@@ -382,11 +473,28 @@ func (z zombieMember) run(t testing.TB) {
 }
 
 func TestPulsarMessagesThatWaitForAnotherMemberAreNotLost(t *testing.T) {
-	waits := says("stalled: ", "observed: .* has 2 consumers")
+	waits := patterns("stalled: ", "observed: .* has 2 consumers")
 	runRows(t,
-		row{"an idle member of a Key_Shared subscription", secondMember(pulsar.KeyShared, false), "client", waits, says("lost: ")},
-		row{"an idle member of a Shared subscription", secondMember(pulsar.Shared, false), "client", waits, says("lost: ")},
-		row{"a member acknowledges without handling", secondMember(pulsar.Shared, true), "client", says("lost: "), nil},
+		row{
+			name:    "an idle member of a Key_Shared subscription",
+			run:     secondMember(pulsar.KeyShared, false),
+			atFault: "client",
+			says:    waits,
+			omits:   patterns("lost: "),
+		},
+		row{
+			name:    "an idle member of a Shared subscription",
+			run:     secondMember(pulsar.Shared, false),
+			atFault: "client",
+			says:    waits,
+			omits:   patterns("lost: "),
+		},
+		row{
+			name:    "a member acknowledges without handling",
+			run:     secondMember(pulsar.Shared, true),
+			atFault: "client",
+			says:    patterns("lost: "),
+		},
 	)
 }
 
@@ -424,16 +532,37 @@ func secondMember(kind pulsar.SubscriptionType, acknowledges bool) func(testing.
 
 func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 	runRows(t,
-		row{"a consumer unsubscribes over a backlog", replacesConsumer(true), "client",
-			says("lost: ", "it has deleted its subscription, and subscribed again at the latest message",
-				`UNSUBSCRIBE .* 0 +1 +[\d.]+s`), nil},
-		row{"a consumer grants no permits", replacesConsumer(false), "client",
-			says("it has subscribed, and has not asked for a message of partition 0 since"), nil},
-		row{"a consumer begins at the latest message", subscribesAfterBacklog, "unknown",
-			says("handled: .*5 messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`), nil},
-		row{"a consumer seeks ahead", seeksToNow, "unknown",
-			says("lost: ", `handled: .*\d+ messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`), nil},
-		row{"the broker loses the topic", losesPulsarTopic, "unknown", says("lost: ", "the topic no longer has them"), nil},
+		row{
+			name:    "a consumer unsubscribes over a backlog",
+			run:     replacesConsumer(true),
+			atFault: "client",
+			says: patterns("lost: ", "it has deleted its subscription, and subscribed again at the latest message",
+				`UNSUBSCRIBE .* 0 +1 +[\d.]+s`),
+		},
+		row{
+			name:    "a consumer grants no permits",
+			run:     replacesConsumer(false),
+			atFault: "client",
+			says:    patterns("it has subscribed, and has not asked for a message of partition 0 since"),
+		},
+		row{
+			name:    "a consumer begins at the latest message",
+			run:     subscribesAfterBacklog,
+			atFault: "unknown",
+			says:    patterns("handled: .*5 messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`),
+		},
+		row{
+			name:    "a consumer seeks ahead",
+			run:     seeksToNow,
+			atFault: "unknown",
+			says:    patterns("lost: ", `handled: .*\d+ messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`),
+		},
+		row{
+			name:    "the broker loses the topic",
+			run:     losesPulsarTopic,
+			atFault: "unknown",
+			says:    patterns("lost: ", "the topic no longer has them"),
+		},
 	)
 }
 
@@ -508,9 +637,13 @@ func replacesConsumer(unsubscribes bool) func(testing.TB) {
 
 func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
 	redirectRocketMQLog(t)
-	runRows(t, row{"the polls of an empty topic", pollsEmptyTopic, "unknown",
-		says("observed: .*MESSAGE_NOT_FOUND", `ReceiveMessage .*(\n.*){1,2}none got messages`),
-		says("(observed|responsible): .*ILLEGAL_POLLING_TIME")})
+	runRows(t, row{
+		name:    "the polls of an empty topic",
+		run:     pollsEmptyTopic,
+		atFault: "unknown",
+		says:    patterns("observed: .*MESSAGE_NOT_FOUND", `ReceiveMessage .*(\n.*){1,2}none got messages`),
+		omits:   patterns("(observed|responsible): .*ILLEGAL_POLLING_TIME"),
+	})
 }
 
 func pollsEmptyTopic(t testing.TB) {
@@ -529,9 +662,12 @@ func pollsEmptyTopic(t testing.TB) {
 }
 
 func TestReleaseStartsInAFormThatItHas(t *testing.T) {
-	runRows(t, row{"Pulsar 2.10 without Brokers", func(t testing.TB) {
-		env := testenv.Incident(t, "", testenv.NoClient, testenv.Case{NoFault: true})
-		p := env.StartPulsar(testenv.PulsarSpec{Version: "2.10.2"})
-		env.Check("a subscription is created", func(ctx context.Context) error { return p.CreateSubscription(ctx, "orders", "billing") })
-	}, "", nil, nil})
+	runRows(t, row{
+		name: "Pulsar 2.10 without Brokers",
+		run: func(t testing.TB) {
+			env := testenv.Incident(t, "", testenv.NoClient, testenv.Case{NoFault: true})
+			p := env.StartPulsar(testenv.PulsarSpec{Version: "2.10.2"})
+			env.Check("a subscription is created", func(ctx context.Context) error { return p.CreateSubscription(ctx, "orders", "billing") })
+		},
+	})
 }
