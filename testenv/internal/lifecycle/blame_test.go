@@ -361,3 +361,29 @@ func pollsLate(hangs bool) func(testing.TB) {
 		orders.RequireHandled(15 * time.Second)
 	}
 }
+
+func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
+	redirectRocketMQLog(t)
+	runRows(t, row{
+		name:    "the polls of an empty topic",
+		run:     pollsEmptyTopic,
+		atFault: "unknown",
+		says:    patterns("observed: .*MESSAGE_NOT_FOUND", `ReceiveMessage .*(\n.*){1,2}none got messages`),
+		omits:   patterns("(observed|responsible): .*ILLEGAL_POLLING_TIME"),
+	})
+}
+
+func pollsEmptyTopic(t testing.TB) {
+	env := testenv.Incident(t, "", rmq.NewSimpleConsumer, testenv.Case{NoFault: true, Concurrent: true})
+	r, topic, group := env.StartRocketMQ(testenv.RocketMQSpec{}), env.UniqueName("orders"), env.UniqueName("billing")
+	require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
+	require.NoError(t, r.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
+	config := &rmq.Config{Endpoint: r.Endpoint(), ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}
+	consumer, err := rocketMQConsumer(config, topic)
+	require.NoError(t, err)
+	env.CloseAtEnd("the consumer", func() { _ = consumer.Close() })
+	env.Within("a message arrives", 12*time.Second, func(ctx context.Context) error {
+		_, err := consumer.receive(ctx)
+		return err
+	})
+}
