@@ -85,7 +85,7 @@ func (b *bisectCommand) run(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return exitFor(c, err)
 	}
-	last, first, err := search.Run(c.Context(), s)
+	last, first, err := search.Run(c.Context(), s, b.runOptions(c))
 	if err != nil {
 		return exitFor(c, err)
 	}

@@ -115,26 +115,33 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.base == "" && len(upgrades) == 0 {
 		return errors.New("--base-broker and --broker name the same versions, and there is no --base: nothing changes")
 	}
-	p.mode = suite.Mode{Episodes: &p.episodes, SkipsUncompiled: true}
-	if p.within > 0 {
-		p.mode.Grace = limitGrace
-	}
 	s, err := p.suite(c, goTestFlags)
 	if err != nil {
 		return err
 	}
-	s.AddEnv(append(suite.Set{Brokers: shared}.Settings(), evidence.KeepGoing+"=1")...)
-	remove, err := s.KeepBuilds(p.within > 0)
+	if p.within > 0 {
+		s.Grace = limitGrace
+	}
+	s = s.WithEnv(suite.Set{Brokers: shared}.Settings()...).WithEnv(evidence.KeepGoing + "=1")
+	s, remove, err := s.WithBuildCache(p.within > 0)
 	if err != nil {
 		return exitEnvironment(c, err)
 	}
 	defer remove()
+	runs := p.runOptions(c)
+	runs.Episodes = &p.episodes
 	var at about
 	sc := &changes.Scope{
-		Suite: s, Brokers: upgrades, SameBrokers: shared, Own: p.own, OwnCode: p.own && p.base != "",
+		Suite: s, Options: runs, Brokers: upgrades, SameBrokers: shared, Own: p.own, OwnCode: p.own && p.base != "",
 		Quick: p.quick, FailFast: p.failFast, Within: p.within, Pattern: p.named,
-		Known:    gate.Known{Ignored: ignore.New(p.ignored...)},
-		List:     func(preferred []string) (results.Catalogue, error) { return p.catalogue(c, s, preferred...) },
+		Known: gate.Known{Ignored: ignore.New(p.ignored...)},
+		List: func(s suite.Suite, search suite.Search, preferred []string) (results.Catalogue, suite.Listing, error) {
+			query := p.query(c, s)
+			query.Search = search
+			query.Search.SkipsUncompiled = true
+			found, err := query.Matching(c.Context(), preferred...)
+			return found.Cases, found.Listing, exitFor(c, err)
+		},
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
 	}
@@ -199,13 +206,13 @@ func (p *compare) openHead(c *cobra.Command, sc *changes.Scope, at *about) (err 
 // judge compares the two sides and writes the result. It fills in sc and at, which [compare.refused] needs after an
 // error.
 func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
-	s := sc.Suite
 	if err := p.open(c, sc, at); err != nil {
 		return unresolved(c, err)
 	}
-	if err := fetchUpgrades(c, s, sc.Brokers); err != nil {
+	if err := fetchUpgrades(c, sc.Suite, sc.Brokers); err != nil {
 		return err
 	}
+	sc.Suite = sc.Suite.WithEnv(sc.Brokers.Settings()...)
 	defer sc.Base.Close()
 	defer sc.Head.Close()
 	if err := sc.Find(c.Context()); errors.As(err, new(explained)) {
@@ -220,7 +227,7 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 		}, results.NewReport())
 	}
 	if sc.IsEmpty() {
-		if err := s.UnlistedError(); err != nil { // Those tests may be about a client that has changed.
+		if err := sc.CompileError(); err != nil { // Those tests may be about a client that has changed.
 			return exitEnvironment(c, err)
 		}
 		return p.unchanged(c, sc, *at)
@@ -230,7 +237,7 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 		return exitEnvironment(c, err)
 	}
 	if sc.HasSameVersions() {
-		s.AddEnv(evidence.SameVersions + "=1")
+		plan.GoTest = plan.GoTest.WithEnv(evidence.SameVersions + "=1")
 	}
 	if p.episodes.Budget == 0 {
 		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration),
@@ -239,7 +246,7 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}
 	if p.within > 0 {
-		if err := fetchDefaultBrokers(c, s, slices.Concat(plan.Cases, plan.Added)); err != nil {
+		if err := fetchDefaultBrokers(c, plan.GoTest.Suite, slices.Concat(plan.Cases, plan.Added)); err != nil {
 			return err
 		}
 	}
@@ -301,7 +308,7 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 	plan.Covers = true
 	plan.Base.Name, plan.Head.Name = cmp.Or(plan.Base.Label(), p.base), cmp.Or(plan.Head.Label(), p.head)
 	plan.Confirmed = func(ch gate.Change) {
-		_, _ = fmt.Fprint(plan.Suite.Stderr, render.ConfirmedText(ch))
+		_, _ = fmt.Fprint(plan.Stderr, render.ConfirmedText(ch))
 	}
 	if p.reuse {
 		in, err := settings.FromEnvironment()

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/trackrecord"
 )
 
@@ -44,11 +45,12 @@ func newControls() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cases, err := o.catalogue(c, s)
+			found, err := o.query(c, s).Matching(c.Context())
 			if err != nil {
-				return err
+				return exitFor(c, err)
 			}
-			all, report, err := controls.Run(c.Context(), s, cases, o.own)
+			runner := suite.Runner{Suite: s, Listing: found.Listing, Options: o.runOptions(c)}
+			all, report, err := controls.Run(c.Context(), runner, found.Cases, o.own)
 			if err != nil {
 				return exitFor(c, err)
 			}

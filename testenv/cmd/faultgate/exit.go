@@ -76,14 +76,14 @@ func exitFor(c *cobra.Command, err error) error {
 	return err
 }
 
-// orUnlisted returns err if all test packages compiled, or if err is an environment failure that was already printed.
+// orUncompiled returns err if all test packages compiled, or if err is an environment failure that was already printed.
 // Otherwise it reports the packages that did not compile, because they may contain the missing cases.
-func orUnlisted(c *cobra.Command, s *suite.Suite, err error) error {
+func orUncompiled(c *cobra.Command, listing suite.Listing, err error) error {
 	var printed explained
-	if len(s.Unlisted()) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {
+	if len(listing.Uncompiled) == 0 || errors.As(err, &printed) && printed.exit == results.ExitEnvironment {
 		return err
 	}
-	return exitEnvironment(c, s.UnlistedError())
+	return exitEnvironment(c, listing.CompileError())
 }
 
 func unresolved(c *cobra.Command, err error) error {

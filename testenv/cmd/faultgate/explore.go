@@ -26,7 +26,7 @@ const exploreExamples = `  faultgate explore --client github.com/IBM/sarama=v1.6
 
 func newExplore() *cobra.Command {
 	episodes := &suite.Episodes{}
-	r := run{options: options{kind: selection.Explorations, mode: suite.Mode{Episodes: episodes}}}
+	r := run{trials: trials{kind: selection.Explorations, episodes: episodes}}
 	var race bool
 	c := &cobra.Command{
 		Use:     "explore [flags] [-- go test flags]",
@@ -35,11 +35,11 @@ func newExplore() *cobra.Command {
 		Example: exploreExamples,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
-			if err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"), checkSchedules(c, r.sweep.Trials),
-				completeEpisodes(c, episodes)); err != nil {
+			if err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"),
+				checkSchedules(c, r.trials.sweep.Trials), completeEpisodes(c, episodes)); err != nil {
 				return err
 			}
-			if len(r.sweep.Trials) == 0 {
+			if len(r.trials.sweep.Trials) == 0 {
 				if episodes.Budget == 0 {
 					return errors.New("--budget 0s: no episode would run")
 				}
@@ -53,7 +53,7 @@ func newExplore() *cobra.Command {
 	}
 	r.addFlags(c)
 	addEpisodeFlags(c, episodes, "how long each client keeps starting episodes")
-	c.Flags().StringSliceVar(&r.sweep.Trials, "trial", nil, "replay these schedules, and run no random episodes")
+	c.Flags().StringSliceVar(&r.trials.sweep.Trials, "trial", nil, "replay these schedules, and run no random episodes")
 	c.Flags().BoolVar(&race, "race", false, "build with the race detector, so that a data race fails the case")
 	return c
 }

@@ -27,7 +27,7 @@ var newRuntime = auto.New
 
 // fetchBrokers downloads brokers, so that a version that does not exist is reported before any test runs. It returns
 // the version of each, which for an image is known only now.
-func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (versions []string, err error) {
+func fetchBrokers(c *cobra.Command, s suite.Suite, brokers ...suite.Broker) (versions []string, err error) {
 	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
 	if err != nil {
 		return nil, err
@@ -60,8 +60,8 @@ func fetchBrokers(c *cobra.Command, s *suite.Suite, brokers ...suite.Broker) (ve
 	return versions, nil
 }
 
-// fetchUpgrades downloads both versions of each broker, and configures the suite for rolling upgrades between them.
-func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error {
+// fetchUpgrades downloads both versions of each broker, and checks that a cluster can be upgraded from one to the other.
+func fetchUpgrades(c *cobra.Command, s suite.Suite, all upgrade.Upgrades) error {
 	for i, u := range all {
 		// The head is the more likely to be mistyped.
 		versions, err := fetchBrokers(c, s, suite.Broker{Name: u.Broker, Version: u.To}, suite.Broker{Name: u.Broker, Version: u.From})
@@ -72,13 +72,12 @@ func fetchUpgrades(c *cobra.Command, s *suite.Suite, all upgrade.Upgrades) error
 			return err
 		}
 	}
-	s.AddEnv(all.Settings()...)
 	return nil
 }
 
 // fetchDefaultBrokers downloads the brokers that the cases name, in the versions of the settings, before the time limit
 // starts.
-func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases results.Catalogue) error {
+func fetchDefaultBrokers(c *cobra.Command, s suite.Suite, cases results.Catalogue) error {
 	in, err := settings.Parse(slices.Concat(os.Environ(), s.Env))
 	if err != nil {
 		return err
@@ -100,7 +99,7 @@ func fetchDefaultBrokers(c *cobra.Command, s *suite.Suite, cases results.Catalog
 // fetchMeanwhile downloads a broker while the tests compile, if the name that --case selects begins with the broker's
 // name, as kafkatxn does. A test that needs the broker waits for this download, and retries if it failed. stop cancels
 // the download.
-func fetchMeanwhile(ctx context.Context, s *suite.Suite, set suite.Set) (stop func()) {
+func fetchMeanwhile(ctx context.Context, s suite.Suite, set suite.Set) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var fetching sync.WaitGroup
 	in, _ := settings.Parse(slices.Concat(os.Environ(), s.Env, set.Settings())) // The command has validated them.

@@ -28,10 +28,11 @@ func newList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cases, err := o.catalogue(c, s)
+			found, err := o.query(c, s).Matching(c.Context())
 			if err != nil {
-				return err
+				return exitFor(c, err)
 			}
+			cases := found.Cases
 			if markdown {
 				return o.print(c, shown{result: cases, text: render.CatalogueMarkdown(cases)}, results.ExitOK)
 			}

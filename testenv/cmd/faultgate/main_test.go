@@ -223,12 +223,3 @@ func TestRunEndsWithTheReportsExitCode(t *testing.T) {
 	assert.Contains(t, out.String(), "failed: example.com/pulsarcases TestOther")
 	assert.Equal(t, results.ExitNothingRan, Main([]string{"run", "--", "-run", "None"}, &out, &progress))
 }
-
-func TestPackageIsKnownFromTheNameOfACase(t *testing.T) {
-	for pattern, want := range map[string]string{
-		"^kafkatxn/hanging$": "kafkatxn/", "kafkatxn/hanging": "kafkatxn/", "^kafkatxn/(a|b)$": "kafkatxn/", "hanging": "", "": "",
-		"^(kafkatxn/a|pulsarquota/b)$": "", "^kafka.*/a": "", "(": "", "^kafkatxn/a|^pulsarquota/b": "", "(?i)^kafkatxn/a": "",
-	} {
-		assert.Equal(t, want, packageOf(pattern), pattern)
-	}
-}

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -28,9 +28,6 @@ type options struct {
 	profile   string
 	artifacts string
 
-	// mode and kind are set by the command.
-	mode  suite.Mode
-	kind  selection.Kind
 	named *regexp.Regexp // pattern, once suite has read it
 }
 
@@ -57,72 +54,57 @@ func (o *options) addOwn(c *cobra.Command) {
 
 // suite returns brokerfault's suite, or that of the current module with --own. It validates the flags before anything
 // slow starts.
-func (o *options) suite(c *cobra.Command, goTestFlags []string) (*suite.Suite, error) {
+func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, error) {
 	env, in, err := o.settingsWith("", "")
 	if err != nil {
-		return nil, err
+		return suite.Suite{}, err
 	}
 	if o.named, err = regexp.Compile(o.pattern); err != nil {
-		return nil, fmt.Errorf("--case %q: %w", o.pattern, err)
+		return suite.Suite{}, fmt.Errorf("--case %q: %w", o.pattern, err)
 	}
 	if at := slices.IndexFunc(o.packages, func(p string) bool { return strings.HasPrefix(p, "-") }); at >= 0 {
-		return nil, fmt.Errorf("--packages %q: that is a flag, not a package; put flags of go test after --", o.packages[at])
+		return suite.Suite{}, fmt.Errorf("--packages %q: that is a flag, not a package; put flags of go test after --", o.packages[at])
 	}
 	if err := o.check(); err != nil {
-		return nil, err
+		return suite.Suite{}, err
 	}
 	if err := requireGo(c); err != nil {
-		return nil, err
+		return suite.Suite{}, err
 	}
 	// The pattern of a shard lists all of its cases, so it asks for none of them by name.
 	if !c.Flags().Changed("shard") {
 		env = append(env, evidence.Selection+"="+o.pattern)
 	}
 	stderr := o.newDisplay(c)
-	s := &suite.Suite{
-		Packages: o.packages, Named: packageOf(o.pattern), Env: env, Flags: goTestFlags, Artifacts: o.artifacts, Stderr: stderr,
-		Finished: stderr.Report, Begin: stderr.Begin, Mode: o.mode,
-	}
+	s := suite.Suite{Packages: o.packages, Named: selection.PackageOf(o.pattern), Env: env, Flags: goTestFlags, Stderr: stderr}
 	_, _ = fmt.Fprintln(stderr, "finding the cases and reading the module versions")
 	if o.own {
 		const missing = "there is no go.mod here or above: --own runs the cases of the module in the current directory"
 		_, err = s.Module().GoMod(c.Context(), missing)
 	} else {
-		err = s.Locate(c.Context())
+		var at repo.Location
+		at, err = repo.Locate(c.Context(), stderr)
+		s = s.WithLocation(at)
 	}
 	if err != nil {
-		return nil, unresolved(c, err)
+		return suite.Suite{}, unresolved(c, err)
 	}
 	if err := s.CheckPackages(); err != nil {
-		return nil, fmt.Errorf("--packages %w", err)
+		return suite.Suite{}, fmt.Errorf("--packages %w", err)
 	}
 	if err := suite.CheckDirectories(c.Context(), s.Module(), in); err != nil {
 		if c.Context().Err() != nil {
 			err = errors.New("interrupted, so nothing was run")
 		}
-		return nil, exitEnvironment(c, err)
+		return suite.Suite{}, exitEnvironment(c, err)
 	}
 	if err := s.CheckFlags(c.Context()); err != nil {
-		return nil, err
+		return suite.Suite{}, err
 	}
 	if o.own {
-		// Without the service's versions, the tests check their versions themselves, and report what to do.
-		if shipped, err := changes.ServiceHere(c.Context(), s, true); err == nil {
-			s.Pin(slices.Concat(shipped...))
-		}
+		s = changes.WithServiceHere(c.Context(), s)
 	}
 	return s, nil
-}
-
-// packageOf returns the literal prefix of a pattern up to its first slash, or "". A case's name begins with its
-// package's.
-func packageOf(pattern string) string {
-	rest, err := regexp.Compile(strings.TrimPrefix(pattern, "^"))
-	if err != nil {
-		return ""
-	}
-	literal, _ := rest.LiteralPrefix()
-	return literal[:strings.Index(literal, "/")+1]
 }
 
 // check verifies before a run that its artifacts and reports can be written.
@@ -167,12 +149,13 @@ func (o *options) settingsWith(flag, broker string) (env []string, in settings.S
 	return env, in, errors.Join(err, sweep.CheckSettings(in))
 }
 
-func (o *options) query(c *cobra.Command, s *suite.Suite) selection.Query {
-	return selection.Query{Suite: s, Pattern: o.named, Own: o.own, Kind: o.kind, Stderr: c.ErrOrStderr()}
+// query returns the query for the cases that --case selects.
+func (o *options) query(c *cobra.Command, s suite.Suite) selection.Query {
+	return selection.Query{Suite: s, Pattern: o.named, Own: o.own, Stderr: c.ErrOrStderr()}
 }
 
-// catalogue lists the cases that --case selects (see [selection.Query.Matching]).
-func (o *options) catalogue(c *cobra.Command, s *suite.Suite, clients ...string) (results.Catalogue, error) {
-	cases, err := o.query(c, s).Matching(c.Context(), clients...)
-	return cases, exitFor(c, err)
+// runOptions returns the options of a run that shows its progress, and keeps the artifacts that --artifacts asks for.
+func (o *options) runOptions(c *cobra.Command) suite.Options {
+	display := o.newDisplay(c)
+	return suite.Options{Artifacts: o.artifacts, Finished: display.Report, Begin: display.Begin}
 }

@@ -69,11 +69,11 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	if err != nil {
 		return exitFor(c, err)
 	}
-	cases, err := p.query(c, s).Select(c.Context(), sets[0], shipped)
+	found, err := p.query(c, s).Select(c.Context(), sets[0], shipped)
 	if err != nil {
 		return exitFor(c, err)
 	}
-	m := matrix{shard.Plan(cases, sets, durations, p.shards, p.own)}
+	m := matrix{shard.Plan(found.Cases, sets, durations, p.shards, p.own)}
 	n := len(m.Include)
 	if n < p.shards {
 		tell(c, "%d shards instead of %d, because there are no more combinations of case and version", n, p.shards)

@@ -102,7 +102,7 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 
 // addListed adds to want the brokers that the settings and the cases name, unless --broker is set. With --all, it adds
 // the cases' client versions.
-func (p *fetch) addListed(c *cobra.Command, s *suite.Suite, in settings.Settings, want *prefetch.Wanted) error {
+func (p *fetch) addListed(c *cobra.Command, s suite.Suite, in settings.Settings, want *prefetch.Wanted) error {
 	if len(p.brokers) == 0 {
 		for _, b := range in.Brokers() {
 			want.Brokers = append(want.Brokers, suite.Broker{Name: b.Broker, Version: b.Version})
@@ -110,10 +110,10 @@ func (p *fetch) addListed(c *cobra.Command, s *suite.Suite, in settings.Settings
 	} else if !p.all {
 		return nil
 	}
-	cases, err := s.List(c.Context())
+	listing, err := s.List(c.Context(), suite.Search{})
 	if err != nil {
 		return exitFor(c, selection.Classify(err))
 	}
-	want.AddListed(cases, len(p.brokers) == 0, p.all)
+	want.AddListed(listing.Cases, len(p.brokers) == 0, p.all)
 	return nil
 }

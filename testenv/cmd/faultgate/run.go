@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // versionFlags holds --client and --broker.
@@ -35,8 +36,8 @@ type run struct {
 	tryUpgrades  bool
 	// at is the git revision of the service's code, or empty for the working tree.
 	at string
-	// sweep selects the trials of sweep, or the schedules of explore.
-	sweep suite.Sweep
+	// trials is set by the commands sweep and explore.
+	trials trials
 }
 
 func newRun() *cobra.Command {
@@ -78,123 +79,194 @@ func (v *versionFlags) addVersions(c *cobra.Command) {
 		"run on this broker: pulsar, kafka or rocketmq=VERSION[,VERSION...]; a version may also be an image")
 }
 
+// run takes the steps that the commands run, sweep and explore share.
 func (r *run) run(c *cobra.Command, goTestFlags []string) error {
 	began := time.Now().Add(-ownBuildTime())
+	sets, err := r.validate(c, goTestFlags)
+	if err != nil {
+		return err
+	}
+
+	b, err := r.build(c, goTestFlags, sets)
+	defer b.close()
+	if err != nil {
+		return err
+	}
+
+	chosen, err := r.selectCases(c, b)
+	if err != nil {
+		return err
+	}
+	preparation := time.Since(began)
+
+	report, err := r.runCases(c, chosen)
+	if err != nil {
+		return err
+	}
+	report.BuildMS += preparation.Milliseconds()
+
+	return r.report(c, chosen.runner, report, began)
+}
+
+// validate checks the flags that only run has, and returns the combinations of versions that they name.
+func (r *run) validate(c *cobra.Command, goTestFlags []string) ([]suite.Set, error) {
 	if c.Flags().Changed("parallel") && r.parallel < 1 {
-		return fmt.Errorf("--parallel %d: it must be at least 1", r.parallel)
+		return nil, fmt.Errorf("--parallel %d: it must be at least 1", r.parallel)
 	}
 	if r.shard != "" {
 		if _, _, err := results.ParseShard(r.shard); err != nil {
-			return fmt.Errorf("--shard: %w", err)
+			return nil, fmt.Errorf("--shard: %w", err)
 		}
 	}
 	sets, err := suite.Sets(r.clients, r.brokers)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for i := range sets {
-		if sets[i].Dependencies, err = suite.ParseDependencies(r.dependencies); err != nil {
-			return err
+		sets[i].Dependencies, err = suite.ParseDependencies(r.dependencies)
+		if err != nil {
+			return nil, err
 		}
 	}
 	if r.tryUpgrades {
 		if err := r.checkExperiment(sets, goTestFlags); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	picks := r.tryUpgrades || r.kind != selection.Cases || r.pattern != "" || len(r.clients) > 0 || len(r.brokers) > 0
-	if picks {
+	if r.picksCases() {
 		if err := rejectRunFlag(goTestFlags, "--case, --client or --broker, which select the tests themselves"); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if r.at != "" && !r.own {
-		return errors.New("--at needs --own: brokerfault's cases do not run your code")
+		return nil, errors.New("--at needs --own: brokerfault's cases do not run your code")
 	}
-	r.mode.SkipsUncompiled = true
-	r.mode.SuitesOnly = r.kind != selection.Cases
-	s, err := r.suite(c, goTestFlags)
-	if err != nil {
-		return err
-	}
-	if r.at != "" {
-		remove, err := changes.MoveToRevision(c.Context(), s, sets, r.at)
-		if err != nil {
-			return unresolved(c, fmt.Errorf("--at: %w", err))
-		}
-		defer remove()
-	}
-	s = s.Sweeping(r.sweep)
-	query := r.query(c, s)
-	shipped, err := query.ShippedClients(c.Context(), sets[0])
-	if err != nil {
-		return exitFor(c, err)
-	}
-	if s.Builtin() {
-		defer fetchMeanwhile(c.Context(), s, sets[0])()
-	}
-	if s.Builtin() || r.tryUpgrades {
-		remove, err := s.KeepBuildsOf(sets)
-		if err != nil {
-			return exitEnvironment(c, err)
-		}
-		defer remove()
-	}
-	var cases results.Catalogue
-	if picks || len(shipped) > 0 || s.NeedsListing() {
-		if cases, err = query.Select(c.Context(), sets[0], shipped); err != nil {
-			return orUnlisted(c, s, exitFor(c, err))
-		}
-		for i := range sets {
-			sets[i] = selection.WithService(sets[i], shipped, cases)
-		}
-		if len(shipped) > 0 {
-			selection.NoteOtherVersions(s.Stderr, sets[0], shipped, cases)
-		}
-		if slices.ContainsFunc(goTestFlags, isRunFlag) {
-			s = s.Among(cases)
-		} else {
-			s = s.Only(cases)
-		}
-	}
-	prepared := time.Since(began)
-	report, err := r.runCases(c, s, sets, cases)
-	if err != nil {
-		return err
-	}
-	for _, f := range s.Unlisted() {
-		report.Environment = append(report.Environment, suite.NotTested(f, suite.Set{Clients: s.Pinned}))
-	}
-	report.BuildMS += prepared.Milliseconds()
-	if err := report.Refused(); err != nil {
-		return err
-	}
-	if len(r.sweep.Trials) > 0 && report.Rejection() != "" {
-		return fmt.Errorf("--trial: %s", report.Rejection())
-	}
-	report.Shard = r.shard
-	report.Origins = []results.Origin{originOf(c, goTestFlags, began, repo.Revision(s.Dir))}
-	all := ofReport(report)
-	runsTrials := r.kind == selection.Sweeps || len(r.sweep.Trials) > 0
-	if runsTrials && report.ExitCode() == results.ExitOK && !report.TrialsRan() {
-		complain(c.ErrOrStderr(), errors.New("no selected trial reached its fault, so nothing was tested"))
-		return r.print(c, all, results.ExitNothingRan)
-	}
-	return r.print(c, all, report.ExitCode())
+	return sets, nil
 }
 
-// runCases runs each combination of versions, or the experiment of --try-upgrades. cases is nil if the tests were not
-// listed.
-func (r *run) runCases(c *cobra.Command, s *suite.Suite, sets []suite.Set, cases results.Catalogue) (*results.Report, error) {
+// picksCases reports whether the command or its flags ask for only some of the cases.
+func (r *run) picksCases() bool {
+	namesVersions := len(r.clients) > 0 || len(r.brokers) > 0
+	return namesVersions || r.pattern != "" || r.tryUpgrades || r.trials.areWanted()
+}
+
+// runBuild says from which source, and with which versions, the tests of a run are built.
+type runBuild struct {
+	suite   suite.Suite
+	sets    []suite.Set
+	shipped changes.ShippedClients
+	// search builds the listing so that the first run can reuse its binaries.
+	search   suite.Search
+	cleanups []func()
+}
+
+// close ends the downloads and removes the temporary files.
+func (b runBuild) close() {
+	for _, cleanup := range slices.Backward(b.cleanups) {
+		cleanup()
+	}
+}
+
+// build sets up the build of the tests, which go test compiles when they are listed or run. The caller closes the result,
+// also after an error.
+func (r *run) build(c *cobra.Command, goTestFlags []string, sets []suite.Set) (b runBuild, err error) {
+	b.sets = sets
+	b.search.SkipsUncompiled = true
+	b.suite, err = r.suite(c, goTestFlags)
+	if err != nil {
+		return b, err
+	}
+	if r.at != "" {
+		former, err := changes.AtRevision(c.Context(), b.suite, b.sets, r.at)
+		if err != nil {
+			return b, unresolved(c, fmt.Errorf("--at: %w", err))
+		}
+		b.suite = former.Suite
+		b.sets = former.Sets
+		b.cleanups = append(b.cleanups, former.Remove)
+	}
+	b.shipped, err = r.query(c, b.suite).ShippedClients(c.Context(), b.sets[0])
+	if err != nil {
+		return b, exitFor(c, err)
+	}
+	if b.suite.Builtin() {
+		stopFetching := fetchMeanwhile(c.Context(), b.suite, b.sets[0])
+		b.cleanups = append(b.cleanups, stopFetching)
+	}
+	if b.suite.Builtin() || r.tryUpgrades {
+		cached, remove, err := b.suite.WithBuildCacheFor(b.sets)
+		if err != nil {
+			return b, exitEnvironment(c, err)
+		}
+		b.suite = cached
+		b.search.Clients = b.sets[0].Clients
+		b.cleanups = append(b.cleanups, remove)
+	}
+	return b, nil
+}
+
+// runSelection is what a run tests.
+type runSelection struct {
+	runner suite.Runner
+	sets   []suite.Set
+	// cases is nil if all tests run without being listed.
+	cases results.Catalogue
+}
+
+// selectCases lists the cases if the run depends on them, and adds the service's versions of their clients to the sets.
+func (r *run) selectCases(c *cobra.Command, b runBuild) (runSelection, error) {
+	runner := r.trials.configured(suite.Runner{Suite: b.suite, Options: r.runOptions(c)})
+	if !r.picksCases() && len(b.shipped) == 0 && !b.suite.NeedsListing() {
+		return runSelection{runner: runner, sets: b.sets}, nil
+	}
+	query := r.trials.narrowed(r.query(c, b.suite))
+	query.Search = b.search
+	found, err := query.Select(c.Context(), b.sets[0], b.shipped)
+	if err != nil {
+		return runSelection{}, orUncompiled(c, found.Listing, exitFor(c, err))
+	}
+	sets := seq.Map(b.sets, func(set suite.Set) suite.Set { return selection.WithService(set, b.shipped, found.Cases) })
+	if len(b.shipped) > 0 {
+		selection.NoteOtherVersions(b.suite.Stderr, sets[0], b.shipped, found.Cases)
+	}
+	runner.Listing = found.Listing
+	if slices.ContainsFunc(b.suite.Flags, isRunFlag) {
+		runner = runner.WithSomeOfCases(found.Cases)
+	} else {
+		runner = runner.WithCases(found.Cases)
+	}
+	return runSelection{runner: runner, sets: sets, cases: found.Cases}, nil
+}
+
+// runCases runs each combination of versions, or the experiment of --try-upgrades.
+func (r *run) runCases(c *cobra.Command, chosen runSelection) (*results.Report, error) {
 	if !r.tryUpgrades {
-		report := s.Grid(c.Context(), sets, r.parallel)
+		report := chosen.runner.Grid(c.Context(), chosen.sets, r.parallel)
 		report.CompareReleases()
 		return report, nil
 	}
-	if err := r.checkCaseOfExperiment(cases); err != nil {
+	if err := r.checkCaseOfExperiment(chosen.cases); err != nil {
 		return nil, err
 	}
-	return r.runExperiment(c, s, sets[0], cases[0])
+	return r.runExperiment(c, chosen.runner, chosen.sets[0], chosen.cases[0])
+}
+
+// report completes the report of a runner, prints it, and returns the exit code.
+func (r *run) report(c *cobra.Command, runner suite.Runner, report *results.Report, began time.Time) error {
+	s := runner.Suite
+	for _, f := range runner.Listing.Uncompiled {
+		report.Environment = append(report.Environment, suite.NotTested(f, suite.Set{Clients: s.Pinned}))
+	}
+	if err := report.Refused(); err != nil {
+		return err
+	}
+	n, err := r.trials.exitCode(c, report)
+	if err != nil {
+		return err
+	}
+	report.Shard = r.shard
+	report.Origins = []results.Origin{originOf(c, s.Flags, began, repo.Revision(s.Dir))}
+	return r.print(c, ofReport(report), n)
 }
 
 // onlyOutput lists the flags that do not affect which tests run.

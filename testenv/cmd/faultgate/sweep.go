@@ -25,7 +25,7 @@ const sweepExamples = `  faultgate sweep --client github.com/segmentio/kafka-go=
   faultgate sweep --own --trial '*.produce.*' --budget 10m`
 
 func newSweep() *cobra.Command {
-	r := run{options: options{kind: selection.Sweeps}}
+	r := run{trials: trials{kind: selection.Sweeps}}
 	c := &cobra.Command{
 		Use:     "sweep [flags] [-- go test flags]",
 		Short:   "fail every request of a client in every way that a broker can",
@@ -34,7 +34,7 @@ func newSweep() *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
 			if err := errors.Join(rejectRunFlag(goTestFlags, "sweep, which selects the tests itself"),
-				completeSweep(c, &r.sweep)); err != nil {
+				completeSweep(c, &r.trials.sweep)); err != nil {
 				return err
 			}
 			return r.run(c, goTestFlags)
@@ -42,9 +42,10 @@ func newSweep() *cobra.Command {
 	}
 	r.addFlags(c)
 	f := c.Flags()
-	f.StringSliceVar(&r.sweep.Trials, "trial", nil, "run only these trials: names, or patterns with *; the default is all single faults")
-	f.DurationVar(&r.sweep.Budget, "budget", 0, "after the single faults, run random sequences of faults for this long")
-	f.Uint64Var(&r.sweep.Seed, "seed", 0, "the seed of those sequences; the default is a random one, which is printed")
+	f.StringSliceVar(&r.trials.sweep.Trials, "trial", nil,
+		"run only these trials: names, or patterns with *; the default is all single faults")
+	f.DurationVar(&r.trials.sweep.Budget, "budget", 0, "after the single faults, run random sequences of faults for this long")
+	f.Uint64Var(&r.trials.sweep.Seed, "seed", 0, "the seed of those sequences; the default is a random one, which is printed")
 	return c
 }
 

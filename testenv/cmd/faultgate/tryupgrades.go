@@ -15,7 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/experiment"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/findings"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -25,7 +24,7 @@ func (r *run) checkExperiment(sets []suite.Set, goTestFlags []string) error {
 	switch {
 	case len(sets) > 1:
 		return errors.New("--try-upgrades starts from one version of each client and broker")
-	case r.kind != selection.Cases && (len(r.sweep.Trials) != 1 || strings.Contains(r.sweep.Trials[0], "*")):
+	case r.trials.areWanted() && !r.trials.namesOne():
 		return errors.New("--try-upgrades needs the name of exactly one --trial")
 	case suite.Runs(goTestFlags) != 1:
 		return errors.New("--try-upgrades decides how often the case runs, so it takes no -count")
@@ -37,7 +36,7 @@ func (r *run) checkCaseOfExperiment(cases results.Catalogue) error {
 	switch {
 	case len(cases) > 1:
 		return fmt.Errorf("%d cases are selected; --try-upgrades needs exactly one, such as --case %s", len(cases), exactly(cases[0]))
-	case r.kind == selection.Cases && cases[0].IsSweep():
+	case !r.trials.areWanted() && cases[0].IsSweep():
 		return fmt.Errorf("%s has many trials; use --try-upgrades with faultgate sweep or explore, and one --trial", cases[0].Case)
 	}
 	return nil
@@ -46,22 +45,23 @@ func (r *run) checkCaseOfExperiment(cases results.Catalogue) error {
 func exactly(e results.Entry) string { return shellescape.Quote("^" + regexp.QuoteMeta(e.Case) + "$") }
 
 // runExperiment finds out which upgrade fixes the failure of a case.
-func (r *run) runExperiment(c *cobra.Command, s *suite.Suite, today suite.Set, e results.Entry) (*results.Report, error) {
+func (r *run) runExperiment(c *cobra.Command, runner suite.Runner, today suite.Set, e results.Entry) (*results.Report, error) {
 	db, err := findings.Load()
 	if err != nil {
 		return nil, exitEnvironment(c, err)
 	}
-	latest := func(module string) (string, error) { return s.Module().Latest(c.Context(), module) }
+	latest := func(module string) (string, error) { return runner.Suite.Module().Latest(c.Context(), module) }
 	report, ending := experiment.Run(db, latest, today, func(set suite.Set, n int, failFast bool) *results.Report {
 		if failFast {
-			return s.Times(n).FailingFast().Run(c.Context(), set)
+			return runner.WithCount(n).WithFailFast().Run(c.Context(), set)
 		}
-		return s.Times(n).Run(c.Context(), set)
+		return runner.WithCount(n).Run(c.Context(), set)
 	})
-	canBisect := r.kind == selection.Cases && r.at == "" && len(r.dependencies) == 0 && len(r.clients) <= 1 && len(r.brokers) <= 1
+	canBisect := !r.trials.areWanted() && r.at == "" && len(r.dependencies) == 0 && len(r.clients) <= 1 && len(r.brokers) <= 1
 	for _, u := range ending {
 		if canBisect && u.IsOfReleases() && (u.Side != experiment.Broker || e.About.Broker()) {
-			report.Experiment.Bisect = append(report.Experiment.Bisect, r.bisectCommand(c, e, u, s.Flags, report.Experiment.Today))
+			command := r.bisectCommand(c, e, u, runner.Suite.Flags, report.Experiment.Today)
+			report.Experiment.Bisect = append(report.Experiment.Bisect, command)
 		}
 	}
 	return report, nil

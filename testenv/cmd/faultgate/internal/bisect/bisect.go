@@ -26,7 +26,7 @@ type Search struct {
 	good, bad string
 	given     []string
 	fixed     suite.Set
-	cases     results.Catalogue
+	found     selection.Found
 }
 
 // New parses --client and --broker. The flag without a version names the client or broker to bisect.
@@ -93,7 +93,8 @@ func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, err
 			return "", err
 		}
 	}
-	cases, err := q.Select(ctx, f.at(f.good), shipped)
+	found, err := q.Select(ctx, f.at(f.good), shipped)
+	cases := found.Cases
 	switch {
 	case err != nil:
 		return "", err
@@ -103,18 +104,18 @@ func (f *Search) SelectCase(ctx context.Context, q selection.Query) (string, err
 		return "", fmt.Errorf("%s always starts the same release of its broker", cases[0].Case)
 	}
 	f.fixed = selection.WithService(f.fixed, shipped, cases)
-	f.cases = cases
+	f.found = found
 	return cases[0].Case, nil
 }
 
 // Run returns two indices of Releases: the last release that was seen to differ from the newest, and the first that does not.
-func (f *Search) Run(ctx context.Context, s *suite.Suite) (last, first int, err error) {
+func (f *Search) Run(ctx context.Context, s suite.Suite, options suite.Options) (last, first int, err error) {
 	if f.Client != "" {
 		if f.Releases, err = s.Module().Releases(ctx, f.Client, f.good, f.bad, f.given); err != nil {
 			return 0, 0, err
 		}
 	}
-	only := s.Only(f.cases)
+	only := suite.Runner{Suite: s, Listing: f.found.Listing, Options: options}.WithCases(f.found.Cases)
 	recovers := func(version string) (bool, error) { return verdictOf(only.Run(ctx, f.at(version))) }
 	last, first, err = firstChange(ctx, f.Releases, f.good, recovers)
 	if err != nil && !errors.As(err, new(results.FlagsRefused)) {

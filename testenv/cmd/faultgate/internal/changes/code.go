@@ -88,7 +88,7 @@ func (sc *Scope) inputs(ctx context.Context, changed []string) ([]string, error)
 // inputsOn returns the changed files that can affect the cases of one side. dir is that side's copy of the suite, or
 // empty for the suite itself.
 func (sc *Scope) inputsOn(ctx context.Context, side *buildlist.Module, dir string, changed []string) (files []string, err error) {
-	isInput, err := sc.Suite.Inputs(ctx, suite.Set{Dir: dir}, sc.cases)
+	isInput, err := sc.Suite.Inputs(ctx, suite.Set{Dir: dir}, sc.listing, sc.cases)
 	if err != nil {
 		return nil, err
 	}

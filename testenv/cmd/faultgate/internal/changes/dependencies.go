@@ -103,7 +103,7 @@ func (sc *Scope) findImportsOfOwnTests(ctx context.Context, services []service) 
 	for _, ch := range slices.Concat(sc.changed, sc.same) {
 		clients = append(clients, gobuild.Paths(slices.Concat(ch.base.clients(), ch.head.clients()))...)
 	}
-	inputs := sync.OnceValues(func() (map[string]bool, error) { return sc.Suite.InputModules(ctx, sc.cases) })
+	inputs := sync.OnceValues(func() (map[string]bool, error) { return sc.Suite.InputModules(ctx, sc.listing, sc.cases) })
 	for _, s := range services {
 		candidates := seq.Filter(buildlist.MayDiffer(s.base, s.head), func(m string) bool { return !slices.Contains(clients, m) })
 		if len(candidates) == 0 {

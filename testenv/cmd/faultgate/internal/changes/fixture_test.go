@@ -65,7 +65,7 @@ func goGet(t *testing.T, queries ...string) {
 }
 
 // newSuite returns the suite of the module in the current directory.
-func newSuite() *suite.Suite { return &suite.Suite{Packages: []string{"./..."}, Stderr: io.Discard} }
+func newSuite() suite.Suite { return suite.Suite{Packages: []string{"./..."}, Stderr: io.Discard} }
 
 // findSinceCommit compares the working tree with the last commit, as sc asks. It returns the result and its notes.
 func findSinceCommit(t *testing.T, sc Scope) (found *Scope, notes *[]string) {
@@ -77,7 +77,9 @@ func findSinceCommit(t *testing.T, sc Scope) (found *Scope, notes *[]string) {
 	sc.Base, sc.Head = base, head
 	sc.Suite = newSuite()
 	sc.Pattern = regexp.MustCompile("")
-	sc.List = func([]string) (results.Catalogue, error) { return listedCases, nil }
+	sc.List = func(suite.Suite, suite.Search, []string) (results.Catalogue, suite.Listing, error) {
+		return listedCases, suite.Listing{Cases: listedCases}, nil
+	}
 	sc.Note = func(note string) { *notes = append(*notes, note) }
 	require.NoError(t, sc.Find(t.Context()))
 	return &sc, notes

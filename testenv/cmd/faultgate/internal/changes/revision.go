@@ -12,9 +12,16 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/workspace"
 )
 
-// MoveToRevision changes s and sets so that the current tests run against the service's code and client versions at a
-// git revision. The tests run in a copy, which remove deletes. The working tree is only read.
-func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revision string) (remove func(), err error) {
+// Revision has what runs the current tests against the service's code and client versions at a git revision.
+type Revision struct {
+	Suite suite.Suite
+	Sets  []suite.Set
+	// Remove deletes the copy that the tests run in.
+	Remove func()
+}
+
+// AtRevision returns a suite of the user's cases, and its sets, at a git revision. The working tree is only read.
+func AtRevision(ctx context.Context, s suite.Suite, sets []suite.Set, revision string) (_ *Revision, err error) {
 	root, err := workspace.Root(".")
 	if err != nil {
 		return nil, err
@@ -44,8 +51,7 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
-	s.FollowService(shippedBy(services, former))
-	shipped, err := shippedIn(ctx, s, true, tests, services, former)
+	s, shipped, err := withServices(ctx, s, tests, services, former)
 	if err != nil {
 		return nil, err
 	}
@@ -57,12 +63,13 @@ func MoveToRevision(ctx context.Context, s *suite.Suite, sets []suite.Set, revis
 	if err != nil {
 		return nil, err
 	}
-	s.PinRevision(former.Commit[:12], slices.Concat(shipped...))
+	s = s.WithRevision(former.Commit[:12], slices.Concat(shipped...))
+	sets = slices.Clone(sets)
 	for i := range sets {
 		sets[i].Dir = filepath.Join(copied, below)
 		sets[i].Code = former.Label()
 	}
-	return former.Close, nil
+	return &Revision{Suite: s, Sets: sets, Remove: former.Close}, nil
 }
 
 // openServiceAt returns the first service that a revision has. The others may be in other repositories.

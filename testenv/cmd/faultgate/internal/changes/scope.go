@@ -26,7 +26,10 @@ import (
 // Scope is what a comparison has to test. [Scope.Find] derives it from the fields above Known, which say what the user has
 // asked to compare.
 type Scope struct {
-	Suite *suite.Suite
+	// Suite has the cases. Find replaces it with that of the head's commit, if the user's cases are compared at one.
+	Suite suite.Suite
+	// Options are those of the plan's runs.
+	Options suite.Options
 	// Base and Head are nil for an upgrade of brokers outside any module.
 	Base, Head *buildlist.Module
 	// Brokers are the broker upgrades.
@@ -38,9 +41,10 @@ type Scope struct {
 	// Quick, FailFast and Within are copied to the [comparison.Plan].
 	Quick, FailFast bool
 	Within          time.Duration
-	// List returns the selected cases. It may keep only those of the preferred clients, if they have any. Pattern is
-	// the value of --case.
-	List    func(preferred []string) (results.Catalogue, error)
+	// List returns the selected cases of a search, and the listing that has them. It may keep only the cases of the
+	// preferred clients, if they have any.
+	List func(s suite.Suite, search suite.Search, preferred []string) (results.Catalogue, suite.Listing, error)
+	// Pattern is the value of --case.
 	Pattern *regexp.Regexp
 	// Announce is called with what is known about the upgrade, before anything is built. It may be nil.
 	Announce func(gate.Known)
@@ -72,14 +76,14 @@ type Scope struct {
 	isPartial bool
 	// tested are the clients that there are cases for.
 	tested []string
-	// cases is nil until they are listed.
-	cases results.Catalogue
+	// cases are the selected cases of listing. Both are zero until the cases are listed.
+	cases   results.Catalogue
+	listing suite.Listing
 }
 
 // Find determines what changed. Most changes touch no client, so brokerfault's cases are built only if they
 // are needed.
 func (sc *Scope) Find(ctx context.Context) (err error) {
-	s := sc.Suite
 	if sc.Own && sc.Head.Commit != "" {
 		here, err := filepath.Abs(".")
 		if err != nil {
@@ -89,15 +93,16 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		s.MoveTo(dir)
+		sc.Suite = sc.Suite.WithDir(dir)
 		if err := sc.followHead(); err != nil {
 			return err
 		}
 	}
 	var parts gobuild.Parts
-	sc.tested, parts = s.ClientsInSource(ctx)
+	sc.tested, parts = sc.Suite.ClientsInSource(ctx)
 	if sc.Own || sc.tested == nil {
-		if sc.cases, err = sc.List(nil); err != nil {
+		sc.cases, sc.listing, err = sc.List(sc.Suite, suite.Search{}, nil)
+		if err != nil {
 			return err
 		}
 		sc.tested = sc.cases.Clients()
@@ -119,21 +124,22 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 
 // listCases lists the cases of the changed clients and brokers, unless the decision needs none.
 func (sc *Scope) listCases(context.Context) (err error) {
-	switch s := sc.Suite; {
+	switch {
 	case sc.cases != nil, sc.IsBlocked():
 	case len(sc.changed)+len(sc.imports)+len(sc.Brokers) > 0:
 		libraries := pathsOf(slices.Concat(sc.changed, sc.importers()))
-		if s.Builtin() {
+		if sc.Suite.Builtin() {
 			libraries = seq.Set(libraries, sc.findBrokerClients())
 		}
-		s.Want(s.Named, libraries)
-		s.ListWith(sc.builtAnyway())
-		sc.cases, err = sc.List(nil)
+		sc.cases, sc.listing, err = sc.List(sc.Suite, suite.Search{Libraries: libraries, Clients: sc.builtAnyway()}, nil)
 	case sc.Pattern.String() != "" && len(sc.untested) == 0: // A mistyped name is an error now, not at the next upgrade.
-		_, err = sc.List(pathsOf(sc.same))
+		_, sc.listing, err = sc.List(sc.Suite, suite.Search{}, pathsOf(sc.same))
 	}
 	return err
 }
+
+// CompileError returns an error that names the packages whose cases could not be listed, or nil if there are none.
+func (sc *Scope) CompileError() error { return sc.listing.CompileError() }
 
 // IsBlocked reports whether a retraction ends the comparison before any test.
 func (sc *Scope) IsBlocked() bool { return sc.FailFast && len(sc.Known.Retracted) > 0 }

@@ -113,33 +113,67 @@ func indexOf(changes []clientChange, module string) int {
 // ShippedClients has one list for each client of a service: the client module, followed by its [gobuild.Parts].
 type ShippedClients [][]suite.ModuleVersion
 
-// ServiceHere returns the clients of the service that the command runs in. It returns nil outside a module, or if the
-// suite's go.mod is the service's. own means that the suite has the user's cases.
-func ServiceHere(ctx context.Context, s *suite.Suite, own bool) (ShippedClients, error) {
+// ServiceHere returns the clients of the service that the command runs in, for brokerfault's cases. It returns nil outside
+// a module, and for any other suite.
+func ServiceHere(ctx context.Context, s suite.Suite) (ShippedClients, error) {
 	dir, err := workspace.Root(".")
-	if dir == "" || err != nil || !own && !s.Builtin() {
+	if dir == "" || err != nil || !s.Builtin() {
 		return nil, err
 	}
-	return ServiceOf(ctx, s, own, dir)
-}
-
-// ServiceOf is like [ServiceHere], for the module in dir. With own, it also calls [suite.Suite.FollowService].
-func ServiceOf(ctx context.Context, s *suite.Suite, own bool, dir string) (ShippedClients, error) {
 	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
 	if err != nil || pins.IsBrokerfault(here.Path()) {
 		return nil, err
 	}
-	dirs, err := servicesOf(here, own)
-	if err != nil || own && dirs == nil {
+	dirs, err := servicesOf(here, false)
+	if err != nil {
 		return nil, err
 	}
 	if dirs == nil {
 		dirs = []string{dir}
 	}
-	if own {
-		s.FollowService(shippedBy(dirs, here))
+	return shippedIn(ctx, false, dirs, library.Paths(), here)
+}
+
+// WithServiceHere returns a suite of the user's cases that is built with the versions of their service, as far as those are
+// known. Where they are not, the tests check their versions themselves, and report what to do.
+func WithServiceHere(ctx context.Context, s suite.Suite) suite.Suite {
+	dir, err := workspace.Root(".")
+	if dir == "" || err != nil {
+		return s
 	}
-	return shippedIn(ctx, s, own, here, dirs, here)
+	following, clients, err := WithServiceOf(ctx, s, dir)
+	if err != nil {
+		return following
+	}
+	return following.WithPinned(slices.Concat(clients...))
+}
+
+// WithServiceOf returns a suite of the user's cases that is built with the dependencies of the services that the module in dir
+// tests, and the clients of those services. If the module is a service itself, it returns s and no clients. The suite is
+// valid also after an error.
+func WithServiceOf(ctx context.Context, s suite.Suite, dir string) (suite.Suite, ShippedClients, error) {
+	here, err := buildlist.OpenOne(ctx, filepath.Join(dir, "go.mod"))
+	if err != nil || pins.IsBrokerfault(here.Path()) {
+		return s, nil, err
+	}
+	dirs, err := servicesOf(here, true)
+	if err != nil || dirs == nil {
+		return s, nil, err
+	}
+	return withServices(ctx, s, here, dirs, here)
+}
+
+// withServices is like [WithServiceOf], for the services in dirs on one side. here is the module that the command runs in.
+func withServices(
+	ctx context.Context, s suite.Suite, here *buildlist.Module, dirs []string, side *buildlist.Module,
+) (suite.Suite, ShippedClients, error) {
+	s = s.WithService(shippedBy(dirs, side)).WithUntidyModule()
+	inSource, _ := s.ClientsInSource(ctx)
+	withoutAdapter := slices.DeleteFunc(here.Requires(), func(m string) bool {
+		return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
+	})
+	clients, err := shippedIn(ctx, true, dirs, slices.Concat(inSource, withoutAdapter), side)
+	return s, clients, err
 }
 
 // shippedBy returns a function that looks up which module versions the services in dirs use on one side.
@@ -179,23 +213,14 @@ func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
 func (sc *Scope) followHead() error {
 	dirs, err := servicesOf(sc.Head, true)
 	if dirs != nil {
-		sc.Suite.FollowService(shippedBy(dirs, sc.Head))
+		sc.Suite = sc.Suite.WithService(shippedBy(dirs, sc.Head))
 	}
 	return err
 }
 
-// shippedIn returns the clients of the services in dirs on one side. here is the module that the command runs in.
-func shippedIn(
-	ctx context.Context, s *suite.Suite, own bool, here *buildlist.Module, dirs []string, side *buildlist.Module,
-) (ShippedClients, error) {
-	tested := library.Paths()
-	if own {
-		s.AllowUntidy()
-		inSource, _ := s.ClientsInSource(ctx)
-		tested = append(inSource, slices.DeleteFunc(here.Requires(), func(m string) bool {
-			return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
-		})...)
-	}
+// shippedIn returns those of the tested clients that the services in dirs have on one side. own means that the user's cases
+// test them.
+func shippedIn(ctx context.Context, own bool, dirs, tested []string, side *buildlist.Module) (ShippedClients, error) {
 	changes, err := serviceChanges(ctx, own, dirs, tested, nil, nil, side)
 	var builds ShippedClients
 	for _, ch := range changes {

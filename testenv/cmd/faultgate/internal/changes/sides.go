@@ -13,13 +13,12 @@ import (
 )
 
 // Plan selects the cases, and exports the directories of git revisions so that they can be built. It moves the clients
-// that turn out to be untestable to sc.untested.
+// that turn out to be untestable to sc.untested, and pins the unchanged clients of the user's cases in sc.Suite.
 func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
-	s := sc.Suite
 	t := &comparison.Plan{
-		Suite: s, Stderr: s.Stderr, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings,
+		Stderr: sc.Suite.Stderr, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings,
 	}
-	t.Head.Unlisted = s.Unlisted()
+	t.Head.Unlisted = sc.listing.Uncompiled
 	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
 	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set); err != nil {
 		return nil, err
@@ -33,7 +32,7 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 			return nil, err
 		case !ch.differs() && !sc.code && !sc.importsChanged(ch.module()):
 			if sc.Own {
-				s.Pin(after)
+				sc.Suite = sc.Suite.WithPinned(after)
 			} else if sc.upgrades(ch.module()) {
 				t.Base.Clients, t.Head.Clients = append(t.Base.Clients, after...), append(t.Head.Clients, after...)
 			}
@@ -56,6 +55,7 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.GoTest = suite.Runner{Suite: sc.Suite, Listing: sc.listing, Options: sc.Options}
 	t.Divide(selected, onBase)
 	// The head may have the cases that --case excludes.
 	matching := onBase.Matching(sc.Pattern)
@@ -73,7 +73,7 @@ func (sc *Scope) casesOnBase(ctx context.Context, t *comparison.Plan) (cases res
 	}
 	cases = sc.cases
 	if sc.Own && len(sc.changed)+len(sc.imports) > 0 { // A test may skip a version before it names its case.
-		cases, t.Base.Unlisted, err = sc.Suite.ListIn(ctx, t.Base.Set)
+		cases, err = sc.listBase(ctx, &t.Base)
 	}
 	ofNew := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base == nil }))...)
 	ofOld := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base != nil }))...)
@@ -90,8 +90,19 @@ func (sc *Scope) casesInSourceOfBase(ctx context.Context, base *comparison.Side)
 	}
 	base.Dir = dir
 	base.Code = sc.Base.Label()
-	cases, base.Unlisted, err = sc.Suite.ListIn(ctx, base.Set)
-	return cases, err
+	return sc.listBase(ctx, base)
+}
+
+// listBase lists the cases of the base, and sets base.Unlisted. It adds the cases to sc.listing, which the runs of both sides
+// share.
+func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (results.Catalogue, error) {
+	onBase, err := sc.Suite.ListIn(ctx, base.Set, sc.listing)
+	if err != nil {
+		return nil, err
+	}
+	base.Unlisted = onBase.Uncompiled
+	sc.listing = sc.listing.WithCasesOf(onBase)
+	return onBase.Cases, nil
 }
 
 // sideClients is like [build.clients], but replaces each directory with its version on side (see

@@ -12,7 +12,7 @@ import (
 
 // build builds the tests before any runs, and sets aside the packages that do not compile. It reports whether the head can run.
 func (r *runner) build(ctx context.Context) bool {
-	head := r.plan.Suite.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
+	head := r.plan.GoTest.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
 	base := results.NewReport()
 	// Without a time limit, the runs report the other failures, which may be those of only one client.
 	isBroken := r.plan.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
@@ -23,7 +23,7 @@ func (r *runner) build(ctx context.Context) bool {
 	mayRunBase := r.plan.Within > 0 || !r.plan.Quick && r.plan.Base.Cache == ""
 	if mayRunBase || len(head.Uncompiled) > 0 {
 		// The runs of the base report its other failures, if they are needed.
-		base = r.plan.Suite.Build(ctx, r.plan.Base.asListed(r.plan.Cases), r.plan.Base.Set)
+		base = r.plan.GoTest.Build(ctx, r.plan.Base.asListed(r.plan.Cases), r.plan.Base.Set)
 	}
 	r.setAside(slices.Concat(r.plan.Base.Unlisted, base.Uncompiled), slices.Concat(r.plan.Head.Unlisted, head.Uncompiled))
 	return len(r.plan.Cases)+len(r.plan.Added) > 0
@@ -64,7 +64,7 @@ func (p *Plan) requires(u gate.Uncompiled, cases results.Catalogue) bool {
 // buildRaced builds the cases in r.raced with the race detector before the time limit starts.
 func (r *runner) buildRaced(ctx context.Context) {
 	for _, side := range []*Side{&r.plan.Head, &r.plan.Base} {
-		report := r.plan.Suite.WithRace().Build(ctx, side.asListed(r.raced), side.withoutCoverage())
+		report := r.plan.GoTest.WithRace().Build(ctx, side.asListed(r.raced), side.withoutCoverage())
 		if len(report.Environment) > 0 && ctx.Err() == nil {
 			r.plan.note("the race detector did not run: the tests do not build with it for %s", side.Name)
 			r.raced = nil
@@ -94,7 +94,7 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 			raced = append(raced, e)
 		}
 	}
-	if len(raced) > 0 && !p.Suite.CanRace(ctx) {
+	if len(raced) > 0 && !p.GoTest.Suite.CanRace(ctx) {
 		p.note("the race detector did not run: it needs a C compiler and CGO_ENABLED=1")
 		return nil
 	}

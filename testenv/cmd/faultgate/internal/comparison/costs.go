@@ -38,8 +38,8 @@ func (r *runner) queueOptional(jobs ...*job) {
 
 // screenCosts runs a job that compares costs, and queues a trial for each episode that still seems costlier on the
 // head.
-func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
-	trials, err := r.compareCosts(ctx, s, r.suspectDir)
+func (r *runner) screenCosts(ctx context.Context, goTest suite.Runner, j *job) {
+	trials, err := r.compareCosts(ctx, goTest, r.suspectDir)
 	completed := err == nil && ctx.Err() == nil
 	r.events <- func() {
 		r.finish(j, results.NewReport(), false)
@@ -60,7 +60,7 @@ func (r *runner) screenCosts(ctx context.Context, s *suite.Suite, j *job) {
 
 // compareCosts replays on both sides the costly episodes that the head's explorations wrote to dir. It returns jobs for
 // the episodes that remain suspect.
-func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string) ([]*job, error) {
+func (r *runner) compareCosts(ctx context.Context, all suite.Runner, dir string) ([]*job, error) {
 	for _, side := range []*Side{&r.plan.Base, &r.plan.Head} {
 		suspects, err := r.suspects(dir)
 		if err != nil || len(suspects) == 0 || ctx.Err() != nil {
@@ -73,8 +73,8 @@ func (r *runner) compareCosts(ctx context.Context, all *suite.Suite, dir string)
 		}
 		_, _ = fmt.Fprintln(r.plan.Stderr, "comparing the failures, errors, times and requests of episodes")
 		// This run only selects trials. Its results are not judged.
-		s := all.Only(side.asListed(cases)).Times(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
-		report := s.WithFinished(nil).Run(ctx, side.Set)
+		replay := all.WithCases(side.asListed(cases)).WithCount(1).WithEnv(costs.In+"="+dir, costs.Out+"="+next)
+		report := replay.WithFinished(nil).Run(ctx, side.Set)
 		for _, e := range cases {
 			hasRecovered := func(c results.Cell) bool { return c.Case == e.Case && c.Outcome() == results.Recovered }
 			if ctx.Err() == nil && !slices.ContainsFunc(report.Cells, hasRecovered) {

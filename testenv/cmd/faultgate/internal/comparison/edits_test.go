@@ -114,20 +114,20 @@ func (pr pullRequest) compare(t *testing.T) (result *gate.Comparison) {
 		}
 		r := p.newRunner(ctx)
 		r.cpus = &cpuGauge{count: cpus, busy: func() float64 { return 0 }}
-		r.execute = func(ctx context.Context, s *suite.Suite, j *job) *results.Report {
+		r.execute = func(ctx context.Context, goTest suite.Runner, j *job) *results.Report {
 			if j.side == &p.Base {
-				return pr.base.execute(ctx, s, j)
+				return pr.base.execute(ctx, goTest, j)
 			}
-			return pr.head.execute(ctx, s, j)
+			return pr.head.execute(ctx, goTest, j)
 		}
 		result, _ = r.compare(ctx)
 	})
 	return result
 }
 
-func (all ownTests) execute(ctx context.Context, s *suite.Suite, j *job) *results.Report {
+func (all ownTests) execute(ctx context.Context, goTest suite.Runner, j *job) *results.Report {
 	report := results.NewReport()
-	for _, e := range slices.Repeat(j.cases, s.Runs()) {
+	for _, e := range slices.Repeat(j.cases, goTest.Runs()) {
 		for _, cell := range all.run(e) {
 			// The sides end at different instants, so the order of results is reproducible.
 			jitter := time.Duration(crc32.ChecksumIEEE([]byte(j.side.Name+cell.Test)) % 1e6)
@@ -138,7 +138,7 @@ func (all ownTests) execute(ctx context.Context, s *suite.Suite, j *job) *result
 				return report
 			}
 			report.Cells = append(report.Cells, cell)
-			s.Finished(results.Progress{Cell: &cell})
+			goTest.Finished(results.Progress{Cell: &cell})
 		}
 	}
 	return report
@@ -151,7 +151,7 @@ var modes = map[string]func(*Plan){
 	"-quick -fail-fast":         func(p *Plan) { p.Within, p.Quick, p.FailFast = 0, true, true },
 	"-within":                   func(*Plan) {},
 	"-within -parallel 1":       func(p *Plan) { p.Parallel = 1 },
-	"-within -fail-fast -count": func(p *Plan) { p.FailFast, p.Suite = true, p.Suite.Times(2) },
+	"-within -fail-fast -count": func(p *Plan) { p.FailFast, p.GoTest = true, p.GoTest.WithCount(2) },
 }
 
 // edit is a change of one case on the head.

@@ -70,7 +70,7 @@ func randomMachine(seed int) *machine {
 			p.Head.Brokers = []suite.Broker{{Name: "kafka", Version: "4.0.0"}}
 		}
 		if has(6) && has(7) {
-			p.Suite = p.Suite.Times(2)
+			p.GoTest = p.GoTest.WithCount(2)
 		}
 	}
 	return m
@@ -87,7 +87,7 @@ func describeFlags(m *machine) string {
 		"-parallel 1":                    p.Parallel == 1,
 		"-own":                           p.Base.Code != p.Head.Code,
 		"-broker":                        p.Policy.NamedBrokers != nil,
-		"-count=2":                       p.Suite.Runs() == 2,
+		"-count=2":                       p.GoTest.Runs() == 2,
 	}
 	maps.DeleteFunc(flags, func(_ string, isSet bool) bool { return !isSet })
 	return strings.Join(slices.Sorted(maps.Keys(flags)), " ")

@@ -98,35 +98,32 @@ func (r *runner) start(ctx context.Context, j *job) {
 	switch {
 	case r.plan.Within == 0 || !j.isOptional():
 	case j.explores(): // The budget limits episodes. Cutting them off would lose what they have found.
-		r.plan.Suite = r.plan.Suite.WithEpisodesUpTo(scale(r.window(j), episodeShare))
+		r.plan.GoTest = r.plan.GoTest.WithEpisodesUpTo(scale(r.window(j), episodeShare))
 	default:
 		ctx, stopWindow = context.WithTimeoutCause(ctx, r.window(j), errOutOfTime)
 	}
 	ctx, j.cancel = context.WithCancelCause(ctx)
 	j.runs = cmp.Or(j.times, r.plan.runs())
-	s := r.suiteOf(ctx, j)
+	goTest := r.goTestOf(ctx, j)
 	r.started, r.running = append(r.started, j), append(r.running, j)
 	r.cpus.reset()
 	go func() {
 		defer stopWindow()
 		defer j.cancel(nil)
 		if j.screens {
-			r.screenCosts(ctx, s, j)
+			r.screenCosts(ctx, goTest, j)
 			return
 		}
-		report := r.execute(ctx, s, j)
+		report := r.execute(ctx, goTest, j)
 		cut := outOfTime(ctx)
 		r.events <- func() { r.finish(j, report, cut) }
 	}()
 }
 
-// suiteOf returns the suite that runs a job and sends its results to the loop, or nil if the plan has no suite.
-func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
-	if r.plan.Suite == nil {
-		return nil
-	}
-	show := r.plan.Suite.Finished
-	s := r.plan.Suite.Sweeping(j.sweep).Only(j.cases).WithFinished(func(p results.Progress) {
+// goTestOf returns the go test that runs a job and sends its results to the loop.
+func (r *runner) goTestOf(ctx context.Context, j *job) suite.Runner {
+	show := r.plan.GoTest.Finished
+	goTest := r.plan.GoTest.WithSweep(j.sweep).WithCases(j.cases).WithFinished(func(p results.Progress) {
 		if outOfTime(ctx) {
 			return // The tests are being interrupted.
 		}
@@ -139,27 +136,27 @@ func (r *runner) suiteOf(ctx context.Context, j *job) *suite.Suite {
 		}
 	})
 	if j.screens {
-		return s
+		return goTest
 	}
 	if j.times > 0 {
-		s = s.Times(j.times)
+		goTest = goTest.WithCount(j.times)
 	}
 	if r.suspectDir != "" && j.side == &r.plan.Head && len(j.cases.Explorations()) > 0 {
-		s = s.WithEnv(costs.Out + "=" + r.suspectDir)
+		goTest = goTest.WithEnv(costs.Out + "=" + r.suspectDir)
 	}
 	if j.endAt != "" {
-		s = s.WithEnv(evidence.EndAt + "=" + j.endAt)
+		goTest = goTest.WithEnv(evidence.EndAt + "=" + j.endAt)
 	}
 	if j.race {
-		s = s.WithRace()
+		goTest = goTest.WithRace()
 	}
 	if j.paired || r.plan.Within > 0 && j.isFollowUp() {
-		s = s.BesideAnother()
+		goTest = goTest.WithHalfOfCPUs()
 	}
 	if r.plan.Within > 0 && len(j.cases.Sweeps()) == len(j.cases) && len(j.cases.Explorations()) == 0 {
-		s = s.WithFewTrials()
+		goTest = goTest.WithFewTrials()
 	}
-	return s
+	return goTest
 }
 
 func (r *runner) finish(j *job, report *results.Report, cut bool) {

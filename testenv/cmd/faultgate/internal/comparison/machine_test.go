@@ -74,7 +74,7 @@ func newPlan() *Plan {
 		return Side{Name: name, Set: suite.Set{Clients: []suite.ModuleVersion{{Module: module, Version: version}}}}
 	}
 	return &Plan{
-		Suite:  &suite.Suite{Mode: suite.Mode{Episodes: &suite.Episodes{Budget: time.Hour}}},
+		GoTest: suite.Runner{Options: suite.Options{Episodes: &suite.Episodes{Budget: time.Hour}}},
 		Stderr: io.Discard, Within: limit, Parallel: 2,
 		Base: side("base", "v1.0.0"), Head: side("head", "v1.1.0"),
 		InCore: func(e results.Entry) bool { return strings.HasPrefix(e.ClaimID, "core-") },
@@ -116,12 +116,12 @@ func (m *machine) listedSymptom() evidence.Symptom {
 	return evidence.Loss
 }
 
-func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.Report {
+func (m *machine) execute(ctx context.Context, goTest suite.Runner, j *job) *results.Report {
 	m.mu.Lock()
 	m.running++
 	m.maxJobs = max(m.maxJobs, m.running)
 	if len(j.cases.Explorations()) > 0 {
-		m.budget = s.Episodes.Budget
+		m.budget = goTest.Episodes.Budget
 	}
 	m.mu.Unlock()
 	defer func() {
@@ -130,11 +130,11 @@ func (m *machine) execute(ctx context.Context, s *suite.Suite, j *job) *results.
 		m.running--
 	}()
 	report := results.NewReport()
-	for _, e := range slices.Repeat(j.cases, s.Runs()) {
+	for _, e := range slices.Repeat(j.cases, goTest.Runs()) {
 		for _, name := range namesOf(e, j.sweep) {
-			cell := m.run(ctx, s, j, e, name)
+			cell := m.run(ctx, goTest, j, e, name)
 			report.Cells = append(report.Cells, cell)
-			s.Finished(results.Progress{Cell: &cell})
+			goTest.Finished(results.Progress{Cell: &cell})
 			if ctx.Err() == nil {
 				time.Sleep(time.Nanosecond) // As with real tests, the comparison reacts to a result before the job resumes or ends.
 			}
@@ -161,7 +161,7 @@ func namesOf(e results.Entry, w suite.Sweep) (names []string) {
 	return []string{e.Case}
 }
 
-func (m *machine) run(ctx context.Context, s *suite.Suite, j *job, e results.Entry, name string) results.Cell {
+func (m *machine) run(ctx context.Context, goTest suite.Runner, j *job, e results.Entry, name string) results.Cell {
 	defer m.begin(j.side.Name + " " + e.ClaimID)()
 	m.mu.Lock()
 	n := m.played[j.side.Name+name]
@@ -191,7 +191,7 @@ func (m *machine) run(ctx context.Context, s *suite.Suite, j *job, e results.Ent
 	letters = cmp.Or(letters, ".")
 	m.outcome(&cell, letters[min(n, len(letters)-1)])
 	if len(cell.FailedChecks) > 0 && m.lingers[e.ClaimID] > 0 {
-		return m.linger(ctx, s, j, cell)
+		return m.linger(ctx, goTest, j, cell)
 	}
 	return cell
 }
@@ -209,17 +209,17 @@ func spend(ctx context.Context, cell *results.Cell, d time.Duration) bool {
 }
 
 // linger runs the checks that follow the first failure of a run. Their failures show only at its end.
-func (m *machine) linger(ctx context.Context, s *suite.Suite, j *job, whole results.Cell) results.Cell {
+func (m *machine) linger(ctx context.Context, goTest suite.Runner, j *job, whole results.Cell) results.Cell {
 	soFar := whole
 	soFar.FailedChecks = whole.FailedChecks[:1]
 	switch {
 	case slices.Contains(m.oldHarness, j.side.Name):
-	case slices.Contains(s.Env, evidence.EndAt+"="+soFar.FailedChecks[0].Key()):
+	case slices.Contains(goTest.Suite.Env, evidence.EndAt+"="+soFar.FailedChecks[0].Key()):
 		soFar.Partial = results.Shortened
 		return soFar
 	default:
 		soFar.Partial = results.Unfinished
-		s.Finished(results.Progress{Cell: &soFar})
+		goTest.Finished(results.Progress{Cell: &soFar})
 	}
 	whole.ElapsedMS += m.lingers[whole.ClaimID].Milliseconds()
 	spend(ctx, &whole, m.lingers[whole.ClaimID])

@@ -48,8 +48,8 @@ type Findings struct {
 
 // Plan is a comparison to run.
 type Plan struct {
-	// Suite runs the cases. It is nil if Execute does.
-	Suite *suite.Suite
+	// GoTest runs the cases, unless Execute does.
+	GoTest suite.Runner
 	// Stderr receives the progress.
 	Stderr     io.Writer
 	Base, Head Side
@@ -111,7 +111,7 @@ func (p *Plan) Run(ctx context.Context) (*gate.Comparison, *results.Report, erro
 }
 
 func (r *runner) useScratch(ctx context.Context, dir string) {
-	if r.plan.Covers && !suite.MeasuresCoverage(r.plan.Suite.Flags) {
+	if r.plan.Covers && !suite.MeasuresCoverage(r.plan.GoTest.Suite.Flags) {
 		r.changed = r.plan.coverChanges(ctx, dir)
 	}
 	if r.plan.comparesCosts() {
@@ -119,7 +119,7 @@ func (r *runner) useScratch(ctx context.Context, dir string) {
 	}
 }
 
-func (p *Plan) runJob(ctx context.Context, s *suite.Suite, j *job) *results.Report {
+func (p *Plan) runJob(ctx context.Context, goTest suite.Runner, j *job) *results.Report {
 	set := j.side.Set
 	if j.race {
 		set = j.side.withoutCoverage()
@@ -132,18 +132,13 @@ func (p *Plan) runJob(ctx context.Context, s *suite.Suite, j *job) *results.Repo
 		}
 		return report
 	case j.side.Cache != "" && !j.isFollowUp():
-		return s.RunCached(ctx, set, j.side.Cache)
+		return goTest.RunCached(ctx, set, j.side.Cache)
 	}
-	return s.Run(ctx, set)
+	return goTest.Run(ctx, set)
 }
 
 // runs returns how often a job runs each case by default.
-func (p *Plan) runs() int {
-	if p.Suite == nil {
-		return 1
-	}
-	return p.Suite.Runs()
-}
+func (p *Plan) runs() int { return p.GoTest.Runs() }
 
 func (p *Plan) note(format string, args ...any) {
 	if p.Note != nil {

@@ -33,7 +33,6 @@ func TestQuickComparisonStartsTheBaseOnlyForFailuresThatAreCertain(t *testing.T)
 	p := &Plan{Base: side("v1.0.0"), Head: side("v1.1.0"), Quick: true, Parallel: 2, Cases: results.Catalogue{
 		{Case: "passes", Client: module}, listed("open", ">=v1.0.0", false), listed("new", ">=v1.1.0", false), listed("flaky", ">=v1.1.0", true),
 	}}
-	p.Suite = new(suite.Suite)
 	on := func(side *Side) (names []string) {
 		r, jobs := p.newRunner(t.Context()), []*job{}
 		for _, g := range r.groups() {

@@ -15,7 +15,7 @@ import (
 // runner is the state of a comparison. Only the goroutine of its loop changes it.
 type runner struct {
 	plan    *Plan
-	execute func(context.Context, *suite.Suite, *job) *results.Report
+	execute func(context.Context, suite.Runner, *job) *results.Report
 	// width is how many jobs may run concurrently regardless of CPU load.
 	width int
 	cpus  *cpuGauge
@@ -55,11 +55,11 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	p.Quick = p.Quick || p.Within > 0
 	isChosen := p.Parallel > 0
 	if !isChosen {
-		p.Parallel = suite.MaxSides(ctx, p.Suite.Env)
+		p.Parallel = suite.MaxSides(ctx, p.GoTest.Suite.Env)
 	}
 	r.width = p.Parallel
 	if !isChosen && p.Within > 0 {
-		r.width = min(p.Parallel, suite.MaxRuns(ctx, p.Suite.Env))
+		r.width = min(p.Parallel, suite.MaxRuns(ctx, p.GoTest.Suite.Env))
 	}
 	policy := &p.Policy
 	policy.Base = p.Base.Name

@@ -20,7 +20,7 @@ import (
 
 // Run runs and judges the controls of the cases, and returns them with the report of all runs. With stalls, it also runs each
 // case without its broker.
-func Run(ctx context.Context, s *suite.Suite, cases results.Catalogue, stalls bool) (results.Controls, *results.Report, error) {
+func Run(ctx context.Context, runner suite.Runner, cases results.Catalogue, stalls bool) (results.Controls, *results.Report, error) {
 	if err := suite.CheckListed(cases); err != nil {
 		return nil, nil, err
 	}
@@ -28,11 +28,11 @@ func Run(ctx context.Context, s *suite.Suite, cases results.Catalogue, stalls bo
 	if err != nil {
 		return nil, nil, results.EnvironmentError{Err: err}
 	}
-	all, report, err := runControls(ctx, s, cases, replayGroups(db, cases)...)
+	all, report, err := runControls(ctx, runner, cases, replayGroups(db, cases)...)
 	if err != nil || !stalls {
 		return all, report, err
 	}
-	more, err := runStallControls(ctx, s, cases, report)
+	more, err := runStallControls(ctx, runner, cases, report)
 	return append(all, more...), report, err
 }
 
@@ -47,24 +47,24 @@ type group struct {
 	report   *results.Report
 }
 
-func (g *group) run(ctx context.Context, s *suite.Suite) *results.Report {
+func (g *group) run(ctx context.Context, runner suite.Runner) *results.Report {
 	if len(g.episodes) > 0 {
-		s = s.Sweeping(suite.Sweep{Trials: seq.Map(g.episodes, func(e *findings.Episode) string { return e.Schedule })})
+		runner = runner.WithSweep(suite.Sweep{Trials: seq.Map(g.episodes, func(e *findings.Episode) string { return e.Schedule })})
 	}
 	mustFail := func(name string) bool {
 		return slices.ContainsFunc(g.controls, func(c results.Control) bool { return c.Case == name && c.Bad })
 	}
 	// A slow claim that lists versions has to run with them too.
 	names := seq.Map(g.cases, func(e results.Entry) string { return e.ClaimID })
-	s = s.Only(g.cases).WithEnv(evidence.Selection + "=" + strings.Join(seq.Set(names), " "))
-	return expectingFailures(s, mustFail).Run(ctx, g.set)
+	runner = runner.WithCases(g.cases).WithEnv(evidence.Selection + "=" + strings.Join(seq.Set(names), " "))
+	return expectingFailures(runner, mustFail).Run(ctx, g.set)
 }
 
-// expectingFailures returns a suite whose progress does not show it as a failure if one of some cases fails.
-func expectingFailures(s *suite.Suite, mustFail func(caseName string) bool) *suite.Suite {
-	return s.WithFinished(func(p results.Progress) {
+// expectingFailures returns a runner whose progress does not show it as a failure if one of some cases fails.
+func expectingFailures(runner suite.Runner, mustFail func(caseName string) bool) suite.Runner {
+	return runner.WithFinished(func(p results.Progress) {
 		p.MustFail = p.Cell != nil && mustFail(p.Cell.Case)
-		s.Finished(p)
+		runner.Finished(p)
 	})
 }
 
@@ -73,7 +73,7 @@ func concurrentGroups() int { return min(runtime.GOMAXPROCS(0)+1, 4) }
 
 // runControls runs and judges the controls of cases and of replays, and returns the combined report of their runs.
 func runControls(
-	ctx context.Context, s *suite.Suite, cases results.Catalogue, replays ...*group,
+	ctx context.Context, runner suite.Runner, cases results.Catalogue, replays ...*group,
 ) (results.Controls, *results.Report, error) {
 	groups := append(grouped(cases), replays...)
 	running, ctx := errgroup.WithContext(ctx)
@@ -83,7 +83,7 @@ func runControls(
 			g.report = results.NewReport()
 			g.report.Interrupted = ctx.Err() != nil
 			if !g.report.Interrupted {
-				g.report = g.run(ctx, s)
+				g.report = g.run(ctx, runner)
 			}
 			return g.report.Refused()
 		})
@@ -210,19 +210,19 @@ func judgeReplay(c *results.Control, e *findings.Episode, r *results.Report) {
 
 // runStallControls verifies that each case detects a stall. Only a case that passes can show that, so a case that fails
 // with the default versions is run with its newest known-good ones.
-func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalogue, report *results.Report) (results.Controls, error) {
+func runStallControls(ctx context.Context, runner suite.Runner, cases results.Catalogue, report *results.Report) (results.Controls, error) {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return e.Kind == evidence.PlainCase && e.ClaimID == "" })
 	if len(cases) == 0 {
 		return nil, nil
 	}
-	controls, usual := runWithoutBroker(ctx, s, suite.Set{}, cases, report)
+	controls, usual := runWithoutBroker(ctx, runner, suite.Set{}, cases, report)
 	for i, e := range cases {
 		fails := func(cell results.Cell) bool { return cell.Case == e.Case && cell.Verdict == evidence.NotRecovered }
 		if controls[i].Outcome != results.NotApplicable || len(e.KnownGood) == 0 || !slices.ContainsFunc(usual.Cells, fails) {
 			continue
 		}
 		good := slices.MaxFunc(e.KnownGood, results.ByVersions)
-		again, _ := runWithoutBroker(ctx, s, suite.SetOf(e, good), results.Catalogue{e}, report)
+		again, _ := runWithoutBroker(ctx, runner, suite.SetOf(e, good), results.Catalogue{e}, report)
 		controls[i] = again[0]
 		controls[i].At = good
 	}
@@ -232,14 +232,16 @@ func runStallControls(ctx context.Context, s *suite.Suite, cases results.Catalog
 // runWithoutBroker runs each case normally to find its last fault, and then reruns the passing cases with the broker
 // unreachable after that fault. It adds both runs to the report, and returns each case's control and the normal run.
 func runWithoutBroker(
-	ctx context.Context, s *suite.Suite, set suite.Set, cases results.Catalogue, report *results.Report,
+	ctx context.Context, runner suite.Runner, set suite.Set, cases results.Catalogue, report *results.Report,
 ) (results.Controls, *results.Report) {
-	usual := s.Only(cases).Run(ctx, set)
+	usual := runner.WithCases(cases).Run(ctx, set)
 	lockOuts := results.LockOutsAfter(usual)
 	stalled := results.NewReport()
 	if len(lockOuts) > 0 && ctx.Err() == nil {
-		_, _ = fmt.Fprintln(s.Stderr, "running the cases again with the broker unreachable after the last fault, which they have to detect")
-		again := s.Only(seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil })).WithEnv(lockOuts.Variable())
+		_, _ = fmt.Fprintln(runner.Suite.Stderr,
+			"running the cases again with the broker unreachable after the last fault, which they have to detect")
+		passed := seq.Filter(cases, func(e results.Entry) bool { return lockOuts[e.Case] != nil })
+		again := runner.WithCases(passed).WithEnv(lockOuts.Variable())
 		stalled = expectingFailures(again, func(string) bool { return true }).Run(ctx, set)
 	}
 	controls := seq.Map(cases, func(e results.Entry) results.Control { return results.StallControl(e.Case, usual, stalled) })

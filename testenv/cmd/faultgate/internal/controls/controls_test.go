@@ -69,7 +69,7 @@ func TestControlsThatAnInterruptKeptFromRunningAreNotTold(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	cases := results.Catalogue{{Case: "x/one", KnownBad: []results.Combination{{Client: "v1.0.0"}}}}
-	all, report, err := runControls(ctx, &suite.Suite{}, cases)
+	all, report, err := runControls(ctx, suite.Runner{}, cases)
 	require.NoError(t, err)
 	require.Len(t, all, 1)
 	require.Equal(t, results.ExitEnvironment, all.ExitCode())

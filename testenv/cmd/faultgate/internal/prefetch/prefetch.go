@@ -33,7 +33,7 @@ type Item struct {
 
 // Fetcher downloads the wanted items.
 type Fetcher struct {
-	Suite *suite.Suite
+	Suite suite.Suite
 	// Runtime returns the container or process runtime. Only broker downloads call it.
 	Runtime func(ctx context.Context) (runtime.Runtime, error)
 	// Progress receives messages about each step.

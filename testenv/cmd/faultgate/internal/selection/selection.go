@@ -10,12 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/changes"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -29,10 +27,12 @@ const (
 	Explorations
 )
 
-// Query selects cases of a suite. Its errors are a [results.NothingError] if nothing is selected, a
+// Query selects cases of a suite, and changes nothing. Its errors are a [results.NothingError] if nothing is selected, a
 // [results.EnvironmentError] if the cases cannot be listed, and otherwise mistakes in the command line.
 type Query struct {
-	Suite *suite.Suite
+	Suite suite.Suite
+	// Search is where the query looks first.
+	Search suite.Search
 	// Pattern is the value of --case, and Own that of --own.
 	Pattern *regexp.Regexp
 	Own     bool
@@ -41,79 +41,97 @@ type Query struct {
 	Stderr io.Writer
 }
 
-// Matching lists the cases that the pattern selects for the given clients. If there are none, it lists the selected cases
-// of all clients.
-func (q Query) Matching(ctx context.Context, clients ...string) (results.Catalogue, error) {
-	if s, named := q.Suite, q.Suite.Named; s.Builtin() && len(clients) > 0 {
-		s.Want(named, clients)
-		if cases, err := q.matching(ctx); !errors.As(err, new(results.NothingError)) {
-			return cases, err
+// Found is the result of a [Query].
+type Found struct {
+	// Cases are the selected cases.
+	Cases results.Catalogue
+	// Listing is the listing that they were selected from. After an error it still names the packages that do not compile.
+	Listing suite.Listing
+}
+
+// PackageOf returns the literal prefix of a pattern of --case up to its first slash, or "". A case's name begins with its
+// package's.
+func PackageOf(pattern string) string {
+	rest, err := regexp.Compile(strings.TrimPrefix(pattern, "^"))
+	if err != nil {
+		return ""
+	}
+	literal, _ := rest.LiteralPrefix()
+	return literal[:strings.Index(literal, "/")+1]
+}
+
+// Matching returns the cases that the pattern selects. Among brokerfault's cases it first builds only those of the
+// preferred clients. If the pattern selects none of them, it returns the selected cases of all clients.
+func (q Query) Matching(ctx context.Context, preferred ...string) (Found, error) {
+	search := q.Search
+	if q.Suite.Builtin() && len(preferred) > 0 {
+		search.Libraries = preferred
+		if found, err := q.matching(ctx, search); !errors.As(err, new(results.NothingError)) {
+			return found, err
 		}
-		s.Want(named, nil)
+		search.Libraries = nil
 	}
-	return q.matching(ctx)
+	return q.matching(ctx, search)
 }
 
-func nothing(format string, args ...any) error {
-	return results.NothingError{Err: fmt.Errorf(format, args...)}
-}
-
-// Classify returns an error of [suite.Suite.List] as a [results.NothingError] or a [results.EnvironmentError].
-func Classify(err error) error {
-	if errors.Is(err, suite.ErrNoCase) {
-		return results.NothingError{Err: err}
+// matching returns the cases that the pattern selects from what a search finds.
+func (q Query) matching(ctx context.Context, search suite.Search) (Found, error) {
+	of := ""
+	if q.Suite.Builtin() && len(search.Libraries) > 0 {
+		of = " of " + strings.Join(search.Libraries, ", ")
 	}
-	return results.EnvironmentError{Err: err}
-}
-
-func (q Query) matching(ctx context.Context) (results.Catalogue, error) {
-	s, of := q.Suite, ""
-	if s.Builtin() && len(s.Libraries) > 0 {
-		of = " of " + strings.Join(s.Libraries, ", ")
-	}
-	all, err := s.List(ctx)
-	switch none := errors.Is(err, suite.ErrNoCase); {
-	case none && q.Own:
-		return nil, nothing("%w; if the tests are in a separate module, run the command in its directory", err)
-	case none && of != "":
-		return nil, nothing("--case and --packages select no case%s; %s names the cases", of, q.listing())
+	listing, err := q.Suite.List(ctx, search)
+	none := Found{Listing: listing}
+	switch {
+	case errors.Is(err, suite.ErrNoCase) && q.Own:
+		return none, nothing("%w; if the tests are in a separate module, run the command in its directory", err)
+	case errors.Is(err, suite.ErrNoCase) && of != "":
+		return none, nothing("--case and --packages select no case%s; %s names the cases", of, q.listCommand())
 	case err != nil:
-		return nil, Classify(err)
+		return none, Classify(err)
 	}
-	if some := all.Matching(q.Pattern); len(some) > 0 {
-		return some, nil
+	if some := listing.Cases.Matching(q.Pattern); len(some) > 0 {
+		return Found{Cases: some, Listing: listing}, nil
 	}
-	if err := s.UnlistedError(); err != nil { // The case may be in such a package.
-		return nil, results.EnvironmentError{Err: err}
+	if err := listing.CompileError(); err != nil { // The case may be in such a package.
+		return none, results.EnvironmentError{Err: err}
 	}
-	if s.Named == "" {
-		return nil, nothing("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(all), of, q.listing())
+	named := q.Suite.Named
+	if named == "" || search.AnyName {
+		return none, nothing("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(listing.Cases), of, q.listCommand())
 	}
-	if n := len(all.Beginning(s.Named)); n > 0 && !results.WasName(q.Pattern) {
-		return nil, nothing("--case %q matches none of the %d cases%s that begin with %s; %s names them", q.Pattern, n, of,
-			s.Named, q.listing())
+	if n := len(listing.Cases.Beginning(named)); n > 0 && !results.WasName(q.Pattern) {
+		return none, nothing("--case %q matches none of the %d cases%s that begin with %s; %s names them",
+			q.Pattern, n, of, named, q.listCommand())
 	}
-	s.Want("", s.Libraries) // A test may compose the name from parts.
-	return q.matching(ctx)
+	search.AnyName = true // A test may compose the name from parts.
+	return q.matching(ctx, search)
 }
 
-func (q Query) listing() string { return "faultgate list" + seq.When(q.Own, " --own") }
+func (q Query) listCommand() string { return "faultgate list" + seq.When(q.Own, " --own") }
 
-// Select returns the cases that match the pattern and test these clients and brokers.
-func (q Query) Select(ctx context.Context, set suite.Set, shipped changes.ShippedClients) (results.Catalogue, error) {
-	s, modules := q.Suite, set.Modules()
-	if err := s.Requires(ctx, modules...); err != nil {
-		return nil, err
+// Select returns the cases that match the pattern, are of the query's kind, and test the clients and brokers of a set.
+func (q Query) Select(ctx context.Context, set suite.Set, shipped changes.ShippedClients) (Found, error) {
+	modules := set.Modules()
+	if err := q.Suite.Requires(ctx, modules...); err != nil {
+		return Found{}, err
 	}
+	q.Search.Libraries = modules
+	q.Search.SuitesOnly = q.Kind != Cases
 	var preferred []string
-	s.Want(s.Named, modules)
 	if len(modules) == 0 {
 		preferred = gobuild.Paths(slices.Concat(shipped...))
 	}
-	cases, err := q.Matching(ctx, preferred...)
+	found, err := q.Matching(ctx, preferred...)
 	if err != nil {
-		return nil, err
+		return found, err
 	}
+	found.Cases, err = q.narrow(found.Cases, set)
+	return found, err
+}
+
+// narrow returns the cases that are of the query's kind, and test the clients and brokers of a set.
+func (q Query) narrow(cases results.Catalogue, set suite.Set) (results.Catalogue, error) {
 	switch q.Kind {
 	case Explorations:
 		cases = cases.Explorations()
@@ -126,6 +144,7 @@ func (q Query) Select(ctx context.Context, set suite.Set, shipped changes.Shippe
 			return nil, nothing("no selected test is a sweep: add one that calls Sweep of kafkatest, pulsartest or rocketmqtest")
 		}
 	}
+	modules := set.Modules()
 	if err := covered(cases, modules); err != nil {
 		return nil, err
 	}
@@ -153,52 +172,14 @@ func covered(c results.Catalogue, modules []string) error {
 	return nil
 }
 
-// ShippedClients returns the client versions of the user's service. brokerfault's cases run with these unless --client names
-// others.
-func (q Query) ShippedClients(ctx context.Context, set suite.Set) (changes.ShippedClients, error) {
-	carrier := func(module string) bool { return !slices.Contains(library.Paths(), module) }
-	if q.Own || len(set.Clients) > 0 && !slices.ContainsFunc(set.Modules(), carrier) {
-		return nil, nil
-	}
-	builds, err := changes.ServiceHere(ctx, q.Suite, q.Own)
-	return builds, Unresolved(ctx, err)
+func nothing(format string, args ...any) error {
+	return results.NothingError{Err: fmt.Errorf(format, args...)}
 }
 
-// Unresolved returns an error of a search for versions as a [results.EnvironmentError] after an interrupt, and if it is a
-// [buildlist.Unresolved], so that the change is not allowed. It returns other errors unchanged.
-func Unresolved(ctx context.Context, err error) error {
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return results.EnvironmentError{Err: errors.New("interrupted, so nothing was run")}
-	case errors.As(err, new(*buildlist.Unresolved)):
-		return results.EnvironmentError{Err: err}
+// Classify returns an error of [suite.Suite.List] as a [results.NothingError] or a [results.EnvironmentError].
+func Classify(err error) error {
+	if errors.Is(err, suite.ErrNoCase) {
+		return results.NothingError{Err: err}
 	}
-	return err
-}
-
-// WithService adds to a set the service's versions of the clients that the cases test.
-func WithService(set suite.Set, shipped changes.ShippedClients, cases results.Catalogue) suite.Set {
-	given := set.Modules()
-	for _, b := range shipped {
-		if len(cases.Of(b[0].Module)) > 0 && !slices.Contains(given, b[0].Module) {
-			others := seq.Filter(b, func(c suite.ModuleVersion) bool { return !slices.Contains(given, c.Module) })
-			set.Clients = append(set.Clients, others...)
-		}
-	}
-	return set
-}
-
-// NoteOtherVersions prints the tested clients that the service does not use, and the service's clients that are not
-// tested.
-func NoteOtherVersions(w io.Writer, set suite.Set, shipped changes.ShippedClients, cases results.Catalogue) {
-	for _, client := range cases.Clients() {
-		if !slices.Contains(set.Modules(), client) {
-			_, _ = fmt.Fprintf(w, "faultgate: the service does not use %s, whose cases run with brokerfault's version\n", client)
-		}
-	}
-	for _, b := range shipped {
-		if c := b[0]; !slices.Contains(set.Modules(), c.Module) {
-			_, _ = fmt.Fprintf(w, "faultgate: this run does not test %[1]s; --client %[1]s=%[2]s does\n", c.Module, c.Version)
-		}
-	}
+	return results.EnvironmentError{Err: err}
 }

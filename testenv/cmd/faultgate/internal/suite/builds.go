@@ -16,9 +16,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// keptBuilds caches what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
-// and test binaries of each [Set] that [Suite.Build] has built. A nil value caches nothing.
-type keptBuilds struct {
+// buildCache holds what each run would otherwise recreate: the temporary modules of embedded cases, and the module files
+// and test binaries of each [Set] that [Runner.Build] has built. A nil value caches nothing.
+type buildCache struct {
 	// binaries makes all runs keep their test binaries. Runs of the same [Set] may then be concurrent only after Build.
 	binaries bool
 
@@ -29,33 +29,32 @@ type keptBuilds struct {
 	removes []func()
 }
 
-// KeepBuilds makes the suite keep builds between runs, until remove is called. With binaries, it keeps the test binaries too.
-func (s *Suite) KeepBuilds(binaries bool) (remove func(), err error) {
+// WithBuildCache returns the suite that keeps builds between runs, until remove is called. With binaries, it keeps the test
+// binaries too.
+func (s Suite) WithBuildCache(binaries bool) (cached Suite, remove func(), err error) {
 	dir, removeDir, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
-		return nil, err
+		return s, nil, err
 	}
-	b := &keptBuilds{binaries: binaries, dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){removeDir}}
-	s.kept = b
-	return func() {
+	b := &buildCache{binaries: binaries, dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){removeDir}}
+	s.cache = b
+	return s, func() {
 		for _, remove := range b.removes {
 			remove()
 		}
 	}, nil
 }
 
-// KeepBuildsOf keeps the builds of a grid, and makes List build with the clients of the first set, so that nothing is
-// compiled or linked twice.
-func (s *Suite) KeepBuildsOf(sets []Set) (remove func(), err error) {
-	s.listWith = sets[0].Clients
+// WithBuildCacheFor is like WithBuildCache, for a grid of sets. It keeps the test binaries if no two runs share one.
+func (s Suite) WithBuildCacheFor(sets []Set) (cached Suite, remove func(), err error) {
 	distinct := seq.Set(seq.Map(sets, func(set Set) string { return s.Module().Key(set.Clients) }))
 	// Concurrent runs must not write the same binary, as they would if they differ only in another module's client or in the broker.
-	return s.KeepBuilds(len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0)
+	return s.WithBuildCache(len(distinct) == len(sets) && len(sets[0].Clients) <= 1 && len(s.Flags) == 0)
 }
 
 // module returns the directory that write creates for a library. It is cached because the go command recompiles in each
 // new directory.
-func (b *keptBuilds) module(library string, write func() (string, func(), error)) (dir string, done func(), err error) {
+func (b *buildCache) module(library string, write func() (string, func(), error)) (dir string, done func(), err error) {
 	if b == nil {
 		return write()
 	}
@@ -71,7 +70,7 @@ func (b *keptBuilds) module(library string, write func() (string, func(), error)
 }
 
 // env is like [gobuild.Module.WithShipped], but reuses what an earlier call with keep created for the same clients.
-func (b *keptBuilds) env(ctx context.Context, m gobuild.Module, clients []ModuleVersion, keep bool) (env []string, done func(), err error) {
+func (b *buildCache) env(ctx context.Context, m gobuild.Module, clients []ModuleVersion, keep bool) (env []string, done func(), err error) {
 	key := m.Key(clients)
 	if b == nil {
 		return m.WithShipped(ctx, clients)
@@ -95,11 +94,11 @@ func (b *keptBuilds) env(ctx context.Context, m gobuild.Module, clients []Module
 // unless binaries are kept. It also returns nil if two package paths end in the same element, because go test
 // names a binary after that element.
 func (r moduleRun) binaryFlags() []string {
-	s := r.suite
-	if s.kept == nil || !s.kept.binaries {
+	s := r.Suite
+	if s.cache == nil || !s.cache.binaries {
 		return nil
 	}
-	packages := slices.Concat(s.Packages, seq.Map(s.listed, func(e results.Entry) string { return e.Package }))
+	packages := slices.Concat(s.Packages, seq.Map(r.Listing.Cases, func(e results.Entry) string { return e.Package }))
 	named := map[string]string{}
 	for _, p := range packages {
 		name := path.Base(p)
@@ -115,7 +114,7 @@ func (r moduleRun) binaryFlags() []string {
 	if slices.Contains(s.Flags, raceFlag) {
 		dir += raceFlag
 	}
-	flags := []string{"-o=" + filepath.Join(s.kept.dir, dir) + string(filepath.Separator)}
+	flags := []string{"-o=" + filepath.Join(s.cache.dir, dir) + string(filepath.Separator)}
 	if !strings.Contains(gocmd.Flags(), "ldflags") {
 		flags = append(flags, "-ldflags=-s -w") // With -o, go test would link debug information too, which takes longer.
 	}
@@ -123,18 +122,16 @@ func (r moduleRun) binaryFlags() []string {
 }
 
 // Build compiles the tests of some cases with the versions in set, and runs none. The report holds the errors.
-func (s *Suite) Build(ctx context.Context, cases results.Catalogue, set Set) *results.Report {
+func (r Runner) Build(ctx context.Context, cases results.Catalogue, set Set) *results.Report {
 	if len(cases) == 0 {
 		return results.NewReport()
 	}
-	one := s.WithEnv("BROKERFAULT_LIST=1").Among(cases)
-	one.Flags = withFlags(s.Flags, "-run=^$")
-	one.Artifacts = ""
-	one.Finished = nil
-	one.Begin = nil
-	one.lists = true
-	one.builds = true
-	return one.Run(ctx, set)
+	r = r.WithEnv("BROKERFAULT_LIST=1").WithSomeOfCases(cases).withFlags("-run=^$")
+	r.Artifacts = ""
+	r.Finished = nil
+	r.Begin = nil
+	r.purpose = toBuild
+	return r.Run(ctx, set)
 }
 
 const raceFlag = "-race"
@@ -142,11 +139,11 @@ const raceFlag = "-race"
 // raceOptions replace the user's GORACE, with which a race could end the process or be reported in a file.
 const raceOptions = "GORACE=halt_on_error=0"
 
-// WithRace returns the suite built with the race detector.
-func (s *Suite) WithRace() *Suite { return s.withFlags(raceFlag) }
+// WithRace returns the runner that builds with the race detector.
+func (r Runner) WithRace() Runner { return r.withFlags(raceFlag) }
 
 // CanRace reports whether the race detector is available, which requires a C compiler.
-func (s *Suite) CanRace(ctx context.Context) bool {
+func (s Suite) CanRace(ctx context.Context) bool {
 	text, err := s.Module().Run(ctx, "env", "CGO_ENABLED", "CC")
 	words := strings.Fields(text)
 	if err != nil || len(words) < 2 || words[0] != "1" {

@@ -24,7 +24,7 @@ import (
 
 // Requires returns an error for modules that are not in the build list of the cases' module, because no case can test
 // them. It ignores errors of the go command, which List reports later.
-func (s *Suite) Requires(ctx context.Context, modules ...string) error {
+func (s Suite) Requires(ctx context.Context, modules ...string) error {
 	modules = slices.DeleteFunc(slices.Clone(modules), s.embeds)
 	if len(modules) == 0 {
 		return nil
@@ -47,7 +47,7 @@ func (s *Suite) Requires(ctx context.Context, modules ...string) error {
 
 // CheckPackages rejects directories that are missing or have no Go files. The go command checks other package names
 // during the run.
-func (s *Suite) CheckPackages() error { return checkPackages(s.Dir, s.rootPackages()...) }
+func (s Suite) CheckPackages() error { return checkPackages(s.Dir, s.rootPackages()...) }
 
 func checkPackages(root string, packages ...string) error {
 	for _, p := range packages {
@@ -86,7 +86,7 @@ func checkPattern(flags []string) error {
 
 // CheckFlags has the go command validate the go test flags. Unknown flags are left to the tests. It rejects an argument
 // that is neither a flag nor a flag's value, which would name a package or end the flags.
-func (s *Suite) CheckFlags(ctx context.Context) error {
+func (s Suite) CheckFlags(ctx context.Context) error {
 	if reason := refused(ctx, s.Dir, s.Flags...); reason != "" {
 		return results.FlagsRefused(reason)
 	}

@@ -15,7 +15,7 @@ func TestPackagePatternMayEndWithinAName(t *testing.T) {
 	for pattern, isValid := range map[string]bool{
 		"./...": true, "./kafka...": true, "./kafkatxn/...": true, "./kafka/...": false, "./nowhere/kafka...": false,
 	} {
-		err := (&Suite{Dir: dir, Packages: []string{pattern}}).CheckPackages()
+		err := Suite{Dir: dir, Packages: []string{pattern}}.CheckPackages()
 		assert.Equal(t, isValid, err == nil, "%s: %v", pattern, err)
 	}
 }

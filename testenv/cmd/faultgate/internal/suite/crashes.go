@@ -41,7 +41,7 @@ func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, tes
 			if n == maxReruns {
 				return fmt.Errorf("the tests of %s still crash after %d restarts, so the rest did not run", pkg, n)
 			}
-			done := out.Rewind(pkg, withheld, r.suite.Runs())
+			done := out.Rewind(pkg, withheld, r.Runs())
 			switch len(suspects) {
 			case 0:
 				withheld = withheld[(len(withheld)+1)/2:]
@@ -50,7 +50,7 @@ func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, tes
 			default:
 				withheld = append(withheld, suspects[len(suspects)/2:]...)
 			}
-			_, _ = fmt.Fprintf(r.suite.Stderr, "running the remaining tests of %s after a crash\n", pkg)
+			_, _ = fmt.Fprintf(r.Suite.Stderr, "running the remaining tests of %s after a crash\n", pkg)
 			if err := test(pkg, r.skipping(slices.Concat(done, withheld))); err != nil {
 				return err
 			}
@@ -71,7 +71,7 @@ func (r moduleRun) skipping(tests []string) string {
 	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
-	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), r.suite.selects, r.suite.Flags), "skip"); len(flags) > 0 {
+	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), r.caseFlags, r.Suite.Flags), "skip"); len(flags) > 0 {
 		if _, own, _ := strings.Cut(flags[len(flags)-1], "="); own != "" {
 			patterns = append(patterns, own)
 		}
@@ -81,7 +81,7 @@ func (r moduleRun) skipping(tests []string) string {
 
 // keepCrash sets the replay command of a crashed case, and saves its log and stack.
 func (r moduleRun) keepCrash(cell *results.Cell) error {
-	s, set := r.suite, r.set
+	s, set := r.Suite, r.set
 	given := slices.DeleteFunc(slices.Clone(s.Env), func(variable string) bool {
 		return strings.HasPrefix(variable, costs.In+"=") || strings.HasPrefix(variable, costs.Out+"=")
 	})
@@ -93,11 +93,11 @@ func (r moduleRun) keepCrash(cell *results.Cell) error {
 		_, replay.Tags, _ = strings.Cut(flag, "=")
 	}
 	cell.Replay = cmp.Or(cell.Replay, replay.String())
-	if s.Artifacts == "" {
+	if r.Artifacts == "" {
 		return nil
 	}
 	if cell.Artifacts == "" {
-		dir, err := os.MkdirTemp(s.Artifacts, "crash-")
+		dir, err := os.MkdirTemp(r.Artifacts, "crash-")
 		if err == nil {
 			cell.Artifacts, err = filepath.Abs(dir)
 		}

@@ -32,11 +32,11 @@ func ParseDependencies(given []string) ([]ModuleVersion, error) {
 
 // inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
 // module's clients.
-func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func(*Suite, Set) error) error {
-	quiet := s.Quiet()
+func (s Suite) inModuleOf(ctx context.Context, client string, set Set, use func(Suite, Set) error) error {
+	quiet := s.WithoutMessages()
 	if s.embeds(client) {
 		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(client) })
-		return quiet.inEmbedded(ctx, client, func(one *Suite) error { return use(one, own) })
+		return quiet.inEmbedded(ctx, client, func(one Suite) error { return use(one, own) })
 	}
 	quiet.Packages = s.rootPackages()
 	return use(quiet, set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) }))
@@ -44,15 +44,14 @@ func (s *Suite) inModuleOf(ctx context.Context, client string, set Set, use func
 
 // Imports returns the other modules that a client's packages are built from in the tests, sorted. build is the
 // client, followed by its parts. Nothing is compiled.
-func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []string, err error) {
+func (s Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []string, err error) {
 	client := build[0].Module
-	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one *Suite, set Set) error {
+	err = s.inModuleOf(ctx, client, Set{Clients: build}, func(one Suite, set Set) error {
 		if one.builtin {
 			lib, _ := library.Of(client)
 			one.Packages = []string{"./testenv/" + lib.Broker + "test"}
 		}
-		one.Pin(set.Clients)
-		src, err := one.read(ctx)
+		src, err := one.WithPinned(set.Clients).read(ctx, Search{})
 		if err == nil {
 			modules = src.modulesBelow(client)
 		}
@@ -63,12 +62,12 @@ func (s *Suite) Imports(ctx context.Context, build []ModuleVersion) (modules []s
 
 // Compile compiles the tests of a client's cases with a set. In another copy of the source, which may have other
 // packages, it compiles all tests. It links and runs nothing.
-func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalogue, set Set) error {
-	return s.inModuleOf(ctx, client, set, func(one *Suite, set Set) error {
+func (s Suite) Compile(ctx context.Context, client string, cases results.Catalogue, set Set) error {
+	return s.inModuleOf(ctx, client, set, func(one Suite, set Set) error {
 		if set.Dir != "" {
-			one = one.in(set)
+			one = one.withSourceOf(set)
 		} else if !s.embeds(client) {
-			one = one.Only(cases)
+			one.Packages = packagesOf(cases)
 		}
 		set.Clients = gobuild.WithPinned(set.Clients, one.Pinned)
 		env, done, err := one.Module().WithShipped(ctx, set.modules())
@@ -87,10 +86,9 @@ func (s *Suite) Compile(ctx context.Context, client string, cases results.Catalo
 
 // Download gets the Go modules that the tests need with these clients, and builds the tests, so that a later run with
 // them needs no network.
-func (s *Suite) Download(ctx context.Context, clients []ModuleVersion) error {
-	some := *s
-	some.Libraries = gobuild.Paths(clients)
-	return some.eachModule(ctx, clients, func(one *Suite, _ string, own []ModuleVersion) error {
+func (s Suite) Download(ctx context.Context, clients []ModuleVersion) error {
+	search := Search{Libraries: gobuild.Paths(clients), Clients: clients}
+	return s.eachModule(ctx, search, func(one Suite, _ string, own []ModuleVersion) error {
 		return one.Module().Download(ctx, gobuild.WithPinned(own, s.Pinned))
 	})
 }

@@ -40,36 +40,36 @@ func MaxSides(ctx context.Context, env []string) int {
 	return 2
 }
 
-// BesideAnother returns the suite for a run that shares the machine with a similar run. It tests half as many packages
+// WithHalfOfCPUs returns the runner for a run that shares the machine with a similar run. It tests half as many packages
 // at a time, unless -p is set: more would only keep clusters waiting for a CPU.
-func (s *Suite) BesideAnother() *Suite { return s.withDefault("p", max(1, runtime.GOMAXPROCS(0)/2)) }
+func (r Runner) WithHalfOfCPUs() Runner { return r.withDefault("p", max(1, runtime.GOMAXPROCS(0)/2)) }
 
 // trialsPerCPU is how many trials of a sweep one CPU serves without delaying them.
 const trialsPerCPU = 12
 
-// WithFewTrials returns the suite with no more concurrent trials than the CPUs can serve, unless -parallel is set.
-func (s *Suite) WithFewTrials() *Suite {
-	return s.withDefault("parallel", trialsPerCPU*runtime.GOMAXPROCS(0))
+// WithFewTrials returns the runner with no more concurrent trials than the CPUs can serve, unless -parallel is set.
+func (r Runner) WithFewTrials() Runner {
+	return r.withDefault("parallel", trialsPerCPU*runtime.GOMAXPROCS(0))
 }
 
-// withDefault returns a copy of the suite with a flag of go test, unless the user has set that.
-func (s *Suite) withDefault(flag string, value int) *Suite {
-	if len(picked(slices.Concat(s.Flags, strings.Fields(gocmd.Flags())), flag)) > 0 {
-		return s.withFlags()
+// withDefault returns the runner with a flag of go test, unless the user has set that.
+func (r Runner) withDefault(flag string, value int) Runner {
+	if len(picked(slices.Concat(r.Suite.Flags, strings.Fields(gocmd.Flags())), flag)) > 0 {
+		return r
 	}
-	return s.withFlags("-" + flag + "=" + strconv.Itoa(value))
+	return r.withFlags("-" + flag + "=" + strconv.Itoa(value))
 }
 
 // Grid runs the tests once for each set, up to limit concurrently, and joins the reports in the order of the sets. A
 // limit of zero is derived from the machine's capacity. No run starts after an interrupt.
-func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
+func (r Runner) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
 	if limit == 0 && len(sets) > 1 {
-		limit = MaxRuns(ctx, s.Env)
+		limit = MaxRuns(ctx, r.Suite.Env)
 		// Brokerfault's cases mostly wait, unlike its sweeps and episodes.
-		if limit == 1 && s.builtin && !s.SuitesOnly {
-			limit = MaxSides(ctx, s.Env)
+		if limit == 1 && r.Suite.builtin && !r.Listing.search.SuitesOnly {
+			limit = MaxSides(ctx, r.Suite.Env)
 			if limit > 1 {
-				s = s.BesideAnother()
+				r = r.WithHalfOfCPUs()
 			}
 		}
 	}
@@ -79,15 +79,15 @@ func (s *Suite) Grid(ctx context.Context, sets []Set, limit int) *results.Report
 	for i, set := range sets {
 		g.Go(func() error {
 			if ctx.Err() == nil {
-				reports[i] = s.Run(ctx, set)
+				reports[i] = r.Run(ctx, set)
 			}
 			return nil
 		})
 	}
 	_ = g.Wait()
 	all := results.NewReport()
-	for _, r := range reports {
-		all.Add(cmp.Or(r, &results.Report{Interrupted: true}))
+	for _, report := range reports {
+		all.Add(cmp.Or(report, &results.Report{Interrupted: true}))
 	}
 	return all
 }

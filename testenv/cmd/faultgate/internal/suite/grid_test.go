@@ -9,7 +9,7 @@ import (
 
 func TestPairedRunTestsHalfAsManyPackagesUnlessTheUserChose(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4))
-	flags := func(given ...string) []string { return (&Suite{Flags: given}).BesideAnother().Flags }
+	flags := func(given ...string) []string { return Runner{Suite: Suite{Flags: given}}.WithHalfOfCPUs().Suite.Flags }
 	t.Setenv("GOFLAGS", "")
 	require.Equal(t, []string{"-parallel=3", "-p=2", "-args", "-p"}, flags("-parallel=3", "-args", "-p"))
 	require.Equal(t, []string{"-p", "8"}, flags("-p", "8"))
@@ -30,10 +30,9 @@ func TestRunsOfAGridNeverShareABinary(t *testing.T) {
 	} {
 		sets, err := Sets(tt.clients, tt.brokers)
 		require.NoError(t, err)
-		s := &Suite{Packages: []string{"./orders"}}
-		remove, err := s.KeepBuildsOf(sets)
+		s, remove, err := Suite{Packages: []string{"./orders"}}.WithBuildCacheFor(sets)
 		require.NoError(t, err)
 		t.Cleanup(remove)
-		require.Equal(t, tt.isKept, len(moduleRun{s, sets[0]}.binaryFlags()) > 0, name)
+		require.Equal(t, tt.isKept, len(moduleRun{Runner{Suite: s}, sets[0]}.binaryFlags()) > 0, name)
 	}
 }

@@ -30,8 +30,9 @@ func (src *source) caseTests(cases results.Catalogue) (tests []string) {
 // Inputs returns a function that reports whether the file with an absolute path can affect the cases in set.Dir. Such
 // files are the Go files that their tests are built from, and data files in the same modules, which the code may embed
 // or read. Markdown counts only if it is embedded. Module files do not count, because versions are compared separately.
-func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (func(file string) bool, error) {
-	src, err := s.in(set).read(ctx, "-e")
+// from is the listing that the cases were selected from.
+func (s Suite) Inputs(ctx context.Context, set Set, from Listing, cases results.Catalogue) (func(file string) bool, error) {
+	src, err := s.withSourceOf(set).read(ctx, from.search, "-e")
 	if err != nil {
 		return nil, err
 	}
@@ -79,8 +80,8 @@ func (s *Suite) Inputs(ctx context.Context, set Set, cases results.Catalogue) (f
 
 // InputModules returns the modules that the tests of the cases are built from, and for each whether it is built from a
 // directory. It leaves out the modules that only brokerfault imports, because no code of the user's runs them.
-func (s *Suite) InputModules(ctx context.Context, cases results.Catalogue) (isLocal map[string]bool, err error) {
-	src, err := s.read(ctx, "-e")
+func (s Suite) InputModules(ctx context.Context, from Listing, cases results.Catalogue) (isLocal map[string]bool, err error) {
+	src, err := s.read(ctx, from.search, "-e")
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/adapters"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -31,15 +30,12 @@ const (
 )
 
 // embeds reports whether a client's cases are in the embedded module testenv/clients.
-func (s *Suite) embeds(module string) bool {
+func (s Suite) embeds(module string) bool {
 	lib, _ := library.Of(module)
 	return s.builtin && lib.Package != ""
 }
 
-// Builtin reports whether the suite has brokerfault's cases.
-func (s *Suite) Builtin() bool { return s.builtin }
-
-func (s *Suite) rootPackages() []string {
+func (s Suite) rootPackages() []string {
 	return slices.DeleteFunc(slices.Clone(s.Packages), func(p string) bool {
 		return s.builtin && pins.Within(importPattern(p), clientsModule)
 	})
@@ -53,20 +49,20 @@ func importPattern(pattern string) string {
 }
 
 // NeedsListing reports whether Packages names embedded cases, which can run only after [Suite.List].
-func (s *Suite) NeedsListing() bool { return len(s.rootPackages()) < len(s.Packages) }
+func (s Suite) NeedsListing() bool { return len(s.rootPackages()) < len(s.Packages) }
 
-// selection returns where to look for cases: whether in the suite's own module, and for which embedded libraries.
-func (s *Suite) selection() (root bool, embedded []string) {
+// modulesToSearch returns where to look for cases: whether in the suite's own module, and for which embedded libraries.
+func (s Suite) modulesToSearch(search Search) (root bool, embedded []string) {
 	if !s.builtin {
 		return true, nil
 	}
-	named := strings.TrimSuffix(s.Named, "/")
+	named := strings.TrimSuffix(s.named(search), "/")
 	inRoot := slices.ContainsFunc([]string{named, "testenv/" + named, "docs/" + named}, func(dir string) bool {
 		_, err := os.Stat(filepath.Join(s.Dir, dir))
 		return err == nil && evidence.BrokerOf(named) != ""
 	})
 	inClients := named != "" && slices.ContainsFunc(library.All, func(l library.Library) bool { return l.Package == named })
-	for _, module := range wanted(s.Libraries) {
+	for _, module := range wanted(search.Libraries) {
 		lib, _ := library.Of(module)
 		matches := func(pattern string) bool {
 			prefix, _, wildcard := strings.Cut(importPattern(pattern), "...")
@@ -100,11 +96,11 @@ func wanted(libraries []string) []string {
 
 // mayHaveWanted reports whether a package of the suite's own module can have cases of the wanted libraries.
 // Brokerfault's packages of cases are named after their broker.
-func (s *Suite) mayHaveWanted(pkg string) bool {
-	if s.builtin && s.SuitesOnly && !isConformanceSuite(pkg) {
+func (s Suite) mayHaveWanted(search Search, pkg string) bool {
+	if s.builtin && search.SuitesOnly && !isConformanceSuite(pkg) {
 		return false
 	}
-	return !s.builtin || len(s.Libraries) == 0 || slices.ContainsFunc(wanted(s.Libraries), func(module string) bool {
+	return !s.builtin || len(search.Libraries) == 0 || slices.ContainsFunc(wanted(search.Libraries), func(module string) bool {
 		lib, _ := library.Of(module)
 		return lib.Package == "" && strings.HasPrefix(path.Base(pkg), lib.Broker)
 	})
@@ -113,24 +109,22 @@ func (s *Suite) mayHaveWanted(pkg string) bool {
 var errNeedsCgo = errors.New("it needs cgo: install a C compiler and set CGO_ENABLED=1")
 
 // inEmbedded calls use with a suite in a temporary module that has the cases of one library.
-func (s *Suite) inEmbedded(ctx context.Context, module string, use func(*Suite) error) error {
+func (s Suite) inEmbedded(ctx context.Context, module string, use func(Suite) error) error {
 	lib, _ := library.Of(module)
 	if lib.Cgo {
 		if enabled, err := s.Module().Run(ctx, "env", "CGO_ENABLED"); err == nil && enabled != "1" {
 			return fmt.Errorf("build %s: %w", module, errNeedsCgo)
 		}
 	}
-	dir, done, err := s.kept.module(module, func() (string, func(), error) { return writeEmbedded(s.Dir, module) })
+	dir, done, err := s.cache.module(module, func() (string, func(), error) { return writeEmbedded(s.Dir, module) })
 	if err != nil {
 		return err
 	}
 	defer done()
-	one := *s
-	one.Dir = dir
-	one.Packages = []string{"./" + lib.Package}
-	one.builtin = false
-	one.Untidy = true
-	return use(&one)
+	embedded := s.WithDir(dir).WithUntidyModule()
+	embedded.Packages = []string{"./" + lib.Package}
+	embedded.builtin = false
+	return use(embedded)
 }
 
 func writeEmbedded(root, module string) (dir string, remove func(), err error) {
@@ -155,49 +149,21 @@ func writeEmbedded(root, module string) (dir string, remove func(), err error) {
 	return dir, remove, nil
 }
 
-func (s *Suite) runModules(ctx context.Context, set Set) *results.Report {
-	if !s.builtin || s.only == nil {
-		return moduleRun{s, set}.report(ctx)
-	}
-	all := results.NewReport()
-	if inRoot := slices.DeleteFunc(slices.Clone(s.only), func(e results.Entry) bool { return s.embeds(e.Client) }); len(inRoot) > 0 {
-		all.Add(moduleRun{s.Only(inRoot), set.where(func(c ModuleVersion) bool { return !s.embeds(c.Module) })}.report(ctx))
-	}
-	for _, module := range s.only.Clients() {
-		if !s.embeds(module) {
-			continue
-		}
-		cases := s.only.Of(module)
-		own := set.where(func(c ModuleVersion) bool { return library.Current(c.Module) == library.Current(module) })
-		if len(own.Clients) > 0 {
-			module = own.Clients[0].Module // The set may have the library's other path.
-		}
-		if err := s.Only(cases).inEmbedded(ctx, module, func(one *Suite) error {
-			all.Add(moduleRun{one, own}.report(ctx))
-			return nil
-		}); err != nil {
-			all.Environment = append(all.Environment, results.Failure{Output: err.Error()})
-		}
-	}
-	return all
-}
-
-// eachModule calls use for each selected module, with the clients whose cases it contains. If cgo is unavailable,
-// libraries that need it are skipped unless they were requested.
-func (s *Suite) eachModule(ctx context.Context, clients []ModuleVersion,
-	use func(one *Suite, embedded string, own []ModuleVersion) error) error {
-	root, embedded := s.selection()
+// eachModule calls use for each module of a search, with those of its clients whose cases the module contains. If cgo is
+// unavailable, libraries that need it are skipped unless they were requested.
+func (s Suite) eachModule(ctx context.Context, search Search, use func(one Suite, embedded string, own []ModuleVersion) error) error {
+	root, embedded := s.modulesToSearch(search)
 	if root {
-		one := *s
+		one := s
 		one.Packages = s.rootPackages()
-		if err := use(&one, "", seq.Filter(clients, func(c ModuleVersion) bool { return !s.embeds(c.Module) })); err != nil {
+		if err := use(one, "", seq.Filter(search.Clients, func(c ModuleVersion) bool { return !s.embeds(c.Module) })); err != nil {
 			return err
 		}
 	}
 	for _, module := range embedded {
-		own := seq.Filter(clients, func(c ModuleVersion) bool { return c.Module == module })
-		err := s.inEmbedded(ctx, module, func(one *Suite) error { return use(one, module, own) })
-		if errors.Is(err, errNeedsCgo) && len(s.Libraries) == 0 {
+		own := seq.Filter(search.Clients, func(c ModuleVersion) bool { return c.Module == module })
+		err := s.inEmbedded(ctx, module, func(one Suite) error { return use(one, module, own) })
+		if errors.Is(err, errNeedsCgo) && len(search.Libraries) == 0 {
 			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the cases of %s are skipped: %v\n", module, errNeedsCgo)
 		} else if err != nil {
 			return err

@@ -22,23 +22,23 @@ import (
 
 // moduleRun is one run of the tests of one module, including the restarts after crashes.
 type moduleRun struct {
-	suite *Suite
-	set   Set
+	Runner
+	set Set
 }
 
 // report runs the tests, and reports the cases without a result too.
 func (r moduleRun) report(ctx context.Context) *results.Report {
-	r.set.Clients = gobuild.WithPinned(r.set.Clients, r.suite.Pinned)
-	s, set := r.suite, r.set
-	if s.Begin != nil {
-		defer s.Begin((len(s.only) - s.sweep.skippedSurveys(s.only)) * s.Runs())()
+	r.set.Clients = gobuild.WithPinned(r.set.Clients, r.Suite.Pinned)
+	set := r.set
+	if r.Begin != nil {
+		defer r.Begin((len(r.cases) - r.sweep.skippedSurveys(r.cases)) * r.Runs())()
 	}
 	r.announce()
 	report, err := r.test(ctx)
-	if report != nil && s.only != nil && !s.partial && report.Refused() == nil {
-		report.AddMissingTrials(s.only, s.sweep.Trials)
-		report.AddMissingTests(s.only, s.Runs(), len(set.Brokers) > 0)
-		report.RequireListed(s.listed)
+	if report != nil && r.cases != nil && !r.partial && report.Refused() == nil {
+		report.AddMissingTrials(r.cases, r.sweep.Trials)
+		report.AddMissingTests(r.cases, r.Runs(), len(set.Brokers) > 0)
+		report.RequireListed(r.Listing.Cases)
 	}
 	if report == nil {
 		report = results.NewReport()
@@ -52,8 +52,8 @@ func (r moduleRun) report(ctx context.Context) *results.Report {
 	if err != nil {
 		report.Environment = append(report.Environment, results.Failure{Output: fmt.Sprintf("%s: %v", set, err)})
 	}
-	if s.only != nil {
-		report.Keep(s.only)
+	if r.cases != nil {
+		report.Keep(r.cases)
 	}
 	for i := range report.Cells {
 		set.name(&report.Cells[i])
@@ -74,16 +74,16 @@ func NotTested(f results.Failure, set Set) results.Failure {
 }
 
 func (r moduleRun) announce() {
-	s, set := r.suite, r.set
+	s, set := r.Suite, r.set
 	what := "all tests"
-	if s.only != nil {
-		what = fmt.Sprintf("%d cases", len(s.only))
-		if len(s.only) == 1 {
-			what = s.only[0].Case
+	if r.cases != nil {
+		what = fmt.Sprintf("%d cases", len(r.cases))
+		if len(r.cases) == 1 {
+			what = r.cases[0].Case
 		}
 	}
 	action := "building and running"
-	if s.builds {
+	if r.purpose == toBuild {
 		action = "building"
 	}
 	if slices.Contains(s.Flags, raceFlag) {
@@ -94,10 +94,10 @@ func (r moduleRun) announce() {
 }
 
 func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
-	s := r.suite
+	s := r.Suite
 	set := r.set
-	module := r.suite.Module()
-	clients, done, err := s.kept.env(ctx, module, set.modules(), s.builds)
+	module := r.Suite.Module()
+	clients, done, err := s.cache.env(ctx, module, set.modules(), r.purpose == toBuild)
 	if err != nil {
 		return nil, err
 	}
@@ -112,8 +112,8 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 	env = append(env, r.compilerSettings(ctx)...)
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(gocmd.Flags(), r.budgets())...)
 	args = append(args, r.binaryFlags()...)
-	if s.Artifacts != "" {
-		dir, err := filepath.Abs(s.Artifacts)
+	if r.Artifacts != "" {
+		dir, err := filepath.Abs(r.Artifacts)
 		if err != nil {
 			return nil, fmt.Errorf("find the directory of the artifacts: %w", err)
 		}
@@ -122,7 +122,7 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	out := results.Collector{Finished: set.namingBuiltOn(s.Finished)}
+	out := results.Collector{Finished: set.namingBuiltOn(r.Finished)}
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
@@ -131,13 +131,13 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		goCommand = gocmd.Runner{Dir: s.Dir, Stderr: withoutUnlinked{s.Stderr}}
 	}
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return goTest(ctx, goCommand, slices.Concat(args, set.Coverage.flags(), packages, s.selects, verbose(flags)),
-			slices.Concat(env, s.sweep.settings(s.only, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
+		return goTest(ctx, goCommand, slices.Concat(args, set.Coverage.flags(), packages, r.caseFlags, verbose(flags)),
+			slices.Concat(env, r.sweep.settings(r.cases, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
 	}
 	began := time.Now()
 	out.Begin()
 	failed, err := test(s.Packages, s.Flags, 0)
-	if err == nil && !s.lists && !slices.Contains(s.Flags, "-failfast") {
+	if err == nil && r.purpose == toRun && !slices.Contains(s.Flags, "-failfast") {
 		err = r.rerunCrashed(ctx, &out, func(pkg, skip string) error {
 			spent := time.Since(began) - out.BuildTime()
 			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), spent, out.CrashedSchedules(pkg)...)
@@ -196,7 +196,7 @@ const perCompiler = 2 << 30
 // compilerSettings returns the variables that make the compilers faster at the cost of memory. Test binaries inherit
 // them, so only runs that list or build the cases get them.
 func (r moduleRun) compilerSettings(ctx context.Context) []string {
-	if !r.suite.lists || os.Getenv("GOGC") != "" {
+	if r.purpose == toRun || os.Getenv("GOGC") != "" {
 		return nil
 	}
 	if cpus, memory := auto.Capacity(ctx, auto.Process); memory < uint64(cpus)*perCompiler {

@@ -19,6 +19,69 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
+// ModuleVersion is a version of a module.
+type ModuleVersion = gobuild.ModuleVersion
+
+// Broker is a version of a broker: "kafka", "3.9.2".
+type Broker struct{ Name, Version string }
+
+// Set holds the versions that override go.mod and the settings for a run.
+type Set struct {
+	Clients []ModuleVersion
+	// Dependencies are modules that the clients import, such as codecs.
+	Dependencies []ModuleVersion `json:",omitempty"`
+	Brokers      []Broker
+	// Dir is another copy of the suite's source to run. It defaults to the suite's directory.
+	Dir string `json:",omitempty"`
+	// Code names the source code under test, such as "commit HASH", if it differs between sets.
+	Code string `json:",omitempty"`
+	// Coverage, if it is not nil, collects what the runs execute.
+	Coverage *Coverage `json:"-"`
+}
+
+// IsZero reports whether the set leaves everything to go.mod and the settings.
+func (s Set) IsZero() bool {
+	return len(s.Clients)+len(s.Dependencies)+len(s.Brokers) == 0 && s.Code == ""
+}
+
+func (s Set) where(keep func(ModuleVersion) bool) Set {
+	s.Clients = seq.Filter(s.Clients, keep)
+	return s
+}
+
+// Modules returns the clients' module paths.
+func (s Set) Modules() []string { return gobuild.Paths(s.Clients) }
+
+func (s Set) modules() []ModuleVersion { return gobuild.WithDependencies(s.Clients, s.Dependencies) }
+
+// maxNamedDependencies keeps the name of a set readable.
+const maxNamedDependencies = 2
+
+// String is like [Set.Label], but describes the zero value too.
+func (s Set) String() string { return cmp.Or(s.Label(), "the versions of go.mod and the settings") }
+
+// Label names the versions: "github.com/twmb/franz-go v1.22.3, kafka 3.9.2". It is empty for the zero value.
+func (s Set) Label() string {
+	var parts []string
+	add := func(name, version string) { parts = append(parts, name+" "+version) }
+	if s.Code != "" {
+		add("the code of", s.Code)
+	}
+	for _, c := range s.Clients {
+		add(c.Module, c.Shown())
+	}
+	for _, d := range s.Dependencies[:min(len(s.Dependencies), maxNamedDependencies)] {
+		add(d.Module, d.Shown())
+	}
+	if more := len(s.Dependencies) - maxNamedDependencies; more > 0 {
+		add("and", fmt.Sprint(more, " more of the imported modules"))
+	}
+	for _, b := range s.Brokers {
+		add(b.Name, b.Version)
+	}
+	return strings.Join(parts, ", ")
+}
+
 func setting(b Broker) string { return "BROKERFAULT_" + strings.ToUpper(b.Name) + "=" + b.Version }
 
 // Settings returns the environment variables that select the brokers' versions.

@@ -25,8 +25,8 @@ import (
 // source is the result of parsing the tests without building them: which packages import testenv, and which of their
 // tests may run a case.
 type source struct {
-	// packages are the import paths of the packages with such tests. If Suite.Named is set, packages that cannot have a
-	// matching case are omitted.
+	// packages are the import paths of the packages with such tests. Packages that cannot have a case that the
+	// search wants are omitted.
 	packages []string
 	// declared are the top-level declarations of each package's tests, by name.
 	declared map[string]declarations
@@ -49,8 +49,8 @@ var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(interna
 
 // read asks the go command for the packages and what they import. With the flag -e, it tolerates a missing import, which
 // only the service's version of a module may have.
-func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
-	quiet := s.Quiet().Module() // The run repeats any error.
+func (s Suite) read(ctx context.Context, search Search, flags ...string) (*source, error) {
+	quiet := s.WithoutMessages().Module() // The run repeats any error.
 	env, done, err := quiet.WithClients(ctx, s.Pinned)
 	if err != nil {
 		return nil, err
@@ -62,6 +62,7 @@ func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
 		return nil, err
 	}
 	src := &source{declared: map[string]declarations{}, imported: map[string]gobuild.Package{}, built: map[string]string{}}
+	named := s.named(search)
 	linked := src.built // dependencies come first
 	mentions, recording := map[string]bool{}, map[string]bool{}
 	conforms := map[string]bool{} // packages whose cases our own suites name
@@ -92,7 +93,7 @@ func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
 			if err != nil {
 				return nil, fmt.Errorf("read the tests of %s: %w", p.ForTest, err)
 			}
-			mentions[p.ForTest] = mentions[p.ForTest] || bytes.Contains(text, []byte(s.Named)) || derivesName(text, p.ForTest, s.Named)
+			mentions[p.ForTest] = mentions[p.ForTest] || bytes.Contains(text, []byte(named)) || derivesName(text, p.ForTest, named)
 			if bytes.Contains(text, []byte("Incident(")) {
 				src.incidents = append(src.incidents, p.Imports...)
 			}
@@ -111,7 +112,7 @@ func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
 				mentions[p.ForTest] = true
 			}
 		}
-		if on && !harnessPackage.MatchString(p.ForTest) && s.mayHaveWanted(p.ForTest) {
+		if on && !harnessPackage.MatchString(p.ForTest) && s.mayHaveWanted(search, p.ForTest) {
 			src.packages = append(src.packages, p.ForTest)
 		}
 	}
@@ -121,12 +122,12 @@ func (s *Suite) read(ctx context.Context, flags ...string) (*source, error) {
 	src.packages = seq.Set(src.packages)
 	// The names of a suite's cases begin with the package name. If no package has the wanted name, it may be the name
 	// of a claim.
-	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" == s.Named })
+	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" == named })
 	if isPackage && s.builtin { // Brokerfault's cases are all named after their package.
-		src.packages = slices.DeleteFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" != s.Named })
+		src.packages = slices.DeleteFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" != named })
 	}
 	for p := range conforms {
-		mentions[p] = mentions[p] || !isPackage || strings.Contains(built.PackageName(p)+"/", s.Named)
+		mentions[p] = mentions[p] || !isPackage || strings.Contains(built.PackageName(p)+"/", named)
 	}
 	if some := slices.DeleteFunc(slices.Clone(src.packages), func(p string) bool { return !mentions[p] }); len(some) > 0 {
 		src.packages = some
@@ -239,11 +240,11 @@ func (src *source) mentions(pkg, test, name string) bool {
 
 // ClientsInSource returns the clients that the tests name and import, and their submodules, without building anything.
 // It returns nil if the source cannot be read.
-func (s *Suite) ClientsInSource(ctx context.Context) ([]string, gobuild.Parts) {
+func (s Suite) ClientsInSource(ctx context.Context) ([]string, gobuild.Parts) {
 	if s.builtin {
 		return library.Paths(), nil
 	}
-	src, err := s.read(ctx, "-e")
+	src, err := s.read(ctx, Search{}, "-e")
 	if err != nil {
 		return nil, nil
 	}

@@ -25,11 +25,10 @@ type Sweep struct {
 	Seed   uint64
 }
 
-// Sweeping returns the suite with another selection of trials. Call it before Only.
-func (s *Suite) Sweeping(w Sweep) *Suite {
-	one := *s
-	one.sweep = w
-	return &one
+// WithSweep returns the runner with another selection of trials. Call it before [Runner.WithCases].
+func (r Runner) WithSweep(w Sweep) Runner {
+	r.sweep = w
+	return r
 }
 
 // settings returns the environment variables for sweeps, with spent subtracted from the budget. It returns none
@@ -60,13 +59,12 @@ type Episodes struct {
 	Seed   uint64
 }
 
-// WithEpisodesUpTo returns the suite with its episode budget capped at limit.
-func (s *Suite) WithEpisodesUpTo(limit time.Duration) *Suite {
-	one := *s
-	if s.Episodes != nil {
-		one.Episodes = &Episodes{Budget: min(s.Episodes.Budget, max(time.Second, limit.Round(time.Second))), Seed: s.Episodes.Seed}
+// WithEpisodesUpTo returns the runner with its episode budget capped at limit.
+func (r Runner) WithEpisodesUpTo(limit time.Duration) Runner {
+	if r.Episodes != nil {
+		r.Episodes = &Episodes{Budget: min(r.Episodes.Budget, max(time.Second, limit.Round(time.Second))), Seed: r.Episodes.Seed}
 	}
-	return &one
+	return r
 }
 
 // minResumedBudget is the least time that an exploration gets after a crash, unless its whole budget is smaller. It
@@ -76,13 +74,12 @@ const minResumedBudget = 5 * time.Second
 // episodeSettings returns the environment variables for explorations, with spent subtracted from the budget. It returns
 // none without an exploration, because versions of testenv that have no episodes reject them.
 func (r moduleRun) episodeSettings(spent time.Duration, crashed []string) []string {
-	s := r.suite
-	if s.Episodes == nil || len(s.only.Explorations()) == 0 {
+	if r.Episodes == nil || len(r.cases.Explorations()) == 0 {
 		return nil
 	}
-	budget := max(s.Episodes.Budget-spent.Round(time.Second), min(s.Episodes.Budget, minResumedBudget))
-	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", s.Episodes.Seed)}
-	if len(crashed) > 0 && len(s.sweep.Trials) == 0 {
+	budget := max(r.Episodes.Budget-spent.Round(time.Second), min(r.Episodes.Budget, minResumedBudget))
+	all := []string{fmt.Sprint("BROKERFAULT_EXPLORE_BUDGET=", budget), fmt.Sprint("BROKERFAULT_EXPLORE_SEED=", r.Episodes.Seed)}
+	if len(crashed) > 0 && len(r.sweep.Trials) == 0 {
 		const avoid = "BROKERFAULT_EXPLORE_AVOID"
 		all = append(all, avoid+"="+strings.TrimPrefix(os.Getenv(avoid)+","+strings.Join(crashed, ","), ","))
 	}
@@ -91,10 +88,9 @@ func (r moduleRun) episodeSettings(spent time.Duration, crashed []string) []stri
 
 // budgets returns the time that the random sequences and episodes of a run may take.
 func (r moduleRun) budgets() time.Duration {
-	s := r.suite
-	total := s.sweep.Budget * time.Duration(len(s.only))
-	if s.Episodes != nil {
-		total += costs.Budgets * s.Episodes.Budget * time.Duration(len(s.only.Explorations()))
+	total := r.sweep.Budget * time.Duration(len(r.cases))
+	if r.Episodes != nil {
+		total += costs.Budgets * r.Episodes.Budget * time.Duration(len(r.cases.Explorations()))
 	}
-	return total * time.Duration(s.Runs())
+	return total * time.Duration(r.Runs())
 }

@@ -10,6 +10,6 @@ import (
 )
 
 func TestTimeoutCoversTheReplaysOfCostlyEpisodes(t *testing.T) {
-	s := &Suite{Mode: Mode{Episodes: &Episodes{Budget: time.Hour}}, only: results.Catalogue{{Case: "kafkatest/explore/franz-go"}}}
-	require.Equal(t, []string{"-timeout=4h0m0s"}, packageLimit("", moduleRun{suite: s}.budgets()))
+	o := Options{Episodes: &Episodes{Budget: time.Hour}, cases: results.Catalogue{{Case: "kafkatest/explore/franz-go"}}}
+	require.Equal(t, []string{"-timeout=4h0m0s"}, packageLimit("", moduleRun{Runner: Runner{Options: o}}.budgets()))
 }

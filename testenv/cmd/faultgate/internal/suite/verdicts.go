@@ -25,30 +25,30 @@ import (
 // RunCached returns the stored report of a run, or runs the suite and stores the report. The directory cache, which is
 // created if it does not exist, holds each report in a file named after a hash of its inputs: versions, cases, the
 // suite's commit, flags and settings.
-func (s *Suite) RunCached(ctx context.Context, set Set, cache string) *results.Report {
+func (r Runner) RunCached(ctx context.Context, set Set, cache string) *results.Report {
 	var report *results.Report
-	path, err := cacheFile(cache, s, set)
+	path, err := cacheFile(cache, r, set)
 	if info, errStat := os.Stat(path); err == nil && errStat == nil {
 		if report, err = results.Read(path); err == nil {
 			at := info.ModTime().Format(time.DateTime)
-			_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are from the run at %s (--reuse)\n", set, at)
+			_, _ = fmt.Fprintf(r.Suite.Stderr, "faultgate: the verdicts of %s are from the run at %s (--reuse)\n", set, at)
 			return report
 		}
 	} else if !errors.Is(errStat, fs.ErrNotExist) {
 		err = cmp.Or(err, errStat)
 	}
-	report = s.Run(ctx, set)
+	report = r.Run(ctx, set)
 	if err == nil {
-		err = keep(cache, s, set, report)
+		err = keep(cache, r, set, report)
 	}
 	if err != nil {
-		_, _ = fmt.Fprintf(s.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
+		_, _ = fmt.Fprintf(r.Suite.Stderr, "faultgate: the verdicts of %s are not kept for --reuse: %v\n", set, err)
 	}
 	return report
 }
 
 // keep stores a report for later runs, unless a case has no verdict in it, or lacks some of its checks.
-func keep(cache string, s *Suite, set Set, report *results.Report) error {
+func keep(cache string, r Runner, set Set, report *results.Report) error {
 	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 ||
 		code != results.ExitOK && code != results.ExitFailed {
 		return nil
@@ -56,7 +56,7 @@ func keep(cache string, s *Suite, set Set, report *results.Report) error {
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment || c.IsPartial() }) {
 		return nil
 	}
-	path, err := cacheFile(cache, s, set)
+	path, err := cacheFile(cache, r, set)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,8 @@ func keep(cache string, s *Suite, set Set, report *results.Report) error {
 }
 
 // cacheFile returns the place of a run's report in the directory cache.
-func cacheFile(cache string, s *Suite, set Set) (string, error) {
+func cacheFile(cache string, r Runner, set Set) (string, error) {
+	s := r.Suite
 	if set.Dir != "" || slices.ContainsFunc(gobuild.WithPinned(set.modules(), s.Pinned), ModuleVersion.IsDirectory) {
 		return "", errors.New("it is built from a directory, which has no version")
 	}
@@ -100,7 +101,7 @@ func cacheFile(cache string, s *Suite, set Set) (string, error) {
 		"revision": revision,
 		"set":      set,
 		"pinned":   s.Pinned,
-		"cases":    s.only,
+		"cases":    r.cases,
 		"packages": s.Packages,
 		"flags":    s.Flags,
 		"settings": inForce,

@@ -12,7 +12,7 @@ import (
 )
 
 func TestOnlyRunsWithAllChecksAreKeptForReuse(t *testing.T) {
-	released := &Suite{Dir: filepath.Join(t.TempDir(), "cases@v1.0.0")}
+	released := Runner{Suite: Suite{Dir: filepath.Join(t.TempDir(), "cases@v1.0.0")}}
 	for partial, files := range map[results.Partial]int{"": 1, results.Shortened: 0} {
 		cache, report := t.TempDir(), results.NewReport()
 		report.Cells = []results.Cell{{Case: "orders/one", Verdict: evidence.NotRecovered, Partial: partial}}

@@ -81,8 +81,8 @@ const downloading = "downloading the modules that the tests need"
 
 // followServices pins the tests module to the services' versions.
 func (e Editor) followServices(ctx context.Context, tests *pins.Module, services []*pins.Module) error {
-	s := &suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: e.Stderr}
-	if err := e.pinClients(ctx, s.Quiet(), tests, services); err != nil {
+	s := suite.Suite{Dir: tests.Dir, Packages: []string{"./..."}, Untidy: true, Stderr: e.Stderr}
+	if err := e.pinClients(ctx, s.WithoutMessages(), tests, services); err != nil {
 		return err
 	}
 	tests, err := pins.Load(tests.Dir) // The go command has edited go.mod.
@@ -103,7 +103,7 @@ func (e Editor) followServices(ctx context.Context, tests *pins.Module, services
 
 // pinClients updates the existing client pins first, and then pins the clients that the tests import, because the
 // imports may not resolve while a pin is out of date. It then adds what the tests require to go.mod.
-func (e Editor) pinClients(ctx context.Context, s *suite.Suite, tests *pins.Module, services []*pins.Module) error {
+func (e Editor) pinClients(ctx context.Context, s suite.Suite, tests *pins.Module, services []*pins.Module) error {
 	defer progress.Step(e.Stderr, downloading)()
 	clients := tests.PinnedClients()
 	if err := tests.PinDependencies(nil); err != nil {
@@ -165,12 +165,12 @@ func runInModule(ctx context.Context, tests *pins.Module, commands ...string) er
 }
 
 // pinDependencies pins the modules that the clients import, and names those that it cannot.
-func (e Editor) pinDependencies(ctx context.Context, s *suite.Suite, tests *pins.Module) error {
-	clients, err := changes.ServiceOf(ctx, s, true, tests.Dir)
+func (e Editor) pinDependencies(ctx context.Context, s suite.Suite, tests *pins.Module) error {
+	following, clients, err := changes.WithServiceOf(ctx, s, tests.Dir)
 	if err != nil {
 		return err
 	}
-	shipped, err := s.Module().DependenciesToPin(ctx, slices.Concat(clients...))
+	shipped, err := following.Module().DependenciesToPin(ctx, slices.Concat(clients...))
 	if err != nil {
 		return err
 	}

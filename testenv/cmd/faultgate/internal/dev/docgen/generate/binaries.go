@@ -69,7 +69,7 @@ func loadBinaries(ctx context.Context, dir string) (*binaries, error) {
 // list returns the cases of the module. lister is the hash of the code that parses a listing, and is part of each cache
 // key.
 func (b *binaries) list(ctx context.Context, lister string) (results.Catalogue, error) {
-	s := &suite.Suite{Dir: root + b.dir, Packages: []string{"./..."}, Stderr: os.Stderr}
+	s := suite.Suite{Dir: root + b.dir, Packages: []string{"./..."}, Stderr: os.Stderr}
 	packages, err := s.CasePackages(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("find the packages of cases in %s: %w", b.dir, err)
@@ -92,20 +92,20 @@ func (b *binaries) list(ctx context.Context, lister string) (results.Catalogue, 
 	if len(changed) == 0 {
 		return sorted(all)
 	}
-	s = &suite.Suite{Dir: s.Dir, Packages: changed, Stderr: s.Stderr}
-	listed, err := s.List(ctx)
+	s = suite.Suite{Dir: s.Dir, Packages: changed, Stderr: s.Stderr}
+	listing, err := s.List(ctx, suite.Search{})
 	if err != nil && !errors.Is(err, suite.ErrNoCase) {
 		return nil, err
 	}
 	for _, pkg := range changed {
 		if b.hasKey(pkg, keys[pkg]) {
-			cases := seq.Filter(listed, func(e results.Entry) bool { return e.Package == pkg })
+			cases := seq.Filter(listing.Cases, func(e results.Entry) bool { return e.Package == pkg })
 			if err := b.store.Put(lister+keys[pkg], cases); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return sorted(append(all, listed...))
+	return sorted(append(all, listing.Cases...))
 }
 
 // hasKey reports whether key is still the hash of a package's test inputs. A file may have been edited during the

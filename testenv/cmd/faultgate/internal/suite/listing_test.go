@@ -28,25 +28,25 @@ func TestListingRunsNoTestsOfOtherPackages(t *testing.T) {
 	}
 	t.Setenv("GOFLAGS", "")
 	s := Suite{Dir: dir, Packages: []string{"./testenv", "./cases"}, Stderr: io.Discard}
-	src, err := s.read(t.Context())
+	src, err := s.read(t.Context(), Search{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"example.com/suite/cases"}, src.packages)
-	c, err := s.List(t.Context())
+	c, err := s.List(t.Context(), Search{})
 	require.NoError(t, err)
-	require.Len(t, c, 1)
+	require.Len(t, c.Cases, 1)
 
 	s.Packages = []string{"./nowhere"}
-	_, err = s.List(t.Context())
+	_, err = s.List(t.Context(), Search{})
 	require.ErrorContains(t, err, "nowhere", "what cannot be known yet is left to the run, which says why")
 	s.Packages = []string{"./testenv"}
-	c, err = s.List(t.Context())
+	c, err = s.List(t.Context(), Search{})
 	require.NoError(t, err)
-	require.Equal(t, "cases/own", c[0].Case, "a case may record itself")
+	require.Equal(t, "cases/own", c.Cases[0].Case, "a case may record itself")
 }
 
 // suiteOf creates a module with a testenv package, a wrapper around testenv, and a package for each of these
 // tests.
-func suiteOf(t *testing.T, tests map[string]string) *Suite {
+func suiteOf(t *testing.T, tests map[string]string) Suite {
 	t.Helper()
 	tier.Harness(t)
 	dir := t.TempDir()
@@ -66,7 +66,7 @@ func suiteOf(t *testing.T, tests map[string]string) *Suite {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	t.Setenv("GOFLAGS", "")
-	return &Suite{Dir: dir, Packages: []string{"./..."}, Stderr: io.Discard}
+	return Suite{Dir: dir, Packages: []string{"./..."}, Stderr: io.Discard}
 }
 
 func TestListingFindsCasesThatAreHardToSee(t *testing.T) {
@@ -103,10 +103,10 @@ func TestOther(t *testing.T) {
 		t.Run("slow", func(t *testing.T) { brokertest.Start(t, "subtests/two") })
 	}
 }`,
-	}).List(t.Context())
+	}).List(t.Context(), Search{})
 	require.NoError(t, err)
 	var names []string
-	for _, e := range c {
+	for _, e := range c.Cases {
 		names = append(names, e.Case)
 	}
 	require.Equal(t, []string{"fails/last", "returns/last", "returns/one", "short/last", "short/one", "subtests/last", "subtests/one", "subtests/two"}, names)
@@ -142,7 +142,7 @@ func TestListingBuildsOnlyPackagesThatCanNameTheWantedCases(t *testing.T) {
 		"none/": {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"}, // may name a claim
 	} {
 		s.Named = named
-		src, err := s.read(t.Context())
+		src, err := s.read(t.Context(), Search{})
 		require.NoError(t, err)
 		require.Equal(t, want, src.packages, named)
 	}
@@ -158,7 +158,7 @@ func TestListingThatMayLackACaseIsRefusedWithWhatThePackagesSaid(t *testing.T) {
 		"testexits":   `func TestBefore(t *testing.T) { println("gone away"); os.Exit(1) }`,
 		"casefails":   `func TestCase(t *testing.T) { t.Fatal("set NONE"); brokertest.Start(t, "cases/one") }`,
 		"fine":        "",
-	}).List(t.Context())
+	}).List(t.Context(), Search{})
 	for _, said := range []string{
 		"ORDERS_REGION is not set", "no region", "no docker, nothing to do", "no license", "index out of range", "gone away",
 		"TestCase in example.com/suite/casefails failed before it named its case",
@@ -204,17 +204,17 @@ func TestSubtestRunsAloneWhereOtherCasesAreBesideIt(t *testing.T) {
 	versions.Tests = append(versions.Tests, "TestAll/versions/on_4.0.0")
 	elsewhere := claim("billing/one", "TestAlone/one")
 	elsewhere.Package = "example.com/billing"
-	s := Suite{listed: results.Catalogue{
+	listed := results.Catalogue{
 		claim("orders/a", "TestAll/a"), claim("orders/b", "TestAll/b.c"), claim("orders/alone", "TestAlone/only"), versions, elsewhere,
-	}}
+	}
 	for want, cases := range map[string]results.Catalogue{
-		"-run=^TestAll$/^a$":             s.listed[:1],
-		"-run=^TestAll$/^b\\.c$":         s.listed[1:2],
-		"-run=^TestAll$/^a$|^TestAlone$": {s.listed[0], s.listed[2]},
+		"-run=^TestAll$/^a$":             listed[:1],
+		"-run=^TestAll$/^b\\.c$":         listed[1:2],
+		"-run=^TestAll$/^a$|^TestAlone$": {listed[0], listed[2]},
 		"-run=^TestAll$/^versions$":      {versions}, // on another version its subtests have other names
 		"-run=^TestAlone$":               {elsewhere},
 	} {
-		require.Equal(t, want, s.Only(cases).selects[0])
+		require.Equal(t, want, Runner{Listing: Listing{Cases: listed}}.WithCases(cases).caseFlags[0])
 	}
 }
 

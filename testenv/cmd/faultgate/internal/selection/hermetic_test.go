@@ -1,0 +1,5 @@
+package selection
+
+import "github.com/brokerfault/brokerfault/internal/hermetic"
+
+func init() { hermetic.Isolate() }
