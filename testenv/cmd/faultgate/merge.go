@@ -22,7 +22,8 @@ func newMerge() *cobra.Command {
 		RunE: func(c *cobra.Command, files []string) error {
 			defer endAtSignal(c)()
 			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))
-			o.json = o.hasTable()
+			// merge has no table and no --json: it prints JSON, unless a flag sends another format to stdout.
+			o.json = !o.hasReportOnStdout()
 			if err := o.check(files...); err != nil {
 				return err
 			}

@@ -59,9 +59,9 @@ func (o *output) addFiles(c *cobra.Command) {
 	f.StringVar(&o.junit, "junit", "", "write the verdicts to this file, as JUnit XML; - is stdout")
 }
 
-// hasTable reports whether stdout gets the text table, because no flag sends another format there.
-func (o *output) hasTable() bool {
-	return !o.json && !slices.Contains([]string{o.markdown, o.html, o.junit}, toStdout)
+// hasReportOnStdout reports whether --markdown, --html or --junit writes to stdout.
+func (o *output) hasReportOnStdout() bool {
+	return slices.Contains([]string{o.markdown, o.html, o.junit}, toStdout)
 }
 
 // check verifies before a run that the reports can be written.
@@ -194,7 +194,7 @@ func (o *output) write(c *cobra.Command, s shown) error {
 		if err := printJSON(c.OutOrStdout(), s.result); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
-	} else if o.hasTable() {
+	} else if !o.hasReportOnStdout() {
 		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, textWidth(c.OutOrStdout())))); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
