@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -23,6 +24,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -85,6 +87,8 @@ type plantedConsumer struct {
 	first, held []byte
 	isArmed     atomic.Bool
 	sinceArmed  atomic.Int64
+	// armed is when the first message has reached its bug.
+	armed time.Time
 }
 
 func (c *plantedConsumer) finish(d delivery) {
@@ -99,6 +103,9 @@ func (c *plantedConsumer) receive(d delivery) {
 	if !c.isArmed.Load() {
 		c.finish(d)
 		return
+	}
+	if c.armed.IsZero() {
+		c.armed = time.Now()
 	}
 	c.bug.handle(c, int(c.sinceArmed.Load())+1, d)
 	c.sinceArmed.Add(1)
@@ -147,14 +154,21 @@ func (o *outcome) hasFailed(check string) bool {
 	return slices.ContainsFunc(failures, func(f evidence.FailedCheck) bool { return f.Check == check })
 }
 
-// cross runs each bug with each setting. The cases mostly wait, so those of a setting run concurrently.
+// maxCells limits the concurrent cases of a table. With all of them at once, a busy machine takes more than a second to read a
+// group's position, and the harness then skips the checks that need it.
+const maxCells = 12
+
+// cross runs each bug with each setting. The cases mostly wait, so they run concurrently.
 func cross(t *testing.T, client any, c testenv.Case, settings map[string]setting) {
+	running := make(chan struct{}, maxCells)
 	for name, s := range settings {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var cells sync.WaitGroup
 			for name, b := range bugs {
 				cells.Go(func() {
+					running <- struct{}{}
+					defer func() { <-running }()
 					t.Run(name, func(t *testing.T) {
 						o := runCase(t, client, func(env *testenv.Env) {
 							consumer := &plantedConsumer{bug: b, env: env}
@@ -204,13 +218,19 @@ func startFake(t *testing.T, c *plantedConsumer, spec numbered.Spec) onKafka {
 
 func (f onKafka) join(group string, handle func(*kgo.Client, *kgo.Record), options ...kgo.Opt) {
 	options = append(options, kgo.ConsumerGroup(group), kgo.ConsumeTopics(f.orders.Name), kgo.AutoCommitMarks(),
-		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(moment), kgo.FetchMaxWait(time.Second))
+		kgo.HeartbeatInterval(time.Second), kgo.AutoCommitInterval(time.Hour), kgo.FetchMaxWait(time.Second))
 	client, err := newClient(f.t, f.kafka, options...)
 	require.NoError(f.t, err)
 	f.env.CloseAtEnd("the consumer of "+group, client.Close)
 	f.env.Go(func(ctx context.Context) {
 		for ctx.Err() == nil {
 			client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { handle(client, r) })
+		}
+	})
+	// franz-go queues an automatic commit at each tick, so its commits fall ever further behind if one takes longer than that.
+	f.env.Go(func(ctx context.Context) {
+		for poll.Sleep(ctx, moment) {
+			_ = client.CommitMarkedOffsets(ctx) // The next commit makes up for a failed one.
 		}
 	})
 }
@@ -367,21 +387,24 @@ func TestEachBugFailsOrIsNamedByThePassOnPulsar(t *testing.T) {
 
 func TestRequireHandledWatchesAsLongAsTheSpecSays(t *testing.T) {
 	t.Parallel()
-	// The bug needs more messages than RequireHandled appends unless it watches.
+	// The bug needs more time than RequireHandled takes unless it watches.
+	const longWatch = 8 * time.Second
+	var dropped atomic.Int64
 	late := bug{handle: func(c *plantedConsumer, n int, d delivery) {
-		if n != 20 {
+		isLate := time.Since(c.armed) > longWatch-2*time.Second
+		if !isLate || !dropped.CompareAndSwap(0, int64(n)) {
 			c.orders.Handled(d.value)
 		}
 		d.acknowledge()
 	}}
 	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
-		f := startFake(t, &plantedConsumer{bug: late, env: env}, numbered.Spec{WatchFor: 8 * time.Second})
+		f := startFake(t, &plantedConsumer{bug: late, env: env}, numbered.Spec{WatchFor: longWatch})
 		f.isArmed.Store(true)
 		f.consume()
 		env.Inject(ownFault())
 		f.orders.RequireHandled(10 * time.Second)
 	})
-	o.requireVerdict("not recovered", "not handled: #20 ")
+	o.requireVerdict("not recovered", fmt.Sprintf("not handled: #%d ", dropped.Load()))
 }
 
 func TestContradictorySpecIsRejected(t *testing.T) {

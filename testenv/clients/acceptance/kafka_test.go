@@ -95,7 +95,7 @@ func testFaults(t *testing.T, a testenv.Attached, options ...kgo.Opt) {
 	})
 	run("group", func(t *testing.T, env *testenv.Env, k *testenv.Kafka, orders *numbered.Topic) {
 		client, err := newClient(t, k, append(slices.Clone(options), kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name),
-			kgo.HeartbeatInterval(moment), kgo.AutoCommitInterval(moment), kgo.FetchMaxWait(moment))...)
+			kgo.HeartbeatInterval(moment), kgo.AutoCommitInterval(time.Second), kgo.FetchMaxWait(moment))...)
 		require.NoError(t, err)
 		env.CloseAtEnd("the consumer", client.Close)
 		env.Go(func(ctx context.Context) {

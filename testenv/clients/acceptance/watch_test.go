@@ -11,35 +11,40 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
+const watchFor = 5 * time.Second
+
 // runWatched runs a case whose consumer is watched after a fault.
-func runWatched(t *testing.T, handle func(c *plantedConsumer, n int, d delivery)) *outcome {
+func runWatched(t *testing.T, b bug) *outcome {
 	t.Parallel()
 	return runCase(t, kgo.NewClient, func(env *testenv.Env) {
-		f := startFake(t, &plantedConsumer{bug: bug{handle: handle}, env: env}, numbered.Spec{WatchFor: 5 * time.Second})
+		f := startFake(t, &plantedConsumer{bug: b, env: env}, numbered.Spec{WatchFor: watchFor})
 		f.consume().suffer(ownFault())
-		f.orders.RequireHandled(7 * time.Second)
+		f.orders.RequireHandled(b.budget)
 	})
 }
 
 func TestGroupHasToCommitAfterTheWatch(t *testing.T) {
 	t.Parallel()
 	t.Run("it stops during the watch", func(t *testing.T) {
-		o := runWatched(t, func(c *plantedConsumer, n int, d delivery) {
+		// A number of messages would not do, because a busy machine feeds fewer of them during the watch.
+		stops := func(c *plantedConsumer, _ int, d delivery) {
 			c.orders.Handled(d.value)
-			if n < 50 {
+			if time.Since(c.armed) < watchFor/2 {
 				d.acknowledge()
 			}
-		})
+		}
+		o := runWatched(t, bug{budget: 7 * time.Second, handle: stops})
 		o.requireVerdict("not recovered", "")
 		assert.True(t, o.hasFailed("consumer/commits"), &o.text)
 	})
 	t.Run("it commits in batches", func(t *testing.T) {
-		o := runWatched(t, func(c *plantedConsumer, n int, d delivery) {
+		batches := func(c *plantedConsumer, n int, d delivery) {
 			c.orders.Handled(d.value)
 			if n%20 == 0 {
 				d.acknowledge()
 			}
-		})
+		}
+		o := runWatched(t, bug{budget: budget, handle: batches})
 		o.requireVerdict("recovered", "")
 		assert.Empty(t, o.attrs["warnings"])
 		assert.Empty(t, o.omissions())
@@ -48,13 +53,14 @@ func TestGroupHasToCommitAfterTheWatch(t *testing.T) {
 
 func TestRepeatsWithoutADeliveryAreWarnedAboutOrCounted(t *testing.T) {
 	t.Parallel()
-	repeatsUpTo := func(last int) func(*plantedConsumer, int, delivery) {
-		return func(c *plantedConsumer, n int, d delivery) {
+	repeatsUpTo := func(last int) bug {
+		repeats := func(c *plantedConsumer, n int, d delivery) {
 			if n <= last {
 				c.orders.Handled(d.value)
 			}
 			c.finish(d)
 		}
+		return bug{budget: budget, handle: repeats}
 	}
 	t.Run("they last to the end", func(t *testing.T) {
 		o := runWatched(t, repeatsUpTo(1_000_000))
