@@ -105,7 +105,14 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: a scenario waits with Within, Holds or Recovers, never for a fixed time
-    # Older lines are wider, so .ci/run enables this linter separately, for the new ones.
+    # Older tests break the rules of gocritic and lll, so .ci/lint enables these two separately.
+    gocritic:
+      disable-all: true
+      enabled-checks: [initClause, ruleguard]
+      settings:
+        ruleguard:
+          rules: ${base-path}/.ci/steps.go
+          failOn: all
     lll:
       line-length: 140
       tab-width: 4
