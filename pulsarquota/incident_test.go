@@ -138,7 +138,7 @@ func (f *fixture) clear(ctx context.Context) error {
 // in addition to the message of the recovery.
 func (f *fixture) requireSteadySends(p pulsar.Producer) {
 	sendsSmall := func(ctx context.Context) error { return sendSized(ctx, p, 1<<10) }
-	f.Env.Named("producer/keeps-sending").
+	f.Env.Named("sends/continue").
 		Within("the producer keeps sending", 5*time.Second, testenv.NoRetry(testenv.InARow(3, sendsSmall)))
 }
 

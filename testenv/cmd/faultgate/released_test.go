@@ -221,7 +221,7 @@ func assertKeepsFile(t *testing.T, name string, decoded any) {
 	stored, err := os.ReadFile(releasedDir + name)
 	require.NoError(t, err)
 	// This check has a new ID, which it gets when its report is read.
-	stored = bytes.ReplaceAll(stored, []byte(`"it-goes-on-sending"`), []byte(`"producer/keeps-sending"`))
+	stored = bytes.ReplaceAll(stored, []byte(`"it-goes-on-sending"`), []byte(`"sends/continue"`))
 	written, err := json.Marshal(decoded)
 	require.NoError(t, err)
 	var want, got any

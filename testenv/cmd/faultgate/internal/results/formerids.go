@@ -111,7 +111,7 @@ var formerIDs = map[string][]renaming{
 		{"every-send-has-one-answer-and-a-refused-one-the-quota-error", "results/one-each"},
 		{"every-send-that-was-pending-at-the-refusal-has-an-answer", "pending-sends/settle"},
 		{"five-more-sends-are-taken", "sendasync-accepts-five-more-messages"},
-		{"it-goes-on-sending", "producer/keeps-sending"},
+		{"it-goes-on-sending", "sends/continue"},
 		{"no-goroutine-is-left-of-four-more-rounds", "four-more-rounds-have-leaked-no-goroutine"},
 		{"no-send-is-refused-and-some-are-held", "no-send-is-rejected-and-some-are-held"},
 		{"sends-to-the-other-partitions-go-on", "the-other-partitions-accept-sends"},

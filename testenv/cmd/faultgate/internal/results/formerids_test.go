@@ -32,7 +32,7 @@ func stallWithConsequence(stalled, consequence string) []evidence.FailedCheck {
 
 var (
 	formerFailures  = stallWithConsequence("the-full-partition-takes-sends-again", "it-goes-on-sending")
-	currentFailures = stallWithConsequence("partition/resumes", "producer/keeps-sending")
+	currentFailures = stallWithConsequence("partition/resumes", "sends/continue")
 )
 
 func TestStoredReportGetsCurrentIDsOnlyInOurCases(t *testing.T) {
