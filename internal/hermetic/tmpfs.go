@@ -19,8 +19,8 @@ func CommandWithTmpfs(t testing.TB, options, dir, program string, args ...string
 		t.Skip(err)
 	}
 	private := []string{"--map-root-user", "--mount"}
-	if out, err := exec.CommandContext(t.Context(), unshare,
-		append(private, mount, "-t", "tmpfs", "none", dir)...).CombinedOutput(); err != nil {
+	out, err := exec.CommandContext(t.Context(), unshare, append(private, mount, "-t", "tmpfs", "none", dir)...).CombinedOutput()
+	if err != nil {
 		t.Skipf("no file system can be mounted here: %v: %s", err, out)
 	}
 	script := `"$1" -t tmpfs -o "$2" none "$3" && shift 3 && exec "$@"`

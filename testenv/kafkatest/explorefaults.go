@@ -157,8 +157,8 @@ func errorFaults(key kmsg.Key) (faults []explore.Fault) {
 func eviction(key kmsg.Key) explore.Fault {
 	return explore.Fault{Name: "member-evicted", Timed: true, Inject: func(ctx context.Context, in explore.Injection) error {
 		in.Rules.Add(framing.Match{Type: int(key), First: 1}, framing.Edit(func(frame []byte, take func() bool) *framing.Outcome {
-			if member := frames.MemberID(frame); member != "" && take() &&
-				in.Topic.(*episodeTopic).reference.Remove(ctx, in.Group, member) == nil {
+			member := frames.MemberID(frame)
+			if member != "" && take() && in.Topic.(*episodeTopic).reference.Remove(ctx, in.Group, member) == nil {
 				in.Hit()
 				poll.Sleep(ctx, in.For)
 			}

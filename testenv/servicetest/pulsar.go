@@ -80,8 +80,8 @@ func (p *pulsarBroker) createTopic(ctx context.Context, topic string, partitions
 		}
 	}
 	// The reference client has no schema, and its messages must not lock out a consumer that has one.
-	if err := p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace+"/schemaCompatibilityStrategy",
-		"ALWAYS_COMPATIBLE", nil); err != nil {
+	err := p.Admin(ctx, http.MethodPut, "/admin/v2/namespaces/"+namespace+"/schemaCompatibilityStrategy", "ALWAYS_COMPATIBLE", nil)
+	if err != nil {
 		return err
 	}
 	keep := map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1}

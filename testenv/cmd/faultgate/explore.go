@@ -35,8 +35,9 @@ func newExplore() *cobra.Command {
 		Example: exploreExamples,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
-			if err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"),
-				checkSchedules(c, r.trials.sweep.Trials), completeEpisodes(c, episodes)); err != nil {
+			err := errors.Join(rejectRunFlag(goTestFlags, "explore, which selects the tests itself"),
+				checkSchedules(c, r.trials.sweep.Trials), completeEpisodes(c, episodes))
+			if err != nil {
 				return err
 			}
 			if len(r.trials.sweep.Trials) == 0 {

@@ -95,8 +95,8 @@ func writable(flag, path string, others ...string) error {
 	if path == "" || path == toStdout {
 		return nil
 	}
-	if base := filepath.Base(path); filepath.Ext(base) == ".go" ||
-		slices.Contains([]string{"go.mod", "go.sum", "go.work", "go.work.sum"}, base) {
+	base := filepath.Base(path)
+	if filepath.Ext(base) == ".go" || slices.Contains([]string{"go.mod", "go.sum", "go.work", "go.work.sum"}, base) {
 		return fmt.Errorf("%s: %s is a source file of a Go module; name another file", flag, path)
 	}
 	for _, other := range others {

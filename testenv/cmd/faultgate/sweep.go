@@ -33,8 +33,8 @@ func newSweep() *cobra.Command {
 		Example: sweepExamples,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, goTestFlags []string) error {
-			if err := errors.Join(rejectRunFlag(goTestFlags, "sweep, which selects the tests itself"),
-				completeSweep(c, &r.trials.sweep)); err != nil {
+			err := errors.Join(rejectRunFlag(goTestFlags, "sweep, which selects the tests itself"), completeSweep(c, &r.trials.sweep))
+			if err != nil {
 				return err
 			}
 			return r.run(c, goTestFlags)

@@ -76,8 +76,8 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	f.Observed += j.describeHungCall(err)
 	// The waits of a suite and of a ledger report progress, and not errors.
 	if c.First != nil && !j.c.OfSuite && !errors.As(err, new(*ledger.Error)) {
-		if first := c.First(); first != nil &&
-			!strings.Contains(lifecycle.WithoutNumbers(f.Observed), lifecycle.WithoutNumbers(first.Error())) {
+		first := c.First()
+		if first != nil && !strings.Contains(lifecycle.WithoutNumbers(f.Observed), lifecycle.WithoutNumbers(first.Error())) {
 			f.Observed += "; the first error was: " + first.Error()
 		}
 	}

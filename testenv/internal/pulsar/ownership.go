@@ -42,8 +42,8 @@ func (c Cluster) AdminAt(ctx context.Context, node, method, path string, body, r
 // runningAt returns the ID of the running broker whose HTTP port has this address within the cluster, or zero.
 func (c Cluster) runningAt(host string) int {
 	for _, id := range c.running() {
-		if address, _ := c.Direct(c.BrokerName(id), HTTPPort); c.Standalone() || host == address ||
-			strings.HasPrefix(host, c.BrokerName(id)+":") {
+		address, _ := c.Direct(c.BrokerName(id), HTTPPort)
+		if c.Standalone() || host == address || strings.HasPrefix(host, c.BrokerName(id)+":") {
 			return id
 		}
 	}

@@ -70,8 +70,9 @@ func (c Cluster) Ready(ctx context.Context) error {
 		if !c.isIn(registered, name, HTTPPort) || !registered.hasLeader() {
 			return fmt.Errorf("%s is not registered, or has no leader", name)
 		}
-		if err := errors.Join(c.AdminAt(ctx, name, http.MethodGet, "/admin/v2/brokers/ready", nil, nil),
-			c.Handshake(ctx, name, BinaryPort, c.Security.Handshake)); err != nil {
+		err := errors.Join(c.AdminAt(ctx, name, http.MethodGet, "/admin/v2/brokers/ready", nil, nil),
+			c.Handshake(ctx, name, BinaryPort, c.Security.Handshake))
+		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}

@@ -16,8 +16,8 @@ func Marked(marker string) (pids []int) {
 	}
 	processes, _ := platform.Processes()
 	for _, pid := range processes {
-		if environment, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ")); bytes.Contains(environment,
-			[]byte(marker+"\x00")) {
+		environment, _ := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ"))
+		if bytes.Contains(environment, []byte(marker+"\x00")) {
 			pids = append(pids, pid)
 		}
 	}

@@ -54,8 +54,8 @@ func (d *draft) provoke(q Request, fault schedule.Step) {
 			return
 		}
 		step := after(fault, time.Millisecond, schedule.Step{Action: cause, Who: fault.Who})
-		if j := slices.IndexFunc(d.requests,
-			func(q Request) bool { return q.Name == step.Target() && d.hasRequest(q, d.Kind) }); j >= 0 && step.IsFault() {
+		j := slices.IndexFunc(d.requests, func(q Request) bool { return q.Name == step.Target() && d.hasRequest(q, d.Kind) })
+		if j >= 0 && step.IsFault() {
 			f, _ := d.find(cause)
 			if f.Counted {
 				step.Times = 1

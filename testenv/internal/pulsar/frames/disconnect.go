@@ -16,8 +16,8 @@ const keepAlive = 30 * time.Second
 const noBroker = "127.0.0.1:0"
 
 // toLostBroker holds the CLOSE fields that send a client to a topic's next owner (PIP-307), here an unreachable one.
-var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).WithText(wire.CloseAssignedTLSURL,
-	"pulsar+ssl://"+noBroker)
+var toLostBroker = wire.Fields{}.WithText(wire.CloseAssignedURL, "pulsar://"+noBroker).
+	WithText(wire.CloseAssignedTLSURL, "pulsar+ssl://"+noBroker)
 
 // role lists the command types of producers or of consumers.
 type role struct {

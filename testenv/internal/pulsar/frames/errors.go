@@ -146,12 +146,12 @@ func rejection(command int, requestID, code uint64) (r wire.Command) {
 	switch command {
 	case wire.Lookup:
 		r.Type = wire.LookupResponse
-		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).WithUint(wire.LookupResponseCode,
-			code).WithText(wire.LookupResponseText, injectedText)
+		r.Fields = r.WithUint(wire.LookupResponseKind, wire.LookupFailed).
+			WithUint(wire.LookupResponseCode, code).WithText(wire.LookupResponseText, injectedText)
 	case wire.Partitions:
 		r.Type = wire.PartitionsResponse
-		r.Fields = r.WithUint(wire.PartitionsResponseKind, wire.PartitionsFailed).WithUint(wire.PartitionsResponseCode,
-			code).WithText(wire.PartitionsResponseText, injectedText)
+		r.Fields = r.WithUint(wire.PartitionsResponseKind, wire.PartitionsFailed).
+			WithUint(wire.PartitionsResponseCode, code).WithText(wire.PartitionsResponseText, injectedText)
 	default:
 		r.Type = wire.Error
 		r.Fields = r.WithUint(wire.ErrorCode, code).WithText(wire.ErrorText, injectedText)

@@ -60,8 +60,8 @@ func (c *Cursor) subscribe(ctx context.Context) (err error) {
 	}
 	earliest := wire.Fields{}.WithUint(wire.IDLedger, math.MaxUint64).WithUint(wire.IDEntry, math.MaxUint64)
 	subscribe := wire.Fields{}.WithText(wire.Topic, c.topic).WithText(wire.SubscribeName, ReaderPrefix+rand.Text()).
-		WithUint(wire.SubscribeType, 0).WithUint(wire.SubscribeConsumer, 0).WithUint(wire.SubscribeDurable,
-		0).WithBytes(wire.SubscribeStart, earliest)
+		WithUint(wire.SubscribeType, 0).WithUint(wire.SubscribeConsumer, 0).
+		WithUint(wire.SubscribeDurable, 0).WithBytes(wire.SubscribeStart, earliest)
 	if _, err := c.conn.call(ctx, wire.Command{Type: wire.Subscribe, Fields: subscribe}, wire.Success); err != nil {
 		return err
 	}

@@ -47,8 +47,8 @@ func (c *Comparison) Remarks() []string {
 			if cell == nil || cell.BuiltOn == "" {
 				continue
 			}
-			if text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client,
-				cell.BuiltOn); !slices.Contains(lines, text) {
+			text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client, cell.BuiltOn)
+			if !slices.Contains(lines, text) {
 				lines = append(lines, text)
 			}
 		}

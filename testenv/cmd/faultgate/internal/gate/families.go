@@ -251,8 +251,9 @@ func codecCosts(cases []Change) (suspects []suspect) {
 func adminResults(cases []Change) (suspects []suspect) {
 	for _, ch := range cases {
 		for _, t := range ch.HeadRuns.family(evidence.AdminResults) {
-			if was, is := steadyValue(ch.BaseRuns.traits(t.Name)),
-				steadyValue(ch.HeadRuns.traits(t.Name)); was != "" && is != "" && was != is {
+			was := steadyValue(ch.BaseRuns.traits(t.Name))
+			is := steadyValue(ch.HeadRuns.traits(t.Name))
+			if was != "" && is != "" && was != is {
 				suspects = append(suspects, suspect{Change: ch, trait: t.Name, name: t.Name, base: was, head: is})
 			}
 		}

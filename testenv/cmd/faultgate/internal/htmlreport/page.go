@@ -147,8 +147,8 @@ func (v *view) addComparison(c *gate.Comparison) {
 	v.Tiles = nil // The tiles would mix the runs of both sides.
 	v.Sections = render.Sections(c)
 	for _, ch := range c.Changes {
-		if i, found := slices.BinarySearchFunc(v.Cases, ch.Case,
-			func(s section, name string) int { return cmp.Compare(s.Name, name) }); found {
+		i, found := slices.BinarySearchFunc(v.Cases, ch.Case, func(s section, name string) int { return cmp.Compare(s.Name, name) })
+		if found {
 			v.Cases[i].Chart = chartOfChange(&ch)
 		}
 	}

@@ -146,8 +146,8 @@ func withRecovery(c results.Cell, r evidence.Recovery) *results.Cell {
 }
 
 func brokerOf(ch gate.Change) string {
-	if b, h := ch.Base,
-		ch.Head; b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
+	b, h := ch.Base, ch.Head
+	if b != nil && h != nil && b.BrokerVersion != "" && h.BrokerVersion != "" && b.BrokerVersion != h.BrokerVersion {
 		return version(h.Broker, b.BrokerVersions()+", "+h.BrokerVersions())
 	}
 	c := cmp.Or(ch.Head, ch.Base, &results.Cell{})

@@ -207,8 +207,8 @@ const maxCrashedEpisodes = 4
 func (c *Collector) episodeOf(t *test, plan string) *test {
 	k := key{t.pkg, path.Dir(t.name) + "/" + plan}
 	earlier := seq.Count(c.order, func(other *test) bool { return other.crash != nil && path.Dir(other.attrs["case"]) == t.attrs["case"] })
-	if _, err := schedule.Parse(plan); err != nil || t.kind() != evidence.ExplorationCase || c.tests[k] != nil ||
-		earlier >= maxCrashedEpisodes {
+	_, err := schedule.Parse(plan)
+	if err != nil || t.kind() != evidence.ExplorationCase || c.tests[k] != nil || earlier >= maxCrashedEpisodes {
 		return t
 	}
 	episode := c.test(k)

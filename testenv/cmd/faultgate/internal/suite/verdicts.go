@@ -49,8 +49,8 @@ func (r Runner) RunCached(ctx context.Context, set Set, cache string) *results.R
 
 // keep stores a report for later runs, unless a case has no verdict in it, or lacks some of its checks.
 func keep(cache string, r Runner, set Set, report *results.Report) error {
-	if code := report.ExitCode(); report.Interrupted || len(report.Environment) > 0 ||
-		code != results.ExitOK && code != results.ExitFailed {
+	code := report.ExitCode()
+	if report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
 		return nil
 	}
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment || c.IsPartial() }) {
