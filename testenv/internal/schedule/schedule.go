@@ -174,8 +174,11 @@ var (
 	notWord     = regexp.MustCompile(`[^a-z0-9-]+`)
 	settingForm = regexp.MustCompile(`^([a-z0-9-]+)=([a-z0-9-]+)$`)
 	boundForm   = regexp.MustCompile(`^max\.([a-z][a-z-]+)\.(\d{1,9})$`)
-	stepForm    = regexp.MustCompile(
-		`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)(?:\.([abc]))?(?:\.x([1-9]\d{0,2}))?(?:\.([1-9]\d{0,4})ms)?$`)
+	stepForm    = regexp.MustCompile(`^(?:start|(hit(?:-[a-z][a-z-]*[a-z]-)?)?(\d{1,5})ms)` + // when the step begins
+		`\.([a-z][a-z-]+(?:\.[a-z][a-z-]+)?)` + // the action
+		`(?:\.([abc]))?` + // who acts
+		`(?:\.x([1-9]\d{0,2}))?` + // how many times
+		`(?:\.([1-9]\d{0,4})ms)?$`) // for how long
 )
 
 // Word normalizes text for use as a setting's name or value.
