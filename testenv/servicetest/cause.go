@@ -129,9 +129,9 @@ func (c signs) explain(err error, missing []history.ID, input []sighting) error 
 	at := slices.IndexFunc(input, func(s sighting) bool { return s.n == int(id) })
 	switch {
 	case c.elsewhere[id] != "":
-		return &evidence.CausedError{Err: err, Cause: "detour through " + c.elsewhere[id], Fix: fmt.Sprintf(
-			"if the service retries messages from that topic, raise -recovery above its delay; if they stay there, "+
-				"add -dead-letter '%s'", c.elsewhere[id])}
+		fix := fmt.Sprintf("if the service retries messages from that topic, raise -recovery above its delay; if they stay there, "+
+			"add -dead-letter '%s'", c.elsewhere[id])
+		return &evidence.CausedError{Err: err, Cause: "detour through " + c.elsewhere[id], Fix: fix}
 	case c.written[id]:
 		return fmt.Errorf("%w; %s was in the output, and has disappeared from it", err, subject)
 	case c.oneWay:
@@ -140,7 +140,7 @@ func (c signs) explain(err error, missing []history.ID, input []sighting) error 
 	case id <= c.rejected && !c.exited:
 		return because("dropped write", "retry a failed write until it succeeds, or exit without confirming the message",
 			"the write of %s failed during the fault, and the service did not repeat it", subject)
-	case id > c.ended:
+	case id > c.ended: // The message was sent after the service last ended, so that end cannot have lost it.
 	case at >= 0 && c.committed != nil && input[at].offset < c.committed[input[at].stream]:
 		return because("early commit", "commit the offset of a message"+confirmLater,
 			"offset %d of partition %d was committed before its output was written", input[at].offset, input[at].stream%keys)

@@ -22,7 +22,8 @@ import (
 
 // claim is a fault that a service has to withstand. Its steps run between the warm-up and the checks of the output.
 type claim struct {
-	// when may have {outage}, for the duration of the long outage, and {outages}, for those of the claim outage.
+	// when describes the fault in reports. {outage} in it stands for the duration of the long outage, and {outages}
+	// for the durations that the claim "outage" uses.
 	name, when string
 	// broker limits the claim to one kind of broker. Empty means all.
 	broker  string
@@ -65,20 +66,26 @@ var claims = []claim{
 		name: "responses-lost", when: "the responses to its writes are lost with their connections for 2 s",
 		applies: func(s *spec) bool { return s.out.shape == viaTopic }, steps: loseResponses,
 	},
-	{name: "sigkill", when: "the service gets SIGKILL while its writes hang, as it commits, and under load",
-		applies: acknowledgesInput, steps: killService},
+	{
+		name: "sigkill", when: "the service gets SIGKILL while its writes hang, as it commits, and under load",
+		applies: acknowledgesInput, steps: killService,
+	},
 	{name: "sigterm", when: "the service is asked to exit under load, three times", steps: terminateService},
 	{name: "sigkill-during-outage", when: "the service gets SIGKILL during an outage", applies: acknowledgesInput, steps: killDuringOutage},
-	{name: "sigterm-during-outage", when: "the service is asked to exit during an outage", applies: acknowledgesInput,
-		steps: terminateDuringOutage},
+	{
+		name: "sigterm-during-outage", when: "the service is asked to exit during an outage",
+		applies: acknowledgesInput, steps: terminateDuringOutage,
+	},
 	{name: "start-during-outage", when: "the service starts during an outage", steps: startDuringOutage},
 	{name: "second-instance", when: "a second instance joins and leaves", applies: scalesOut, steps: addInstance},
 	{
 		name: "topics-unloaded", when: "the broker unloads its topics, as load balancing does",
 		broker: "pulsar", applies: hasTopic, steps: unloadTopics,
 	},
-	{name: "certificate-renewed", when: "the broker gets a new certificate of the same CA", cluster: rotated,
-		applies: hasTLS, steps: renewCertificate},
+	{
+		name: "certificate-renewed", when: "the broker gets a new certificate of the same CA",
+		cluster: rotated, applies: hasTLS, steps: renewCertificate,
+	},
 	{
 		name: "credentials-rotated", when: "its credentials are replaced, and it is restarted with the new ones 10 s later",
 		cluster: rotated, applies: hasSecret, steps: rotateSecret,
@@ -100,7 +107,8 @@ func scalesOut(s *spec) bool {
 
 func (s *spec) applicable() []claim {
 	return slices.DeleteFunc(slices.Clone(claims), func(c claim) bool {
-		return c.broker != "" && c.broker != s.Broker || c.applies != nil && !c.applies(s)
+		isForOtherBroker := c.broker != "" && c.broker != s.Broker
+		return isForOtherBroker || c.applies != nil && !c.applies(s)
 	})
 }
 
@@ -168,6 +176,7 @@ func Test(t *testing.T, service Service) {
 			}
 			passed <- t.Run(c.name, func(t *testing.T) { s.test(t, c, limit > 1, worked) })
 		})
+		// Until the service has worked once, wait for each claim, and stop if the claim fails.
 		select {
 		case <-works:
 		case ok := <-passed:
@@ -201,7 +210,7 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 		promise = "the verify command passes for all accepted messages"
 	}
 	if (s.TLS || s.Auth != "") && c.cluster == shared {
-		// Only the private links of a suite's concurrent case decrypt TLS, which the faults of requests need.
+		// Faults of requests need links that decrypt TLS. Only a concurrent case of a suite gets such private links.
 		concurrent = true
 	}
 	env := testenv.New(hooks.Suite{TB: t}, testenv.Case{

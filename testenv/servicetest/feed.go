@@ -47,7 +47,7 @@ func postTo(url string, client *http.Client, hidden *secrets) input {
 func newHTTPClient() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{MaxIdleConnsPerHost: keys}, Timeout: 15 * time.Second,
-		// A redirect accepts nothing, and might lead away from this machine.
+		// Redirects are not followed: a redirect does not accept the message, and might lead to another machine.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 }
@@ -61,7 +61,8 @@ const (
 	feedInterval       = 200 * time.Millisecond
 )
 
-// feed sends numbered messages. Each key of each input has one caller, which waits for each outcome, so its messages have an order.
+// feed sends numbered messages. Each key of each input has one caller. A caller waits for the outcome of a send before
+// it makes the next, so the messages of a key have a defined order.
 type feed struct {
 	input   input
 	callers int

@@ -9,8 +9,8 @@ import (
 )
 
 // An ID is a random prefix and the number of the message. It has 15 digits, so that it survives a change of case or of
-// quoting, and a conversion to a float64 or a 64-bit column. The prefix excludes the messages of other claims and
-// earlier runs.
+// quoting, and a conversion to a float64 or a 64-bit column. The prefix distinguishes a claim's messages from those of
+// other claims and earlier runs.
 const (
 	prefixDigits, numberDigits = 9, 6
 	idDigits                   = prefixDigits + numberDigits
@@ -31,6 +31,7 @@ func keyName(key int) string { return "key-" + strconv.Itoa(key) }
 
 // sighting is an ID in the output.
 type sighting struct {
+	// n is the number of the message.
 	n int
 	// stream is the partition or file. Only the sightings of one stream have an order.
 	stream int
@@ -40,7 +41,8 @@ type sighting struct {
 
 // sightings are the IDs in an input or output, in its order.
 type sightings struct {
-	list   []sighting
+	list []sighting
+	// copies counts the sightings of each message number, up to maxCopies.
 	copies map[int]int
 	// anonymous counts the records without an ID of this claim. example holds the first bytes of the latest one.
 	anonymous int
@@ -66,7 +68,8 @@ type scanner struct {
 	// keep gets each record of a topic, unless it is nil.
 	keep func(key, value []byte)
 
-	// carry has the last bytes of the record, which may begin an ID. head has its first bytes.
+	// carry has the last bytes scanned, which may be the start of an ID that continues in the next part. head has the
+	// first bytes of the record.
 	carry, head []byte
 	found       map[int]bool
 }
@@ -91,7 +94,8 @@ func (s *scanner) scan(part []byte) {
 		if at < 0 || len(rest)-at < idDigits {
 			break
 		}
-		if n, err := strconv.ParseUint(string(rest[at+prefixDigits:at+idDigits]), 10, 32); err == nil && !s.found[int(n)] {
+		digits := string(rest[at+prefixDigits : at+idDigits])
+		if n, err := strconv.ParseUint(digits, 10, 32); err == nil && !s.found[int(n)] {
 			if s.found == nil {
 				s.found = map[int]bool{}
 			}

@@ -51,7 +51,7 @@ func (s *spec) getImage() (*container.Image, error) {
 	if err := container.Answers(ctx); err != nil {
 		return nil, errors.New("the image needs a container engine on this machine: start Docker, or set DOCKER_HOST to its socket")
 	}
-	set, _ := settings.FromEnvironment() // New has checked them
+	set, _ := settings.FromEnvironment() // testenv.New has already validated the settings.
 	engine, err := container.New(ctx, container.Options{Base: set.BaseImage})
 	if err != nil {
 		return nil, err

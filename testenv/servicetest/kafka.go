@@ -67,7 +67,7 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 			return k.CreateTopic(ctx, topic, partitions)
 		}
 		err := create()
-		if errors.Is(err, kerr.TopicAlreadyExists) { // an earlier claim has used the fixed name
+		if errors.Is(err, kerr.TopicAlreadyExists) { // An earlier claim has used the fixed name.
 			if err = k.DeleteTopic(ctx, topic); err == nil {
 				err = create()
 			}
@@ -86,7 +86,8 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 }
 
 func (k *kafkaBroker) store(ctx context.Context, topic string, key int, messages []message) error {
-	for batch := range slices.Chunk(messages, 10) { // ten of the largest stay below the broker's limit
+	// Ten messages of the maximum size stay below the broker's limit for a batch.
+	for batch := range slices.Chunk(messages, 10) {
 		records := make([]reference.Record, len(batch))
 		for i, m := range batch {
 			records[i] = reference.Record{Key: []byte(keyName(key)), Value: m.value}
@@ -213,8 +214,12 @@ func (k *kafkaBroker) placeOffsets(ctx context.Context) error {
 	if replicas == nil {
 		replicas = k.IDs()
 	}
-	if _, err := k.GroupCoordinator(ctx, "any"); err != nil || len(replicas) == 1 || k.Before(2, 4) { // The lookup creates the topic.
+	// Looking up a coordinator makes the broker create the offsets topic.
+	if _, err := k.GroupCoordinator(ctx, "any"); err != nil {
 		return err
+	}
+	if len(replicas) == 1 || k.Before(2, 4) {
+		return nil
 	}
 	move := k.Reassign(offsetsTopic, replicas)
 	if move.Bites(ctx) == nil {
@@ -259,7 +264,7 @@ func (k *kafkaBroker) hasWritten(n names, sent int) testenv.Probe {
 func killLeader(r *run) {
 	k, victim := r.broker.(*kafkaBroker), firstLeader
 	if len(r.names.outputs) > 0 {
-		// The successor's pending fetch has to end empty.
+		// The feed stops first, so that the successor's pending fetch returns no records and the successor really lags.
 		r.feed.hold()
 		_ = r.awaitOptional(3*time.Second, r.hasAll(r.history.Now()))
 		lag := r.inject(k.Node(nextLeader).Pause())

@@ -34,7 +34,7 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 	})
 	r.env.Go(func(ctx context.Context) {
 		defer func() { <-starting }()
-		// A service that waits for something else needs no slot.
+		// The slot is also released after three idle samples in a row, because a service that only waits uses no CPU.
 		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; poll.Sleep(ctx, pollInterval) {
 			idle++
 			if p.busy() {
@@ -63,6 +63,7 @@ func (r *run) restart() {
 	r.inject(testenv.Fault{Name: "the service is restarted", Apply: nothing, Bites: hasStarted, BitesWithin: 2 * r.Startup})
 }
 
+// revive restarts the service after a fault has ended it.
 func (r *run) revive() {
 	r.t.Helper()
 	r.noteEnd()

@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// tail keeps the end of a log. What it returns has neither secrets nor colors.
+// tail keeps the end of a log. Its methods return text with the secrets hidden and the color codes removed.
 type tail struct {
 	secrets *secrets
 
@@ -40,7 +40,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	t.written += len(p)
 	t.text = append(t.text, p...)
 	if len(t.text) > 2*tailBytes {
-		// The rest of a line might begin in the middle of a secret.
+		// Drop the partial first line. It might begin in the middle of a secret, which could then not be hidden.
 		_, lines, _ := bytes.Cut(t.text[len(t.text)-tailBytes:], []byte("\n"))
 		t.text = slices.Clone(lines)
 	}

@@ -35,7 +35,8 @@ func (c *collector) read(context.Context) (*sightings, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.seen
-	now.list, now.copies = slices.Clone(now.list), maps.Clone(now.copies)
+	now.list = slices.Clone(now.list)
+	now.copies = maps.Clone(now.copies)
 	return &now, nil
 }
 
@@ -104,7 +105,7 @@ func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *se
 		if err := p.await(ctx, commandLimit); err != nil {
 			return nil, fmt.Errorf("the output command: %w", err)
 		}
-		// grep reports that it found nothing with status 1, and no message.
+		// Status 1 without a message is not an error, because that is how grep reports that it found nothing.
 		if p.Err() != nil && (p.status() != "exit status 1" || stderr.String() != "") {
 			return nil, fmt.Errorf("the output command ended with %s: %s", p.status(), stderr.lastLines())
 		}
@@ -143,7 +144,8 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	s := &scanner{prefix: c.prefix, into: &sightings{}}
 	s.scan([]byte(r.URL.RequestURI() + " "))
-	body, err := io.Reader(r.Body), error(nil)
+	var body io.Reader = r.Body
+	var err error
 	if r.Header.Get("Content-Encoding") == "gzip" {
 		body, err = gzip.NewReader(r.Body)
 	}
@@ -161,7 +163,7 @@ func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.seen.add(one)
 	}
 	if s.into.anonymous > 0 {
-		c.seen.anonymous = c.seen.anonymous + 1
+		c.seen.anonymous++
 		c.seen.example = s.into.example
 	}
 }

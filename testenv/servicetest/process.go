@@ -46,7 +46,8 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 		return nil, err
 	}
 	p := newProcess()
-	c.Marker, c.Env = p.marker, slices.Concat(os.Environ(), c.Env, []string{p.marker})
+	c.Marker = p.marker
+	c.Env = slices.Concat(os.Environ(), c.Env, []string{p.marker})
 	var copying sync.WaitGroup
 	var readers []*os.File
 	for path, to := range map[*string]io.Writer{&c.Log: log, &c.Stdout: stdout} {
@@ -136,7 +137,7 @@ func (p *process) status() string {
 	return "exit status 0"
 }
 
-// busy reports whether a thread is running or waits for a CPU or a disk. Without /proc, that is always assumed.
+// busy reports whether a thread is running or waits for a CPU or a disk. Without /proc, it always returns true.
 func (p *process) busy() bool {
 	pids := supervisor.Marked(p.marker)
 	return len(pids) == 0 || slices.ContainsFunc(pids, func(pid int) bool { return strings.ContainsAny(platform.ThreadStates(pid), "RD") })

@@ -54,13 +54,14 @@ func (s *spec) readProtobuf(file, name string) (*schema, error) {
 	if at < 0 {
 		return nil, fmt.Errorf("the schema %q has no message %q; it has %.300s", file, name, fmt.Sprint(names))
 	}
-	found := &schema{descriptors: map[string]string{}, selector: messageIndexes(all[at]), encode: func(text string) ([]byte, error) {
+	encode := func(text string) ([]byte, error) {
 		message := dynamicpb.NewMessage(all[at])
 		if err := (protojson.UnmarshalOptions{Resolver: files.AsResolver()}).Unmarshal([]byte(text), message); err != nil {
 			return nil, err
 		}
 		return proto.MarshalOptions{Deterministic: true}.Marshal(message)
-	}}
+	}
+	found := &schema{descriptors: map[string]string{}, selector: messageIndexes(all[at]), encode: encode}
 	found.main = found.describe(files[0], texts)
 	return found, nil
 }
@@ -71,7 +72,7 @@ var edition2024 = regexp.MustCompile(`(?m)^(\s*edition\s*=\s*["'])2024`)
 //go:embed builtin.txtar
 var builtInFiles []byte
 
-// builtIn opens a file that every serializer of Confluent has.
+// builtIn opens one of the .proto files that are built into Confluent's serializers.
 func builtIn(name string) (io.ReadCloser, error) {
 	files, err := txtar.FS(txtar.Parse(builtInFiles))
 	if err != nil {
@@ -105,8 +106,8 @@ func messagesIn(messages protoreflect.MessageDescriptors) (all []protoreflect.Me
 	return append(all, nested...)
 }
 
-// messageIndexes returns the path to a message in its file, as Confluent's wire format has it. It counts the
-// messages of the text, as the Java serializer does, and not the entries of maps.
+// messageIndexes returns the path to a message in its file, as Confluent's wire format has it. Like the Java
+// serializer, it counts only the messages that the file declares, and skips those that are generated for map entries.
 func messageIndexes(message protoreflect.Descriptor) (path []int) {
 	for d := message; d.Parent() != nil; d = d.Parent() {
 		index := d.Index()

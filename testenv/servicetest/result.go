@@ -53,7 +53,8 @@ func (r *run) resumes() {
 	if r.resumed {
 		r.env.RecordRecovery(c.Text, r.limit)
 	}
-	// How long a backlog takes depends on the machine, so only a pause fails.
+	// The time to work off a backlog depends on the machine, so it gets ten times the limit. The check fails earlier
+	// only if the service makes no progress for the whole limit.
 	if r.resumed && backlog.err != nil && r.crashLoop() == nil {
 		r.resumed = r.await(c.Saying("the service works off its backlog").Within(10*r.limit), func(ctx context.Context) error {
 			err := backlog.done(ctx)
@@ -89,12 +90,12 @@ func (r *run) checkOutput() {
 	r.t.Helper()
 	asOf := r.history.Now()
 	r.excuseInput(asOf)
-	unaided := r.awaitOutput(asOf)
+	beforeRestart := r.awaitOutput(asOf)
 	r.connectionsStayFew()
 	r.signs.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
-	final := unaided
+	final := beforeRestart
 	logEnd := r.instances[0].log.size()
-	if len(r.missing(unaided, asOf)) > 0 {
+	if len(r.missing(beforeRestart, asOf)) > 0 {
 		r.redeliver(asOf)
 		final = r.mustRead()
 	}
@@ -133,8 +134,8 @@ func (r *run) checkOutput() {
 		if !r.report.ConcludeAt(c, &result, err) || c.ID != check.OutputNoLoss.ID {
 			continue
 		}
-		if late := r.report.Describe(r.gaps(unaided, asOf)); late != nil {
-			r.excerpt = r.instances[0].log.around(r.missing(unaided, asOf)[0], r.prefix, logEnd)
+		if late := r.report.Describe(r.gaps(beforeRestart, asOf)); late != nil {
+			r.excerpt = r.instances[0].log.around(r.missing(beforeRestart, asOf)[0], r.prefix, logEnd)
 			r.report.Conclude(check.OutputTimely, fmt.Errorf("they arrived only after a restart: %w", late))
 		}
 	}
@@ -187,7 +188,9 @@ func (r *run) excuseInput(asOf int) []sighting {
 			outcome, at := s.Outcome(id)
 			return outcome == history.Acknowledged && at <= asOf
 		})
-		if n := stored.copies[int(id)]; (n > 1 || n == 0 && due) && !r.history.IsHandled(id) {
+		copies := stored.copies[int(id)]
+		isDuplicatedOrLost := copies > 1 || copies == 0 && due
+		if isDuplicatedOrLost && !r.history.IsHandled(id) {
 			r.history.Append(history.Event{Kind: history.Excused, Name: check.ReferenceWorks.ID, Span: history.One(id)})
 			excused++
 		}

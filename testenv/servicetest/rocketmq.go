@@ -29,7 +29,7 @@ type rocketMQBroker struct {
 
 func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	config, proxyConfig := rocketmq.SuiteSettings()
-	// A consumer gives a message up after 16 redeliveries, which must outlast any fault.
+	// A consumer gives up on a message after 16 redeliveries, so these must together take longer than any fault.
 	backoff := max(5*time.Second, (s.Outage / 12).Round(time.Second))
 	config["messageDelayLevel"] = fmt.Sprintf("%ds %[1]ds %[1]ds", backoff/time.Second)
 	r := &rocketMQBroker{

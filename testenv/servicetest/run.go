@@ -69,7 +69,7 @@ type run struct {
 
 	// limit is how long the service may take to resume in this claim.
 	limit time.Duration
-	// healed is the end of the latest fault, and resumed whether the service has worked since.
+	// healed is when the latest fault was injected or healed. resumed says that the service has worked since then.
 	healed  time.Time
 	resumed bool
 	// connections is how many were open after the warm-up.
@@ -83,13 +83,13 @@ type run struct {
 
 func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	t.Helper()
-	set, _ := settings.FromEnvironment() // New has checked them
+	set, _ := settings.FromEnvironment() // testenv.New has already validated the settings.
 	r := &run{
 		spec: s, t: t, env: env, scale: set.Scale, prefix: newIDPrefix(), limit: s.Recovery,
 		listed: s.knownBad(c), signs: signs{written: map[history.ID]bool{}},
 		history: history.New(history.Promises{Repeats: !s.ExactlyOnce, AnyOrder: !s.Ordered}),
 	}
-	// Whole IDs can be searched for in logs and in the output.
+	// Reports name a message by its full ID, so that the user can search for it in the logs and in the output.
 	r.report = report.Reporter{T: t, Env: env, History: r.history, RecordName: func(id history.ID) string { return r.prefix.id(int(id)) }}
 	hooks.Of(env).Record.KeepHistory(r.history)
 	r.chooseNames()
@@ -109,7 +109,9 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 		r.must(err)
 		env.CloseAtEnd("the server of the output", func() { _ = r.callback.server.Close() })
 	}
-	if !s.uses["group"] { // The next claim may not know the group yet, and would wait for the killed member.
+	// The next claim uses the same fixed group, but may not know its name yet. It could then not evict the killed
+	// member, and would have to wait for the session timeout.
+	if !s.uses["group"] {
 		env.CloseAtEnd("the service's group", func() {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			defer cancel()
@@ -129,9 +131,10 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	}
 	first := r.newInstance()
 	r.output = r.newOutput(first)
-	r.stored, r.deadLetters = r.follow(r.names.inputs, keys, nil), r.follow(r.deadLetterTopics(), r.names.outPartitions, nil)
+	r.stored = r.follow(r.names.inputs, keys, nil)
+	r.deadLetters = r.follow(r.deadLetterTopics(), r.names.outPartitions, nil)
 	r.feed = r.newFeed(first)
-	// Cleanups run in reverse, so the Env has not reported yet.
+	// Cleanups run in reverse order, so this one records its counts before the Env writes its report.
 	t.Cleanup(func() {
 		restarts := 0
 		for _, i := range r.instances {
@@ -223,7 +226,8 @@ func (r *run) newInstance() *instance {
 	return i
 }
 
-// render gives an instance that is not running its command and its files, with the present credentials.
+// render fills in the command and writes the files of an instance, with the current credentials. The instance must not
+// be running.
 func (r *run) render(i *instance) {
 	r.t.Helper()
 	v, credentials := i.values, r.broker.credentials()
@@ -235,7 +239,9 @@ func (r *run) render(i *instance) {
 		}
 	}
 	if r.Config != "" {
-		r.must(errors.Join(os.MkdirAll(filepath.Dir(v["config"]), 0o700), os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)))
+		mkdirErr := os.MkdirAll(filepath.Dir(v["config"]), 0o700)
+		writeErr := os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)
+		r.must(errors.Join(mkdirErr, writeErr))
 	}
 	i.command.Env = v.expandAll(r.Env)
 	i.command.Args = slices.Concat(r.program, v.expandAll(r.args))
@@ -289,10 +295,11 @@ func (r *run) shellCommand(template string, v values) supervisor.Command {
 }
 
 func (r *run) newFeed(first *instance) *feed {
-	f := &feed{callers: r.callers(), batch: 1, history: r.history, message: func(id history.ID, caller int) message {
+	f := &feed{callers: r.callers(), batch: 1, history: r.history}
+	f.message = func(id history.ID, caller int) message {
 		first.log.mark(id)
 		return r.newMessage(id, caller)
-	}}
+	}
 	switch r.in.shape {
 	case viaTopic:
 		f.batch = maxBurst

@@ -39,7 +39,7 @@ var credentials = []*regexp.Regexp{
 	regexp.MustCompile(credentialName + `([^\s"']\S*)`), regexp.MustCompile(credentialName + `([^\s"';][^;\n]*)`),
 }
 
-// newSecrets takes variables as NAME=VALUE. The values of placeholders are the test's own, and no secrets.
+// newSecrets takes variables as NAME=VALUE. The values of placeholders come from the test, so they are not hidden.
 func newSecrets(env []string) *secrets {
 	s := &secrets{}
 	for _, variable := range env {
@@ -67,7 +67,7 @@ func secretParts(value string) (all []string) {
 	parts := append(strings.Split(value, "\n"), value)
 	for _, pattern := range credentials {
 		for _, match := range pattern.FindAllStringSubmatch(value, -1) {
-			// The service prints the password as it has decoded it. A decoder that fails returns nothing.
+			// The service prints the password as it has decoded it. A decoder that fails returns "".
 			ofPath, _ := url.PathUnescape(match[1])
 			ofQuery, _ := url.QueryUnescape(match[1])
 			ofJSON, _ := strconv.Unquote(`"` + match[1] + `"`)

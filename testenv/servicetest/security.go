@@ -46,7 +46,8 @@ func hasSecret(s *spec) bool {
 	return s.Auth != "" && s.Auth != placeholders.MutualTLS && acknowledgesInput(s)
 }
 
-// reconnect ends the open connections, which a new certificate or secret does not affect.
+// reconnect briefly cuts the links under load, so that the service has to connect again. A new certificate or secret
+// affects only new connections.
 func (r *run) reconnect() {
 	r.t.Helper()
 	r.loadAndWait()

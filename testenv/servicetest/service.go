@@ -265,10 +265,13 @@ func (s Service) parse() (*spec, error) {
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
 		return nil, fmt.Errorf("invalid group name %q", s.Group)
 	}
-	s.Name, s.Verify = s.CaseName(), strings.TrimSpace(s.Verify)
+	s.Name = s.CaseName()
+	s.Verify = strings.TrimSpace(s.Verify)
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
-	s.Recovery, s.Grace = cmp.Or(s.Recovery, 90*time.Second), cmp.Or(s.Grace, 30*time.Second)
-	s.Startup, s.Outage = cmp.Or(s.Startup, 2*time.Minute), cmp.Or(s.Outage, DefaultOutage)
+	s.Recovery = cmp.Or(s.Recovery, 90*time.Second)
+	s.Grace = cmp.Or(s.Grace, 30*time.Second)
+	s.Startup = cmp.Or(s.Startup, 2*time.Minute)
+	s.Outage = cmp.Or(s.Outage, DefaultOutage)
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
@@ -422,22 +425,25 @@ func (s *spec) checkTemplates() error {
 					t.what, name, strings.Join(t.known, "}, {"))
 			}
 		}
-		// A configuration may have its own templates, such as the {Port} of a logger.
-		if typed, meant := misspelledIn(append(slices.Clip(t.known), "dead_letter"), t.texts...); typed != "" && t.what != configTemplate {
+		// The config template is exempt, because it may have placeholders of its own, such as the {Port} of a logger.
+		typed, meant := misspelledIn(append(slices.Clip(t.known), "dead_letter"), t.texts...)
+		if typed != "" && t.what != configTemplate {
 			return fmt.Errorf(`%s has %s, which is no placeholder: write {%s}, or \%[2]s to keep the text`, t.what, typed, meant)
 		}
 	}
+	inMessages := placeholdersIn(append([]string{s.Message}, s.Headers...)...)
+	knowsBroker := s.uses["brokers"] || s.uses["nameserver"]
 	switch {
-	case !slices.Contains(placeholdersIn(append([]string{s.Message}, s.Headers...)...), "id") && s.Verify == "":
+	case !slices.Contains(inMessages, "id") && s.Verify == "":
 		return errors.New("the message template lacks {id}, by which a message is found in the output")
 	case len(s.Message) > maxMessageBytes:
 		return errors.New("the message template is larger than 64 KiB")
 	case s.in.shape == viaStdio && strings.Contains(s.Message, "\n"):
 		return errors.New("the message template has several lines, but stdin takes one message a line")
-	case !s.uses["brokers"] && !s.uses["nameserver"] && keptBrokers.MatchString(fmt.Sprint(s.args, s.Env, s.config)):
+	case !knowsBroker && keptBrokers.MatchString(fmt.Sprint(s.args, s.Env, s.config)):
 		return errors.New(
 			"the service is not told where the broker is: a $ or a second pair of braces keeps {brokers} as text, so leave that out")
-	case !s.uses["brokers"] && !s.uses["nameserver"]:
+	case !knowsBroker:
 		return errors.New("the service is not told where the broker is: put {brokers} into an argument, a variable or the config template")
 	case s.Config != "" && !s.uses["config"]:
 		return errors.New("the service is not told where its configuration is: put {config} into an argument or a variable")

@@ -61,7 +61,7 @@ func (s *startup) awaitIDs() {
 	s.t.Helper()
 	s.startFeed()
 	s.await(check.ServiceStarts.Within(s.Startup+max(s.Recovery, check.ServiceStarts.Limit)), s.probe)
-	// A consumer may start at the end of its topic.
+	// The messages sent so far are excused, because a consumer may start at the end of its topic and never see them.
 	s.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, Span: history.Span{First: 1, N: s.history.Len()}})
 	s.adoptGroup()
 	s.feed.fitTo(s.measureThroughput())
@@ -69,7 +69,8 @@ func (s *startup) awaitIDs() {
 	s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), cmp.Or(s.passesAll(), s.exited()))
 }
 
-// passesAll returns an error unless a burst reaches the output whole. A later gap would otherwise be blamed on a fault.
+// passesAll returns an error unless every message of a burst reaches the output. Without this check, a message that the
+// service drops on a healthy broker would be blamed on a fault.
 func (s *startup) passesAll() error {
 	s.t.Helper()
 	s.feed.burst()
@@ -143,20 +144,23 @@ func (r *run) measureThroughput() float64 {
 			seen = len(slices.DeleteFunc(all, func(s history.Stored) bool { return int(s.ID) <= mark }))
 		}
 	}
-	if seen < sample*r.callers() && !r.Filters { // It writes in batches, which a low rate would never fill.
+	// If a part of the sample is still missing, the service writes in batches, which a low rate would never fill.
+	if seen < sample*r.callers() && !r.Filters {
 		return maxBurst
 	}
 	return sample / max(progressed.Sub(began), pollInterval).Seconds()
 }
 
-// A configuration mistake is reported when its symptom has lasted for idleFor of idle time, or for signFor in total. A
-// service that is still starting keeps a CPU busy, however slow the machine is.
+// A configuration mistake is reported when its symptom has lasted for idleFor of idle time, or for signFor in total. Idle
+// time does not depend on the machine's speed, because a service that is still starting keeps a CPU busy.
 const idleFor, signFor = 8 * time.Second, 60 * time.Second
 
 // suspicion tracks the symptom of a configuration mistake.
 type suspicion struct {
+	// since is when the symptom first appeared, and sampled is when it was last seen.
 	since, sampled time.Time
-	idle           time.Duration
+	// idle is how long the service has been idle with the symptom.
+	idle time.Duration
 }
 
 // startup finds out why nothing reaches the output.
@@ -174,7 +178,7 @@ type startup struct {
 
 func (s *startup) exited() error {
 	if exits := s.instances[0].exitsSince(time.Time{}); len(exits) > 0 {
-		// A usage text pushes the cause out of the log's end.
+		// The error quotes the first line, because a program often prints the cause first and then a long usage text.
 		firstLine, _, _ := strings.Cut(s.instances[0].log.String(), "\n")
 		err := fmt.Errorf("the program exited on a healthy broker (%s); its log begins with %.200q", exits[0].status, firstLine)
 		if s.runsConcurrently.Load() {
@@ -196,26 +200,28 @@ func (s *startup) probe(ctx context.Context) error {
 		return s.starting(err)
 	}
 	output, err := s.read(ctx)
-	working := s.keysAfter(0, output.streams)
+	workingKeys := s.keysAfter(0, output.streams)
 	if wrong := s.wrongGroup(); wrong != nil {
-		if working > 0 {
+		if workingKeys > 0 {
 			return testenv.Permanent(wrong)
 		}
 		return s.suspect("group", idleFor, wrong)
 	}
 	switch {
-	case working == s.callers() && s.connected.IsZero():
+	case workingKeys == s.callers() && s.connected.IsZero():
 		return testenv.Permanent(errors.New("messages reach the output, but not through the broker of the test"))
-	case working == s.callers():
+	case workingKeys == s.callers():
 		return nil
-	case working > 0:
+	case workingKeys > 0:
 		// The keys are sent together, so a service that writes one result for a batch may never show one of them.
 		return s.suspect("keys", s.Recovery/2,
 			fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
-				"if the service merges messages, check its state with -verify", working, s.callers()))
+				"if the service merges messages, check its state with -verify", workingKeys, s.callers()))
 	}
-	// A low rate spares a slow service a backlog. One that stays silent may be waiting for a full batch.
-	if !s.connected.IsZero() && time.Since(s.connected) > 4*time.Second || s.in.shape != viaTopic && s.feed.rejection() == nil {
+	// The feed starts at a low rate, so that a slow service gets no backlog. But a service that writes nothing may be
+	// waiting for a full batch, so the rate is raised.
+	staysSilent := !s.connected.IsZero() && time.Since(s.connected) > 4*time.Second
+	if staysSilent || s.in.shape != viaTopic && s.feed.rejection() == nil {
 		s.feed.setRate(fullRate)
 	}
 	return s.diagnose(output, err)
@@ -271,7 +277,8 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 		return s.suspect("topic", idleFor, err)
 	}
 	if readErr != nil {
-		return s.suspect("reader", idleFor, errors.New(readErr.Error())) // The command may be wrong, so it is not the harness's error.
+		// The user's output command may be wrong, so the error loses its mark as an error of the harness.
+		return s.suspect("reader", idleFor, errors.New(readErr.Error()))
 	}
 	if len(output.deadLetters) > 0 {
 		return s.suspect("dead letters", idleFor,
@@ -377,12 +384,13 @@ func (s *startup) merges(asOf int) bool {
 	for _, id := range missing {
 		latest[s.feed.callerOf(id)] = max(latest[s.feed.callerOf(id)], id)
 	}
-	if len(missing) == len(latest) { // No earlier message would show that the service is late.
+	// If every missing message were resent, no earlier one would be left to tell a slow service from a merging one.
+	if len(missing) == len(latest) {
 		return false
 	}
 	repeated := slices.Collect(maps.Values(latest))
 	s.feed.repeat(repeated)
-	// An aggregation may write only once in an interval, of which the lag was a random part.
+	// An aggregation may write only once per interval. The lag was a random fraction of that interval, so wait longer.
 	_ = s.awaitOptional(min(s.scaled(redeliveryTime)+4*lag, s.scaled(s.limit)), func(ctx context.Context) error {
 		output, err := s.read(ctx)
 		if err == nil && len(s.missing(output, asOf)) == len(missing) {
@@ -392,7 +400,8 @@ func (s *startup) merges(asOf int) bool {
 	})
 	still := s.missing(s.mustRead(), asOf)
 	arrived := slices.DeleteFunc(missing, func(id history.ID) bool { return slices.Contains(still, id) })
-	return len(arrived) > 0 && !slices.ContainsFunc(arrived, func(id history.ID) bool { return !slices.Contains(repeated, id) })
+	wasNotResent := func(id history.ID) bool { return !slices.Contains(repeated, id) }
+	return len(arrived) > 0 && !slices.ContainsFunc(arrived, wasNotResent)
 }
 
 // tapRequests decodes the service's requests until report is called, which records their fields for a comparison.

@@ -210,7 +210,7 @@ func (r *run) accepts() testenv.Probe {
 }
 
 // checkState checks that the verify command passes after the latest fault, with messages that were sent after it.
-// It has to pass twice, since a count that grows too far is right for a moment.
+// It has to pass twice, because a count that duplicates push too high passes through the right value on its way.
 func (r *run) checkState() {
 	r.t.Helper()
 	accepts := r.accepts()
@@ -236,7 +236,8 @@ func (r *run) isStateRight() bool {
 // awaitState is the warm-up of a service with a verify command. It also finds out whether the output has each ID.
 func (s *startup) awaitState() {
 	s.t.Helper()
-	// A consumer may start at the end of its topic, and a count that lacks the first messages would never be right.
+	// The feed starts only once the service consumes. A consumer may start at the end of its topic, and a count that
+	// lacks the first messages would never be right.
 	if s.in.shape == viaTopic {
 		s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(s.consumes))
 		s.pause(s.scaled(2 * time.Second)) // It subscribes to one partition after the other.

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// fullLoadFor is how long a fault gets the whole rate of messages. More would only prolong the recovery.
+	// fullLoadFor is how long the feed keeps its full rate during a fault. A larger backlog would only prolong the
+	// recovery.
 	fullLoadFor = 10 * time.Second
 	// commitInterval is the usual wait for a commit. Clients commit every 5 s by default.
 	commitInterval = 7 * time.Second
@@ -30,7 +31,7 @@ type fault = *testenv.Injected
 
 func (r *run) inject(f testenv.Fault) fault {
 	r.t.Helper()
-	// The proof of some faults is a request of the service.
+	// Some faults take effect only when the service sends a request, which may take as long as its recovery.
 	f.BitesWithin = max(f.BitesWithin, r.Recovery)
 	injected := r.env.Inject(f)
 	r.healed = time.Now()
@@ -70,7 +71,8 @@ func (r *run) holdFault(f fault, d time.Duration) {
 	}
 }
 
-// backsOff keeps a fault active for d, heals it, and checks the rate of attempts. A busy machine only lowers that rate.
+// backsOff keeps a fault active for d, heals it, and checks the rate of attempts. A busy machine can only lower
+// that rate, so it causes no false failure.
 func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() int) {
 	r.t.Helper()
 	const perSecond, perMessage = 200, 10
@@ -80,7 +82,9 @@ func (r *run) backsOff(f fault, d time.Duration, what string, attempts func() in
 	r.holdFault(f, d)
 	n, took := attempts()-before, time.Since(began)
 	var storm error
-	if limit := int((took.Seconds()+1)*perSecond) + (r.history.Len()-messages+r.callers()*maxBurst)*perMessage; n > limit {
+	pendingMessages := r.history.Len() - messages + r.callers()*maxBurst
+	limit := int((took.Seconds()+1)*perSecond) + pendingMessages*perMessage
+	if n > limit {
 		storm = fmt.Errorf("%d %s in %v; the limit is %d", n, what, took.Round(time.Second), limit)
 	}
 	r.heal(f)
@@ -120,7 +124,8 @@ func outage(r *run) {
 		if i > 0 {
 			healedAt := r.history.Now()
 			r.resumes()
-			// A message that is missing has to be committed before the next outage could bring it back.
+			// Give the service time to commit a message that it has dropped. Otherwise the next outage could make the
+			// broker redeliver the message, which would hide the loss.
 			_ = r.awaitOptional(commitInterval, r.hasAll(healedAt))
 		}
 		r.cutFor(length)
@@ -176,7 +181,8 @@ func killBroker(r *run) {
 	r.heal(slow)
 	r.holdFault(killed, r.Outage)
 	r.heal(killed)
-	if r.out.shape == viaTopic && r.Broker == "kafka" { // What Kafka has acknowledged is in the page cache.
+	// Kafka's acknowledged records are in the page cache and survive the kill, so a missing one is a failed write.
+	if r.out.shape == viaTopic && r.Broker == "kafka" {
 		r.noteFailedWrites()
 	}
 }
@@ -446,9 +452,14 @@ func addInstance(r *run) {
 	}); err != nil {
 		r.env.Unsupported("a second instance does not join: %v; its log ends with:\n%s", err, second.log.lastLines())
 	}
-	// It has joined already, since a service that cannot scale out is not at fault.
-	r.inject(testenv.Fault{Name: "a second instance joins", Apply: func(context.Context) error { r.feed.burst(); return nil },
-		Bites: joined}).Last(5 * time.Second)
+	// The instance has already joined. The wait above is not part of the fault, because a service that cannot scale out
+	// is only unsupported, and must not fail the test.
+	joining := r.inject(testenv.Fault{
+		Name:  "a second instance joins",
+		Apply: func(context.Context) error { r.feed.burst(); return nil },
+		Bites: joined,
+	})
+	joining.Last(5 * time.Second)
 	r.resumes()
 	r.loadAndWait()
 	r.inject(testenv.Fault{

@@ -119,7 +119,8 @@ func (r *run) chooseNames() {
 		return chosen
 	}
 	r.names = names{inputs: choose(r.inTopics), group: r.Group, outPartitions: keys}
-	r.names.outputs, r.names.deadLetters = choose(r.outTopics), choose(r.deadTopics)
+	r.names.outputs = choose(r.outTopics)
+	r.names.deadLetters = choose(r.deadTopics)
 	if r.Ordered { // Partitions have no common order.
 		r.names.outPartitions = 1
 	}
@@ -159,7 +160,8 @@ func (r *run) follow(topics []string, partitions int, keep func(topic string, ke
 				s.stream += i * keys
 				all.add(s)
 			}
-			all.anonymous, all.example = all.anonymous+seen.anonymous, cmp.Or(seen.example, all.example)
+			all.anonymous += seen.anonymous
+			all.example = cmp.Or(seen.example, all.example)
 		}
 		return all, nil
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// pollInterval is the pause between two reads of the output, which may start a process.
+// pollInterval is the pause between two reads of the output. It is long because a read may start a process.
 const pollInterval = 250 * time.Millisecond
 
 func nothing(context.Context) error { return nil }
@@ -31,7 +31,7 @@ func (r *run) awaitOptional(limit time.Duration, probe testenv.Probe) error {
 	return err
 }
 
-// require retries a step of the harness. If that keeps failing, nothing is proven.
+// require retries a step of the harness. If the step keeps failing, the test ends with an error of the harness.
 func (r *run) require(claim string, step testenv.Probe) {
 	r.t.Helper()
 	if err := r.awaitOptional(r.scaled(check.ReferenceWorks.Limit), step); err != nil {
@@ -39,7 +39,8 @@ func (r *run) require(claim string, step testenv.Probe) {
 	}
 }
 
-// await waits for a check within its limit. The Env's waits probe more often than the output should be read.
+// await waits for a check within its limit. It pauses after each failed probe, because the Env's waits would read the
+// output too often.
 func (r *run) await(c check.Check, probe testenv.Probe) bool {
 	r.t.Helper()
 	return r.report.Within(c, c.Limit, nil, func(ctx context.Context) error {
@@ -64,7 +65,7 @@ type snapshot struct {
 // all returns the output's streams and the dead letters, which do not count as lost.
 func (s snapshot) all() [][]history.Stored { return append(slices.Clip(s.streams), s.deadLetters) }
 
-// read returns the output. IDs that were never sent are left out: they are digits of something else.
+// read returns the output. It leaves out IDs that were never sent, because those are other numbers that look like IDs.
 func (r *run) read(ctx context.Context) (snapshot, error) {
 	r.reading.Lock()
 	defer r.reading.Unlock()
@@ -126,8 +127,8 @@ func (r *run) hasAll(asOf int) testenv.Probe {
 	}
 }
 
-// awaitOutput returns the output once it has every message that was accepted up to an event, or when none of the
-// missing ones has arrived for the claim's limit.
+// awaitOutput returns the output once it has every message that was accepted up to the event asOf. It gives up, and
+// returns the output as it is, if no missing message has arrived for the claim's time limit.
 func (r *run) awaitOutput(asOf int) snapshot {
 	r.t.Helper()
 	for fewest, progressed := math.MaxInt, time.Now(); ; r.pause(pollInterval) {
@@ -158,9 +159,10 @@ func (r *run) keysAfter(mark int, streams [][]history.Stored) int {
 // catchUp follows a service from a point at which it may have a backlog.
 type catchUp struct {
 	*run
-	// mark is the latest message of the backlog, and handled how many copies of those up to it are in the output.
+	// mark is the ID of the backlog's last message. handled counts the output's copies of the messages up to mark, and
+	// is -1 before the first read.
 	mark, handled int
-	// progressed is when handled last grew.
+	// began is when the catch-up started, and progressed is when handled last grew.
 	began, progressed time.Time
 	err               error
 }
@@ -173,7 +175,7 @@ func (r *run) newCatchUp() *catchUp {
 func (c *catchUp) done(ctx context.Context) error {
 	output, err := c.read(ctx)
 	if err != nil {
-		// A read that the end of the wait interrupts must not hide what the one before has found.
+		// If the end of the wait has interrupted this read, keep the previous error, which says more.
 		if ctx.Err() == nil || c.err == nil {
 			c.err = err
 		}
@@ -195,5 +197,6 @@ func (c *catchUp) done(ctx context.Context) error {
 	return c.err
 }
 
-// working reports whether the service is working off its backlog, however slowly. Earlier output may be a last flush.
+// working reports whether the service is working off its backlog, however slowly. Output in the first seconds does
+// not count, because it may be the last flush of a service that then stalls.
 func (c *catchUp) working() bool { return c.progressed.Sub(c.began) > 5*time.Second }
