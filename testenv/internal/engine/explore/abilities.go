@@ -12,8 +12,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
-// A setting's value is assumed to disable a request that silentEpisodes episodes with that value have not sent. After
-// unsentEpisodes without the request, the client is assumed never to send it.
+// If silentEpisodes episodes with a setting's value have not sent a request, that value is assumed to disable the
+// request. If none of unsentEpisodes episodes has sent it, the client is assumed never to send it.
 const silentEpisodes, unsentEpisodes = 4, 48
 
 // abilities is what the episodes of one kind have shown of a client: its settings, its calls and its requests.
@@ -69,7 +69,9 @@ func (a *abilities) generator(requests []Request) generator {
 // hasRequest reports whether episodes of this kind may get faults on request q.
 func (g generator) hasRequest(q Request, kind schedule.Kind) bool {
 	all := g.traffic[schedule.Setting{}]
-	return q.Weights[kind] > 0 && (q.Sent == nil || q.Name == connections.Name || all.episodes < unsentEpisodes || all.share(q.Name) > 0)
+	isAssumed := q.Sent == nil || q.Name == connections.Name
+	mayBeSent := all.episodes < unsentEpisodes || all.share(q.Name) > 0
+	return q.Weights[kind] > 0 && (isAssumed || mayBeSent)
 }
 
 func (a *abilities) addSetting(name string, values []string) {

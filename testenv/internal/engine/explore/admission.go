@@ -9,8 +9,8 @@ import (
 const (
 	// minEpisodes and maxEpisodes bound the window, which is the number of episodes that may run concurrently.
 	minEpisodes, maxEpisodes = 12, 400
-	// fewEpisodes is the window below which pings may lag more, in proportion. Other processes then cause most of
-	// the lag, and fewer episodes would not end it.
+	// Below a window of fewEpisodes, the tolerated lag of a ping grows as the window shrinks. Other processes then
+	// cause most of the lag, so running even fewer episodes would not reduce it.
 	fewEpisodes = 48
 )
 
@@ -51,7 +51,8 @@ func (a *admission) enter(ctx context.Context) (leave func()) {
 // observe shrinks the window after a slow ping. After a fast ping it grows the window, if all slots are in use.
 func (a *admission) observe(lag, tolerated time.Duration) {
 	a.change(func() {
-		if lag > tolerated*fewEpisodes/time.Duration(min(a.window, fewEpisodes)) {
+		limit := tolerated * fewEpisodes / time.Duration(min(a.window, fewEpisodes))
+		if lag > limit {
 			a.window = max(minEpisodes, min(a.window, a.count)-2)
 		} else if a.count >= a.window {
 			a.window = min(maxEpisodes, a.window+2)

@@ -139,7 +139,8 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 	r.keepStacks(stacks)
 	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", limit)}
 	switch {
-	case suspect == nil || r.now()-suspect.began < r.limit()/2: // those of a retry loop come and go
+	case suspect == nil || r.now()-suspect.began < r.limit()/2:
+		// A recent call is not the cause, because a retry loop keeps making new calls.
 	case suspect.callback:
 		f.check = check.CallsComplete
 		f.cause = "the callback of " + suspect.name + " is never called"
@@ -151,7 +152,8 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 		} else if closes {
 			f.check = check.ProducerCloses
 		}
-		if i := slices.IndexFunc(stacks, func(s stack) bool { return s.call == callOf(suspect.name, suspect.who) && s.inCall() }); i >= 0 {
+		runsSuspect := func(s stack) bool { return s.call == callOf(suspect.name, suspect.who) && s.inCall() }
+		if i := slices.IndexFunc(stacks, runsSuspect); i >= 0 {
 			f.cause += " from " + stacks[i].functions[0]
 		}
 	}
@@ -230,7 +232,8 @@ func (p *pendingCalls) suspect() *call {
 	if len(p.calls) == 0 {
 		return nil
 	}
-	if i := slices.IndexFunc(p.calls, func(c *call) bool { return c.name == "Close" }); i >= 0 { // it would have ended the others
+	// A pending Close comes first, because it should have ended the other calls.
+	if i := slices.IndexFunc(p.calls, func(c *call) bool { return c.name == "Close" }); i >= 0 {
 		return p.calls[i]
 	}
 	return p.calls[max(0, slices.IndexFunc(p.calls, func(c *call) bool { return c.callback }))]

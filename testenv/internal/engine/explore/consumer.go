@@ -83,12 +83,18 @@ func (r *run) consume() {
 	if r.plan.Has(warmUp) && !c.warmUp() {
 		return
 	}
-	if r.playRounds(c.perform, func() bool { return c.resume() != nil }) && c.settle() && c.takesOver() &&
-		c.leaveAll(c.active()) && r.closeRest(check.ConsumerCloses) {
-		r.releaseSlot()
-		c.judge()
-		r.checkReleased(c.promises.Load().Promises)
+	if !r.playRounds(c.perform, func() bool { return c.resume() != nil }) {
+		return
 	}
+	if !c.settle() || !c.takesOver() {
+		return
+	}
+	if !c.leaveAll(c.active()) || !r.closeRest(check.ConsumerCloses) {
+		return
+	}
+	r.releaseSlot()
+	c.judge()
+	r.checkReleased(c.promises.Load().Promises)
 }
 
 func (c *consumerRun) warmUp() bool {
@@ -204,10 +210,14 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 	i := &instance{}
 	actor := int(c.instances.Add(1))
 	c.history.Append(history.Event{Kind: history.Noted, Actor: actor, Text: "joins as " + schedule.Step{Who: who}.Actor()})
-	// A commit that is delayed, or comes from a former member, may take back an earlier one.
-	if actor > 1 && !slices.ContainsFunc(c.plan.Steps, func(s schedule.Step) bool {
-		return s.Action == join && s.Who > 1 || (s.IsFault() || s.Action == closeInOutage) && s.For > 0
-	}) {
+	// A commit that is delayed, or comes from a former member, may move the offsets back. If a step can cause that, the
+	// current offsets do not show where this consumer has to resume.
+	mayRewind := func(s schedule.Step) bool {
+		addsMember := s.Action == join && s.Who > 1
+		delaysRequests := (s.IsFault() || s.Action == closeInOutage) && s.For > 0
+		return addsMember || delaysRequests
+	}
+	if actor > 1 && !slices.ContainsFunc(c.plan.Steps, mayRewind) {
 		if offsets := c.observeCommits(); offsets != nil {
 			c.history.Append(history.Event{Kind: history.Resumed, Actor: actor, Offsets: offsets})
 		}
@@ -242,21 +252,23 @@ func (c *consumerRun) serve(ctx context.Context, who int, path *Path) error {
 			}
 		},
 	}
-	var overcome *error
+	var constructorErr *error
 	if !c.create(ctx, "the constructor", who, func() (err error) {
 		if i.Consumer, err = path.Consumer(c.setup, app); err == nil && i.Run == nil {
 			err = errors.New("the consumer has no function Run")
 		}
 		if err != nil {
-			overcome = &err
+			constructorErr = &err
 			c.lastError.Store(&err)
 		}
 		return err
 	}) {
 		return nil
 	}
-	c.lastError.CompareAndSwap(overcome, nil) // it would split one cause of a later stall into many
-	i.latch.anytime, i.Others = i.CloseAnytime, c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
+	// Forget the error of an earlier attempt. In the text of a later stall, it would make one cause look like many.
+	c.lastError.CompareAndSwap(constructorErr, nil)
+	i.latch.anytime = i.CloseAnytime
+	i.Others = c.learned[c.plan.Kind].addCalls(i.Others, map[string]bool{
 		commit:      i.Commit != nil,
 		cancel:      i.Commit != nil,
 		commitAsync: i.CommitAsync != nil,
@@ -306,7 +318,7 @@ func (c *consumerRun) leave(step schedule.Step) {
 	if m.stop == nil {
 		return
 	}
-	// A member between two consumers is in a constructor, which may wait for its broker.
+	// A member without a running consumer gets no outage: it is in a constructor, which may wait for its broker.
 	if i := m.current.Load(); i != nil && !i.latch.isShut() {
 		if step.Action == closeInOutage {
 			m.cutOff.Store(true)

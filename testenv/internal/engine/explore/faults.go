@@ -79,7 +79,9 @@ var connections = Request{Name: "connections", Weights: Weights(7, 5, 7), Sent: 
 			defer l.Cut()
 			return l.Open()
 		}, (*link.Link).Restore),
-		onHosts("down", setDown, false), onHosts("one-down", setDown, true), onHosts("unreachable", (*link.Link).SetUnreachable, false),
+		onHosts("down", setDown, false),
+		onHosts("one-down", setDown, true),
+		onHosts("unreachable", (*link.Link).SetUnreachable, false),
 		{Name: "unread", Timed: true, Inject: func(ctx context.Context, in Injection) error {
 			for _, l := range in.allLinks() {
 				defer l.StopReading()()

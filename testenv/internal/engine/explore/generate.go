@@ -14,7 +14,8 @@ const (
 	warmUp = "warm-up"
 	// rounds plays the steps several times with the same client.
 	rounds = "rounds"
-	// send sends records in a burst, stream one each millisecond, and sendSync one after the other's outcome.
+	// send sends records in a burst, and stream sends one each millisecond. sendSync waits for the outcome of each
+	// record before it sends the next. sendLarge sends padded records.
 	send, stream, sendSync, sendLarge = "send", "stream", "send-sync", "send-large"
 	flush, cancel, closeClient        = "flush", "cancel", "close"
 	commit, abort                     = "commit", "abort"
@@ -114,7 +115,8 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 	aimed := oneOf(r, 0, 1, 1, 1, 1, 1, 2)
 	scattered := oneOf(r, 0, 0, 0, 1, 2)
 	steps := r.IntN(oneOf(r, 3, 10))
-	// Connecting is most of an episode's cost, while the coincidences grow with the square of its steps.
+	// Extra steps are cheap: connecting is most of an episode's cost, while the number of steps that can coincide grows
+	// quadratically.
 	switch {
 	case aimed == 0:
 		steps += 6
@@ -142,7 +144,8 @@ func (g generator) draw(kind schedule.Kind, seed uint64) schedule.Schedule {
 		d.Steps = append(d.Steps, schedule.Step{Action: warmUp})
 	}
 	// Many bugs show only in a later recovery: a counter is not reset, or a permit is not returned.
-	if !d.Defaults && !d.cold && len(d.Steps) < 16 && !slices.ContainsFunc(d.Steps, isSlow) && r.IntN(4) == 0 {
+	isShort := len(d.Steps) < 16 && !slices.ContainsFunc(d.Steps, isSlow)
+	if !d.Defaults && !d.cold && isShort && r.IntN(4) == 0 {
 		d.Steps = append(d.Steps, schedule.Step{Action: rounds, Times: oneOf(r, 2, 2, 3, 4)})
 	}
 	for !d.Fits() {
@@ -196,7 +199,8 @@ func after(other schedule.Step, delay time.Duration, step schedule.Step) schedul
 func (d *draft) addScatteredFault() {
 	q, f := d.drawFault("scattered")
 	step := d.drawExtent(q, f)
-	if atStart := f.Counted && (d.r.IntN(5) == 0 || q.AtStart && d.r.IntN(3) > 0); !atStart {
+	atStart := f.Counted && (d.r.IntN(5) == 0 || q.AtStart && d.r.IntN(3) > 0)
+	if !atStart {
 		step = d.place(step)
 	}
 	d.addFault(step)
@@ -301,7 +305,7 @@ func (d *draft) drawExtent(q Request, f Fault) schedule.Step {
 	if f.Counted && step.For > 100*time.Millisecond {
 		step.Times = 1
 	}
-	// A fault that persists keeps the client in its retries, where calls meet it, or uses them up.
+	// A persistent fault keeps the client retrying. Calls then coincide with the retries, or the retries run out.
 	if f.Counted && !f.Timed && dealOne(d, step.Action, true, false, false) {
 		step.Times = 0
 		step.For = dealOne(d, "persistence of "+q.Name, milliseconds(30), milliseconds(100), milliseconds(400), pastTimeouts)

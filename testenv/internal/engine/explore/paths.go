@@ -21,7 +21,8 @@ func (s *pathSet) of(who int, connect func() *Path) *Path {
 	defer s.mu.Unlock()
 	if s.current[who] == nil {
 		if p := connect(); p != nil {
-			s.current[who], s.made = p, append(s.made, p)
+			s.current[who] = p
+			s.made = append(s.made, p)
 		}
 	}
 	return s.current[who]

@@ -44,7 +44,7 @@ func (c *consumerRun) keepsFetching(i *instance, until time.Time) bool {
 			until = time.Now().Add(pauseExtension)
 		}
 		for i.newest.Load() <= before {
-			if !poll.Sleep(c.ctx, lookPause) || time.Now().After(until) {
+			if !poll.Sleep(c.ctx, pollPause) || time.Now().After(until) {
 				return false
 			}
 		}

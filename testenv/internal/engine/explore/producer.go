@@ -92,12 +92,17 @@ func (r *run) produce() {
 	if r.plan.Has(warmUp) && !p.resume() {
 		return
 	}
-	if r.playRounds(p.perform, p.resume, closeClient, closeInOutage) && (p.latch.isShut() || p.resume() && p.stop()) &&
-		r.closeRest(check.ProducerCloses) {
-		r.releaseSlot()
-		p.judge()
-		r.checkReleased(p.Promises)
+	if !r.playRounds(p.perform, p.resume, closeClient, closeInOutage) {
+		return
 	}
+	// Unless a step has closed the producer, it has to recover and then close.
+	isClosed := p.latch.isShut() || p.resume() && p.stop()
+	if !isClosed || !r.closeRest(check.ProducerCloses) {
+		return
+	}
+	r.releaseSlot()
+	p.judge()
+	r.checkReleased(p.Promises)
 }
 
 func (p *producerRun) start() bool {
@@ -205,7 +210,8 @@ func (p *producerRun) perform(step schedule.Step) {
 
 func (p *producerRun) sendAll(step schedule.Step) {
 	padding := 0
-	if step.Action == sendLarge && !p.SmallRecords && !slices.Contains(p.Untuned, p.plan.Kind) { // Client.Encode may take only numbers
+	// An untuned producer gets no padding, because its Client.Encode may accept only numbers.
+	if step.Action == sendLarge && !p.SmallRecords && !slices.Contains(p.Untuned, p.plan.Kind) {
 		padding = largePadding
 	}
 	if p.SendAsync == nil && p.Enqueue == nil && step.Action == send && p.Concurrent {
@@ -235,10 +241,11 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	if !p.latch.enter() {
 		return errClosed
 	}
-	left := sync.OnceFunc(p.latch.leave)
-	defer left()
+	leaveLatch := sync.OnceFunc(p.latch.leave)
+	defer leaveLatch()
 	lane := who
-	if inOrder := p.Ordered && (p.SendAsync != nil && (!wait || p.Send == nil) || p.Enqueue != nil); !inOrder {
+	isBuffered := p.SendAsync != nil && (!wait || p.Send == nil) || p.Enqueue != nil
+	if !p.Ordered || !isBuffered {
 		// A blocking send may overtake those that are buffered, but not the caller's previous blocking send.
 		lane += schedule.Actors + 1
 		if !wait || p.Enqueue != nil {
@@ -260,8 +267,8 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 		}
 		return p.resolve("Enqueue", record, err)
 	case p.Send != nil && (wait || p.SendAsync == nil):
-		return p.resolve("Send", record,
-			p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) }))
+		err := p.callWith(ctx, p.Promises, "Send", who, func(ctx context.Context) error { return p.Send(ctx, v) })
+		return p.resolve("Send", record, err)
 	}
 	outcome := make(chan error, 1)
 	var accepted atomic.Pointer[time.Duration]
@@ -272,22 +279,26 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 			p.fail(failure{check: check.ProducerFlushes, cause: "Flush returns nil before an earlier send is acknowledged"})
 		}
 		if at := accepted.Load(); at != nil && p.Timeout > 0 {
-			p.requirePrompt("SendAsync outlasts its timeout", *at+2*p.Timeout) // a client may look only once in each period
+			// The limit is twice the timeout, because a client may check for expired records only once per timeout.
+			p.requirePrompt("SendAsync outlasts its timeout", *at+2*p.Timeout)
 		}
 		outcome <- p.resolve("SendAsync", record, err)
 		if who > 0 {
 			p.advance()
 		}
 	})
-	if err := p.callWith(ctx, p.Promises, "SendAsync", who,
-		func(ctx context.Context) error { p.SendAsync(ctx, v, done); return nil }); err != nil {
+	sendAsync := func(ctx context.Context) error {
+		p.SendAsync(ctx, v, done)
+		return nil
+	}
+	if err := p.callWith(ctx, p.Promises, "SendAsync", who, sendAsync); err != nil {
 		return err
 	}
 	accepted.Store(new(p.now()))
 	p.flushedMu.Lock()
 	p.flushed = append(p.flushed, &flushed)
 	p.flushedMu.Unlock()
-	left()
+	leaveLatch()
 	if !wait {
 		return nil
 	}
@@ -375,7 +386,8 @@ func (p *producerRun) transact(n int, commits bool) error {
 // judge reads the episode's records back and checks them. It waits for missing records, whatever the client's timers
 // are, because a broker makes some readable only shortly after acknowledging them.
 func (p *producerRun) judge() {
-	asOf, stored := p.history.Now(), [][]history.Stored(nil)
+	asOf := p.history.Now()
+	var stored [][]history.Stored
 	p.awaitFor(min(p.limit(), time.Duration(float64(shortPatience)*p.scale)), func() bool {
 		partitions, err := p.topic.read(p.session.ctx, p.id)
 		stored = p.identify(partitions)
@@ -434,7 +446,7 @@ func (b *busyTime) end(err error, within time.Duration) (early bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	early = err != nil && !b.failed && time.Since(b.since) < within
-	b.pending = b.pending - 1
+	b.pending--
 	b.failed = b.failed || err != nil
 	return early
 }

@@ -28,7 +28,7 @@ func (s *session) replay(plan schedule.Schedule, wanted func(failure) bool) (out
 	if plan.Bound.Cost == "" {
 		return s.playWaves(starting, until, plan, wanted)
 	}
-	stop() // A bound is about a rate, which the first wave shows.
+	stop() // The first wave is enough to show how often a bound is exceeded, so no later wave starts.
 	outcomes, undecided = s.playWaves(starting, until, plan, wanted)
 	excuseRareExcess(outcomes)
 	return outcomes, undecided
@@ -53,7 +53,7 @@ func (s *session) playWaves(
 	starting, until context.Context, plan schedule.Schedule, wanted func(failure) bool,
 ) (outcomes []*outcome, undecided int) {
 	var mu sync.Mutex
-	owed := 0
+	expected := 0
 	failed := 0
 	others := 0
 	record := func(o *outcome) {
@@ -71,15 +71,16 @@ func (s *session) playWaves(
 		var episodes sync.WaitGroup
 		for range n {
 			if s.start(admitting, &episodes, plan, limits{until: until}, record) || wave == 0 {
-				owed++
+				expected++
 			}
 		}
-		// Another failure may end its episodes before most checks, and leave their clients behind.
 		episodes.Wait()
+		// Frequent other failures also end the replay: they may end their episodes before most checks, and leave the
+		// clients running.
 		if failed >= 3 || others >= frequent {
 			return outcomes, 0
 		}
 		admitting = starting
 	}
-	return outcomes, owed - len(outcomes)
+	return outcomes, expected - len(outcomes)
 }

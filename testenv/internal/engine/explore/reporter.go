@@ -52,9 +52,10 @@ func (r reporter) requireBroker(d Driver) {
 func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
 	of := r.Reporter
 	of.History = r.keep(o)
-	// The hints name fields of a suite's Client, which an API does not have. No other check has used this client.
 	as.Symptom = f.symptom
+	// The hints name fields of a suite's Client, which an API does not have.
 	as.Hint = ""
+	// No other check has used this client, so the failure cannot depend on one.
 	as.Needs = nil
 	of.ConcludeAt(as, f.result, judge.SeparateError{Err: errors.New(observed)})
 }
@@ -80,7 +81,8 @@ type observation struct {
 	found *discovery
 }
 
-// isAccident reports whether the failure is a single stall or leak, which a busy machine can cause, unlike a loss.
+// isAccident reports whether the failure is a single stall or leak, which a busy machine can cause. A busy
+// machine cannot cause a loss, so a single loss is never an accident.
 func (o *observation) isAccident() bool {
 	occurrences := o.count
 	if o.found != nil {

@@ -35,7 +35,8 @@ func (s *session) screen(suspects []costs.Suspect, budget time.Duration, keep fu
 	starting, stop := context.WithTimeout(s.ctx, costs.Budgets*budget)
 	defer stop()
 	grace := max(screenGrace, s.Patience)
-	if len(suspects) > 0 && suspects[0].Base != nil { // a stall clears a suspect on the base, but confirms it on the head
+	// A stall clears a suspect on the base, but confirms it on the head, so the head has to wait for its stalls.
+	if len(suspects) > 0 && suspects[0].Base != nil {
 		grace += time.Duration(len(screenings)) * s.longestStall(s.Kinds...)
 	}
 	until, abandon := context.WithCancel(s.ctx)

@@ -72,20 +72,22 @@ type search struct {
 func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint64) {
 	drawing, stop := context.WithTimeout(s.ctx, budget)
 	defer stop()
-	// An episode with the library's defaults may wait for minutes, and the next run draws others.
+	// An episode with the library's default timers may wait for minutes, so it is abandoned soon after the budget.
 	defaults, abandon := context.WithTimeout(s.ctx, budget+5*time.Second)
 	defer abandon()
 	shrinking, stopShrinking := context.WithTimeout(s.ctx, budget+s.longestStall(kinds...)+overtime)
 	defer stopShrinking()
-	// Shrinking one discovery takes as many episodes as a short budget has.
 	s.drawing = drawing
 	s.shrinking = shrinking
+	// Shrinking is delayed, because one discovery would take as many episodes as fit into a short budget.
 	s.shrinkAfter = time.Minute
 	var episodes sync.WaitGroup
-	for r, left := rand.New(rand.NewPCG(seed, 1)), newDecks(seed); drawing.Err() == nil; {
+	r := rand.New(rand.NewPCG(seed, 1))
+	undrawn := newDecks(seed)
+	for drawing.Err() == nil {
 		kind := weighted(r, kinds, func(k schedule.Kind) int { return kindWeights[k] })
 		g := s.generator(kind)
-		g.decks = left
+		g.decks = undrawn
 		plan := g.draw(kind, r.Uint64())
 		l := limits{until: shrinking}
 		exempt := r.IntN(8) == 0
@@ -95,14 +97,18 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 			l.until = defaults
 		}
 		if mayCrash(plan, s.crashed) {
-			poll.Sleep(drawing, time.Millisecond) // Every schedule may be affected.
+			poll.Sleep(drawing, time.Millisecond) // Every schedule may be skipped, so the loop must not spin.
 		} else if exempt || !s.avoids(plan) {
 			s.start(drawing, &episodes, plan, l, s.record)
 		}
 	}
 	episodes.Wait()
 	go func() {
-		for end := s.now() + time.Duration(float64(shrinkTime)*s.scale); s.now() < end && poll.Sleep(shrinking, tick); { // It only waits.
+		end := s.now() + time.Duration(float64(shrinkTime)*s.scale)
+		for s.now() < end {
+			if !poll.Sleep(shrinking, tick) {
+				break
+			}
 		}
 		stopShrinking()
 	}()
@@ -152,7 +158,8 @@ func (s *search) record(o *outcome) {
 
 func (s *search) shrink(f *discovery) {
 	poll.Sleep(s.drawing, s.shrinkAfter)
-	if f.check.Level == check.Advisory { // it neither slows the search down nor hides other failures
+	// A warning neither slows the search down nor hides other failures, so it is shrunk only after the budget is spent.
+	if f.check.Level == check.Advisory {
 		<-s.drawing.Done()
 	}
 	if acquire(s.drawing, s.shrinkers) {
@@ -176,9 +183,9 @@ func (s *search) shrink(f *discovery) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Only the costs compare a warning with the base, and the reduced schedule is the likeliest to repeat it.
 	f.plan = plan
 	f.shrunk = true
+	// A warning is compared with the base version only as a cost. The reduced schedule is the likeliest to repeat it.
 	if s.keep != nil && s.warns(f.failure) {
 		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
 	}
@@ -249,9 +256,14 @@ func mayCrash(plan schedule.Schedule, crashed []schedule.Schedule) bool {
 	onlyPlanLacks := func(lacks func(schedule.Schedule) bool) bool {
 		return lacks(plan) && !slices.ContainsFunc(crashed, lacks)
 	}
-	return len(crashed) > 0 && !slices.ContainsFunc(crashed[0].Steps, func(step schedule.Step) bool {
+	lacksStep := func(step schedule.Step) bool {
 		return onlyPlanLacks(func(s schedule.Schedule) bool { return !hasFamily(s, step) })
-	}) && !slices.ContainsFunc(crashed[0].Settings, func(set schedule.Setting) bool {
+	}
+	lacksSetting := func(set schedule.Setting) bool {
 		return onlyPlanLacks(func(s schedule.Schedule) bool { return !slices.Contains(s.Settings, set) })
-	})
+	}
+	if len(crashed) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(crashed[0].Steps, lacksStep) && !slices.ContainsFunc(crashed[0].Settings, lacksSetting)
 }

@@ -98,8 +98,8 @@ func shrink(r *rand.Rand, failed schedule.Schedule, fails func([]schedule.Schedu
 		if results == nil {
 			break
 		}
-		current.runs = current.runs + controlsPerRound
-		current.failed = current.failed + len(failedOf(results[:controlsPerRound]))
+		current.runs += controlsPerRound
+		current.failed += len(failedOf(results[:controlsPerRound]))
 		guessed := failedOf(results[controlsPerRound:][:guesses])
 		parts := failedOf(results[controlsPerRound+guesses:])
 		switch {
@@ -112,13 +112,16 @@ func shrink(r *rand.Rand, failed schedule.Schedule, fails func([]schedule.Schedu
 			chain = append(chain, candidate{plan: smallest})
 			stale = 0
 			guess = common(parts)
-		case current.failed == current.runs: // it always fails, so one round has shown that its parts do not
+		case current.failed == current.runs:
+			// The schedule fails every time, so one round is enough to show that its parts do not fail.
 			stale = staleRounds
-		case current.failed == 0 && len(chain) > 1 && chain[len(chain)-2].failed > 0: // it has lost what made the failure likely
+		case current.failed == 0 && len(chain) > 1 && chain[len(chain)-2].failed > 0:
+			// The last reduction removed what made the failure likely, so it is undone.
 			chain = chain[:len(chain)-1]
 			guess = failed
 		default:
-			stale, guess = stale+1, failed
+			stale++
+			guess = failed
 		}
 	}
 	best := slices.MaxFunc(chain, func(a, b candidate) int { return cmp.Compare(a.rate(), b.rate()) })

@@ -169,7 +169,7 @@ func (v *visit) prepare(ctx context.Context) (err error) {
 	if v.missing {
 		v.setup.Topic = v.suite.MissingTopic
 	}
-	// A comparison would take the errors in these logs for the usual ones of a healthy client.
+	// The client's log is discarded, because a comparison would mistake its errors for those of a healthy client.
 	if v.path, err = v.driver.Connect(io.Discard); err != nil {
 		return err
 	}

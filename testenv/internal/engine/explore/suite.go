@@ -152,7 +152,8 @@ func (s Suite) Explore(t *testing.T, named []string) {
 func (s Suite) Replay(t testing.TB, text string) {
 	t.Helper()
 	e := s.explorer(t)
-	if len(s.KnownBad) == 0 { // Otherwise an open bug of the library's claims would excuse the same check here.
+	// Without this entry, an open bug that is listed for the library's claims would excuse the same check here.
+	if len(s.KnownBad) == 0 {
 		e.knownGood = []testenv.Combination{{}}
 	}
 	e.replay(t, path.Join(built.TestPackageName(), text, e.client), e.parse(t, text), nil)
@@ -361,7 +362,8 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		env.Note("%s", line)
 	}
 	env.RecordCount("replays", len(outcomes))
-	r.Faults(strings.Join(strings.Fields(strings.Join(plan.Lines(), "; ")), " "), nil)
+	words := strings.Fields(strings.Join(plan.Lines(), "; "))
+	r.Faults(strings.Join(words, " "), nil)
 	e.report(r, plan, seen, len(outcomes))
 	if undecided > 0 {
 		r.failHarness("every replay has a verdict", fmt.Errorf(

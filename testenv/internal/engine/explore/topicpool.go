@@ -12,8 +12,9 @@ import (
 // backlog is how many two-record batches each partition of a consumer's topic starts with.
 const backlog = 3
 
-// capacity returns how many episodes a topic serves concurrently, and in all. Creating one costs a broker as much as
-// several episodes. But each group has to fetch and commit what the others append, and begins with all earlier records.
+// capacity returns how many episodes a topic serves concurrently, and in all. Topics are shared because
+// creating one costs the broker as much as several episodes. Few consumer episodes share a topic, because each group has
+// to fetch and commit all earlier records, and those that the other episodes append.
 func (u Use) capacity() (concurrent, total int) {
 	switch {
 	case u.Kind == schedule.Consumer && u.Dedicated: // a consumer may name its partitions
@@ -60,7 +61,8 @@ func (p *topicPool) acquire(ctx context.Context, use Use) (*sharedTopic, error) 
 	if i < 0 {
 		t := &sharedTopic{inboxes: map[int64][][]Record{}}
 		t.create = sync.OnceValue(func() error { return p.create(ctx, use, t) })
-		i, open = len(open), append(open, t)
+		i = len(open)
+		open = append(open, t)
 	}
 	t := open[i]
 	t.users++

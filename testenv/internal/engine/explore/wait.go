@@ -15,8 +15,8 @@ const (
 	shortPatience = 10 * time.Second
 	// longPatience lets a group with default timers wait out two rebalance timeouts.
 	longPatience = 150 * time.Second
-	// lookPause separates two evaluations of a condition, so that one evaluation serves a burst of events.
-	lookPause = 3 * time.Millisecond
+	// pollPause separates two evaluations of a condition, so that one evaluation serves a burst of events.
+	pollPause = 3 * time.Millisecond
 )
 
 func (r *run) wake() {
@@ -45,7 +45,8 @@ func (s *session) patienceFor(plan schedule.Schedule) time.Duration {
 
 // limit returns how long the client may make no progress in this episode.
 func (r *run) limit() time.Duration {
-	var longest time.Duration // a delayed frame counts as a hit when it arrives, not when it is released
+	// The longest step is added, because a delayed frame counts as progress when it arrives, not when it is released.
+	var longest time.Duration
 	for _, step := range r.plan.Steps {
 		longest = max(longest, step.For*time.Duration(max(1, step.Times)), step.At)
 	}
@@ -70,7 +71,7 @@ func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
 		if r.now()-r.began > lingering {
 			r.releaseSlot()
 		}
-		poll.Sleep(r.ctx, lookPause)
+		poll.Sleep(r.ctx, pollPause)
 		select {
 		case <-r.changed:
 		case <-ticker.C:
