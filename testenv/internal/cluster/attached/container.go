@@ -287,13 +287,14 @@ func (c *container) end(ctx context.Context, kills bool) error {
 	if err := c.unpause(ctx); err != nil {
 		return err
 	}
-	isReached := kills || wasStopped
-	if !isReached {
+	// isSignaled says that the signal reaches the broker. The engine sends SIGTERM only to PID 1.
+	isSignaled := kills || wasStopped
+	if !isSignaled {
 		p := c.look(grace)
-		isReached = slices.Contains(p.brokers, "1")
-		if !isReached && c.terminate(grace, p) {
-			// The other processes get a second.
-			isReached = true
+		isSignaled = slices.Contains(p.brokers, "1")
+		if !isSignaled && c.terminate(grace, p) {
+			// The broker has had its SIGTERM, so the container's other processes get only a second to exit.
+			isSignaled = true
 			deadline = time.Now()
 		}
 	}
@@ -301,7 +302,7 @@ func (c *container) end(ctx context.Context, kills bool) error {
 	if _, err := c.engine.ContainerStop(ctx, c.id, client.ContainerStopOptions{Timeout: &seconds}); err != nil {
 		return fmt.Errorf("stop the container: %w", err)
 	}
-	if !isReached && grace.Err() != nil {
+	if !isSignaled && grace.Err() != nil {
 		return errors.New("the stop was not graceful: the container has ignored SIGTERM, and the broker's process was not found; use Kill")
 	}
 	return nil

@@ -94,7 +94,7 @@ func (c *container) commit(ctx context.Context, report func(string, ...any), con
 	return c.engine.ContainerCommit(ctx, c.id, client.ContainerCommitOptions{Config: config})
 }
 
-// labelsOfCopy empties the original's labels, so that tools such as Compose do not take the copy for a replica. They cannot
+// labelsOfCopy empties the original's labels, so that tools such as Compose do not mistake the copy for a replica. They cannot
 // be left out, because a commit adds every label of the original that its configuration lacks.
 func labelsOfCopy(original *api.InspectResponse, session string) map[string]string {
 	labels := map[string]string{}

@@ -86,7 +86,7 @@ func (c *container) readProcesses(output string) (p processes) {
 	listeners, owners := map[string][]string{}, map[string]string{}
 	sockets := socketRow.FindAllStringSubmatch(output, -1)
 	for _, row := range sockets {
-		if state := row[5]; state == "0A" {
+		if state := row[5]; state == "0A" { // The socket is listening.
 			port := row[2]
 			user := row[6]
 			inode := row[7]

@@ -36,7 +36,7 @@ func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
 		}
 		n.inspect(n.Link, rewrite.Responses(faults, toLinks), asBroker)
 		n.inspect(n.Bypass, rewrite.Responses(frames.New().Inspect, toBypasses), asBroker)
-		if !usesTLS { // Its handshakes would expect the link's certificate.
+		if !usesTLS { // With TLS, the handshakes of Settled would expect the link's certificate.
 			n.Link.Settles(security.Settled)
 		}
 		return nil

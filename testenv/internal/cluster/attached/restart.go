@@ -37,26 +37,26 @@ func (c *Cluster) checkRestart(ctx context.Context, limit time.Duration) error {
 	if i := slices.IndexFunc(own.first.data, func(file string) bool { return isOnTmpfs(now, file) }); i >= 0 {
 		return fmt.Errorf("the broker's file %s is on a tmpfs, which a stop empties", own.first.data[i])
 	}
-	// Without its peers, a copy would fail for another reason.
+	// A container with peers gets no trial, because its copy would fail for lack of them, whatever its script does.
 	hasPeers := own.first.hasPeers || slices.ContainsFunc(c.Nodes(), func(n *Node) bool { return !n.inContainer() })
 	result, isKnown := trials.Load(own.id)
 	if !isKnown && !hasPeers && own.first.listens {
 		err := c.tryCopies(ctx, limit)
-		if isOfEnvironment(ctx, err) {
+		if isEnvironmentError(ctx, err) {
 			return err
 		}
 		result = err
 		trials.Store(own.id, result)
 	}
 	if result != nil {
-		// The trial may be that of an attachment with other secrets.
+		// The cached result may come from an attachment with other secrets, so it is redacted again.
 		return errors.New(own.redact(fmt.Sprint("a copy of it does not start: ", result)))
 	}
 	return nil
 }
 
-// isOfEnvironment reports whether a copy failed to start because of the engine, or because the test has ended.
-func isOfEnvironment(ctx context.Context, err error) bool {
+// isEnvironmentError reports whether a copy failed to start because of the engine, or because the test has ended.
+func isEnvironmentError(ctx context.Context, err error) bool {
 	return err != nil && (errors.Is(err, errNoCopy) || ctx.Err() != nil)
 }
 
@@ -71,7 +71,7 @@ func (c *Cluster) tryCopies(ctx context.Context, limit time.Duration) error {
 	err := own.rehearse(ctx, c.options.Report, nil, patience, limit)
 	mode := now.HostConfig.NetworkMode
 	hasOwnNetwork := !mode.IsHost() && !mode.IsContainer() && !mode.IsNone()
-	if err == nil || isOfEnvironment(ctx, err) || !hasOwnNetwork {
+	if err == nil || isEnvironmentError(ctx, err) || !hasOwnNetwork {
 		return err
 	}
 	c.options.Report("the copy has not started without a network, so another is started with one")

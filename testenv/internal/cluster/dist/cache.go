@@ -97,11 +97,11 @@ const partSuffix = ".part"
 
 // Jars returns the jars of a distribution, from the cache if they are complete there, else from
 // Maven.
-func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
-	if b.Image.Ref != "" {
-		return Jars{}, fmt.Errorf("run %s from the image %q: %w", b.Broker, b.Image.Ref, ErrImageNeedsContainers)
+func (c *Cache) Jars(ctx context.Context, d Distribution) (Jars, error) {
+	if d.Image.Ref != "" {
+		return Jars{}, fmt.Errorf("run %s from the image %q: %w", d.Broker, d.Image.Ref, ErrImageNeedsContainers)
 	}
-	key := b.Key()
+	key := d.Key()
 	final := filepath.Join(c.jarsDir(), key)
 	if m, err := check(final); err == nil {
 		return Jars{Dir: final, Names: m.names(), Key: key}, nil
@@ -109,7 +109,7 @@ func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
 	if err := os.MkdirAll(c.jarsDir(), 0o755); err != nil {
 		return Jars{}, c.writing(err)
 	}
-	unlock, err := c.lock(ctx, filepath.Join(c.jarsDir(), key+".lock"), fmt.Sprintf("another process to get the jars of %s", b))
+	unlock, err := c.lock(ctx, filepath.Join(c.jarsDir(), key+".lock"), fmt.Sprintf("another process to get the jars of %s", d))
 	if err != nil {
 		return Jars{}, err
 	}
@@ -121,14 +121,14 @@ func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
 		return Jars{Dir: final, Names: m.names(), Key: key}, nil
 	}
 	if !errors.Is(err, errAbsent) {
-		c.progress("the cached jars of %s are damaged and are replaced: %v; directory: %s", b, err, final)
+		c.progress("the cached jars of %s are damaged and are replaced: %v; directory: %s", d, err, final)
 	}
 	if c.Refused != nil {
 		if why, is := c.Refused.Load(key); is {
 			return Jars{}, why.(error)
 		}
 	}
-	m, err = c.remake(ctx, b, final)
+	m, err = c.remake(ctx, d, final)
 	if c.Refused != nil && errors.Is(err, ErrNotThere) {
 		c.Refused.Store(key, err)
 	}
@@ -140,11 +140,11 @@ func (c *Cache) Jars(ctx context.Context, b Distribution) (Jars, error) {
 
 // remake downloads the jars into a temporary directory, verifies them, and only then renames it to final. The caller
 // holds the key's lock.
-func (c *Cache) remake(ctx context.Context, b Distribution, final string) (manifest, error) {
-	if err := c.removeAbandoned(b.Key()); err != nil {
+func (c *Cache) remake(ctx context.Context, d Distribution, final string) (manifest, error) {
+	if err := c.removeAbandoned(d.Key()); err != nil {
 		return manifest{}, c.writing(err)
 	}
-	part, err := os.MkdirTemp(c.jarsDir(), "."+b.Key()+"-*"+partSuffix)
+	part, err := os.MkdirTemp(c.jarsDir(), "."+d.Key()+"-*"+partSuffix)
 	if err != nil {
 		return manifest{}, c.writing(err)
 	}
@@ -153,15 +153,15 @@ func (c *Cache) remake(ctx context.Context, b Distribution, final string) (manif
 	if err := os.Chmod(part, 0o755); err != nil {
 		return manifest{}, c.writing(err)
 	}
-	if err := c.maven(ctx, b, part); err != nil {
+	if err := c.maven(ctx, d, part); err != nil {
 		return manifest{}, err
 	}
 	m, err := verify(ctx, part, cmp.Or(c.repair, deleteJar))
 	switch {
 	case err != nil:
-		return manifest{}, fmt.Errorf("check the jars of %s: %w", b, err)
+		return manifest{}, fmt.Errorf("check the jars of %s: %w", d, err)
 	case len(m.Jars) == 0:
-		return manifest{}, fmt.Errorf("get the jars of %s: Maven ended well but copied no jar; log: %s", b, c.logFile(b))
+		return manifest{}, fmt.Errorf("get the jars of %s: Maven ended well but copied no jar; log: %s", d, c.logFile(d))
 	}
 	if err := m.write(part); err != nil {
 		return manifest{}, c.writing(err)
@@ -229,8 +229,8 @@ func (c *Cache) writing(err error) error {
 
 func (c *Cache) jarsDir() string { return filepath.Join(c.Dir, "jars") }
 
-func (c *Cache) logFile(b Distribution) string {
-	return filepath.Join(c.jarsDir(), b.Key()+".maven.log")
+func (c *Cache) logFile(d Distribution) string {
+	return filepath.Join(c.jarsDir(), d.Key()+".maven.log")
 }
 
 func (c *Cache) progress(format string, args ...any) {
@@ -280,7 +280,7 @@ func (c *Cache) Contents() []Held {
 }
 
 // Has reports whether the cache has all jars of a distribution.
-func (c *Cache) Has(b Distribution) bool {
-	_, err := check(filepath.Join(c.jarsDir(), b.Key()))
+func (c *Cache) Has(d Distribution) bool {
+	_, err := check(filepath.Join(c.jarsDir(), d.Key()))
 	return err == nil
 }

@@ -55,7 +55,7 @@ type Fallback struct {
 const OldestJava = 17
 
 // JavaNeeded returns the oldest release of Java that the distribution can be started with.
-func (b Distribution) JavaNeeded() int { return max(b.Java, OldestJava) }
+func (d Distribution) JavaNeeded() int { return max(d.Java, OldestJava) }
 
 // Layout describes where the official image of a broker keeps its jars.
 type Layout struct {

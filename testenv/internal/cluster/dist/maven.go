@@ -13,7 +13,8 @@ import (
 // strictChecksums makes Maven reject a download whose checksum is wrong or missing. Maven 3 otherwise only warns.
 const strictChecksums = "--strict-checksums"
 
-// plugin has a version, because Maven's default differs between its releases, and is the newest one from 3.10 on.
+// plugin pins a version of the plugin. The default differs between Maven's releases, and Maven 3.10 and newer take the
+// plugin's latest version.
 const plugin = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0"
 
 var goal = []string{
@@ -21,33 +22,33 @@ var goal = []string{
 }
 
 // maven puts the jars of a distribution into dir, which must be empty.
-func (c *Cache) maven(ctx context.Context, b Distribution, dir string) error {
+func (c *Cache) maven(ctx context.Context, d Distribution, dir string) error {
 	if c.Run == nil {
 		return errors.New("run maven: the cache has no Runner")
 	}
 	mvn, err := c.findMaven()
 	if err != nil {
-		return fmt.Errorf("get the jars of %s: %w", b, err)
+		return fmt.Errorf("get the jars of %s: %w", d, err)
 	}
-	if err := writeProject(dir, b); err != nil {
+	if err := writeProject(dir, d); err != nil {
 		return c.writing(err)
 	}
 	defer func() { _ = os.Remove(filepath.Join(dir, settingsFile)) }()
-	err = c.download(ctx, b, mvn, dir)
+	err = c.download(ctx, d, mvn, dir)
 	isExplained := err == nil || errors.Is(err, errThrottled) || errors.Is(err, ErrNotThere)
 	if isExplained || ctx.Err() != nil || c.isolated() {
 		return err
 	}
 	// The check costs the start of a JVM, so only a failure pays for it.
 	if _, broken := CheckMaven(ctx, mvn); errors.Is(broken, ErrNoMaven) {
-		return fmt.Errorf("get the jars of %s: %w: fix Maven, %s", b, broken, useDocker)
+		return fmt.Errorf("get the jars of %s: %w: fix Maven, %s", d, broken, useDocker)
 	}
 	return err
 }
 
 // download runs Maven on the project in dir, and repeats it after a failure that another run may avoid or explain.
-func (c *Cache) download(ctx context.Context, b Distribution, mvn, dir string) error {
-	configured, err := c.restrictRepositories(ctx, b, mvn, dir)
+func (c *Cache) download(ctx context.Context, d Distribution, mvn, dir string) error {
+	configured, err := c.restrictRepositories(ctx, d, mvn, dir)
 	if err != nil {
 		return err
 	}
@@ -62,23 +63,23 @@ func (c *Cache) download(ctx context.Context, b Distribution, mvn, dir string) e
 		out = "." // Maven runs in dir, and would expand ${...}
 	}
 	args := slices.Concat([]string{mvn}, useSettingsFile, goal, []string{"-DoutputDirectory=" + out})
-	said, err := c.runPatiently(ctx, b, args, dir)
-	mayBeCached := cachedFailure(said) || skippedRepository(said, configured.repositories[0].id)
+	printed, err := c.runPatiently(ctx, d, args, dir)
+	mayBeCached := cachedFailure(printed) || skippedRepository(printed, configured.repositories[0].id)
 	if err != nil && ctx.Err() == nil && mayBeCached && !errors.Is(err, errThrottled) {
 		// Maven caches for a day that a repository did not have a file. The repository may have
 		// it by now.
 		c.progress("Maven has cached an earlier failure; requesting the jars again")
-		said, err = c.runPatiently(ctx, b, append(args, "-U"), dir)
+		printed, err = c.runPatiently(ctx, d, append(args, "-U"), dir)
 	}
-	if err != nil && ctx.Err() == nil && lacksChecksum(said) && !errors.Is(err, errThrottled) {
+	if err != nil && ctx.Err() == nil && lacksChecksum(printed) && !errors.Is(err, errThrottled) {
 		// Maven also calls a checksum missing if the request for it was throttled.
-		said, err = c.runPatiently(ctx, b, args, dir)
+		printed, err = c.runPatiently(ctx, d, args, dir)
 	}
 	if err == nil || ctx.Err() != nil || errors.Is(err, errThrottled) {
 		return err
 	}
-	if lacksChecksum(said) {
-		return c.runWithoutSomeChecksums(ctx, b, args, dir)
+	if lacksChecksum(printed) {
+		return c.runWithoutSomeChecksums(ctx, d, args, dir)
 	}
 	return err
 }
@@ -86,15 +87,15 @@ func (c *Cache) download(ctx context.Context, b Distribution, mvn, dir string) e
 // runWithoutSomeChecksums gets the jars from a repository that does not publish all checksums. Maven cannot accept a
 // missing checksum and reject a wrong one, so its output is searched for wrong ones. Maven gets a temporary local
 // repository, because it would keep a corrupt download and never check it again.
-func (c *Cache) runWithoutSomeChecksums(ctx context.Context, b Distribution, args []string, dir string) error {
-	c.progress("Maven's repository lacks checksums for %s; downloads without one are not verified", b)
+func (c *Cache) runWithoutSomeChecksums(ctx context.Context, d Distribution, args []string, dir string) error {
+	c.progress("Maven's repository lacks checksums for %s; downloads without one are not verified", d)
 	const local = "repository" // Maven runs in dir.
 	defer os.RemoveAll(filepath.Join(dir, local))
 	args = slices.Clone(args)
 	args[slices.Index(args, strictChecksums)] = "--lax-checksums"
-	said, err := c.runPatiently(ctx, b, append(args, "-Dmaven.repo.local="+local), dir)
-	if wrong := wrongChecksum.Find(said); wrong != nil {
-		return fmt.Errorf("get the jars of %s: maven: %s; %w; log: %s", b, shorten(string(wrong)), errWrongChecksum, c.logFile(b))
+	printed, err := c.runPatiently(ctx, d, append(args, "-Dmaven.repo.local="+local), dir)
+	if wrong := wrongChecksum.Find(printed); wrong != nil {
+		return fmt.Errorf("get the jars of %s: maven: %s; %w; log: %s", d, shorten(string(wrong)), errWrongChecksum, c.logFile(d))
 	}
 	return err
 }

@@ -41,8 +41,8 @@ var (
 )
 
 // missingError returns what Maven's output says is missing from its repositories, or nil if it failed for another reason.
-// Its lines end with semicolons, at which a report restores them.
-func missingError(b Distribution, out []byte) error {
+// The lines of the error end with semicolons, so that a report can restore the line breaks.
+func missingError(d Distribution, out []byte) error {
 	failure := errorText(out)
 	missing := missingArtifacts(failure)
 	if failed, found := findFailedTransfer(out); found {
@@ -62,12 +62,12 @@ func missingError(b Distribution, out []byte) error {
 		return nil
 	}
 	// A release is identified by its parent POM if that is imported, and otherwise by the broker's own artifact.
-	if named := slices.Concat(b.Imports, b.Artifacts); len(named) > 0 && slices.Contains(missing, named[0]) {
+	if named := slices.Concat(d.Imports, d.Artifacts); len(named) > 0 && slices.Contains(missing, named[0]) {
 		return notThereError(fmt.Sprintf("this version does not exist in Maven's repositories;\nmissing: %s;\n"+
 			"check the version, and the mirrors in Maven's settings.xml", named[0]))
 	}
-	advice := b.Fallback.Advice
-	if slices.ContainsFunc(missing, func(c Coordinate) bool { return !slices.Contains(b.Fallback.Without, c) }) {
+	advice := d.Fallback.Advice
+	if slices.ContainsFunc(missing, func(c Coordinate) bool { return !slices.Contains(d.Fallback.Without, c) }) {
 		advice = "ask for another version, or check the mirrors in Maven's settings.xml"
 	}
 	names := seq.Map(missing[:min(len(missing), maxMissing)], Coordinate.String)
@@ -136,10 +136,10 @@ func skippedRepository(out []byte, first string) bool {
 }
 
 // nearestTested returns a line with the tested releases before and after that of a distribution, or "" if there are none.
-func nearestTested(b Distribution) string {
-	asked, _ := parseRelease(Upstream(b.Version))
+func nearestTested(d Distribution) string {
+	asked, _ := parseRelease(Upstream(d.Version))
 	var older, newer string
-	for _, version := range tested.Releases(b.Broker) {
+	for _, version := range tested.Releases(d.Broker) {
 		release, _ := parseRelease(version)
 		switch order := slices.Compare(release, asked); {
 		case order < 0:

@@ -38,21 +38,21 @@ type pomExclusion struct {
 }
 
 // POM returns the distribution as a Maven project without sources. The output is deterministic.
-func (b Distribution) POM() []byte {
+func (d Distribution) POM() []byte {
 	project := pomProject{
 		Namespace:    "http://maven.apache.org/POM/4.0.0",
 		ModelVersion: "4.0.0",
-		Coordinate:   Coordinate{"brokerfault", b.Broker, b.Version},
+		Coordinate:   Coordinate{"brokerfault", d.Broker, d.Version},
 		Packaging:    "pom",
 	}
-	for _, c := range b.Pins {
+	for _, c := range d.Pins {
 		project.Managed = append(project.Managed, pomDependency{Coordinate: c})
 	}
-	for _, c := range b.Imports {
+	for _, c := range d.Imports {
 		project.Managed = append(project.Managed, pomDependency{Coordinate: c, Type: "pom", Scope: "import"})
 	}
-	for _, c := range b.Artifacts {
-		project.Dependencies = append(project.Dependencies, pomDependency{Coordinate: c, Excluded: excluded(b.Without)})
+	for _, c := range d.Artifacts {
+		project.Dependencies = append(project.Dependencies, pomDependency{Coordinate: c, Excluded: excluded(d.Without)})
 	}
 	body, err := xml.MarshalIndent(project, "", "  ")
 	if err != nil {
@@ -75,13 +75,13 @@ func excluded(groups []string) *pomExclusions {
 
 // Key returns the name of the distribution in directories and image tags: broker, version and twelve hex digits of the
 // POM's SHA-256. It is lower case and a valid image tag, so a '+' becomes a '_'; the hash keeps such versions distinct.
-func (b Distribution) Key() string {
-	sum := sha256.Sum256(b.POM())
-	name := strings.ToLower(strings.ReplaceAll(b.Broker+"-"+b.Version, "+", "_"))
+func (d Distribution) Key() string {
+	sum := sha256.Sum256(d.POM())
+	name := strings.ToLower(strings.ReplaceAll(d.Broker+"-"+d.Version, "+", "_"))
 	return name + "-" + hex.EncodeToString(sum[:])[:12]
 }
 
 // String returns the name of the distribution in messages: "pulsar 3.0.2".
-func (b Distribution) String() string {
-	return b.Broker + " " + b.Version
+func (d Distribution) String() string {
+	return d.Broker + " " + d.Version
 }

@@ -21,12 +21,12 @@ const (
 // ProjectFiles are the files that Maven reads in its working directory.
 var ProjectFiles = []string{pomFile, emptyPOMFile, jvmFile, settingsFile}
 
-func writeProject(dir string, b Distribution) error {
+func writeProject(dir string, d Distribution) error {
 	if err := os.Mkdir(filepath.Join(dir, filepath.Dir(jvmFile)), 0o755); err != nil {
 		return err
 	}
-	empty := Distribution{Broker: b.Broker, Version: b.Version}
-	for name, content := range map[string][]byte{pomFile: b.POM(), emptyPOMFile: empty.POM(), jvmFile: []byte(jvmFlags)} {
+	empty := Distribution{Broker: d.Broker, Version: d.Version}
+	for name, content := range map[string][]byte{pomFile: d.POM(), emptyPOMFile: empty.POM(), jvmFile: []byte(jvmFlags)} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o644); err != nil {
 			return err
 		}

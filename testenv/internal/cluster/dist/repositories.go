@@ -86,18 +86,18 @@ func (c configuration) mirrors() (all []mirror) {
 }
 
 // restrictRepositories writes the settingsFile of the project in dir, and returns the configuration that it is made for.
-func (c *Cache) restrictRepositories(ctx context.Context, b Distribution, mvn, dir string) (configuration, error) {
-	found, err := c.inspect(ctx, b, mvn, dir)
+func (c *Cache) restrictRepositories(ctx context.Context, d Distribution, mvn, dir string) (configuration, error) {
+	found, err := c.inspect(ctx, d, mvn, dir)
 	if err != nil {
 		return found, err
 	}
 	installation, err := c.readSettings(ctx, found.installationSettings, dir)
 	if err != nil {
-		return found, fmt.Errorf("get the jars of %s: %w", b, err)
+		return found, fmt.Errorf("get the jars of %s: %w", d, err)
 	}
 	restricted, err := withMirrors(installation, found.mirrors())
 	if err != nil {
-		return found, fmt.Errorf("get the jars of %s: read Maven's settings in %q: %w", b, found.installationSettings, err)
+		return found, fmt.Errorf("get the jars of %s: read Maven's settings in %q: %w", d, found.installationSettings, err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, settingsFile), restricted, 0o600); err != nil {
 		return found, c.writing(err)
@@ -105,44 +105,44 @@ func (c *Cache) restrictRepositories(ctx context.Context, b Distribution, mvn, d
 	if strings.HasSuffix(found.installationSettings, "/conf/settings.xml") {
 		return found, nil
 	}
-	return found, c.checkSettingsApply(ctx, b, mvn, dir, installation)
+	return found, c.checkSettingsApply(ctx, d, mvn, dir, installation)
 }
 
 // checkSettingsApply returns an error if the user passes a flag -gs, which takes precedence, and has no mirror that makes
 // the settingsFile unnecessary.
-func (c *Cache) checkSettingsApply(ctx context.Context, b Distribution, mvn, dir string, installation []byte) error {
-	found, err := c.inspect(ctx, b, mvn, dir, useSettingsFile...)
+func (c *Cache) checkSettingsApply(ctx context.Context, d Distribution, mvn, dir string, installation []byte) error {
+	found, err := c.inspect(ctx, d, mvn, dir, useSettingsFile...)
 	if err != nil || strings.HasSuffix(found.installationSettings, settingsFile) {
 		return err
 	}
 	user, err := c.readSettings(ctx, found.userSettings, dir)
 	if err != nil {
-		return fmt.Errorf("get the jars of %s: %w", b, err)
+		return fmt.Errorf("get the jars of %s: %w", d, err)
 	}
 	if mirrorsAllHosts(user) || mirrorsAllHosts(installation) {
 		return nil
 	}
 	return fmt.Errorf("get the jars of %s: Maven cannot be kept to your repositories, because MAVEN_ARGS or a wrapper of mvn "+
-		"passes -gs %s;\npass that file with -s, or give it a mirror of *", b, found.installationSettings)
+		"passes -gs %s;\npass that file with -s, or give it a mirror of *", d, found.installationSettings)
 }
 
 // inspect asks Maven for its configuration, which depends on variables, wrappers and the activation of profiles. Maven
 // runs offline, and needs no plugin.
-func (c *Cache) inspect(ctx context.Context, b Distribution, mvn, dir string, flags ...string) (configuration, error) {
+func (c *Cache) inspect(ctx context.Context, d Distribution, mvn, dir string, flags ...string) (configuration, error) {
 	command := []string{mvn, "-B", "-X", "--offline", "-Dstyle.color=never", "-f", emptyPOMFile}
 	args := slices.Concat(command, flags, []string{InspectionGoal})
 	out, err := c.output(ctx, args, dir)
 	if ctx.Err() != nil {
-		return configuration{}, fmt.Errorf("get the jars of %s: stopped: %w", b, context.Cause(ctx))
+		return configuration{}, fmt.Errorf("get the jars of %s: stopped: %w", d, context.Cause(ctx))
 	}
 	if err != nil {
-		words := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
-		return configuration{}, fmt.Errorf("get the jars of %s: maven: %w: %s; check that mvn runs, and its settings.xml", b, err, words)
+		summary := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
+		return configuration{}, fmt.Errorf("get the jars of %s: maven: %w: %s; check that mvn runs, and its settings.xml", d, err, summary)
 	}
 	found := parseConfiguration(string(out))
 	if found.installationSettings == "" || len(found.repositories) == 0 {
 		return found, fmt.Errorf("get the jars of %s: Maven cannot be kept to your repositories, because mvn -X does not list them;\n"+
-			"remove any flag for logging from MAVEN_ARGS and MAVEN_OPTS", b)
+			"remove any flag for logging from MAVEN_ARGS and MAVEN_OPTS", d)
 	}
 	return found, nil
 }

@@ -18,53 +18,53 @@ const (
 	defaultEvery = 5 * time.Second
 )
 
-func (c *Cache) runMaven(ctx context.Context, b Distribution, args []string, dir string) ([]byte, error) {
-	log, limit := c.logFile(b), cmp.Or(c.Limit, defaultLimit)
+func (c *Cache) runMaven(ctx context.Context, d Distribution, args []string, dir string) ([]byte, error) {
+	log, limit := c.logFile(d), cmp.Or(c.Limit, defaultLimit)
 	// Truncate the log, because a Runner may append.
 	if err := os.WriteFile(log, nil, 0o644); err != nil {
 		return nil, c.writing(err)
 	}
-	c.progress("Maven gets the jars of %s", b)
+	c.progress("Maven gets the jars of %s", d)
 	start := time.Now()
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	stop := c.watch(b, dir, log, start)
+	stop := c.watch(d, dir, log, start)
 	err := c.Run(limited, args, dir, log)
 	stop()
 	out, _ := os.ReadFile(log)
 	switch {
 	case err == nil:
-		c.progress("Maven has copied the jars of %s after %s", b, since(start))
+		c.progress("Maven has copied the jars of %s after %s", d, since(start))
 		return out, nil
 	case ctx.Err() != nil:
-		return out, fmt.Errorf("get the jars of %s: stopped after %s: %w; log: %s", b, since(start), context.Cause(ctx), log)
+		return out, fmt.Errorf("get the jars of %s: stopped after %s: %w; log: %s", d, since(start), context.Cause(ctx), log)
 	case limited.Err() != nil:
 		return out, fmt.Errorf("get the jars of %s: Maven did not finish within %s; its last lines: %s; log: %s",
-			b, limit, lastLines(out), log)
+			d, limit, lastLines(out), log)
 	}
-	return out, c.mavenError(b, out, err, log)
+	return out, c.mavenError(d, out, err, log)
 }
 
-func (c *Cache) mavenError(b Distribution, out []byte, err error, log string) error {
-	words := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
+func (c *Cache) mavenError(d Distribution, out []byte, err error, log string) error {
+	summary := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
 	// The status may be in a warning, and Maven may then call the file or its checksum missing.
 	if tooManyRequests.Match(out) {
-		return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, errThrottled, log)
+		return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", d, err, summary, errThrottled, log)
 	}
-	missing := missingError(b, out)
+	missing := missingError(d, out)
 	if errors.Is(missing, ErrNotThere) {
-		return fmt.Errorf("get the jars of %s: %w;\n%slog: %s", b, missing, nearestTested(b), log)
+		return fmt.Errorf("get the jars of %s: %w;\n%slog: %s", d, missing, nearestTested(d), log)
 	}
 	if missing != nil {
-		return fmt.Errorf("get the jars of %s: %w;\n%smaven: %w: %s;\nlog: %s", b, missing, nearestTested(b), err, words, log)
+		return fmt.Errorf("get the jars of %s: %w;\n%smaven: %w: %s;\nlog: %s", d, missing, nearestTested(d), err, summary, log)
 	}
-	// words may have been cut before the cause, which Maven gives last.
-	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", b, err, words, c.advice(words+errorText(out)), log)
+	// summary may have been cut before the cause, which Maven gives last.
+	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", d, err, summary, c.advice(summary+errorText(out)), log)
 }
 
 // watch reports Maven's progress until stop is called. stop waits for the last report to end, so
 // Progress is never called after Jars has returned.
-func (c *Cache) watch(b Distribution, dir, log string, start time.Time) (stop func()) {
+func (c *Cache) watch(d Distribution, dir, log string, start time.Time) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var reporting sync.WaitGroup
 	reporting.Go(func() {
@@ -72,7 +72,7 @@ func (c *Cache) watch(b Distribution, dir, log string, start time.Time) (stop fu
 			out, _ := os.ReadFile(log)
 			copied, _ := jarsIn(dir)
 			c.progress("Maven gets the jars of %s: %d files downloaded, %d jars copied, %s so far",
-				b, bytes.Count(out, []byte("Downloaded from ")), len(copied), since(start))
+				d, bytes.Count(out, []byte("Downloaded from ")), len(copied), since(start))
 		}
 	})
 	return func() {

@@ -54,7 +54,8 @@ func parseRelease(version string) ([]int, error) {
 // "7.9.0-ccs". Their patch numbers are unrelated. Any other version is returned unchanged.
 func Upstream(version string) string {
 	r, _ := parseRelease(version)
-	if len(r) < 2 || r[0] < 5 || !strings.HasSuffix(version, "-ccs") && !strings.HasSuffix(version, "-ce") {
+	isConfluent := strings.HasSuffix(version, "-ccs") || strings.HasSuffix(version, "-ce")
+	if !isConfluent || len(r) < 2 || r[0] < 5 {
 		return version
 	}
 	switch r[0] {

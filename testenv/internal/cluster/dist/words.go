@@ -85,9 +85,10 @@ func lacksChecksum(out []byte) bool {
 var errWrongChecksum = errors.New("a download does not match its checksum: run again, " +
 	"and check the mirror or proxy in Maven's settings.xml if the error persists")
 
-func (c *Cache) advice(words string) error {
+// advice returns what the user can do about the failure that Maven's output describes.
+func (c *Cache) advice(output string) error {
 	has := func(parts ...string) bool {
-		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(words, part) })
+		return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(output, part) })
 	}
 	switch {
 	case has("No space left on device", "Disk quota exceeded"):

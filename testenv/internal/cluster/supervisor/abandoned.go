@@ -64,7 +64,7 @@ func removeAbandoned(root string) {
 		if !unreachable[engine] {
 			unreachable[engine] = !removeSession(dir, engine, abandonedPingLimit)
 		} else {
-			keepManifest(dir)
+			keepContainerFiles(dir)
 		}
 		lock.Close()
 	}
@@ -74,22 +74,22 @@ func removeAbandoned(root string) {
 // does not respond, it keeps the file that names the engine, so that a later run can retry, and
 // returns false.
 func removeSession(dir string, engine Engine, pingLimit time.Duration) bool {
-	notResumed := resumeContainers(dir)
+	resumeErr := resumeContainers(dir)
 	if engine.Host != "" && removeContainers(engine, filepath.Base(dir), pingLimit) != nil {
-		keepManifest(dir)
+		keepContainerFiles(dir)
 		return false
 	}
-	if notResumed != nil {
-		keepManifest(dir)
+	if resumeErr != nil {
+		keepContainerFiles(dir)
 		return true
 	}
 	_ = os.RemoveAll(dir)
 	return true
 }
 
-// keepManifest removes everything in a session directory except the files that a later run needs
+// keepContainerFiles removes everything in a session directory except the files that a later run needs
 // to remove or resume the containers.
-func keepManifest(dir string) {
+func keepContainerFiles(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
 		if name := entry.Name(); name != lockFile && name != engineFile && !strings.HasPrefix(name, pausedPrefix) {

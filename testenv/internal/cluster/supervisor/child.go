@@ -98,11 +98,11 @@ func (c *child) start(r request) {
 		err = cmd.Start()
 	}
 	if err != nil {
-		c.say(answer{ID: r.ID, Op: opEnded, Error: err.Error()})
+		c.respond(response{ID: r.ID, Op: opEnded, Error: err.Error()})
 		return
 	}
 	c.running[r.ID] = cmd.Process.Pid
-	c.say(answer{ID: r.ID, Op: opStarted, PID: cmd.Process.Pid})
+	c.respond(response{ID: r.ID, Op: opStarted, PID: cmd.Process.Pid})
 	c.waits.Go(func() {
 		// Kill what the leader forked. Linux can do so before the leader is reaped: until then no other
 		// process group can have its ID.
@@ -113,11 +113,11 @@ func (c *child) start(r request) {
 		KillMarked(r.Marker)
 		err := reap()
 		delete(c.running, r.ID)
-		a := answer{ID: r.ID, Op: opEnded}
+		resp := response{ID: r.ID, Op: opEnded}
 		if err != nil {
-			a.Error = err.Error()
+			resp.Error = err.Error()
 		}
-		c.say(a)
+		c.respond(resp)
 	})
 }
 
@@ -131,8 +131,8 @@ func (c *child) signal(id int, s syscall.Signal) {
 	}
 }
 
-// say sends a response. The caller holds c.mu.
-func (c *child) say(a answer) { _ = c.out.Encode(a) }
+// respond sends a response. The caller holds c.mu.
+func (c *child) respond(resp response) { _ = c.out.Encode(resp) }
 
 // end kills all process groups and removes the containers and the directories of the session.
 func (c *child) end(dir string) {

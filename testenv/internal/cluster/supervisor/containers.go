@@ -53,16 +53,16 @@ func removeContainers(engine Engine, session string, pingLimit time.Duration) er
 		return fmt.Errorf("reach the container engine at %q: %w", engine.Host, err)
 	}
 	defer cli.Close()
-	const quiet = 4
-	for none := 0; none < quiet; {
+	const emptyListings = 4
+	for empty := 0; empty < emptyListings; {
 		found, err := removeOnce(ctx, cli, session)
 		switch {
 		case ctx.Err() != nil:
 			return errors.Join(ctx.Err(), err)
 		case found || err != nil:
-			none = 0
+			empty = 0
 		default:
-			none++
+			empty++
 		}
 		time.Sleep(150 * time.Millisecond)
 	}

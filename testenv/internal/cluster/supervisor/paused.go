@@ -67,8 +67,8 @@ func Unpause(ctx context.Context, engine client.APIClient, container string) err
 	if err == nil || errdefs.IsNotFound(err) {
 		return nil
 	}
-	now, unknown := engine.ContainerInspect(ctx, container, client.ContainerInspectOptions{})
-	if unknown != nil || now.Container.State.Paused {
+	now, inspectErr := engine.ContainerInspect(ctx, container, client.ContainerInspectOptions{})
+	if inspectErr != nil || now.Container.State.Paused {
 		return fmt.Errorf("resume the container %.12s: %w", container, err)
 	}
 	return nil

@@ -109,9 +109,9 @@ func (s *Session) send(r request) error {
 func (s *Session) listen(out io.Reader) {
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
-		var a answer
-		if json.Unmarshal(lines.Bytes(), &a) == nil {
-			s.heard(a)
+		var resp response
+		if json.Unmarshal(lines.Bytes(), &resp) == nil {
+			s.handle(resp)
 		}
 	}
 	s.mu.Lock()
@@ -122,19 +122,19 @@ func (s *Session) listen(out io.Reader) {
 	}
 }
 
-func (s *Session) heard(a answer) {
+func (s *Session) handle(resp response) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	switch p := s.running[a.ID]; {
+	switch p := s.running[resp.ID]; {
 	case p == nil:
-	case a.Op == opStarted:
-		p.PID = a.PID
+	case resp.Op == opStarted:
+		p.PID = resp.PID
 		close(p.started)
-	case a.Op == opEnded:
-		delete(s.running, a.ID)
+	case resp.Op == opEnded:
+		delete(s.running, resp.ID)
 		var err error
-		if a.Error != "" {
-			err = errors.New(a.Error)
+		if resp.Error != "" {
+			err = errors.New(resp.Error)
 		}
 		p.end(err)
 	}
@@ -152,7 +152,7 @@ type request struct {
 	Engine Engine `json:"engine,omitzero"`
 }
 
-type answer struct {
+type response struct {
 	ID    int    `json:"id"`
 	Op    string `json:"op"` // started, ended
 	PID   int    `json:"pid,omitempty"`

@@ -33,7 +33,7 @@ func TempDir(parent, pattern string) (dir string, remove func(), err error) {
 		return "", nil, fmt.Errorf("note a temporary directory: %w", err)
 	}
 	return dir, func() {
-		removeWritten(dir)
+		removeBusyDir(dir)
 		_ = os.Remove(link)
 	}, nil
 }
@@ -42,7 +42,7 @@ func removeTempDirs(session string) {
 	links, _ := directory.Glob(session, tempLink+"*")
 	for _, link := range links {
 		if dir, err := os.Readlink(link); err == nil {
-			removeWritten(dir)
+			removeBusyDir(dir)
 		}
 	}
 }
@@ -50,9 +50,9 @@ func removeTempDirs(session string) {
 // beingRemoved is appended to a directory's name before it is removed.
 const beingRemoved = ".removed"
 
-// removeWritten removes a directory that a program may still write into, such as the compiler of a go test that was
+// removeBusyDir removes a directory that a program may still write into, such as the compiler of a go test that was
 // killed. Renaming it first prevents new files.
-func removeWritten(dir string) {
+func removeBusyDir(dir string) {
 	for range 20 {
 		_ = os.Rename(dir, dir+beingRemoved)
 		err := errors.Join(os.RemoveAll(dir+beingRemoved), os.RemoveAll(dir))

@@ -22,7 +22,7 @@ func TestDirectoryIsRemovedWhileAProgramWritesIntoIt(t *testing.T) {
 		}
 	}()
 	<-begun
-	removeWritten(dir)
+	removeBusyDir(dir)
 	require.NoDirExists(t, dir)
 	<-ended
 }

@@ -60,8 +60,8 @@ func (c Client) Broker() string {
 	}
 	var brokers []string
 	for _, l := range library.All {
-		if slices.ContainsFunc(modules, func(m string) bool { return library.Current(m) == l.Module }) &&
-			!slices.Contains(brokers, l.Broker) {
+		isUsed := slices.ContainsFunc(modules, func(m string) bool { return library.Current(m) == l.Module })
+		if isUsed && !slices.Contains(brokers, l.Broker) {
 			brokers = append(brokers, l.Broker)
 		}
 	}

@@ -27,7 +27,7 @@ type origin struct {
 var loadOrigin = sync.OnceValues(func() (origin, error) {
 	m, err := pins.Load(workspace.RootOrSelf(Dir))
 	if errors.Is(err, fs.ErrNotExist) || err == nil && pins.IsBrokerfault(m.Path) {
-		return origin{}, nil // A compiled test may run away from its source.
+		return origin{}, nil // A compiled test may run on a machine without its source.
 	} else if err != nil {
 		return origin{}, err
 	}

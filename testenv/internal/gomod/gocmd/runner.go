@@ -63,14 +63,14 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 	// A go command that is killed leaves its compilers and its temporary directory behind.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = InterruptGrace
-	var said bytes.Buffer
+	var stderr bytes.Buffer
 	cmd.Stdout = &out
-	cmd.Stderr = &said
+	cmd.Stderr = &stderr
 	if r.Stderr != nil {
-		cmd.Stderr = io.MultiWriter(r.Stderr, &said)
+		cmd.Stderr = io.MultiWriter(r.Stderr, &stderr)
 	}
 	if err := cmd.Run(); err != nil {
-		if reason := withoutProgress(said.String()); reason != "" {
+		if reason := withoutProgress(stderr.String()); reason != "" {
 			err = fmt.Errorf("%w: %s", err, reason)
 		}
 		return "", fmt.Errorf("go %s: %w", strings.Join(args, " "), err)
@@ -80,16 +80,16 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 
 // withoutProgress returns the go command's messages without those about its downloads. Any other line may be part of the
 // error: the first ones name the module, and the last one gives the cause.
-func withoutProgress(said string) string {
-	return strings.TrimSpace(progressLine.ReplaceAllString(said, ""))
+func withoutProgress(stderr string) string {
+	return strings.TrimSpace(progressLine.ReplaceAllString(stderr, ""))
 }
 
 var progressLine = regexp.MustCompile(`(?m)^go: (downloading \S+ \S+|finding module for package \S+|found \S+ in \S+ \S+)\n`)
 
 // LastLine returns the last line of the go command's messages, which says why it failed.
-func LastLine(said string) string {
-	said = strings.TrimSpace(said)
-	return strings.TrimSpace(said[strings.LastIndex(said, "\n")+1:])
+func LastLine(stderr string) string {
+	stderr = strings.TrimSpace(stderr)
+	return strings.TrimSpace(stderr[strings.LastIndex(stderr, "\n")+1:])
 }
 
 // InterruptGrace is how long the go command may take to exit after an interrupt.

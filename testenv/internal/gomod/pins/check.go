@@ -76,7 +76,8 @@ func (m *Module) compare(s *Module, b Build, chosen []string) error {
 		}
 		for _, module := range slices.Sorted(maps.Keys(b.Sources)) {
 			got, want := b.Sources[module], s.Source(module)
-			if PartOf(module, client) && module != m.Path && !isChosen(module, chosen) && want != (Source{}) && !want.Same(got) {
+			mustMatch := PartOf(module, client) && module != m.Path && !isChosen(module, chosen)
+			if mustMatch && want != (Source{}) && !want.Same(got) {
 				pins = append(pins, Dependency{module, want})
 				differences = append(differences, difference(module, got, want))
 			}

@@ -89,8 +89,8 @@ func canBeService(path string) bool { return !IsBrokerfault(path) && !isClientPa
 // enclosing returns the nearest module root above dir in the same repository, or "".
 func enclosing(dir string) string {
 	for !exists(dir, ".git") && !exists(dir, ".hg") && dir != filepath.Dir(dir) {
-		// The go command also ignores a go.mod in the temporary directory.
 		dir = filepath.Dir(dir)
+		// The go command also ignores a go.mod in the temporary directory.
 		if exists(dir, "go.mod") && !workspace.Same(dir, os.TempDir()) {
 			return dir
 		}
@@ -130,7 +130,8 @@ func anyPackage(root string, match func(*build.Package) bool) bool {
 			return nil //nolint:nilerr // An unreadable directory is not built either.
 		}
 		dir, name := filepath.Join(root, path), d.Name()
-		if path != "." && (name == "vendor" || name == "testdata" || name[0] == '.' || name[0] == '_' || exists(dir, "go.mod")) {
+		isIgnored := name == "vendor" || name == "testdata" || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_")
+		if path != "." && (isIgnored || exists(dir, "go.mod")) {
 			return fs.SkipDir
 		}
 		if p, err := build.ImportDir(dir, 0); err == nil && len(p.GoFiles)+len(p.CgoFiles) > 0 && match(p) {

@@ -127,7 +127,8 @@ func (m *Module) pins(client string) []Dependency {
 	for _, path := range paths {
 		source := m.Source(path)
 		ofClient := m.PathOf(client) == client && PartOf(path, client)
-		unpublished := source.Dir != "" || source.Fork != "" || m.required(path) == "v0.0.0" || module.IsZeroPseudoVersion(m.required(path))
+		hasNoVersion := m.required(path) == "v0.0.0" || module.IsZeroPseudoVersion(m.required(path))
+		unpublished := source.Dir != "" || source.Fork != "" || hasNoVersion
 		if (ofClient || unpublished) && !slices.ContainsFunc(pins, func(d Dependency) bool { return d.Module == path }) {
 			pins = append(pins, Dependency{path, source})
 		}

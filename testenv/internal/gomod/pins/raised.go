@@ -31,7 +31,8 @@ type Baseline struct {
 // Baseline reads brokerfault's requirements, and the module's requirements in the last commit. It needs no network.
 func (m *Module) Baseline(ctx context.Context) Baseline {
 	harness, errHarness := m.loadHarness(ctx)
-	committed, err := reader{tests: m.Dir, committed: func(path string) ([]byte, error) { return m.readCommitted(ctx, path) }}.load(m.Dir)
+	readCommitted := func(path string) ([]byte, error) { return m.readCommitted(ctx, path) }
+	committed, err := reader{tests: m.Dir, committed: readCommitted}.load(m.Dir)
 	return Baseline{harness, committed, cmp.Or(err, errHarness)}
 }
 
@@ -48,6 +49,7 @@ func (base Baseline) Check(b Build, chosen []string) (warning string, err error)
 		case was == nil, was.selected(module) == "" && !was.listsAll():
 			unknown = append(unknown, module+" "+got.Version)
 		case was.selected(module) == "", was.Source(module).Same(got), semver.Compare(was.selected(module), got.Version) >= 0:
+			// The module is new, or its version has not been raised.
 		case base.harness == nil:
 			unknown = append(unknown, module+" "+got.Version)
 		default:

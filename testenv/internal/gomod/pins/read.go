@@ -169,7 +169,8 @@ func (m *Module) addBuildList(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	listsAll := m.listsAll() // Other modules of the graph then provide no package.
+	// If go.mod lists all requirements, the graph's other modules provide no package, so they are not added.
+	listsAll := m.listsAll()
 	for line := range strings.Lines(out) {
 		if fields := strings.Fields(line); len(fields) == 2 && (m.required(fields[0]) != "" || !listsAll) {
 			m.file.AddNewRequire(fields[0], fields[1], true)

@@ -32,7 +32,7 @@ func (m *Module) SetTool(path string) error {
 	return m.save()
 }
 
-// Faultgate returns the words that start the command in the module's directory.
+// Faultgate returns the shell command that runs faultgate in the module's directory.
 func (m *Module) Faultgate() string {
 	if m.Tool() == "" {
 		return "faultgate"
@@ -40,7 +40,7 @@ func (m *Module) Faultgate() string {
 	return m.GoTool("")
 }
 
-// GoTool returns the words that start the module's tool in dir, or in the current directory if dir is empty.
+// GoTool returns the shell command that runs the module's tool in dir, or in the current directory if dir is empty.
 func (m *Module) GoTool(dir string) string {
 	words := append(m.GoSettings(), "go")
 	if dir != "" {
