@@ -375,7 +375,9 @@ func TestDeadlineOfAWaitIsNotItsCause(t *testing.T) {
 
 func pollsEmptyTopic(t testing.TB) {
 	env := testenv.Incident(t, "", rmq.NewSimpleConsumer, testenv.Case{NoFault: true, Concurrent: true})
-	r, topic, group := env.StartRocketMQ(testenv.RocketMQSpec{}), env.UniqueName("orders"), env.UniqueName("billing")
+	r := env.StartRocketMQ(testenv.RocketMQSpec{})
+	topic := env.UniqueName("orders")
+	group := env.UniqueName("billing")
 	require.NoError(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: topic}))
 	require.NoError(t, r.CreateGroup(env.Context(), testenv.RocketMQGroup{Name: group}))
 	config := &rmq.Config{Endpoint: r.Endpoint(), ConsumerGroup: group, Credentials: &credentials.SessionCredentials{}}

@@ -57,7 +57,9 @@ func TestFindingsOfAReplacedReleaseOrderTheTestsAndAreNotReported(t *testing.T) 
 	}
 	fork := func() build { return build{{pulsar, buildlist.Version{Source: t.TempDir()}}} }
 	sc := &Scope{changed: []clientChange{{fork(), fork()}}}
-	sc.Suite, sc.Base, sc.Head = suite.Suite{Stderr: io.Discard}, service("v0.11.1"), service("v0.12.0")
+	sc.Suite = suite.Suite{Stderr: io.Discard}
+	sc.Base = service("v0.11.1")
+	sc.Head = service("v0.12.0")
 	require.NoError(t, sc.findKnown(t.Context()))
 	require.Contains(t, sc.findings.Added, "pulsarquota/self-heal")
 	require.Zero(t, sc.Known)
