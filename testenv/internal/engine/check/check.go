@@ -36,9 +36,9 @@ type Stage int
 const (
 	// OnRequest checks are applied only by the steps that name them.
 	OnRequest Stage = iota
-	// Stored is when the producer has stopped and the topic is read back.
+	// Stored checks are applied when the producer has stopped and the topic has been read back.
 	Stored
-	// Consumed is when the consumer has had time to handle and commit those records.
+	// Consumed checks are applied when the consumer has had time to handle and commit the stored records.
 	Consumed
 )
 
@@ -69,7 +69,8 @@ type Check struct {
 	// Heading precedes the violating records in the error. Empty means "it is not true of the records with these
 	// values".
 	Heading string
-	Stage   Stage
+	// Stage says when every run applies the rule. Zero means only on request.
+	Stage Stage
 	// When reports whether the rule applies at its stage. Nil means always.
 	When func(*View) bool
 }

@@ -146,7 +146,8 @@ func committedEarly(v *View) (found []Violation) {
 // that is committed after its first error.
 func dropped(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
-		return p.Rejected && len(p.Deliveries) > 1 && p.Handled == 0 && v.CommittedAt(p) > 0
+		wasRetried := p.Rejected && len(p.Deliveries) > 1
+		return wasRetried && p.Handled == 0 && v.CommittedAt(p) > 0
 	})
 }
 
@@ -167,15 +168,15 @@ func deliveredLate(v *View) []Violation {
 
 // overtookRetry returns the records whose last delivery came before an earlier, failed record was finally handled.
 func overtookRetry(v *View) []Violation {
-	retried := map[lane]int{}
+	retryHandledAt := map[lane]int{}
 	return v.Where(func(p Placed) bool {
 		if v.unordered() || len(p.Deliveries) == 0 || v.Copies(p.ID) > 1 {
 			return false
 		}
 		l := v.laneOf(p, 0)
-		overtook := p.Deliveries[len(p.Deliveries)-1].At < retried[l]
+		overtook := p.Deliveries[len(p.Deliveries)-1].At < retryHandledAt[l]
 		if p.Rejected && !p.Excused && len(p.Deliveries) > 1 {
-			retried[l] = max(retried[l], p.Handled)
+			retryHandledAt[l] = max(retryHandledAt[l], p.Handled)
 		}
 		return overtook
 	})
@@ -204,13 +205,15 @@ func phantoms(v *View) []Violation {
 	return found
 }
 
+// replayed returns the records that a member got although they were committed when it started or took over their
+// partition. If each record is promised only once, as for a reader, it returns those with more deliveries than copies.
 func replayed(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
 		if v.Reader || v.Once {
 			return len(p.Deliveries) > v.Copies(p.ID)
 		}
-		return !v.Replays && v.Copies(p.ID) == 1 &&
-			slices.ContainsFunc(p.Deliveries, func(d history.Delivery) bool { return p.Elsewhere || p.Below(v.Resumed[d.Member]) })
+		wasCommitted := func(d history.Delivery) bool { return p.Elsewhere || p.Below(v.Resumed[d.Member]) }
+		return !v.Replays && v.Copies(p.ID) == 1 && slices.ContainsFunc(p.Deliveries, wasCommitted)
 	})
 }
 
@@ -218,8 +221,11 @@ func replayed(v *View) []Violation {
 // uncommitted.
 func rewound(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
-		again := len(p.Deliveries) > 1 && p.Deliveries[len(p.Deliveries)-1].At > v.Floor.At
-		return p.Below(v.Floor.Offsets) && v.Copies(p.ID) == 1 &&
-			(again || slices.ContainsFunc(v.Commits, func(c history.Commit) bool { return c.At > v.Floor.At && !p.Below(c.Offsets) }))
+		if !p.Below(v.Floor.Offsets) || v.Copies(p.ID) != 1 {
+			return false
+		}
+		redelivered := len(p.Deliveries) > 1 && p.Deliveries[len(p.Deliveries)-1].At > v.Floor.At
+		showsUncommitted := func(c history.Commit) bool { return c.At > v.Floor.At && !p.Below(c.Offsets) }
+		return redelivered || slices.ContainsFunc(v.Commits, showsUncommitted)
 	})
 }

@@ -23,7 +23,8 @@ func (r Result) Err() error {
 	return Listing(cmp.Or(r.Check.Heading, "it is not true of the records with these values"), r.Violations)
 }
 
-// Event returns the result as an event, from which [Rejudge] repeats it.
+// Event returns the result as an event. The event refers to the read of the topic, so that [Rejudge] can apply the rule
+// again.
 func (r Result) Event(p history.Promises) history.Event {
 	e := r.Check.Event(p, r.Err())
 	e.Ref = r.Read
@@ -66,7 +67,10 @@ func (v *View) evaluate(c Check) Result { return Result{c, c.Rule(v), v.Read.Seq
 func (t *Topic) Checks(stage Stage) []Check {
 	return Query(t, func(v *View) []Check {
 		return slices.DeleteFunc(slices.Clone(registry), func(c Check) bool {
-			return c.Stage != stage || v.Waived[c.ID] || c.When != nil && !c.When(v)
+			if c.Stage != stage || v.Waived[c.ID] {
+				return true
+			}
+			return c.When != nil && !c.When(v)
 		})
 	})
 }

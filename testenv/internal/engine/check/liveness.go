@@ -158,7 +158,7 @@ var (
 		Doc: "After `Consume` has returned, the handler is called at most 32 more times (Kafka, Pulsar). In episodes, " +
 			"a consumer with `Drains` has no call under way.",
 	})
-	// One request may get lost, and static members stay on purpose.
+	// This check only warns, because the request to leave may get lost, and static members stay on purpose.
 	ConsumerLeaves = define(Check{
 		ID:      "consumer/leaves",
 		Level:   Advisory,
@@ -167,7 +167,7 @@ var (
 		Needs:   []string{"consumer/closes"},
 		Doc:     "A consumer that is closed leaves its group (in `repeated-restarts`). A static member gets this warning.",
 	})
-	// At-least-once delivery does not need a final commit.
+	// This check only warns, because at-least-once delivery does not need a final commit.
 	ConsumerCommitsAtClose = define(Check{
 		ID:      "consumer/commits-at-close",
 		Level:   Advisory,
@@ -176,14 +176,15 @@ var (
 		Needs:   []string{"consumer/closes"},
 		Doc:     "A consumer that is closed commits what it has handled, in at least two of four stops (in `repeated-restarts`).",
 	})
-	// The broker delivers such a message again, which at-least-once delivery allows.
+	// By default this check only warns, because the broker delivers an unacknowledged message again, which
+	// at-least-once delivery allows.
 	ConsumerAcknowledges = define(Check{
 		ID: "consumer/acknowledges", Level: Advisory, Text: "a handled message is acknowledged if later ones are",
 		Symptom: evidence.Violation, Hint: "acknowledge the message on every path of the handler",
 		Doc: "No handled message stays unacknowledged while later ones are acknowledged (in a case with a numbered topic, on Pulsar, " +
 			"in a share group and with RocketMQ's proxy). With `Spec.ExactlyOnce` it fails the case.",
 	})
-	// Some libraries leave it to the caller to drop the records of a lost partition.
+	// This check only warns, because some libraries leave it to the caller to drop the records of a lost partition.
 	ConsumerNoStaleCommit = define(Check{
 		ID:      "consumer/no-stale-commit",
 		Level:   Advisory,
@@ -209,7 +210,7 @@ var (
 		ID: "requests/time-out", Level: Expected, Text: "the client gives up a request that gets no response", Limit: 150 * time.Second,
 		Doc: "The client resumes although one request never gets a response (in the sweep).",
 	})
-	// Clients refresh their routes every 30 s, and a pending pull times out after 30 s.
+	// The limit allows for a route refresh, which clients make every 30 s, and for the 30 s timeout of a pending pull.
 	ReplicaIsRead = define(Check{
 		ID: "replica/is-read", Level: Expected, Text: "the consumer reads the replica", Limit: 75 * time.Second,
 		Doc: "An unordered RocketMQ remoting consumer reads the replica while the master is down (in `master-killed`).",

@@ -42,15 +42,15 @@ func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reas
 	if end.Kind != history.Concluded {
 		return "", "", errors.New("the history is incomplete: it lacks the test's verdict")
 	}
-	fails := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current(h.Promises()).Kind == history.CheckFailed })
-	failed := slices.ContainsFunc(all, func(j Judgment) bool { return j.Recorded.Kind == history.CheckFailed })
+	failsNow := slices.ContainsFunc(all, func(j Judgment) bool { return j.Current(h.Promises()).Kind == history.CheckFailed })
+	failedThen := slices.ContainsFunc(all, func(j Judgment) bool { return j.Recorded.Kind == history.CheckFailed })
 	verdict = evidence.Verdict(end.Name)
 	switch {
-	case verdict == evidence.Recovered && fails:
+	case verdict == evidence.Recovered && failsNow:
 		return evidence.NotRecovered, "", nil
-	case verdict == evidence.NotRecovered && failed && !fails:
+	case verdict == evidence.NotRecovered && failedThen && !failsNow:
 		return evidence.Recovered, "", nil
-	case verdict != evidence.Recovered && !fails:
+	case verdict != evidence.Recovered && !failsNow:
 		return verdict, end.Text, nil
 	}
 	return verdict, "", nil
@@ -59,7 +59,7 @@ func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reas
 // Rejudge applies each rule again at the points of a history at which it was applied.
 func Rejudge(h *history.History) ([]Judgment, error) {
 	var all []Judgment
-	due := map[int][]int{} // indexes of all, by the event after which they are judged
+	due := map[int][]int{} // It maps an event's number to the indexes of the judgments that are made after that event.
 	for e := range h.Events() {
 		if e.Kind != history.CheckPassed && e.Kind != history.CheckFailed && e.Kind != history.CheckWarned {
 			continue
@@ -84,8 +84,10 @@ func Rejudge(h *history.History) ([]Judgment, error) {
 			topics[e.Seq] = topicOf(h, e)
 		}
 		for _, i := range due[e.Seq] {
-			c, _ := Find(all[i].Recorded.Name)
-			all[i].Again = new((&View{state, topics[all[i].Recorded.Ref]}).evaluate(c))
+			recorded := all[i].Recorded
+			c, _ := Find(recorded.Name)
+			view := &View{state, topics[recorded.Ref]}
+			all[i].Again = new(view.evaluate(c))
 		}
 	}
 	return all, nil

@@ -141,16 +141,17 @@ func (v *View) laneOf(p Placed, caller int) lane {
 // inversions returns the records that rank lower than an earlier record of the same lane, and names that record. It
 // skips duplicates, and records of rank zero.
 func (v *View) inversions(relation string, rankOf func(Placed) (caller, rank int)) (found []Violation) {
-	highest, holder := map[lane]int{}, map[lane]history.ID{}
+	highest := map[lane]int{}
+	highestID := map[lane]history.ID{}
 	for p := range v.Deliverable() {
 		caller, rank := rankOf(p)
 		switch l := v.laneOf(p, caller); {
 		case rank == 0 || v.Copies(p.ID) > 1:
 		case rank < highest[l]:
-			found = append(found, v.violation(p, fmt.Sprintf(" [%s #%d]", relation, holder[l])))
+			found = append(found, v.violation(p, fmt.Sprintf(" [%s #%d]", relation, highestID[l])))
 		default:
 			highest[l] = rank
-			holder[l] = p.ID
+			highestID[l] = p.ID
 		}
 	}
 	return found

@@ -107,7 +107,7 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := built.TestPackageName()
+	pkg := built.TestPackageName()
 	var wanted []Claim
 	for _, c := range s.Claims {
 		if len(subject.Claims) == 0 || slices.Contains(subject.Claims, c.Name) {
@@ -123,11 +123,13 @@ func (s Suite[T]) Test(t *testing.T, subject Subject, with T) {
 		defer awaitTurn(t)()
 	}
 	eachOf(wanted, limit, func(c Claim) {
-		t.Run(c.Name, func(t *testing.T) { s.test(t, path.Join(in, c.Name, name), c, subject, with) })
+		t.Run(c.Name, func(t *testing.T) { s.test(t, path.Join(pkg, c.Name, name), c, subject, with) })
 	})
 }
 
-// eachOf calls test for at most limit claims at a time. Heavy claims follow the others of their kind.
+// eachOf calls test for at most limit claims at a time. Long claims start immediately. Concurrent and dedicated claims
+// run side by side, and in each of these two groups the heavy claims follow the light ones. Claims with Last run at the
+// end.
 func eachOf(claims []Claim, limit int, test func(Claim)) {
 	slots := make(chan struct{}, limit)
 	wave := func(includes func(Claim) bool) {
@@ -148,7 +150,10 @@ func eachOf(claims []Claim, limit int, test func(Claim)) {
 	for _, concurrent := range []bool{true, false} {
 		running.Go(func() {
 			for _, heavy := range []bool{false, true} {
-				wave(func(c Claim) bool { return !c.Long && !c.Last && c.Concurrent == concurrent && c.Heavy == heavy })
+				wave(func(c Claim) bool {
+					isOrdinary := !c.Long && !c.Last
+					return isOrdinary && c.Concurrent == concurrent && c.Heavy == heavy
+				})
 			}
 		})
 	}
@@ -247,8 +252,8 @@ func Alone() func() bool {
 	return func() bool { return cases.begun.Load() == ended+1 }
 }
 
-// turnPatience limits the wait for another suite. It is about as long as a suite keeps two CPUs busy; a longer one is
-// mostly waiting.
+// turnPatience limits the wait for another suite. It is about as long as a suite keeps two CPUs busy. A suite that runs
+// for longer is mostly idle by then, so the next one can start.
 const turnPatience = 4 * time.Minute
 
 var processTurn scheduler.SharedTurn
@@ -258,16 +263,24 @@ var processTurn scheduler.SharedTurn
 // take longer than one after the other.
 func awaitTurn(t *testing.T) (leave func()) {
 	t.Helper()
-	// The claims report an invalid setting, or a system without a supervisor.
-	if s, err := settings.FromEnvironment(); err != nil || s.List || testing.Short() || supervisor.Supported() != nil {
+	// Errors are ignored here, because each claim reports an invalid setting or a system without a supervisor.
+	s, err := settings.FromEnvironment()
+	if err != nil || s.List {
+		return func() {}
+	}
+	if testing.Short() || supervisor.Supported() != nil {
 		return func() {}
 	}
 	session, err := supervisor.Current()
 	if err != nil {
 		return func() {}
 	}
-	among := scheduler.Turnstile{Dir: session.TurnsDir(), Places: max(1, platform.CPUs()/2), Run: "suites" + strconv.Itoa(os.Getppid())}
-	return processTurn.Join(t.Context(), among, turnPatience, t.Name(), func(other scheduler.Turn) {
+	turnstile := scheduler.Turnstile{
+		Dir:    session.TurnsDir(),
+		Places: max(1, platform.CPUs()/2),
+		Run:    "suites" + strconv.Itoa(os.Getppid()),
+	}
+	return processTurn.Join(t.Context(), turnstile, turnPatience, t.Name(), func(other scheduler.Turn) {
 		t.Logf("waits for the suite of another package (%s, running for %v)", other.Who, time.Since(other.Since).Round(time.Second))
 	})
 }

@@ -21,7 +21,7 @@ var word = regexp.MustCompile(`[a-z0-9][a-z0-9-]*`)
 // such as "kafkatest/", does not count.
 func isNamed(claim string) bool {
 	selection := os.Getenv(evidence.Selection)
-	// faultgate's own -run lists every selected case.
+	// Under faultgate, the flag -run lists every selected case, so it does not show which ones the user has named.
 	if run := flag.Lookup("test.run"); run != nil && os.Getenv(scheduler.RunVariable) == "" {
 		selection = run.Value.String()
 	}

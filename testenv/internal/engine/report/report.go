@@ -50,8 +50,12 @@ func (r Reporter) Conclude(c check.Check, err error) bool {
 func (r Reporter) ConcludeAt(c check.Check, result *check.Result, err error) bool {
 	r.T.Helper()
 	r.record(c, result, err)
-	as := judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
-	return hooks.Of(r.Env).Conclude(as, r.claim(c), r.explain(c, r.compareWithSends(c, result, r.traced(result, err))))
+	judged := judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
+	claim := r.claim(c)
+	err = r.traced(result, err)
+	err = r.compareWithSends(c, result, err)
+	err = r.explain(c, err)
+	return hooks.Of(r.Env).Conclude(judged, claim, err)
 }
 
 // Judge checks that no record of a read topic violates the check's rule.
@@ -123,7 +127,8 @@ func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	if err == nil {
 		e.Text = c.String()
 	}
-	// A check can also end for another reason than its rule, such as a panic.
+	// The event refers to the rule's result only if the two agree, because a check can also end for another reason,
+	// such as a panic.
 	if result != nil && result.Check.ID == c.ID && (err == nil) == (len(result.Violations) == 0) {
 		e.Ref = result.Read
 		e.AsOf = result.AsOf
@@ -131,6 +136,7 @@ func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	r.History.Append(e)
 }
 
+// explain adds the check's hint, act and symptom to a failure of the client.
 func (r Reporter) explain(c check.Check, err error) error {
 	if err == nil || evidence.IsOfHarness(err) {
 		return err

@@ -55,8 +55,10 @@ func (r Reporter) WithNames(violations []check.Violation) []check.Violation {
 	return violations
 }
 
+// traced adds the trace of the first violating record to err, if that record was sent by the test.
 func (r Reporter) traced(result *check.Result, err error) error {
-	if err == nil || result == nil || len(result.Violations) == 0 || result.Violations[0].ID == 0 {
+	namesRecord := result != nil && len(result.Violations) > 0 && result.Violations[0].ID != 0
+	if err == nil || !namesRecord {
 		return err
 	}
 	return &evidence.TracedError{Err: err, Trace: func() *evidence.Trace {

@@ -16,8 +16,11 @@ import (
 // that the broker has kept the earlier writes.
 func (r Reporter) compareWithSends(c check.Check, result *check.Result, err error) error {
 	owners := hooks.Of(r.Env)
+	if err == nil || result == nil || r.History == nil {
+		return err
+	}
 	touchesBroker := func(i *lifecycle.Injection) bool { return !i.OfLinks && !i.Freezes && (i.OfBroker || i.CausesErrors) }
-	if err == nil || result == nil || r.History == nil || !owners.Faults.Any(touchesBroker) {
+	if !owners.Faults.Any(touchesBroker) {
 		return err
 	}
 	// The history is read first, because the links count an acknowledgement before the client receives it.

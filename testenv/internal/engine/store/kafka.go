@@ -67,8 +67,8 @@ func (s Kafka) Append(ctx context.Context, partition int, values []string) error
 	return err
 }
 
-// AppendAt is like Append, and returns the offsets of the values that it has stored. One that the broker has not
-// reported is negative.
+// AppendAt is like Append, and returns the offsets of the values that it has stored. An offset is negative if the
+// broker has not reported it.
 func (s Kafka) AppendAt(ctx context.Context, partition int, values []string) (offsets []int64, err error) {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {

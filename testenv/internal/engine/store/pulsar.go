@@ -115,7 +115,7 @@ func (s Pulsar) position(ctx context.Context, partition int, pastGaps bool) (int
 	}
 	cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
 	if !ok {
-		return -1, nil // Zero is the start of the broker's first ledger.
+		return -1, nil // Zero would be a valid position: the start of the broker's first ledger.
 	}
 	position := cursor.MarkDeletePosition
 	// The ranges have the form "[(3:5..3:9],(3:11..3:12]]".
@@ -168,7 +168,8 @@ func (s Pulsar) withholds(ctx context.Context, partition int) (bool, error) {
 	}
 	next, errNext := parsePosition(internal.Cursors[url.QueryEscape(s.Subscription)].ReadPosition)
 	last, errLast := parsePosition(internal.LastConfirmedEntry)
-	return len(subscription.Consumers) > 0 && errNext == nil && errLast == nil && next <= last, nil
+	hasUnread := errNext == nil && errLast == nil && next <= last
+	return len(subscription.Consumers) > 0 && hasUnread, nil
 }
 
 func parsePosition(position string) (offset int64, err error) {

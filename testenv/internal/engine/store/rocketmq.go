@@ -71,7 +71,8 @@ func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records
 // Scan is a [ScanFunc].
 func (s RocketMQ) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
 	var offset int64
-	// The broker adds a message to its queue shortly after the acknowledgement.
+	// The loop polls until it has seen last, because the broker adds a message to its queue a moment after
+	// acknowledging it.
 	for hasLast := false; !hasLast; {
 		server, queue := s.locate(partition)
 		messages, err := server.Read(ctx, s.Topic, queue, offset)

@@ -22,6 +22,7 @@ const (
 // pacer runs trials concurrently. A trial that takes twice as long as the recent ones is waiting for a
 // timeout, and does not keep others from starting.
 type pacer struct {
+	// open has a slot for each running trial, and busy for each one that has not yet taken twice the usual time.
 	busy, open chan struct{}
 	running    sync.WaitGroup
 	mu         sync.Mutex

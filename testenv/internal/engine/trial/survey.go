@@ -38,13 +38,14 @@ func (s Sweep[D]) survey(t testing.TB, env *testenv.Env, found func(sweep.Trial)
 		trialClaim(tour.part, tour.phases[0], func(r *conformance.Run) {
 			meters := s.meters(d, tour.part)
 			for _, name := range tour.phases {
-				if name == sweep.Redeliver &&
-					!slices.ContainsFunc(s.Requests, func(q Request[D]) bool { return slices.Contains(q.Phases, name) }) {
+				listsPhase := func(q Request[D]) bool { return slices.Contains(q.Phases, name) }
+				if name == sweep.Redeliver && !slices.ContainsFunc(s.Requests, listsPhase) {
 					continue
 				}
-				if name != sweep.Rebalance || !client.OneMember {
-					surveyPhase(r, name, meters, found)
+				if name == sweep.Rebalance && client.OneMember {
+					continue
 				}
+				surveyPhase(r, name, meters, found)
 			}
 			if tour.phases[0] == sweep.Transact && client.Produce == nil {
 				conformance.Cut(r) // a case without any fault has no verdict
@@ -69,7 +70,7 @@ func hasTransactions(c conformance.Client) bool {
 	select {
 	case err := <-result:
 		return !errors.Is(err, errors.ErrUnsupported)
-	case <-time.After(check.UsualLimit): // the run reports it
+	case <-time.After(check.UsualLimit): // The fault-free run reports a Transact that hangs.
 		return true
 	}
 }
@@ -85,13 +86,13 @@ type meter[D conformance.Driver] struct {
 
 func (s Sweep[D]) meters(d D, part conformance.Part) (meters []*meter[D]) {
 	for _, q := range s.Requests {
-		for _, w := range q.Faults {
+		for _, fault := range q.Faults {
 			switch {
 			case q.Of != part:
-			case w.Watch != nil:
-				meters = append(meters, &meter[D]{request: q, fault: w, count: w.Watch(d)})
+			case fault.Watch != nil:
+				meters = append(meters, &meter[D]{request: q, fault: fault, count: fault.Watch(d)})
 			default:
-				meters = append(meters, &meter[D]{request: q, fault: w, count: func() int { return q.Count(d) }})
+				meters = append(meters, &meter[D]{request: q, fault: fault, count: func() int { return q.Count(d) }})
 			}
 		}
 	}
@@ -99,22 +100,22 @@ func (s Sweep[D]) meters(d D, part conformance.Part) (meters []*meter[D]) {
 }
 
 func surveyPhase[D conformance.Driver](r *conformance.Run, name sweep.Phase, meters []*meter[D], found func(sweep.Trial)) {
-	in := phases[name]
+	current := phases[name]
 	if name == sweep.Start || name == sweep.Transact {
-		in = phase{begin: []conformance.Step{conformance.StartLight(1)}} // it explains why a wrapper does not start
+		current = phase{begin: []conformance.Step{conformance.StartLight(1)}} // This step explains why a wrapper does not start.
 	}
-	r.Do(in.prepare...)
+	r.Do(current.prepare...)
 	before := make([]int, len(meters))
 	for i, m := range meters {
 		before[i] = m.count()
 	}
-	r.Do(in.begin...)
-	if in.over == nil {
+	r.Do(current.begin...)
+	if current.over == nil {
 		conformance.Resume(r)
 	} else {
-		r.Allow(r.Scaled(check.ConsumerLimit), in.over(r)) // finish has the check
+		r.Allow(r.Scaled(check.ConsumerLimit), current.over(r)) // The steps of finish report a failure.
 	}
-	if in.periodic {
+	if current.periodic {
 		r.Sleep(conformance.Period)
 	}
 	for i, m := range meters {
@@ -126,5 +127,5 @@ func surveyPhase[D conformance.Driver](r *conformance.Run, name sweep.Phase, met
 			}
 		}
 	}
-	r.Do(in.finish...)
+	r.Do(current.finish...)
 }

@@ -39,18 +39,18 @@ type sweeper[D conformance.Driver] struct {
 // selectors.
 func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string) {
 	t.Helper()
-	set, err := settings.FromEnvironment()
-	if err = errors.Join(err, sweep.CheckSettings(set)); err != nil {
+	config, err := settings.FromEnvironment()
+	if err = errors.Join(err, sweep.CheckSettings(config)); err != nil {
 		t.Fatal(err)
 	}
-	if set.List || set.Trials == "" && len(selectors) == 0 {
+	if config.List || config.Trials == "" && len(selectors) == 0 {
 		selectors = []string{"*"}
-	} else if set.Trials != "" {
-		selectors = strings.Split(set.Trials, ",")
+	} else if config.Trials != "" {
+		selectors = strings.Split(config.Trials, ",")
 	}
 	client := s.check(t, subject, selectors)
 	name := path.Join(built.TestPackageName(), sweep.Claim, client)
-	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: name, pacer: newPacer(s.Limit), listing: set.List}
+	w := &sweeper[D]{Sweep: s, t: t, subject: subject, name: name, pacer: newPacer(s.Limit), listing: config.List}
 	defer w.pacer.running.Wait()
 	var singles []sweep.Trial
 	names := slices.DeleteFunc(slices.Clone(selectors), sweep.IsPattern)
@@ -67,8 +67,8 @@ func (s Sweep[D]) Test(t *testing.T, subject claims.Subject, selectors []string)
 	if slices.ContainsFunc(selectors, sweep.IsPattern) {
 		singles = append(singles, w.runSingles(selectors)...)
 	}
-	if set.SweepBudget > 0 && len(singles) > 0 {
-		w.runSequences(singles, set.SweepBudget, set.SweepSeed)
+	if config.SweepBudget > 0 && len(singles) > 0 {
+		w.runSequences(singles, config.SweepBudget, config.SweepSeed)
 	}
 }
 
@@ -82,8 +82,8 @@ func (s Sweep[D]) Trial(t testing.TB, subject claims.Subject, name string) {
 	s.test(t, path.Join(built.TestPackageName(), name, s.check(t, subject, []string{name})), subject, trial)
 }
 
-// check validates the selectors and the keys of KnownBad and KnownGood, and returns the client's name. One that can
-// match nothing fails the test.
+// check validates the selectors and the keys of KnownBad and KnownGood, and returns the client's name. A selector or
+// key that can match no trial fails the test.
 func (s Sweep[D]) check(t testing.TB, subject claims.Subject, selectors []string) string {
 	t.Helper()
 	name, err := subject.CheckedName()
@@ -241,18 +241,19 @@ func (s Sweep[D]) Names() []string { return seq.Map(s.possible(), sweep.Trial.St
 func (s Sweep[D]) sequence(random *rand.Rand, singles []sweep.Trial) sweep.Trial {
 	trial := slices.Clone(pick(random, singles))
 	_, part, _ := s.resolve(trial)
-	for length := 2 + random.IntN(4)/3; len(trial) < length; {
+	length := 2 + random.IntN(4)/3 // One sequence in four has three faults, and the others have two.
+	for len(trial) < length {
 		var next sweep.Step
 		switch n := random.IntN(20); {
 		case n == 0 && len(s.Events) > 0:
-			w := pick(random, s.Events)
-			next = sweep.Step{Request: Cluster, Fault: w.Name, Extent: pick(random, w.extents(sweep.Recovery))}
+			fault := pick(random, s.Events)
+			next = sweep.Step{Request: Cluster, Fault: fault.Name, Extent: pick(random, fault.extents(sweep.Recovery))}
 		case n < 10:
 			next = s.randomStep(random, func(q Request[D]) bool { return q.Name == trial[0].Request })
 		default:
 			next = s.randomStep(random, func(q Request[D]) bool {
-				return q.Of == part && (q.Recovers ||
-					slices.ContainsFunc(singles, func(t sweep.Trial) bool { return t[0].Request == q.Name }))
+				hitsRequest := func(t sweep.Trial) bool { return t[0].Request == q.Name }
+				return q.Of == part && (q.Recovers || slices.ContainsFunc(singles, hitsRequest))
 			})
 		}
 		next.Phase = sweep.Recovery
@@ -263,8 +264,8 @@ func (s Sweep[D]) sequence(random *rand.Rand, singles []sweep.Trial) sweep.Trial
 
 func (s Sweep[D]) randomStep(random *rand.Rand, wanted func(Request[D]) bool) sweep.Step {
 	q := pick(random, slices.DeleteFunc(slices.Clone(s.Requests), func(q Request[D]) bool { return !wanted(q) }))
-	w := pick(random, q.Faults)
-	return sweep.Step{Request: q.Name, Fault: w.Name, Extent: pick(random, w.extents(sweep.Recovery))}
+	fault := pick(random, q.Faults)
+	return sweep.Step{Request: q.Name, Fault: fault.Name, Extent: pick(random, fault.extents(sweep.Recovery))}
 }
 
 func pick[T any](random *rand.Rand, from []T) T { return from[random.IntN(len(from))] }

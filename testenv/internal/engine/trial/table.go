@@ -90,24 +90,28 @@ var phasesOf = map[conformance.Part][]sweep.Phase{
 	conformance.Producer: {sweep.Start, sweep.Run, sweep.Reconnect, sweep.Close, sweep.Transact},
 }
 
-func (w Fault[D]) extents(in sweep.Phase) []sweep.Extent {
-	extents := w.Extents
+func (f Fault[D]) extents(in sweep.Phase) []sweep.Extent {
+	extents := f.Extents
 	if extents == nil {
 		extents = []sweep.Extent{sweep.Once, sweep.Lasting}
 	}
-	if in == w.LongIn {
+	if in == f.LongIn {
 		return slices.Concat([]sweep.Extent{sweep.Long}, extents)
 	}
 	return extents
 }
 
-func (q Request[D]) trials(phase sweep.Phase, w Fault[D]) (trials []sweep.Trial) {
-	if (q.Phases != nil || phase == sweep.Redeliver) && !slices.Contains(q.Phases, phase) || slices.Contains(w.Except, phase) ||
-		w.OnlyIn != "" && w.OnlyIn != phase {
+func (q Request[D]) trials(phase sweep.Phase, f Fault[D]) (trials []sweep.Trial) {
+	mustBeListed := q.Phases != nil || phase == sweep.Redeliver
+	if mustBeListed && !slices.Contains(q.Phases, phase) {
 		return nil
 	}
-	for _, extent := range w.extents(phase) {
-		trials = append(trials, sweep.Trial{{Phase: phase, Request: q.Name, Fault: w.Name, Extent: extent}})
+	onlyInAnother := f.OnlyIn != "" && f.OnlyIn != phase
+	if onlyInAnother || slices.Contains(f.Except, phase) {
+		return nil
+	}
+	for _, extent := range f.extents(phase) {
+		trials = append(trials, sweep.Trial{{Phase: phase, Request: q.Name, Fault: f.Name, Extent: extent}})
 	}
 	return trials
 }
@@ -116,8 +120,8 @@ func (q Request[D]) trials(phase sweep.Phase, w Fault[D]) (trials []sweep.Trial)
 func (s Sweep[D]) possible() (trials []sweep.Trial) {
 	for _, q := range s.Requests {
 		for _, phase := range phasesOf[q.Of] {
-			for _, w := range q.Faults {
-				trials = append(trials, q.trials(phase, w)...)
+			for _, f := range q.Faults {
+				trials = append(trials, q.trials(phase, f)...)
 			}
 		}
 	}
@@ -141,7 +145,7 @@ func (s Sweep[D]) resolve(trial sweep.Trial) (points []point[D], part conformanc
 		if p.request, err = named(requests, func(q Request[D]) string { return q.Name }, step.Request); err != nil {
 			return nil, 0, fmt.Errorf("trial %s: request %w", trial, err)
 		}
-		if p.fault, err = named(p.request.Faults, func(w Fault[D]) string { return w.Name }, step.Fault); err != nil {
+		if p.fault, err = named(p.request.Faults, func(f Fault[D]) string { return f.Name }, step.Fault); err != nil {
 			return nil, 0, fmt.Errorf("trial %s: fault %w", trial, err)
 		}
 		switch of := p.request.Of; {

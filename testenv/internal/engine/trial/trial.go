@@ -55,7 +55,8 @@ func (s Sweep[D]) Try(t testing.TB, env *testenv.Env, trial sweep.Trial, d D, cl
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, missed := points[0].Phase, -1
+	first := points[0].Phase
+	missed := -1 // It becomes the index of the first fault that hits nothing.
 	if part == conformance.Producer {
 		client.Consume = nil // also in transactions
 	}
@@ -68,7 +69,8 @@ func (s Sweep[D]) Try(t testing.TB, env *testenv.Env, trial sweep.Trial, d D, cl
 		}
 		conformance.Idle(r) // a trial that waits for a timeout must not use the CPU
 	}
-	if p := points[0]; p.final && p.request.Retried && first == sweep.Run && !p.Extent.Lasts() {
+	isOneBriefFault := points[0].final && !points[0].Extent.Lasts()
+	if isOneBriefFault && points[0].request.Retried && first == sweep.Run {
 		hitAll = conformance.HidesFailures(hitAll)
 	}
 	trialClaim(part, first, func(r *conformance.Run) {
@@ -132,7 +134,8 @@ func (p point[D]) holdFault(r *conformance.Run, d D) {
 	}
 }
 
-// Some faults do not end by themselves in production: the client has to act. A trial keeps those until it has.
+// In production, some faults end only when the client acts. The functions below keep such a fault active until the
+// client has acted.
 
 // watchLookups is called once the fault has taken effect. The returned function waits until the client has looked for
 // the successor of the broker that lost its role.
