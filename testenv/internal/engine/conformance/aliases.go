@@ -15,9 +15,11 @@ type Aliases map[string][]string
 // listed returns the former text of a check that a KnownBad entry names, or "".
 func (a Aliases) listed(id string, entries []testenv.Combination) string {
 	for _, text := range a[id] {
-		if slices.ContainsFunc(entries, func(c testenv.Combination) bool {
-			return c.Fails != "" && (c.Check == "" || c.Check == id) && evidence.FailsAt(c.Fails, text, text+": ")
-		}) {
+		namesText := func(c testenv.Combination) bool {
+			allowsCheck := c.Check == "" || c.Check == id
+			return c.Fails != "" && allowsCheck && evidence.FailsAt(c.Fails, text, text+": ")
+		}
+		if slices.ContainsFunc(entries, namesText) {
 			return text
 		}
 	}

@@ -27,6 +27,8 @@ func (r *Run) BacksOff(d time.Duration, failing func() int) {
 	awaitBusyLoops(r)
 }
 
+// meter keeps the latest fault active for d, and measures the client's attempts and the broker's round trip meanwhile.
+// extends says that this window follows one that was inconclusive.
 func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.Window {
 	w := monitor.Window{Extends: extends}
 	if extends {
@@ -38,7 +40,8 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 	records := monitor.Growth(func() int { return int(r.producers.Records.Load()) })
 	requests := func() int { return max(lookups(), failed()) }
 
-	began, roundTrip := time.Now(), make(chan time.Duration, 1)
+	began := time.Now()
+	roundTrip := make(chan time.Duration, 1)
 	ctx, cancel := context.WithTimeout(r.env.Context(), d)
 	defer cancel()
 	go func() {
@@ -47,8 +50,8 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 			sent := time.Now()
 			if extends || requests() >= monitor.MinLoop/4 {
 				r.driver.Ping(ctx)
-				total = total + time.Since(sent)
-				pings = pings + 1
+				total += time.Since(sent)
+				pings++
 			}
 		}
 		roundTrip <- total / max(1, pings)

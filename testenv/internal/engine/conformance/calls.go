@@ -71,8 +71,9 @@ func NoAcks(d time.Duration) Step {
 			return nil
 		}))
 		noAcks := r.noAcksFromNow()
-		r.producer.Acknowledges(1)
-		r.Holds(check.ProducerWithholdsAck, max(d, min(2*r.producers.Timing().Usual, 10*time.Second)), noAcks)
+		r.producer.Acknowledges(1) // The goal is not awaited. Creating it makes every caller send, even an idle one.
+		twoCalls := min(2*r.producers.Timing().Usual, 10*time.Second)
+		r.Holds(check.ProducerWithholdsAck, max(d, twoCalls), noAcks)
 	}
 }
 
@@ -96,12 +97,13 @@ func NoPause(longest time.Duration) Step {
 // Uninterrupted is [NoPause], and also checks that no call has failed since the first fault.
 func Uninterrupted(longest time.Duration) Step {
 	return func(r *Run) {
-		if r.Verify(check.ProducerUninterrupted.Saying("no call has failed"), func(context.Context) error {
+		noFailures := func(context.Context) error {
 			if t := r.producers.Timing(); t.Failed > 0 {
 				return fmt.Errorf("%d calls failed: %w", t.Failed, t.FirstError)
 			}
 			return nil
-		}) {
+		}
+		if r.Verify(check.ProducerUninterrupted.Saying("no call has failed"), noFailures) {
 			r.Do(NoPause(longest))
 		}
 	}

@@ -51,11 +51,11 @@ func (r *Run) judgeStage(topic *check.Topic, stage check.Stage) {
 	}
 }
 
-// excuse keeps later checks from failing again over records that the check by has already judged. They count these
-// records as handled, and disregard the commits that were observed so far.
-func (r *Run) excuse(by check.Check, records []check.Violation) {
+// excuse keeps later checks from failing again over records that one check has already judged. The later checks count
+// these records as handled, and disregard the commits that were observed so far.
+func (r *Run) excuse(judgedBy check.Check, records []check.Violation) {
 	for _, v := range records {
-		r.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(v.ID)})
+		r.history.Append(history.Event{Kind: history.Excused, Name: judgedBy.ID, Span: history.One(v.ID)})
 	}
 	r.history.Append(history.Event{Kind: history.OffsetsReset})
 }

@@ -144,14 +144,17 @@ func Shared[S any](d Driver, adapt func(*Claim[S]) bool, overrides map[string]fu
 			Retries:       c.Retries,
 			Steps:         slices.Clone(c.Steps),
 		}
-		if c.On != nil && !c.On(d) || !adapt(&row) {
+		applies := c.On == nil || c.On(d)
+		if !applies || !adapt(&row) {
 			continue
 		}
 		delete(unused, c.Name)
-		if override, found := overrides[c.Name]; override != nil {
-			override(&row)
-		} else if found {
+		override, found := overrides[c.Name]
+		if found && override == nil {
 			continue
+		}
+		if found {
+			override(&row)
 		}
 		all = append(all, row)
 	}

@@ -74,7 +74,8 @@ type Quirks struct {
 	Limits map[string]time.Duration
 	// LeaksOnlyOnRestarts confines the goroutine check to the claim "repeated-restarts".
 	LeaksOnlyOnRestarts bool
-	// Lingers is the name suffix of an entry function whose goroutines end with a timer. Only that claim checks them.
+	// Lingers is the name suffix of an entry function whose goroutines end only when a timer expires. Only the claim
+	// "repeated-restarts" checks those goroutines.
 	Lingers string
 	// LeaksByChance matches the functions that one instance may leave running.
 	LeaksByChance *regexp.Regexp

@@ -27,7 +27,8 @@ func (r *Run) committed(ctx context.Context) ([]int64, error) {
 func (r *Run) CommitsAdvance() Goal {
 	var before []int64
 	return func(ctx context.Context) (int, error) {
-		// The limit is for a coordinator that hangs. It must not cut the appends short: the group needs them to commit.
+		// The timeout guards against a coordinator that hangs. It does not apply to the appends below, because the
+		// group needs new records in order to commit.
 		limited, cancel := context.WithTimeout(ctx, r.Scaled(3*time.Second))
 		defer cancel()
 		offsets, err := r.committed(limited)
@@ -60,7 +61,7 @@ func markFloor(r *Run) {
 	if !r.client.DurableCommits || len(r.group.Members) != 1 {
 		return
 	}
-	// All observations come from one goroutine, so none that is older can follow the floor.
+	// One goroutine makes all observations, so an older observation cannot enter the history after the floor.
 	r.Allow(Period, Until(func() bool {
 		r.group.Commits.Observe(r.env.Context())
 		r.history.Append(history.Event{Kind: history.Floor})
@@ -107,14 +108,18 @@ func leaveAfterRecords(r *Run) bool {
 		return true
 	}
 	topic := r.readTopic()
-	return topic == nil || r.Allow(r.Scaled(2*time.Second), Succeeds(func(ctx context.Context) error {
+	if topic == nil {
+		return true
+	}
+	return r.Allow(r.Scaled(2*time.Second), Succeeds(func(ctx context.Context) error {
 		offsets, err := r.committed(ctx)
 		if err != nil || offsets == nil {
 			return err
 		}
-		return check.Listing("not committed", check.Query(topic, func(v *check.View) []check.Violation {
+		uncommitted := check.Query(topic, func(v *check.View) []check.Violation {
 			return v.Where(func(p check.Placed) bool { return slices.Contains(latest, p.ID) && !p.Below(offsets) })
-		}))
+		})
+		return check.Listing("not committed", uncommitted)
 	}))
 }
 

@@ -13,9 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
-// callConcurrently calls Send concurrently for the race detector, which misses races between goroutines that
-// synchronize, as the usual callers do through the history. These callers start together, and write to the history only
-// after their last call.
+// callConcurrently gives the race detector concurrent calls of Send. The detector misses races between goroutines that
+// synchronize, and the usual callers synchronize through the history. These callers therefore start together, and their
+// results enter the history only after the last call.
 func callConcurrently(r *Run) {
 	if r.client.OneCaller && r.hasProducer() {
 		r.env.Unsupported("the client has not promised that Send may be called concurrently (Client.Strict)")

@@ -51,16 +51,18 @@ func measureCosts(r *Run) {
 			_ = r.client.Consume(consuming, m.handle) // without a consumer, the producer is measured alone
 		}
 	})
-	if r.withProducer(func(ctx context.Context, send Send) error {
+	measure := func(ctx context.Context, send Send) error {
 		m.send = send
 		ctx, cancel := context.WithTimeout(ctx, check.ProducerLimit)
 		defer cancel()
-		if m.start(ctx, stopped) && Latencies(ctx, "blocking send", func() error { return m.sendNew(ctx, 1) }, &m.traits) {
+		sendOne := func() error { return m.sendNew(ctx, 1) }
+		if m.start(ctx, stopped) && Latencies(ctx, "blocking send", sendOne, &m.traits) {
 			m.measureLoad(ctx, alone, heapBefore)
 			m.measureIdle(ctx)
 		}
 		return nil
-	}) {
+	}
+	if r.withProducer(measure) {
 		r.Report(m.traits...)
 	}
 	stopConsumer()
@@ -70,6 +72,7 @@ func measureCosts(r *Run) {
 // firstMeasured is where the numbers of measured records start, above those of the history.
 const firstMeasured = 100_000_000
 
+// handle counts only the measured records, which it recognizes by the length of firstMeasured.
 func (m *meter) handle(value string) error {
 	if len(value) == len("100000000") {
 		m.handled.Add(1)
@@ -85,7 +88,8 @@ func (m *meter) sendNew(ctx context.Context, n int) error {
 	return m.send(ctx, values...)
 }
 
-// start sends one record, and reports whether the producer works, and the consumer too unless it has stopped.
+// start sends one record, and reports whether it was acknowledged and handled. If the consumer has stopped, the
+// acknowledgement is enough.
 func (m *meter) start(ctx context.Context, stopped <-chan struct{}) bool {
 	if m.sendNew(ctx, 1) != nil {
 		return false
@@ -107,17 +111,21 @@ func (m *meter) start(ctx context.Context, stopped <-chan struct{}) bool {
 func (m *meter) round(ctx context.Context, records int) bool {
 	ctx, cancel := context.WithTimeout(ctx, 3*slowRound)
 	defer cancel()
-	err := m.sendNew(ctx, records)
-	for err == nil && m.consuming && m.handled.Load() < m.sent.Load() && ctx.Err() == nil {
+	if err := m.sendNew(ctx, records); err != nil {
+		return false
+	}
+	for m.consuming && m.handled.Load() < m.sent.Load() && ctx.Err() == nil {
 		time.Sleep(time.Millisecond)
 	}
-	return err == nil && ctx.Err() == nil
+	return ctx.Err() == nil
 }
 
 // Latencies times repeated calls, appends the samples to traits, and reports whether every call succeeded.
 func Latencies(ctx context.Context, name string, call func() error, traits *[]evidence.Trait) bool {
 	t := evidence.Trait{Name: "latency of a " + name, Unit: "ms"}
-	for first := time.Now(); len(t.Samples) < 3 || len(t.Samples) < 3*costSamples && time.Since(first) < slowRound; {
+	const minSamples, maxSamples = 3, 3 * costSamples
+	first := time.Now()
+	for len(t.Samples) < minSamples || (len(t.Samples) < maxSamples && time.Since(first) < slowRound) {
 		began := time.Now()
 		if call() != nil || ctx.Err() != nil {
 			return false
@@ -153,7 +161,7 @@ func (m *meter) measureLoad(ctx context.Context, alone func() bool, heapBefore f
 		cpu.Samples = append(cpu.Samples, float64((monitor.CPUTime()-cpuBefore).Microseconds())/float64(records))
 		runtime.ReadMemStats(&after)
 		allocations.Samples = append(allocations.Samples, float64(after.Mallocs-before.Mallocs)/float64(records))
-		// The ratio of two small differences is noise.
+		// The sample is at least 1 MiB, because a comparison of two smaller values would only show noise.
 		heap.Samples = append(heap.Samples, max(1, LiveHeap()-heapBefore))
 	}
 	m.traits = append(m.traits, took)

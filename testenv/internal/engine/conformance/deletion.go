@@ -10,7 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// In the steps of this file the broker loses records on purpose. Each appends an event that says so.
+// In the steps of this file, the broker loses records on purpose. Each step notes that in the history, so that the
+// checks do not blame the client.
 
 // RecreateTopic returns the step that replaces the topic by a longer one of the same name, and checks
 // that the clients use it from its first record. replace deletes and creates it, and then calls fill.
@@ -87,7 +88,8 @@ func TruncateLog[D Driver](
 ) Step {
 	return func(r *Run) {
 		settle(r)
-		before, held := r.history.Len(), holdFetches(r.driver.(D))
+		before := r.history.Len()
+		held := holdFetches(r.driver.(D))
 		r.Inject(fault(r.driver.(D), func(ctx context.Context) error {
 			r.Allow(r.Scaled(limit), r.producer.Acknowledges(2))
 			err := r.Append(ctx, 10)
@@ -127,7 +129,8 @@ func (r *Run) verifyDeleted(ctx context.Context, last int) error {
 func settle(r *Run) (longest int) {
 	Idle(r)
 	r.Await(check.ProducerReturns, r.producer.Acknowledges(1))
-	// A read appends markers, so none may follow the wait: their commit would reach the new topic.
+	// The topic is read before the wait, because a read appends marker records. If the consumer committed those later,
+	// its commit would reach the new topic.
 	topic := r.readTopic()
 	if topic == nil {
 		return 0

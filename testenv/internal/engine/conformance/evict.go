@@ -20,14 +20,15 @@ func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx 
 	return func(r *Run) {
 		r.Do(Idle, HangHandler, Inject(evict))
 		var taken []int64
-		if !r.Prepare("the reference client handles and commits all records", func(ctx context.Context) error {
+		handleAndCommit := func(ctx context.Context) error {
 			topic, err := r.topic.Peek(ctx)
 			if err != nil {
 				return err
 			}
 			taken = r.takeOver(topic)
 			return commit(r.driver.(D), ctx, taken)
-		}) {
+		}
+		if !r.Prepare("the reference client handles and commits all records", handleAndCommit) {
 			return
 		}
 		r.group.Commits.Observe(r.env.Context())
@@ -50,7 +51,7 @@ func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx 
 // takeOver records that the reference client has handled all stored records, and returns the offsets that follow them.
 func (r *Run) takeOver(topic *check.Topic) []int64 {
 	next := make([]int64, len(topic.Read.Partitions))
-	for _, e := range check.Query(topic, func(v *check.View) (events []history.Event) {
+	missing := check.Query(topic, func(v *check.View) (events []history.Event) {
 		for p := range v.Deliverable() {
 			if len(p.Deliveries) == 0 {
 				events = append(events, history.Event{Kind: history.Delivered, Actor: history.Reference, Span: history.One(p.ID)})
@@ -61,7 +62,8 @@ func (r *Run) takeOver(topic *check.Topic) []int64 {
 			next[p.Partition] = p.Offset + 1
 		}
 		return events
-	}) {
+	})
+	for _, e := range missing {
 		r.history.Append(e)
 	}
 	return next

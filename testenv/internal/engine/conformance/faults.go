@@ -74,8 +74,9 @@ func HealOldest(r *Run) { r.healOnly(r.faults.active[0]) }
 func healLatest(r *Run) { r.healOnly(r.LatestFault()) }
 
 // Reaches applies a fault that may never affect the client, runs steps, and reports whether the fault takes effect in
-// time. It waits for the goal that over returns, and then for interval plus [Period]. On true, the caller injects the
-// result of [Applied]; otherwise the fault is healed.
+// time. The time ends when the goal that over returns has been reached, and interval plus [Period] has passed after
+// that. If the fault takes effect, it stays applied, and the caller must inject the result of [Applied]. Otherwise
+// Reaches heals it.
 func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, interval time.Duration) bool {
 	ctx, cancel := context.WithCancel(r.env.Context())
 	defer cancel()
@@ -94,7 +95,7 @@ func (r *Run) Reaches(f testenv.Fault, steps []Step, over func(*Run) Goal, inter
 		})
 		poll.Sleep(ctx, interval+r.Scaled(Period))
 	})
-	// The next fault of a sequence must be active before the client retries.
+	// The loop polls often, because the next fault of a sequence must be active before the client retries.
 	for ; ctx.Err() == nil; poll.Sleep(ctx, 10*time.Millisecond) {
 		if f.Bites(ctx) == nil {
 			go r.producers.ReleaseCallers()
@@ -148,7 +149,11 @@ func lose(kind Frames) Step {
 	return func(r *Run) {
 		f := r.driver.Lose(kind)
 		f.BitesWithin = check.ConsumerLimit
-		r.Inject(f.Then(func(context.Context) error { r.Do(Burst, releaseHandler); return nil })).Last(time.Second)
+		causeTraffic := func(context.Context) error {
+			r.Do(Burst, releaseHandler)
+			return nil
+		}
+		r.Inject(f.Then(causeTraffic)).Last(time.Second)
 	}
 }
 

@@ -116,7 +116,7 @@ func (r *Run) withProducer(calls func(ctx context.Context, send Send) error) boo
 	ok := r.Completes(r.initial(check.ProducerStarts).Within(check.ConsumerLimit), func(ctx context.Context) (err error) {
 		defer close(done)
 		var send Send
-		// As a service does, it waits for the broker to notice that the previous producer is gone.
+		// Like a service, the loop retries until the broker has noticed that the previous producer is gone.
 		for attempt := 1; ; attempt++ {
 			if send, stop, err = r.producers.Produce(); err == nil {
 				return calls(ctx, send)

@@ -65,7 +65,8 @@ func keepFailing(r *Run) {
 	f := &workload.HandlerFault{Name: "the handler keeps failing on one record", Fails: 6}
 	r.injectIntoHandler(f)
 	r.Do(awaitRedelivery, Heal)
-	topic, c := r.readTopic(), check.ConsumerKeepsFailedRecord
+	topic := r.readTopic()
+	c := check.ConsumerKeepsFailedRecord
 	if topic == nil || f.Deliveries() < 2 { // the other checks report a record that is dropped at its first error
 		return
 	}

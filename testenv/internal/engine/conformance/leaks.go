@@ -31,6 +31,7 @@ type leaks struct {
 // Connections that stay open without adding up belong to a pool of the process, or to an earlier test.
 func restartRepeatedly(r *Run) {
 	const restarts = 4
+	// stayed counts the stops after which the member was still in its group. The count ends once a member has left.
 	stayed, uncommitted := 0, 0
 	for i := range restarts {
 		stopProducer(r)
@@ -82,7 +83,8 @@ func (r *Run) fewerConnections(limit int) Goal {
 	}
 }
 
-// pileUpRounds is more rounds than a client needs to open what it opens on demand.
+// pileUpRounds exceeds the number of rounds in which a correct client still opens connections or starts goroutines on
+// demand.
 const pileUpRounds = 8
 
 // resources counts the client's goroutines by entry function, and its connections until it closes them.
@@ -91,7 +93,9 @@ func (r *Run) resources() map[string]int {
 	_, open := r.instruments.ConnectionCounts()
 	held := r.instruments.HeldSockets()
 	if held > open {
-		runtime.GC() // it closes the sockets that the client has dropped, which would count only by chance
+		// The garbage collector closes the sockets that the client has dropped. Without a collection here, chance would
+		// decide whether they count.
+		runtime.GC()
 		held = r.instruments.HeldSockets()
 	}
 	counts["connections"] = max(open, held)
@@ -106,14 +110,16 @@ func withoutPileUp(n int, steps ...Step) Step {
 			r.env.Note("sockets that stay open after their connection has ended are not checked, since only Linux can count them")
 		}
 		r.Do(steps...)
-		base, rounds := r.resources(), 0
-		grown := func(context.Context) (int, error) {
+		base := r.resources()
+		rounds := 0
+		nothingGrows := func(context.Context) (int, error) {
 			var found []string
-			now, total := r.resources(), 0
+			now := r.resources()
+			total := 0
 			for _, name := range slices.Sorted(maps.Keys(now)) {
 				if now[name] >= base[name]+rounds {
 					found = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name]))
-					total = total + now[name]
+					total += now[name]
 				}
 			}
 			return total, check.Listing(fmt.Sprintf("grown over %d outages", rounds), found)
@@ -121,17 +127,18 @@ func withoutPileUp(n int, steps ...Step) Step {
 		// A pool that grew once stops growing, so the second half starts from a new base.
 		for half := range 2 {
 			if half > 0 {
-				base, rounds = r.resources(), 0
+				base = r.resources()
+				rounds = 0
 			}
 			for rounds < pileUpRounds/2 {
 				r.Do(steps...)
 				rounds++
-				if rounds >= n-1 && r.Allow(2*time.Second, grown) {
+				if rounds >= n-1 && r.Allow(2*time.Second, nothingGrows) {
 					return
 				}
 			}
 		}
-		r.Await(check.ResourcesBounded, grown)
+		r.Await(check.ResourcesBounded, nothingGrows)
 	}
 }
 

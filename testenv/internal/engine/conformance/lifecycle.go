@@ -67,8 +67,8 @@ func interruptProducer(r *Run) {
 	p.Cancel()
 	closeProducer(r)
 	if !r.leaks.unclosed {
-		r.Await(check.SendCancels.Saying("Send returns when its producer is closed and its context has ended").Within(check.UsualLimit),
-			r.callsReturn())
+		returns := check.SendCancels.Saying("Send returns when its producer is closed and its context has ended")
+		r.Await(returns.Within(check.UsualLimit), r.callsReturn())
 	}
 }
 
@@ -142,8 +142,8 @@ func Join(r *Run) { r.group.Join() }
 
 func stopMembers(r *Run) { r.group.StopAll() }
 
-// stopWithQueue tells the members to stop while their handler hangs. Both pauses are counted in round trips of
-// the reference client, so that a consumer can fetch, and then close, however slow the broker is.
+// stopWithQueue tells the members to stop while their handler hangs. It pauses before and after that for some round
+// trips of the reference client, so that a consumer has time to fetch, and then to close, however slow the broker is.
 func stopWithQueue(r *Run) {
 	roundTrips := func(records int) {
 		for range 5 {
@@ -161,14 +161,16 @@ func stopWithQueue(r *Run) {
 
 // leave stops the oldest member. It may first work off its queue.
 func leave(r *Run) {
-	m, unhandled := r.group.Members[0], r.group.Unhandled()
+	m := r.group.Members[0]
+	unhandled := r.group.Unhandled()
 	r.group.Members = r.group.Members[1:]
 	m.Stop()
 	returned := workload.Closed(m.Done, "it is still running")
-	if !r.Await(check.ConsumerCloses, func(ctx context.Context) (int, error) {
+	closes := func(ctx context.Context) (int, error) {
 		_, err := returned(ctx)
-		return unhandled(), err
-	}) {
+		return unhandled(), err // Each record that the member still handles counts as progress.
+	}
+	if !r.Await(check.ConsumerCloses, closes) {
 		r.leaks.unclosed = true
 	}
 }

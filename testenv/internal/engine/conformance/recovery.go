@@ -74,8 +74,8 @@ func ResumeWithin(recoveries ...Recovery) Step {
 }
 
 // recover runs waits concurrently, and reports them in order. After a failure, each later wait gets its whole limit
-// again, since it may depend on the failed part. A check's first pass since a fault began or ended is its recovery
-// time.
+// again, since it may depend on the failed part. The first time that a check passes after a fault began or ended,
+// recover records its recovery time.
 func (r *Run) recover(waits ...*wait) {
 	r.t.Helper()
 	for i, w := range waits {

@@ -26,10 +26,11 @@ func Backlog(r *Run) {
 // readTopic reads the whole topic, or returns nil if the reference client fails.
 func (r *Run) readTopic() *check.Topic {
 	var topic *check.Topic
-	if !r.Prepare(check.ReferenceWorks.Text, func(ctx context.Context) (err error) {
+	read := func(ctx context.Context) (err error) {
 		topic, err = r.topic.Read(ctx)
 		return err
-	}) {
+	}
+	if !r.Prepare(check.ReferenceWorks.Text, read) {
 		return nil
 	}
 	return topic

@@ -149,7 +149,7 @@ func KeyTraits(partitions map[string][]int) []evidence.Trait {
 // them fails. Such a failure is only a warning. rejections describes each request that the links have rejected so
 // far, and endProtocol makes them accept every request again.
 func (r *Run) RoundTripWith(rejections func() []string, endProtocol func()) {
-	// A client that has repeated a request has not chosen another version.
+	// After this many rejections, the client is evidently not going to try another version, so the wait ends early.
 	const repeats = 3
 	passes := func(c check.Check, g Goal) bool {
 		return r.Await(c, func(ctx context.Context) (int, error) {
@@ -194,12 +194,13 @@ func (r *Run) RoundTripWith(rejections func() []string, endProtocol func()) {
 		return
 	}
 	closeProducer()
-	if !r.Verify(check.ProtocolAccepted, func(context.Context) error {
+	noneRejected := func(context.Context) error {
 		if rejected := rejections(); len(rejected) > 0 {
 			return errors.New(rejected[0])
 		}
 		return nil
-	}) {
+	}
+	if !r.Verify(check.ProtocolAccepted, noneRejected) {
 		return
 	}
 	if topic := r.readTopic(); topic != nil {

@@ -79,6 +79,7 @@ func startSupportedProducer(r *Run) {
 	}
 }
 
+// initial adapts a check of the client's start: in a claim without a fault, its text does not mention one.
 func (r *Run) initial(c check.Check) check.Check {
 	if r.noFault {
 		return c.Saying(strings.TrimSuffix(c.Text, check.BeforeFault))
@@ -119,14 +120,21 @@ func awaitProducer(r *Run) {
 
 // calibrate sizes the bursts to the client: it sends growing ones until one is slow.
 func calibrate(r *Run) {
-	const growth, quick = 4, 4 * time.Second
+	const (
+		growth = 4
+		quick  = 4 * time.Second
+	)
 	_, largest := r.driver.Size()
 	// A call shows no progress until it returns, so a single caller begins with a small one.
 	for size := int64(3 * max(growth, r.producer.Callers())); size < int64(largest); size *= growth {
 		began := time.Now()
-		if !r.Allow(quick, r.producer.SendBurst(size)) || r.hasMembers() && !r.Allow(quick-time.Since(began), r.group.Consumes()) {
+		if !r.Allow(quick, r.producer.SendBurst(size)) {
 			break
 		}
+		if r.hasMembers() && !r.Allow(quick-time.Since(began), r.group.Consumes()) {
+			break
+		}
+		// At the rate of this burst, the client gets through this many records in the time quick.
 		fits := int64(float64(size) * quick.Seconds() / time.Since(began).Seconds())
 		r.producers.BurstSize.Store(min(growth*size, max(workload.MaxCallers, size, fits)))
 		if fits < 3*size/2 {
@@ -138,12 +146,13 @@ func calibrate(r *Run) {
 
 // diagnosed wraps a goal so that, after suspectAfter, the wait ends early if the client uses the wrong topic.
 func (r *Run) diagnosed(g Goal) Goal {
-	n, ok := r.driver.(Namer)
+	namer, isNamer := r.driver.(Namer)
 	began := time.Now()
 	return func(ctx context.Context) (int, error) {
 		left, err := g(ctx)
-		if ok && err != nil && !evidence.IsOfHarness(err) && time.Since(began) > r.Scaled(suspectAfter) {
-			if wrong := n.WrongTopic(); wrong != nil {
+		clientFails := err != nil && !evidence.IsOfHarness(err)
+		if isNamer && clientFails && time.Since(began) > r.Scaled(suspectAfter) {
+			if wrong := namer.WrongTopic(); wrong != nil {
 				return left, testenv.Permanent(wrong)
 			}
 		}
@@ -155,10 +164,12 @@ func (r *Run) diagnosed(g Goal) Goal {
 // encoding would otherwise seem to lose all records.
 func (r *Run) storedAsSent(ctx context.Context) error {
 	topic, err := r.topic.Peek(ctx)
-	if err != nil || check.Query(topic, func(v *check.View) bool {
-		return len(v.Where(func(p check.Placed) bool { return p.Caller != history.Reference })) > 0
-	}) {
+	if err != nil {
 		return err
+	}
+	isFromClient := func(p check.Placed) bool { return p.Caller != history.Reference }
+	if check.Query(topic, func(v *check.View) bool { return len(v.Where(isFromClient)) > 0 }) {
+		return nil
 	}
 	poll.Sleep(ctx, 500*time.Millisecond)
 	if foreign := check.Query(topic, check.NeverSent); len(foreign) > 0 {
@@ -171,8 +182,11 @@ func (r *Run) storedAsSent(ctx context.Context) error {
 // lacks reports whether the starting producer or consumer returns errors.ErrUnsupported, and the claim can continue
 // with the other one.
 func (r *Run) lacks(started Goal) bool {
-	if !r.eitherPart || !r.hasProducer() || !r.group.Exists() || r.Allow(2*time.Second, started) ||
-		!errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
+	canSpareOnePart := r.eitherPart && r.hasProducer() && r.group.Exists()
+	if !canSpareOnePart || r.Allow(2*time.Second, started) {
+		return false
+	}
+	if !errors.Is(r.shared.Fatal.Load(), errors.ErrUnsupported) {
 		return false
 	}
 	for _, m := range r.group.Members {

@@ -129,7 +129,7 @@ var table = []Plain{{
 	Claim: shared("handler-fails",
 		"a record whose handler fails is not committed, and is delivered again, also while every record fails once"),
 	Needs: Consumer, Uses: HandlerErrors,
-	// The second record finds a retry mechanism that works only once.
+	// The handler fails on two records in turn, to expose a retry mechanism that works only once.
 	Steps: []Step{
 		StartLight(1), Repeat(2, FailHandler, Last(2*time.Second), awaitRedelivery, Heal),
 		failAllHandlers, Last(LastingFor),

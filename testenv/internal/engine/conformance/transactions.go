@@ -11,10 +11,10 @@ import (
 
 // abortTransactions alternates aborted and committed transactions of the reference client on all partitions.
 func abortTransactions(r *Run) {
+	outcomes := []history.Kind{history.Aborted, history.Acknowledged, history.Aborted, history.Aborted, history.Acknowledged}
 	r.Inject(testenv.Fault{Name: "transactions are aborted", Bites: r.writable, BitesWithin: time.Minute,
 		Apply: func(ctx context.Context) error {
-			for _, outcome := range []history.Kind{history.Aborted, history.Acknowledged, history.Aborted, history.Aborted,
-				history.Acknowledged} {
+			for _, outcome := range outcomes {
 				records := make([]history.Span, r.topic.Partitions())
 				values := make([][]string, r.topic.Partitions())
 				for p := range records {

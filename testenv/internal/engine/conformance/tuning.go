@@ -43,7 +43,7 @@ func (t *Tuning) MetadataRefresh(usual time.Duration) time.Duration {
 
 // BufferLimit returns the size of a queue in records.
 func (t *Tuning) BufferLimit(usual int) int {
-	if t != nil && t.Uses == Timeouts { // a timeout that keeps its place in the queue soon fills it
+	if t != nil && t.Uses == Timeouts { // A small queue soon fills up if timed-out sends keep their place in it.
 		return smallBuffer
 	}
 	return tuned(t, SmallBuffers, usual, smallBuffer)
@@ -51,7 +51,7 @@ func (t *Tuning) BufferLimit(usual int) int {
 
 // ByteLimit returns the size of a buffer, a batch or a fetch in bytes.
 func (t *Tuning) ByteLimit(usual int) int {
-	if t != nil && t.Uses == Timeouts { // a timeout may also keep its bytes
+	if t != nil && t.Uses == Timeouts { // A timed-out send may also fail to release its bytes.
 		t.limitsBytes.Store(true)
 		return smallBytes
 	}

@@ -63,7 +63,9 @@ func (r *Run) awaitConsumer(topic *check.Topic) bool {
 	defer r.group.Commits.WatchClosely()()
 	settled := r.awaitRule(topic, check.ConsumerComplete, r.noteDiscarded)
 	r.noteDiscarded(r.env.Context()) // a record that was handled may have been given up too
-	if offsets, err := r.committed(r.env.Context()); (offsets != nil || err != nil) && settled {
+	offsets, err := r.committed(r.env.Context())
+	commitsAreHidden := offsets == nil && err == nil
+	if settled && !commitsAreHidden {
 		settled = r.awaitRule(topic, check.ConsumerCommitsAll, r.trickle())
 	}
 	return settled

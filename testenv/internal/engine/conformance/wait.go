@@ -41,9 +41,11 @@ type wait struct {
 
 	limit time.Duration
 	clock *monitor.Stopwatch
-	least int
-	// progressAt is when the client last got closer to the goal, and reading the longest time counted against the limit.
-	progressAt, reading time.Duration
+	// leastLeft is the least remaining work that the goal has reported, and progressAt is when it did so.
+	leastLeft  int
+	progressAt time.Duration
+	// reading is the longest time that has counted against the limit.
+	reading time.Duration
 	// harnessErr is the latest failure of the reference client, and harnessAt when it happened.
 	harnessErr error
 	harnessAt  time.Duration
@@ -74,10 +76,11 @@ func (w *wait) begin() {
 	}
 	w.limit = r.Limit(c)
 	w.clock = monitor.NewStopwatch(ping)
-	w.least = math.MaxInt
+	w.leastLeft = math.MaxInt
 	w.harnessErr = nil
 }
 
+// look polls the goal once. over says that the wait has ended, with err as its result.
 func (w *wait) look(ctx context.Context) (over bool, err error) {
 	left, err := w.goal(ctx)
 	if err == nil {
@@ -85,13 +88,14 @@ func (w *wait) look(ctx context.Context) (over bool, err error) {
 		return true, nil
 	}
 	now := w.clock.Elapsed(ctx)
+	// A client whose latest progress is at most this old counts as still making progress.
 	steady := min(w.limit, w.run.Scaled(Period))
 	if evidence.IsOfHarness(err) {
 		w.harnessErr = err
 		w.harnessAt = now
 	}
-	if left < w.least {
-		w.least = left
+	if left < w.leastLeft {
+		w.leastLeft = left
 		w.progressAt = now
 	}
 	reading := now - w.progressAt
@@ -102,7 +106,8 @@ func (w *wait) look(ctx context.Context) (over bool, err error) {
 		w.reading = max(w.reading, reading)
 		return poll.IsStopped(err), err
 	}
-	// The client can show nothing while the reference client fails, so it gets some time after that has ended.
+	// The client cannot show any progress while the reference client fails, so the limit is extended. If the reference
+	// client still fails after the extension, its error becomes the result.
 	if w.harnessErr != nil && now-w.harnessAt <= steady {
 		if reading <= w.limit+check.UsualLimit {
 			return poll.IsStopped(err), err
@@ -166,9 +171,11 @@ func (w *wait) finish() bool {
 		return w.look(ctx)
 	}
 	reached := r.reporter().Within(r.forClient(w.check), judge.SuiteWaitLimit, w.ruling, func(ctx context.Context) error {
-		if fatal := r.shared.Fatal.Load(); errors.Is(fatal, errors.ErrUnsupported) {
-			return nil
-		} else if fatal != nil {
+		fatal := r.shared.Fatal.Load()
+		if errors.Is(fatal, errors.ErrUnsupported) {
+			return nil // The claim ends as not run after the wait.
+		}
+		if fatal != nil {
 			return testenv.Permanent(fatal)
 		}
 		if w.broken != nil {

@@ -75,37 +75,37 @@ const (
 // that they return without a panic, and warns of admin calls that fail or whose results depend on the protocol.
 func (r *Run) CallWholeAPI(api WholeAPI, s episode.Setup, others ...Protocol) {
 	r.Prepare(check.ReferenceWorks.Text, func(ctx context.Context) error { return r.Append(ctx, 1) })
-	own, ok := r.callAll(api, s, check.UsualLimit, func() {})
+	native, ok := r.callAll(api, s, check.UsualLimit, func() {})
 	differing := map[string][]string{}
 	api.Transactor = nil // Its calls do not overlap, and the claims about protocols have a transaction.
 	for i, p := range others {
 		if !ok {
 			return
 		}
-		again := s
-		again.Group += "-" + strconv.Itoa(i) // The former member may not have left.
+		setup := s
+		setup.Group += "-" + strconv.Itoa(i) // The former member may not have left.
 		var results map[string]string
-		results, ok = r.callAll(api, again, imitatedLimit, p.Imitate())
-		for name, usual := range own {
+		results, ok = r.callAll(api, setup, imitatedLimit, p.Imitate())
+		for name, usual := range native {
 			if got := cmp.Or(results[name], failed); got != usual {
 				differing[name] = append(differing[name], got+" with "+p.Title)
 			}
 		}
 	}
-	var odd []string
-	for _, name := range slices.Sorted(maps.Keys(own)) {
-		value := strings.Join(append([]string{own[name]}, differing[name]...), ", ")
+	var suspicious []string
+	for _, name := range slices.Sorted(maps.Keys(native)) {
+		value := strings.Join(append([]string{native[name]}, differing[name]...), ", ")
 		r.Report(evidence.Trait{Name: "result of the admin call " + name, Value: value, Family: evidence.AdminResults})
-		if own[name] == failed || len(differing[name]) > 0 {
-			odd = append(odd, name+" returns "+value)
+		if native[name] == failed || len(differing[name]) > 0 {
+			suspicious = append(suspicious, name+" returns "+value)
 		}
 	}
 	if ok && api.Admin != nil {
 		r.Verify(check.ProtocolAdmin, func(context.Context) error {
-			if own == nil {
+			if native == nil {
 				return errors.New("the admin client was not created")
 			}
-			return check.Listing("calls", odd)
+			return check.Listing("calls", suspicious)
 		})
 	}
 }
@@ -141,12 +141,14 @@ func (r *Run) callAll(api WholeAPI, s episode.Setup, limit time.Duration, endPro
 	}
 	began := time.Now()
 	for i, part := range ready {
-		if i == len(ready)-1 { // A slow admin call would count as one that fails.
+		// The last part is the admin client. It gets more time, because a slow admin call would count as one that fails.
+		if i == len(ready)-1 {
 			limit = max(limit, adminLimit)
 		}
 		deadline := began.Add(r.Scaled(limit))
-		if !r.Allow(max(workload.PollInterval, time.Until(deadline)), workload.Closed(part, "it has not started")) &&
-			r.shared.Fatal.Load() == nil {
+		remaining := max(workload.PollInterval, time.Until(deadline))
+		started := r.Allow(remaining, workload.Closed(part, "it has not started"))
+		if !started && r.shared.Fatal.Load() == nil {
 			r.env.Note("group %s: the %s has not got through its first calls in time",
 				s.Group, []string{"producer", "transaction", "consumer", "admin client"}[i])
 		}
@@ -216,7 +218,11 @@ func (c callers) produce(open func(episode.Setup) (episode.Producer, error), s e
 		c.repeat(senders, func() { _ = p.Enqueue(value); works() })
 	case p.Transact != nil:
 		commit := false
-		c.repeat(1, func() { commit = !commit; _ = p.Transact(c.ctx, []string{value}, commit); works() })
+		c.repeat(1, func() {
+			commit = !commit
+			_ = p.Transact(c.ctx, []string{value}, commit)
+			works()
+		})
 	}
 	if p.SendAsync != nil && (p.Concurrent || p.Send == nil) {
 		c.repeat(senders, func() { p.SendAsync(c.ctx, value, func(error) { works() }) })

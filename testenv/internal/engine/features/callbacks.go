@@ -45,7 +45,9 @@ func (o *owners) divided(members int) func(context.Context) (int, error) {
 		first := slices.Sorted(maps.Keys(o.owned[0]))
 		second := slices.Sorted(maps.Keys(o.owned[1]))
 		all := slices.Sorted(slices.Values(slices.Concat(first, second)))
-		if min(len(first), 1)+min(len(second), 1) == members && (members == 0 || slices.Equal(all, []int{0, 1, 2})) {
+		owning := min(len(first), 1) + min(len(second), 1)
+		eachHasOneOwner := slices.Equal(all, []int{0, 1, 2})
+		if owning == members && (members == 0 || eachHasOneOwner) {
 			return 0, nil
 		}
 		return 1, fmt.Errorf("the callbacks have left one member with partitions %v, and the other with %v", first, second)
@@ -54,14 +56,16 @@ func (o *owners) divided(members int) func(context.Context) (int, error) {
 
 // callbacks makes a member hand partitions over to a second member, and then closes both.
 func callbacks(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	var o owners
 	options := []feature.Options{o.options(0, topic), o.options(1, topic)}
 	reported := check.RecordsOptionApplies.Within(check.ConsumerLimit)
 	stored := s.append(numbered(topic, "first", 2))
 	first := s.consume(options[0])
-	if first == nil || !first.receives("every record", stored) ||
-		!s.Await(reported.Saying("all partitions are assigned to one member"), o.divided(1)) {
+	if first == nil || !first.receives("every record", stored) {
+		return
+	}
+	if !s.Await(reported.Saying("all partitions are assigned to one member"), o.divided(1)) {
 		return
 	}
 	second := s.consume(options[1])
@@ -81,8 +85,7 @@ func callbacks(s *session) {
 		offsets, err := s.Committed(ctx, topic)
 		for _, r := range stored {
 			if err == nil && offsets[r.Partition] != r.Offset+1 {
-				return fmt.Errorf("partition %d is committed at offset %d, not %d", r.Partition,
-					offsets[r.Partition], r.Offset+1)
+				return fmt.Errorf("partition %d is committed at offset %d, not %d", r.Partition, offsets[r.Partition], r.Offset+1)
 			}
 		}
 		return evidence.OfHarness(err)

@@ -58,7 +58,7 @@ var (
 // Connects returns a feature that sends and consumes records over a special connection that the suite sets up.
 func Connects(name, text string) Feature {
 	return Feature{name, text, func(s *session) {
-		topic := s.newTopic("orders", false)
+		topic := s.newTopic("orders")
 		stored := s.produce("over this connection", feature.Options{}, numbered(topic, "client", 1))
 		s.consumeAll(feature.Options{}, topic, stored, numbered(topic, "reference", 1)...)
 	}}
@@ -77,18 +77,19 @@ func Claims[S any](setup S, features ...Feature) (all []conformance.Claim[S]) {
 
 func defaults(s *session) {
 	const what = "with the defaults"
-	topic, wire := s.newTopic("orders", false), s.Tap()
+	topic := s.newTopic("orders")
+	wire := s.Tap()
 	wire.SetPart("producer")
 	stored := s.produce(what, feature.Options{}, s.samples(topic, "client"))
 	wire.SetPart("consumer")
 	s.consumeAll(feature.Options{}, topic, stored, s.samples(topic, "reference")...)
 	s.reportNulls()
-	// Whether a consumer has committed before it is closed depends on its timers.
+	// The traits of commits are left out, because its timers decide whether a consumer commits before it is closed.
 	traits := slices.DeleteFunc(wire.Traits(), func(t evidence.Trait) bool {
 		return strings.HasPrefix(t.Name, "OffsetCommit ") || strings.HasPrefix(t.Name, "ACK ")
 	})
 	var measured []evidence.Trait
-	if s.withProducer("one by one", feature.Options{Topics: []string{topic}}, func(ctx context.Context, p feature.Producer) error {
+	measure := func(ctx context.Context, p feature.Producer) error {
 		send := func() error { return p.Send(ctx, feature.Record{Topic: topic, Value: []byte("timed")}) }
 		err := send() // it connects
 		if err == nil {
@@ -96,11 +97,13 @@ func defaults(s *session) {
 			measured = append(measured, sizeLimit(ctx, p, topic)...)
 		}
 		return err
-	}) {
+	}
+	if s.withProducer("one by one", feature.Options{Topics: []string{topic}}, measure) {
 		traits = append(traits, measured...)
 	}
 	for _, t := range traits {
-		if !strings.HasSuffix(t.Name, " version") { // under the name that other claims use, a comparison lists it once
+		// A request's version keeps the name that other claims use, so that a comparison lists it only once.
+		if !strings.HasSuffix(t.Name, " version") {
 			t.Name += evidence.ByDefault
 		}
 		s.Report(t)
@@ -109,7 +112,10 @@ func defaults(s *session) {
 
 // sizeLimit notes whether a producer takes a record just below the smallest default limit of the brokers.
 func sizeLimit(ctx context.Context, p feature.Producer, topic string) []evidence.Trait {
-	const kibibytes, patience = 950, 5 * time.Second
+	const (
+		kibibytes = 950
+		patience  = 5 * time.Second
+	)
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	err := p.Send(ctx, feature.Record{Topic: topic, Value: slices.Repeat([]byte("x"), kibibytes<<10)})
@@ -122,7 +128,7 @@ func sizeLimit(ctx context.Context, p feature.Producer, topic string) []evidence
 // start records whether a new group gets earlier records by default. It keeps appending, because nothing shows when a
 // consumer that starts at the end has fetched its offset.
 func start(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	earlier := s.append([]feature.Record{{Topic: topic, Value: []byte("earlier")}})
 	c := s.consume(feature.Options{Topics: []string{topic}, DefaultStart: true})
 	if c == nil {
@@ -133,7 +139,8 @@ func start(s *session) {
 		if _, found := c.find(later); found {
 			return 0, nil
 		}
-		return 1, cmp.Or(evidence.OfHarness(s.Store(ctx, topic, 0, []feature.Record{later.Record})), errors.New("it has got none"))
+		err := s.Store(ctx, topic, 0, []feature.Record{later.Record})
+		return 1, cmp.Or(evidence.OfHarness(err), errors.New("it has got none"))
 	})
 	if c.close() && received {
 		_, found := c.find(earlier[0])
@@ -142,7 +149,7 @@ func start(s *session) {
 }
 
 func batching(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	batched := s.produce("in batches", feature.Options{Linger: 100 * time.Millisecond}, s.samples(topic, "batched"))
 	if batched != nil {
 		makesBatches := check.RecordsOptionApplies.Saying("a producer that lingers makes batches")
@@ -155,7 +162,7 @@ func batching(s *session) {
 }
 
 func compression(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	var stored []Stored
 	for _, codec := range s.Codecs {
 		stored = append(stored, s.produce("with "+codec, feature.Options{Compression: codec}, s.samples(topic, codec))...)
@@ -164,7 +171,7 @@ func compression(s *session) {
 }
 
 func schema(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	o := feature.Options{Schema: true}
 	texts := slices.DeleteFunc(s.samples(topic, "client"),
 		func(r feature.Record) bool { return !utf8.Valid(r.Value) || len(r.Value) == 0 })
@@ -172,7 +179,7 @@ func schema(s *session) {
 }
 
 func keys(s *session) {
-	topic := s.newTopic("orders", true)
+	topic := s.newKeyedTopic("orders")
 	o := feature.Options{Keyed: true}
 	stored := s.produceKeys(topic, o)
 	if len(stored) == 0 {
@@ -190,7 +197,8 @@ func (s *session) produceKeys(topic string, o feature.Options) (stored []Stored)
 	if o.Partitioner != "" {
 		with = " with " + o.Partitioner
 	}
-	// Hash functions differ in their last bytes, and in what they make of the highest bit.
+	// The keys have many lengths and include non-ASCII text, because hash functions differ in how they treat the last
+	// bytes and the highest bit.
 	names := []string{
 		"a", "ab", "abc", "abcd", "abcde", "order-1", "order-2", "order-3", "é", "値段", "0", strings.Repeat("key", 20),
 	}
@@ -249,7 +257,7 @@ func split(all []Stored, isWanted func(Stored) bool) (wanted, unwanted []Stored)
 }
 
 func partitions(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	o := feature.Options{Topics: []string{topic}, Partitions: []int{0, 2}}
 	records := numbered(topic, "client", 3)
 	slices.Reverse(records) // so that a round robin does not pass
@@ -261,7 +269,7 @@ func partitions(s *session) {
 }
 
 func pattern(s *session) {
-	topics := []string{s.newTopic("orders-east", false), s.newTopic("orders-west", false), s.newTopic("invoices", false)}
+	topics := []string{s.newTopic("orders-east"), s.newTopic("orders-west"), s.newTopic("invoices")}
 	s.selects(feature.Options{Pattern: s.TopicName("orders-") + ".*"}, "of another topic", func(round string) (_, _ []Stored) {
 		var all []Stored
 		for i, topic := range topics {
@@ -272,7 +280,7 @@ func pattern(s *session) {
 }
 
 func tags(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	s.selects(feature.Options{Topics: []string{topic}, Tag: "paid"}, "with another tag", func(round string) (_, _ []Stored) {
 		records := numbered(topic, round, 3)
 		for i := range records {
@@ -284,8 +292,8 @@ func tags(s *session) {
 
 func pause(s *session) {
 	const rounds = 5
-	paused := s.newTopic("orders", false)
-	active := s.newTopic("invoices", false)
+	paused := s.newTopic("orders")
+	active := s.newTopic("invoices")
 	add := func(name string) (_, _ []Stored) {
 		return s.append(numbered(paused, "paused-"+name, 2)), s.append(numbered(active, "active-"+name, 2))
 	}
@@ -329,8 +337,10 @@ func creation(s *session) {
 	if s.produce("in a new topic", feature.Options{CreatesTopics: true}, numbered(topic, "client", 1)) == nil {
 		return
 	}
-	// The request decides: a producer may give up before a busy broker has created the topic.
-	topic, wire := s.TopicName("invoices"), s.Tap()
+	// The trait comes from the request and not from the result, because a producer may give up before a busy broker has
+	// created the topic.
+	topic = s.TopicName("invoices")
+	wire := s.Tap()
 	send := func(ctx context.Context, p feature.Producer) error {
 		ctx, cancel := context.WithTimeout(ctx, s.Scaled(creationLimit))
 		defer cancel()
@@ -347,7 +357,7 @@ func creation(s *session) {
 
 // empty tests Pulsar's empty messages, which have no payload on the wire unless they are in a batch.
 func empty(s *session) {
-	topic := s.newTopic("orders", false)
+	topic := s.newTopic("orders")
 	message := func(key string, headers ...feature.Header) feature.Record {
 		return feature.Record{Topic: topic, Key: []byte(key), Value: []byte{}, Headers: headers}
 	}
@@ -360,7 +370,7 @@ func empty(s *session) {
 		return
 	}
 	if c.receives("batched empty messages, and later ones", append(batched, later...)) {
-		s.Verify(check.RecordsEmpty, func(context.Context) error { return check.Listing("skipped messages", c.filter(alone, false)) })
+		s.Verify(check.RecordsEmpty, func(context.Context) error { return check.Listing("skipped messages", c.missing(alone)) })
 	}
 	c.close()
 }

@@ -40,17 +40,19 @@ var CodecCosts = conformance.With(func(d Driver, r *conformance.Run) {
 	if s.NewProducer == nil || len(s.Codecs) == 0 {
 		return
 	}
-	m := &codecMeter{session: s, topic: s.newTopic("codecs", false), alone: claims.Alone()}
+	m := &codecMeter{session: s, topic: s.newTopic("codecs"), alone: claims.Alone()}
 	var traits []evidence.Trait
-	if s.Completes(check.CallsComplete.Within(check.ConsumerLimit+check.ProducerLimit), func(ctx context.Context) error {
-		defer m.consume(ctx)()
+	measureAll := func(ctx context.Context) error {
+		stopConsumer := m.consume(ctx)
+		defer stopConsumer()
 		ctx, cancel := context.WithTimeout(ctx, check.ProducerLimit)
 		defer cancel()
 		for _, codec := range s.Codecs {
 			traits = append(traits, m.measure(ctx, codec)...)
 		}
 		return nil
-	}) {
+	}
+	if s.Completes(check.CallsComplete.Within(check.ConsumerLimit+check.ProducerLimit), measureAll) {
 		s.Report(traits...)
 	}
 })
@@ -118,7 +120,8 @@ func (m *codecMeter) measure(ctx context.Context, codec string) []evidence.Trait
 		runtime.ReadMemStats(&after)
 		allocated.Samples = append(allocated.Samples, float64(after.TotalAlloc-before.TotalAlloc)/recordsPerRound/(1<<10))
 	}
-	const minHeap = 4 * codecProducers // MiB; the ratio of two small differences is noise
+	// The sample is at least this many MiB, because a comparison of two smaller values would only show noise.
+	const minHeap = 4 * codecProducers
 	heap.Samples = []float64{max(minHeap, conformance.LiveHeap()-heapBefore)}
 	if !m.alone() {
 		return []evidence.Trait{took}

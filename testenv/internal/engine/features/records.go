@@ -90,8 +90,8 @@ func clone(r feature.Record) feature.Record {
 	return r
 }
 
-// differences returns an error that names each field in which a record differs. A zero time is not compared, nor is
-// null with empty.
+// differences returns an error that names each field in which a record differs. It skips a time that is zero in want,
+// and treats null and empty as equal.
 func differences(want, got feature.Record) error {
 	var found []string
 	differs := func(field string, want, got any) {
@@ -131,8 +131,10 @@ func ownHeaders(r feature.Record) []feature.Header {
 func nullChanges(want, got feature.Record) (changes []string) {
 	name := map[bool]string{true: "null", false: "empty"}
 	for field, pair := range map[string][2][]byte{"key": {want.Key, got.Key}, "value": {want.Value, got.Value}} {
-		if len(pair[0])+len(pair[1]) == 0 && (pair[0] == nil) != (pair[1] == nil) {
-			changes = append(changes, fmt.Sprintf("%s %s becomes %s", name[pair[0] == nil], field, name[pair[1] == nil]))
+		hasNoBytes := len(pair[0])+len(pair[1]) == 0
+		wasNull, isNull := pair[0] == nil, pair[1] == nil
+		if hasNoBytes && wasNull != isNull {
+			changes = append(changes, fmt.Sprintf("%s %s becomes %s", name[wasNull], field, name[isNull]))
 		}
 	}
 	return changes

@@ -41,8 +41,12 @@ func step(claim func(*session)) conformance.Step {
 	})
 }
 
-// newTopic creates a topic. After a failure, the reference client reads this topic to help assign blame.
-func (s *session) newTopic(suffix string, keyed bool) string {
+func (s *session) newTopic(suffix string) string { return s.createTopic(suffix, false) }
+
+func (s *session) newKeyedTopic(suffix string) string { return s.createTopic(suffix, true) }
+
+// createTopic creates a topic. After a failure, the reference client reads this topic to help assign blame.
+func (s *session) createTopic(suffix string, keyed bool) string {
 	topic := s.TopicName(suffix)
 	s.Prepare("the reference client creates a topic", func(ctx context.Context) error { return s.Create(ctx, topic, keyed) })
 	s.Env().Witness("the reference client reads the topic", testenv.Independent(func(ctx context.Context) error {
@@ -88,7 +92,10 @@ func (s *session) supports(c check.Check, calls func(context.Context) error) boo
 }
 
 func (s *session) withProducer(what string, o feature.Options, calls func(context.Context, feature.Producer) error) bool {
-	return s.NewProducer != nil && s.supports(check.RecordsSent.Saying("records are acknowledged "+what), func(ctx context.Context) error {
+	if s.NewProducer == nil {
+		return false
+	}
+	return s.supports(check.RecordsSent.Saying("records are acknowledged "+what), func(ctx context.Context) error {
 		p, err := s.NewProducer(o)
 		if err != nil {
 			return err
@@ -125,22 +132,24 @@ func (s *session) produce(what string, o feature.Options, records []feature.Reco
 		partitions = 1
 	}
 	stored, found := s.awaitStored(check.RecordsStored.Saying("every record is stored "+what), records, partitions)
-	if !found || !s.Verify(check.RecordsStoredIntact.Saying("every field is stored as it was sent "+what),
-		func(context.Context) (err error) {
-			for i, want := range records {
-				got := stored[i]
-				s.nulls["stored"] = append(s.nulls["stored"], nullChanges(want, got.Record)...)
-				err = errors.Join(err, differences(want, got.Record))
-				if o.Partitions != nil && got.Partition != want.Partition {
-					err = errors.Join(err,
-						fmt.Errorf("record %s is in partition %d, not %d", id(want), got.Partition, want.Partition))
-				}
-				if o.Compression != "" && len(want.Value) > compressible && got.Codec != o.Compression {
-					err = errors.Join(err, fmt.Errorf("record %s has the codec %s", id(want), got.Codec))
-				}
+	if !found {
+		return nil
+	}
+	intact := func(context.Context) (err error) {
+		for i, want := range records {
+			got := stored[i]
+			s.nulls["stored"] = append(s.nulls["stored"], nullChanges(want, got.Record)...)
+			err = errors.Join(err, differences(want, got.Record))
+			if o.Partitions != nil && got.Partition != want.Partition {
+				err = errors.Join(err, fmt.Errorf("record %s is in partition %d, not %d", id(want), got.Partition, want.Partition))
 			}
-			return err
-		}) {
+			if o.Compression != "" && len(want.Value) > compressible && got.Codec != o.Compression {
+				err = errors.Join(err, fmt.Errorf("record %s has the codec %s", id(want), got.Codec))
+			}
+		}
+		return err
+	}
+	if !s.Verify(check.RecordsStoredIntact.Saying("every field is stored as it was sent "+what), intact) {
 		return nil
 	}
 	return stored
@@ -170,7 +179,8 @@ func (s *session) awaitStored(c check.Check, records []feature.Record, partition
 // append stores records of one topic with the reference client, and returns them as stored.
 func (s *session) append(records []feature.Record) []Stored {
 	for p := range Partitions {
-		if own := slices.DeleteFunc(slices.Clone(records), func(r feature.Record) bool { return r.Partition != p }); len(own) > 0 {
+		own := slices.DeleteFunc(slices.Clone(records), func(r feature.Record) bool { return r.Partition != p })
+		if len(own) > 0 {
 			s.Prepare("the reference client appends records", func(ctx context.Context) error { return s.Store(ctx, own[0].Topic, p, own) })
 		}
 	}
@@ -207,10 +217,11 @@ type consumer struct {
 func (s *session) consume(o feature.Options) *consumer {
 	c := &consumer{session: s, done: make(chan struct{}), received: map[string]feature.Record{}}
 	o.Group = s.GroupName
-	if s.NewConsumer == nil || !s.supports(check.RecordsConsumed.Saying("a consumer is created"), func(context.Context) (err error) {
+	create := func(context.Context) (err error) {
 		c.Consumer, err = s.NewConsumer(o, c.handle)
 		return err
-	}) {
+	}
+	if s.NewConsumer == nil || !s.supports(check.RecordsConsumed.Saying("a consumer is created"), create) {
 		return nil
 	}
 	ctx, stop := context.WithCancel(s.Env().Context())
@@ -235,6 +246,12 @@ func (c *consumer) find(r Stored) (feature.Record, bool) {
 	return got, found
 }
 
+// missing returns the IDs of the records that the consumer has not received.
+func (c *consumer) missing(records []Stored) []string { return c.filter(records, false) }
+
+// arrived returns the IDs of the records that the consumer has received.
+func (c *consumer) arrived(records []Stored) []string { return c.filter(records, true) }
+
 func (c *consumer) filter(records []Stored, received bool) (ids []string) {
 	for _, r := range records {
 		if _, found := c.find(r); found == received {
@@ -247,23 +264,27 @@ func (c *consumer) filter(records []Stored, received bool) (ids []string) {
 // receives checks that the consumer gets records as they are stored.
 func (c *consumer) receives(what string, records []Stored) bool {
 	s := c.session
-	return s.Await(check.RecordsConsumed.Saying("the consumer gets "+what), func(context.Context) (int, error) {
-		missing := c.filter(records, false)
+	complete := s.Await(check.RecordsConsumed.Saying("the consumer gets "+what), func(context.Context) (int, error) {
+		missing := c.missing(records)
 		select {
 		case <-c.done:
 			return len(missing), testenv.Permanent(errors.Join(errors.New("the call of Run has returned"), c.err))
 		default:
 			return len(missing), check.Listing("missing records", missing)
 		}
-	}) && s.Verify(check.RecordsConsumedIntact, func(context.Context) (err error) {
+	})
+	if !complete {
+		return false
+	}
+	return s.Verify(check.RecordsConsumedIntact, func(context.Context) (err error) {
 		for _, want := range records {
 			got, _ := c.find(want)
 			got.DeliverAt = want.DeliverAt
 			s.nulls["consumed"] = append(s.nulls["consumed"], nullChanges(want.Record, got)...)
 			err = errors.Join(err, differences(want.Record, got))
-			if s.Offsets && (got.Topic != want.Topic || got.Partition != want.Partition || got.Offset != want.Offset) {
-				err = errors.Join(err,
-					fmt.Errorf("record %s is said to be at %s, not at %s", id(got), place(got), place(want.Record)))
+			samePlace := got.Topic == want.Topic && got.Partition == want.Partition && got.Offset == want.Offset
+			if s.Offsets && !samePlace {
+				err = errors.Join(err, fmt.Errorf("record %s is said to be at %s, not at %s", id(got), place(got), place(want.Record)))
 			}
 		}
 		return err
@@ -276,7 +297,7 @@ func place(r feature.Record) string {
 
 func (c *consumer) omits(what string, records []Stored) {
 	c.session.Verify(check.RecordsSelected.Saying("the consumer gets no record "+what), func(context.Context) error {
-		return check.Listing("unwanted records", c.filter(records, true))
+		return check.Listing("unwanted records", c.arrived(records))
 	})
 }
 
@@ -306,8 +327,11 @@ func (s *session) reportNulls() {
 	for part, tested := range map[string]bool{"stored": s.NewProducer != nil, "consumed": s.NewConsumer != nil} {
 		if s.Nulls && tested {
 			changes := slices.Compact(slices.Sorted(slices.Values(s.nulls[part])))
-			s.Report(evidence.Trait{Name: "null and empty when " + part,
-				Value: cmp.Or(strings.Join(changes, ", "), "unchanged"), Blocks: true})
+			s.Report(evidence.Trait{
+				Name:   "null and empty when " + part,
+				Value:  cmp.Or(strings.Join(changes, ", "), "unchanged"),
+				Blocks: true,
+			})
 		}
 	}
 }

@@ -52,7 +52,7 @@ type Broker struct {
 
 	mu         sync.Mutex
 	partitions []*partition
-	// members are in the order in which they joined. generation changes with them.
+	// members are in the order in which they joined. generation grows with each change of the members.
 	members             []*int
 	generation          int
 	rebalancing         bool
@@ -240,7 +240,7 @@ func (b *Broker) Members(context.Context) (int, error) {
 func (b *Broker) Evict(context.Context) error {
 	return b.change(func() {
 		b.members = nil
-		b.generation = b.generation + 1
+		b.generation++
 	})
 }
 

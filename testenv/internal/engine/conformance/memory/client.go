@@ -77,10 +77,11 @@ type connection struct {
 }
 
 func (c client) connect(pause time.Duration) *connection {
-	conn, b := &connection{client: c, pause: pause}, c.broker
+	conn := &connection{client: c, pause: pause}
+	b := c.broker
 	_ = b.change(func() {
-		b.dials = b.dials + 1
-		b.open = b.open + 1
+		b.dials++
+		b.open++
 		conn.resets = b.resets
 	})
 	if c.Bug == LeaksGoroutine {
@@ -114,7 +115,9 @@ func (c *connection) request(ctx context.Context, kind Request, apply func() err
 			b.open++
 		}
 		c.resets = b.resets
-		b.spinning = b.spinning || err != nil && (c.Bug == SpinsAfterError || c.Bug == NoBackOff)
+		if err != nil && (c.Bug == SpinsAfterError || c.Bug == NoBackOff) {
+			b.spinning = true
+		}
 	})
 	if err != nil && ctx.Err() == nil {
 		c.firstError.CompareAndSwap(nil, new(time.Now()))

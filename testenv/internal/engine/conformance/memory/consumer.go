@@ -44,11 +44,11 @@ type consumer struct {
 	id         *int
 	generation int
 	// partitions is the number of partitions that the consumer knows of.
-	partitions             int
-	positions              map[int]int64
-	truncations            map[int]int
-	dirty                  bool
-	refreshedAt, committed time.Time
+	partitions               int
+	positions                map[int]int64
+	truncations              map[int]int
+	dirty                    bool
+	refreshedAt, committedAt time.Time
 }
 
 type fetched struct {
@@ -58,7 +58,7 @@ type fetched struct {
 }
 
 func (c client) consume(ctx context.Context, handle func(string) error) error {
-	m := &consumer{connection: c.connect(c.ConsumerPause), handle: handle, id: new(int), generation: -1, committed: time.Now()}
+	m := &consumer{connection: c.connect(c.ConsumerPause), handle: handle, id: new(int), generation: -1, committedAt: time.Now()}
 	defer m.close()
 	defer m.leave(context.WithoutCancel(ctx))
 	for ctx.Err() == nil {
@@ -116,17 +116,17 @@ func (m *consumer) poll(ctx context.Context) error {
 		return err
 	}
 	m.handleAll(ctx, batch)
-	if time.Since(m.committed) < commitInterval || ctx.Err() != nil {
+	if time.Since(m.committedAt) < commitInterval || ctx.Err() != nil {
 		return nil //nolint:nilerr // The end of the context is the regular way to stop.
 	}
-	m.committed = time.Now()
+	m.committedAt = time.Now()
 	return m.commit(ctx)
 }
 
 func (m *consumer) join() error {
 	if b := m.broker; !slices.Contains(b.members, m.id) {
 		b.members = append(b.members, m.id)
-		b.generation = b.generation + 1
+		b.generation++
 	}
 	return nil
 }

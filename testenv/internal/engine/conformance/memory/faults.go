@@ -95,7 +95,7 @@ func (b *Broker) KeepRebalancing() testenv.Fault {
 		return func(context.Context) error {
 			return b.change(func() {
 				b.rebalancing = rebalancing
-				b.generation = b.generation + 1
+				b.generation++
 			})
 		}
 	}

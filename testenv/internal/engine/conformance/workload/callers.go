@@ -45,8 +45,8 @@ type caller struct {
 	id int
 	// owed is how many further calls must be acknowledged, however far behind the consumer is.
 	owed atomic.Int64
-	// earlier is 1 until the first acknowledgement after owed was set. That call may have begun before, but also counts
-	// as progress.
+	// earlier is 1 from the time when owed is set until the next acknowledgement. The acknowledged call may have begun
+	// earlier, and then does not reduce owed, but it still counts as progress.
 	earlier atomic.Int64
 	// burst is the size of the next call, if it is not zero. It is reset when that call returns.
 	burst    atomic.Int64
@@ -63,14 +63,14 @@ func (p *Producers) ReleaseCallers() {
 	}
 }
 
-func (p *Producers) runCallers(running, calls context.Context, one *Producer, send Send) {
+func (p *Producers) runCallers(running, calls context.Context, producer *Producer, send Send) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	for _, c := range one.callers {
+	for _, c := range producer.callers {
 		all.Go(func() {
 			for p.awaitTurn(running, c) {
 				if err := p.callNext(calls, c, send); err != nil {
-					one.latest.Store(&err)
+					producer.latest.Store(&err)
 					if p.NoteFatal(err, p.hasSent.Load()) {
 						return
 					}
@@ -86,12 +86,15 @@ func (p *Producers) awaitTurn(ctx context.Context, c *caller) bool {
 	due := time.Now().Add(rand.N(time.Second))
 	for {
 		poll.Sleep(ctx, rand.N(PollInterval))
-		room := !p.HasConsumer() || int64(p.Topic.History.Backlog()) < p.BurstSize.Load()
+		hasRoom := !p.HasConsumer() || int64(p.Topic.History.Backlog()) < p.BurstSize.Load()
 		switch {
 		case ctx.Err() != nil:
 			return false
-		case c.id >= p.Callers-int(p.Reserved.Load()):
-		case c.owed.Load() > 0, c.burst.Load() > 0, room && !p.Idling.Load() && (p.Rushing.Load() || time.Now().After(due)):
+		case c.id >= p.Callers-int(p.Reserved.Load()): // This caller is reserved, and keeps waiting.
+		case c.owed.Load() > 0, c.burst.Load() > 0:
+			return true
+		case !hasRoom, p.Idling.Load(): // The caller keeps waiting, since no goal needs its call.
+		case p.Rushing.Load(), time.Now().After(due):
 			return true
 		}
 	}
@@ -102,7 +105,8 @@ func (p *Producers) callNext(ctx context.Context, c *caller, send Send) error {
 	if size > 0 {
 		defer c.burst.Store(0)
 	} else {
-		size = 1 + rand.N(max(1, min(usualCall, p.BurstSize.Load()/MaxCallers)))
+		largest := max(1, min(usualCall, p.BurstSize.Load()/MaxCallers))
+		size = 1 + rand.N(largest)
 	}
 	if p.Topic.History.Promises().Transactional {
 		size = max(size, 3) // so that a transaction can be torn

@@ -161,10 +161,12 @@ func (g *Group) ConsumesFirst(partitions int) Goal {
 	var appended time.Time
 	markers := make([][]history.ID, partitions)
 	unhandled := g.Unhandled()
-	members, previous := slices.Clone(g.Members), -1
+	members := slices.Clone(g.Members)
+	previous := -1
 	return func(ctx context.Context) (int, error) {
 		left, began := unhandled(), time.Now()
-		// A consumer that skips a marker has not stalled, so an idle one gets more.
+		// A consumer that has skipped a marker has not necessarily stalled, so it gets new markers whenever it has
+		// handled no earlier record for a second.
 		if time.Since(appended) > time.Second {
 			if previous < 0 || left == previous {
 				last, err := g.Topic.AppendToAll(ctx, 1)
@@ -188,8 +190,8 @@ func (g *Group) ConsumesFirst(partitions int) Goal {
 			return 0, nil
 		}
 		if took := time.Since(began); took > slowAppend && len(markers[0]) == 1 {
-			return left,
-				evidence.OfHarness(fmt.Errorf("the reference client needed %v to append the first new records", took.Round(time.Second)))
+			slow := fmt.Errorf("the reference client needed %v to append the first new records", took.Round(time.Second))
+			return left, evidence.OfHarness(slow)
 		}
 		err := fmt.Errorf("no new record of partitions %v was handled (%v)", stalled, g.Topic.Store)
 		for _, m := range members {
@@ -203,7 +205,8 @@ func (g *Group) ConsumesFirst(partitions int) Goal {
 
 // Shares returns the goal that every member has been delivered a record.
 func (g *Group) Shares() Goal {
-	members, feed := slices.Clone(g.Members), g.Consumes()
+	members := slices.Clone(g.Members)
+	feed := g.Consumes()
 	return func(ctx context.Context) (int, error) {
 		i := slices.IndexFunc(members, func(m *Member) bool { return m.delivered.Load() == 0 })
 		if i < 0 {

@@ -44,12 +44,14 @@ func (f *HandlerFault) hit(id history.ID, first bool) error {
 	}
 	target := f.Target()
 	isTarget := target != 0 && target == id
-	fails := isTarget && f.deliveries.Add(1) <= f.Fails || f.All && first && f.Fails > 0
+	targetFails := isTarget && f.deliveries.Add(1) <= f.Fails
+	firstDeliveryFails := f.All && first && f.Fails > 0
 	time.Sleep(f.Takes)
-	if f.Hangs && (isTarget || f.All && target != 0) {
+	followsTarget := f.All && target != 0
+	if f.Hangs && (isTarget || followsTarget) {
 		<-f.released
 	}
-	if fails {
+	if targetFails || firstDeliveryFails {
 		return errHandler
 	}
 	return nil

@@ -75,10 +75,16 @@ func (p *Producers) StartForOneCall(begin <-chan struct{}, records int, timeout 
 }
 
 // start creates a producer in the background, retrying as a service does, and then runs work.
-func (p *Producers) start(work func(running, calls context.Context, one *Producer, send Send)) *Producer {
+func (p *Producers) start(work func(running, calls context.Context, producer *Producer, send Send)) *Producer {
 	calls, cancel := context.WithCancel(p.Env.Context())
 	running, drain := context.WithCancel(calls)
-	one := &Producer{Drain: drain, Cancel: cancel, Created: make(chan struct{}), Idle: make(chan struct{}), Closed: make(chan struct{})}
+	producer := &Producer{
+		Drain:   drain,
+		Cancel:  cancel,
+		Created: make(chan struct{}),
+		Idle:    make(chan struct{}),
+		Closed:  make(chan struct{}),
+	}
 	produce := p.Produce
 	attempt := p.newInstance
 	closing := p.Owner.NewInstance(p.Env.Context())
@@ -95,26 +101,27 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 		if p.Produce == nil {
 			id = history.Reference
 		}
-		one.callers = append(one.callers, &caller{id: id})
+		producer.callers = append(producer.callers, &caller{id: id})
 	}
 	stops := make(chan func(), 1)
 	p.Env.Go(func(context.Context) {
-		defer close(one.Idle)
+		defer close(producer.Idle)
 		defer close(stops)
 		for ; running.Err() == nil; poll.Sleep(running, restartPause) {
 			attempt()
 			send, stop, err := produce()
 			if err == nil {
 				stops <- stop
-				close(one.Created)
-				work(running, calls, one, send)
+				close(producer.Created)
+				work(running, calls, producer, send)
 				return
 			}
-			one.latest.Store(&err)
+			producer.latest.Store(&err)
 			if p.NoteFatal(err, p.hasSent.Load()) {
 				return
 			}
-			// A service would still be waiting, so another attempt would hide that.
+			// Produce has not returned yet. A service would still be waiting for it, so another attempt would hide the
+			// hang.
 			if overdue, ok := errors.AsType[*clientcall.OverdueError](err); ok {
 				select {
 				case <-overdue.Done:
@@ -123,20 +130,20 @@ func (p *Producers) start(work func(running, calls context.Context, one *Produce
 			}
 		}
 	})
-	one.Close = sync.OnceFunc(func() {
+	producer.Close = sync.OnceFunc(func() {
 		go func() {
-			defer close(one.Closed)
+			defer close(producer.Closed)
 			closing()
 			if !p.ClosesDuringSends {
-				<-one.Idle
+				<-producer.Idle
 			}
 			if stop := <-stops; stop != nil {
 				p.NoteFatal(clientcall.Call("stop", func() error { stop(); return nil }), true)
 			}
 		}()
 	})
-	p.Env.CloseAtEnd("the producer", func() { one.Close(); <-one.Closed })
-	return one
+	p.Env.CloseAtEnd("the producer", func() { producer.Close(); <-producer.Closed })
+	return producer
 }
 
 func (p *Producers) referenceProducer() (Send, func(), error) {
@@ -155,7 +162,8 @@ func (p *Producers) call(ctx context.Context, caller, size int, send Send) error
 	}
 	if caller != history.Reference {
 		p.hasSent.CompareAndSwap(false, err == nil)
-		if hung := p.timer.record(began, err); err != nil && hung > p.HungFor && ctx.Err() == nil {
+		hung := p.timer.record(began, err)
+		if err != nil && hung > p.HungFor && ctx.Err() == nil {
 			p.TimedOut.Keep(fmt.Errorf("a call hung for %v after the fault had ended, then failed: %w", hung.Round(time.Second), err))
 		}
 	}
@@ -185,13 +193,14 @@ func (p *Producer) Acknowledges(n int64) Goal {
 		c.earlier.Store(1)
 		c.owed.Store(n)
 	}
-	return p.none("have no new acknowledgement", func(c *caller) int64 { return c.owed.Load() + c.earlier.Load() })
+	return p.noCallerBehind("have no new acknowledgement", func(c *caller) int64 { return c.owed.Load() + c.earlier.Load() })
 }
 
 // StopsFailing returns the goal that one round of calls has no failure. A producer that has lost one partition
 // still gets most calls acknowledged.
 func (p *Producer) StopsFailing() Goal {
-	before, round := p.latest.Load(), p.Acknowledges(2)
+	before := p.latest.Load()
+	round := p.Acknowledges(2)
 	return func(ctx context.Context) (int, error) {
 		left, err := round(ctx)
 		if latest := p.latest.Load(); err == nil && latest != before {
@@ -209,7 +218,7 @@ func (p *Producer) Returns(n int64, otherwise string) Goal {
 	for _, c := range p.callers {
 		c.returned.Store(0)
 	}
-	return p.none(otherwise, func(c *caller) int64 { return max(0, n-c.returned.Load()) })
+	return p.noCallerBehind(otherwise, func(c *caller) int64 { return max(0, n-c.returned.Load()) })
 }
 
 // SendBurst divides records among the callers, and returns the goal that these calls have returned.
@@ -230,15 +239,17 @@ func (p *Producer) SendAlone(records int64) Goal {
 func (p *Producer) IsBursting() bool { return p.callers[0].burst.Load() > 0 }
 
 func (p *Producer) burstsReturn() Goal {
-	return p.none("are still sending", func(c *caller) int64 { return c.burst.Load() })
+	return p.noCallerBehind("are still sending", func(c *caller) int64 { return c.burst.Load() })
 }
 
-func (p *Producer) none(state string, count func(*caller) int64) Goal {
+// noCallerBehind returns the goal that count is zero for every caller. state describes the other callers in the error.
+func (p *Producer) noCallerBehind(state string, count func(*caller) int64) Goal {
 	return func(context.Context) (left int, err error) {
 		behind := 0
 		for _, c := range p.callers {
 			if n := count(c); n > 0 {
-				left, behind = left+int(n), behind+1
+				left += int(n)
+				behind++
 			}
 		}
 		if behind == 0 {

@@ -85,7 +85,8 @@ func (t *Topic) AppendTo(ctx context.Context, partition int, records ...history.
 // issueWithOneKey returns up to five new records with the same key. The records that it skips are never sent.
 func (t *Topic) issueWithOneKey() (records []history.Span) {
 	for i := 0; i < 500 && len(records) < 5; i++ {
-		if next := t.Issue(history.Reference, 1); i == 0 || t.Key(t.text(next.First)) == t.Key(t.text(records[0].First)) {
+		next := t.Issue(history.Reference, 1)
+		if i == 0 || t.Key(t.text(next.First)) == t.Key(t.text(records[0].First)) {
 			records = append(records, next)
 		}
 	}
@@ -115,7 +116,8 @@ func (t *Topic) read(ctx context.Context, result func(*history.History, int, [][
 
 // ReadPartition returns the records of a partition, at least up to the record last.
 func (t *Topic) ReadPartition(ctx context.Context, partition int, last history.ID) ([]history.Stored, error) {
-	// Growing a slice of millions of records would double its memory.
+	// The capacity is an even share of the records plus 5%, because growing a slice of millions of records would double
+	// its memory.
 	stored := make([]history.Stored, 0, t.History.Len()/max(1, t.Partitions())*21/20)
 	shared := history.SharedTexts{}
 	err := t.scan(ctx, partition, t.text(last), func(r store.Record) {

@@ -40,8 +40,8 @@ func (p *Producers) FaultBegins() {
 	p.timer.healthySince = time.Time{}
 }
 
-// FaultsEnd restores the callers' usual pace. lasted is the faults' duration, and an exponential back-off may last as
-// long again.
+// FaultsEnd restores the callers' usual pace. lasted is the faults' duration. The broker counts as healthy only after
+// the same time has passed again, because a client's exponential back-off may last that long.
 func (p *Producers) FaultsEnd(lasted time.Duration) {
 	p.Rushing.Store(false)
 	p.Impatient.Store(false)

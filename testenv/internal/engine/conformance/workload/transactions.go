@@ -82,7 +82,8 @@ func (p *transactional) send(ctx context.Context, values ...string) error {
 	}
 	p.begun++
 	commit := p.CommitsOnly || p.begun%abortEvery != 2
-	records := history.Span{First: p.Topic.History.Stored(0, p.Topic.value(values[0])).ID, N: len(values)}
+	first := p.Topic.History.Stored(0, p.Topic.value(values[0])).ID
+	records := history.Span{First: first, N: len(values)}
 	err := p.attempt(ctx, commit, records)
 	if err != nil {
 		ctx, cancel := context.WithTimeout(ctx, p.Limit/2)
@@ -109,10 +110,12 @@ func (p *transactional) attempt(ctx context.Context, commit bool, records histor
 	if !commit {
 		p.Topic.History.Append(history.Event{Kind: history.Aborted, Span: records})
 	}
-	if err := p.current.End(ctx, commit); err != nil && commit {
+	err := p.current.End(ctx, commit)
+	if err != nil && commit {
 		p.CommitFailed.Store(true)
 		return fmt.Errorf("%w: %w", errCommit, err)
-	} else if err != nil {
+	}
+	if err != nil {
 		return fmt.Errorf("abort a transaction: %w", err)
 	}
 	return nil
