@@ -57,7 +57,7 @@ var kafkaClaims = []claim{{
 		"when a partition leader's disk is full, the producer resumes at the next leader within 30 s and the consumer within 45 s; "+
 			stored+", and is consumed"),
 	Setup: setup{spec: testenv.KafkaSpec{Brokers: 3, DataLimit: 256 << 20}},
-	// A broker exits when its only log directory fails.
+	// The last step restarts the broker, which exits when its only log directory fails.
 	Steps: steps{oneLeader, start, onLeader((*testenv.Broker).FillDisk), bothResumeSoon, engine.Heal, onLeader((*testenv.Broker).Restart)},
 }, {
 	Claim: dedicated("followers-hang",

@@ -70,7 +70,7 @@ var combinedClaims = []claim{{
 	Claim: concurrent("errors-recur",
 		"a producer with little traffic that meets twelve transient errors, with successes in between, retries each time, and "+stored),
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
-	// A failed batch is then alone in its queue, and new records arrive during the back-off.
+	// With little traffic, a failed batch is alone in its queue, and new records arrive during the back-off.
 	Steps: steps{needsKafka(1, 0), oneLeader, start, getsAcks, engine.With((*driver).repeatErrors)},
 }, {
 	Claim: concurrent("moved-in-flight",
@@ -113,7 +113,8 @@ var combinedClaims = []claim{{
 	Claim: concurrent("commits-rejected",
 		"a consumer whose last commits are rejected for 6 s repeats them, although no further record arrives"),
 	Needs: engine.Consumer, Setup: setup{spec: threeBrokers},
-	// Clients retry the errors of a coordinator within the request, and others with a later commit.
+	// The claim tries two kinds of error. Clients retry a coordinator's error immediately, but leave other errors to a
+	// later commit.
 	Steps: steps{
 		needsKafka(1, 0), start, engine.RetriesCommit(rejectCommits(kerr.NotCoordinator, kerr.NotCoordinator)),
 		engine.RetriesCommit(rejectCommits(kerr.UnknownTopicOrPartition, kerr.UnknownServerError)),
@@ -131,7 +132,8 @@ var combinedClaims = []claim{{
 }, {
 	Claim: concurrent("close-unreachable",
 		"a producer closes with records queued while all packets to the brokers are dropped, and "+stored),
-	// The consumers of franz-go, sarama and confluent-kafka-go need more than 75 s to close then.
+	// The claim leaves the consumer out, because those of franz-go, sarama and confluent-kafka-go need more than 75 s
+	// to close under this fault.
 	Needs: engine.Producer, Setup: setup{spec: threeBrokers},
 	Steps: steps{needsKafka(1, 0), start, engine.CloseUnder(onAll((*testenv.Kafka).Unreachable))},
 }, {
@@ -237,7 +239,7 @@ func (d *driver) moveInFlight(r *engine.Run) {
 	rejection := d.kafka.Fail(testenv.KafkaRequests(produce), kerr.NotLeaderForPartition.Code)
 	d.require(rejection.Apply(d.env.Context()))
 	d.env.Go(func(ctx context.Context) { _ = d.sendTo(ctx, invoices) }) // Only the lookups of this send matter.
-	// A client with one request at a time does not send the second record.
+	// This wait may time out, because a client with one request in flight at a time does not send the second record.
 	r.Allow(3*time.Second, engine.Until(func() bool { return rejection.Bites(d.env.Context()) == nil }))
 	d.require(rejection.Heal(d.env.Context()))
 	before := d.kafka.Answers(metadata)

@@ -119,12 +119,12 @@ func Transactor(s episode.Setup, open func() (Transactions, error)) (episode.Pro
 					return nil
 				}
 			}
-			if aborted := t.End(context.WithoutCancel(ctx), false); aborted != nil {
+			if abortErr := t.End(context.WithoutCancel(ctx), false); abortErr != nil {
 				discard()
 				if commit { // A client may reject the abort if the commit may have succeeded.
-					return errors.Join(err, aborted)
+					return errors.Join(err, abortErr)
 				}
-				return explore.ReplacedError{Err: errors.Join(err, aborted)}
+				return explore.ReplacedError{Err: errors.Join(err, abortErr)}
 			}
 			return err
 		}}, err

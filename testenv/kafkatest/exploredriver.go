@@ -61,7 +61,8 @@ func (c Client) startEpisodes(t testing.TB, env *testenv.Env) explore.Driver {
 		"file.delete.delay.ms":                 "1000",
 
 		"log.segment.delete.delay.ms": "1000",
-		// Only full segments are compacted, and these have 100 MiB by default.
+		// The segments are small, because only full ones are compacted, and these topics have segments of 100 MiB by
+		// default.
 		"offsets.topic.segment.bytes":         "1048576",
 		"transaction.state.log.segment.bytes": "1048576",
 		// The brokers would keep the groups of deleted topics for ten minutes, and transactional IDs for a week.
@@ -190,9 +191,10 @@ func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) 
 		if p == len(t.tails) {
 			t.tails = append(t.tails, reference.Tail{})
 		}
-		if err := t.reference.Follow(ctx, t.name, p, &t.tails[p], func(r reference.Record) {
+		collect := func(r reference.Record) {
 			all[p] = append(all[p], explore.Record{Offset: r.Offset, Value: t.client.form().Value(r.Value)})
-		}); err != nil {
+		}
+		if err := t.reference.Follow(ctx, t.name, p, &t.tails[p], collect); err != nil {
 			return nil, err
 		}
 	}

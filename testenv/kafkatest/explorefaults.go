@@ -21,8 +21,8 @@ import (
 func episodeRequests() []explore.Request {
 	w := explore.Weights
 	all := requestTable().Episodes(addEpisodeFaults)
-	// A group that starts with such metadata rightly ignores the partition until its next refresh, so only producer
-	// episodes use this fault.
+	// Only the episodes of producers use this fault. A group that starts with metadata that lacks a partition rightly
+	// ignores the partition until its next refresh.
 	stale := explore.Request{Name: "stale-metadata", Weights: w(2, 1, 0), Causes: []string{"produce.not-leader-or-follower"},
 		Faults: []explore.Fault{
 			explore.OnFrames("partition-missing", int(kmsg.Metadata), link.Up, explore.Always(framing.Edit(frames.OmitNewestPartition))),
@@ -47,8 +47,10 @@ func episodeRequests() []explore.Request {
 func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 	q.Sent = explore.SentFrames(int(key))
 	q.Faults = slices.Concat(explore.RequestFaults(int(key)), explore.ResponseFaults(int(key)), errorFaults(key))
-	if slices.Contains([]kmsg.Key{kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup,
-		kmsg.SyncGroup, kmsg.TxnOffsetCommit}, key) {
+	memberRequests := []kmsg.Key{
+		kmsg.Heartbeat, frames.ConsumerGroupHeartbeat, kmsg.OffsetCommit, kmsg.JoinGroup, kmsg.SyncGroup, kmsg.TxnOffsetCommit,
+	}
+	if slices.Contains(memberRequests, key) {
 		q.Faults = append(q.Faults, eviction(key))
 	}
 	if key == kmsg.Produce || key == kmsg.Fetch || key == kmsg.Metadata {
@@ -63,9 +65,10 @@ func addEpisodeFaults(q *explore.Request, key kmsg.Key) {
 		q.Faults = slices.DeleteFunc(q.Faults, func(f explore.Fault) bool { return f.Name == "request-delayed" })
 	}
 	if key == kmsg.Metadata {
-		q.Faults = append(q.Faults, explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
+		brokerMissing := explore.OnFrames("broker-missing", int(key), link.Up, func(explore.Injection) framing.Action {
 			return framing.Edit(frames.OmitBroker(1 + rand.Int32N(episodeBrokers)))
-		}), emptyMetadata(), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
+		})
+		q.Faults = append(q.Faults, brokerMissing, emptyMetadata(), explore.OnFrames("former-address", int(key), link.Up, formerAddress))
 	}
 	if key == kmsg.FindCoordinator {
 		q.Faults = append(q.Faults, explore.OnFrames("former-coordinator", int(key), link.Up, formerCoordinator))
@@ -128,7 +131,8 @@ func hintStaleLeaders(ctx context.Context, in explore.Injection) error {
 	if err != nil {
 		return err
 	}
-	return explore.OnFrames("", int(kmsg.Produce), link.Up, explore.Always(framing.Edit(frames.HintLeaders(leaders)))).Inject(ctx, in)
+	hint := explore.Always(framing.Edit(frames.HintLeaders(leaders)))
+	return explore.OnFrames("", int(kmsg.Produce), link.Up, hint).Inject(ctx, in)
 }
 
 func errorFaults(key kmsg.Key) (faults []explore.Fault) {

@@ -66,7 +66,7 @@ func (d *driver) imitate(r *engine.Run, p frames.Profile) {
 	d.imitated = p.Release
 	rule := rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit))
 	r.RoundTripWith(imitation.Rejected, rule.Remove)
-	// Newer versions lack this field, so no other claim sees it.
+	// Newer versions of the request lack the retention field, so no other claim can report it.
 	for _, t := range wire.Traits() {
 		if t.Name == observed.Retention && p.Name == frames.Profiles[0].Name {
 			r.Report(t)

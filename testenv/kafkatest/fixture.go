@@ -35,6 +35,7 @@ func (f *fixture) require(err error) {
 	}
 }
 
+// replicas returns the IDs of all brokers, with the leader first.
 func (f *fixture) replicas(leader int) []int {
 	all := []int{leader}
 	for id := range f.kafka.Addresses() {
@@ -56,6 +57,7 @@ func (f *fixture) coordinator() int {
 	return id
 }
 
+// next returns the ID of the following broker. The first broker follows the last.
 func (f *fixture) next(id int) int { return id%len(f.kafka.Addresses()) + 1 }
 
 // at returns the Cluster for the client under test. Its addresses begin with the broker whose ID is first.

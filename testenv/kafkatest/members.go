@@ -71,7 +71,7 @@ func (d *driver) killMember(r *conformance.Run) {
 		if len(assigned) == 0 { // a cooperative assignor needs a second rebalance
 			return cmp.Or(err, errors.New("it has no partition"))
 		}
-		// A late commit of the previous owner would overwrite that of the member.
+		// The member waits, because a late commit of the previous owner would overwrite its own commit.
 		<-time.After(1500 * time.Millisecond)
 		return r.HandleElsewhere(ctx, int(assigned[0]), func(offset int64) error { return m.Commit(ctx, assigned[0], offset) })
 	}))
@@ -85,7 +85,8 @@ func (d *driver) killMember(r *conformance.Run) {
 		}})
 }
 
-// KeepRebalancing is for claims about a rebalance that blocks the members, which KIP-848 does not have.
+// KeepRebalancing ends the claim as not run for a group that uses KIP-848, because a rebalance does not block the
+// members of such a group.
 func (d *driver) KeepRebalancing() testenv.Fault {
 	d.requireClassicGroup()
 	return d.kafka.KeepRebalancing(d.group)

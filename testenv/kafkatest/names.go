@@ -48,7 +48,8 @@ func (d *driver) requireSeveralTopics() {
 
 // takeNames names the topic and the group, and removes what an earlier test left under fixed names.
 func (d *driver) takeNames() {
-	d.topic, d.group = cmp.Or(d.client.Topic, d.env.UniqueName("orders")), cmp.Or(d.client.Group, d.env.UniqueName("group"))
+	d.topic = cmp.Or(d.client.Topic, d.env.UniqueName("orders"))
+	d.group = cmp.Or(d.client.Group, d.env.UniqueName("group"))
 	d.offered.name = d.topic
 	if !d.client.hasFixedNames() {
 		return

@@ -16,8 +16,8 @@ import (
 )
 
 func recordClaims() []claim {
-	all := features.Claims(setup{spec: oneBroker}, features.Defaults, features.Batching, features.Codecs, features.Keys,
-		features.Explicit,
+	all := features.Claims(setup{spec: oneBroker},
+		features.Defaults, features.Batching, features.Codecs, features.Keys, features.Explicit,
 		features.Pattern, features.Pause, features.Callback, features.Creation, features.Start)
 	for mechanism := range strings.SplitSeq(kafka.AllMechanisms, ",") {
 		connects := features.Connects("tls-"+strings.ToLower(mechanism),
@@ -40,8 +40,9 @@ func (c *Client) secure(env *testenv.Env, mechanism string) testenv.KafkaSecurit
 var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
 func (d *driver) Target() features.Target {
-	prefix, usable := d.env.UniqueName("features"), codecs[1:]
-	if d.kafka.Before(2, 1) { // KIP-110
+	prefix := d.env.UniqueName("features")
+	usable := codecs[1:]
+	if d.kafka.Before(2, 1) { // Kafka 2.1 added zstd (KIP-110).
 		usable = usable[:3]
 	}
 	return features.Bind(features.Target{

@@ -19,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
-// arrange returns a step that comes before the topic is created.
+// arrange returns a step that needs only the driver. Most such steps configure it before the topic is created.
 func arrange(do func(*driver)) engine.Step {
 	return engine.With(func(d *driver, _ *engine.Run) { do(d) })
 }
@@ -129,7 +129,7 @@ func (d *driver) awaitQuietCommits(ctx context.Context) error {
 	frames := func() int { return d.kafka.Requests(key) + d.kafka.Answers(key) }
 	for previous, rounds := 0, 0; frames() != previous && rounds < 10; rounds++ {
 		previous = frames()
-		// A slow coordinator prolongs the round.
+		// This request makes the round last longer when the coordinator is slow.
 		if _, err := d.Committed(ctx, 1); err != nil {
 			return err
 		}
@@ -205,7 +205,8 @@ func (d *driver) sendToBadNames(r *engine.Run) {
 	r.Do(start)
 	d.requireSeveralTopics()
 	for _, bad := range badNames {
-		returned, before := make(chan error, 1), d.Lookups()
+		returned := make(chan error, 1)
+		before := d.Lookups()
 		r.Inject(testenv.Fault{
 			Name: "a record is sent to a name " + bad.kind,
 			Apply: func(context.Context) error {

@@ -47,15 +47,15 @@ func (c Client) startTrial(t testing.TB, env *testenv.Env, faults sweep.Trial) f
 	}
 	spec.Security = c.Security
 	c.form().Check(env)
-	s := &fixture{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
-	s.requireVersion(1, 0)
+	f := &fixture{t: t, env: env, client: c, kafka: env.StartKafka(spec)}
+	f.requireVersion(1, 0)
 	return func() (*driver, conformance.Client) {
-		d := s.newDriver(uses)
+		d := f.newDriver(uses)
 		t.Cleanup(func() { // Otherwise a long sweep would fill the broker's heap with partitions.
 			if !t.Failed() && !t.Skipped() { // the clients are closed
 				ctx, cancel := context.WithTimeout(env.Context(), 10*time.Second)
 				defer cancel()
-				_ = s.kafka.DeleteTopic(ctx, d.topic) // no verdict depends on it
+				_ = f.kafka.DeleteTopic(ctx, d.topic) // no verdict depends on it
 			}
 		})
 		return d, d.bind(0)

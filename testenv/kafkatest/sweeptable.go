@@ -47,7 +47,8 @@ func addSweepFaults(q *request, key kmsg.Key) {
 	responses := testenv.KafkaResponses(key.Int16())
 	q.Recovers = key == kmsg.Metadata
 	q.Retried = key == kmsg.Produce
-	// A member may rejoin immediately, since the coordinator paces rebalances. Here nothing makes it wait.
+	// A member may rejoin without a pause, because a real coordinator paces rebalances. The injected error skips that
+	// pacing, so the rate of retries is not checked.
 	q.Unmetered = key == kmsg.SyncGroup
 	q.Count = func(d *driver) int { return d.kafka.Requests(key.Int16()) }
 	q.Faults = []variant{{
@@ -95,20 +96,20 @@ var longFailures = map[frames.Failure]sweep.Phase{
 
 func errorResponse(f frames.Failure) variant {
 	all := testenv.KafkaFrames{Key: f.Key.Int16(), Answers: f.Applied}
-	w := variant{Name: explore.ErrorName(f.Name(), f.Applied)}
+	fault := variant{Name: explore.ErrorName(f.Name(), f.Applied)}
 	if f.OfPartition() {
-		w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.OnceOnePartition, sweep.LastingOnePartition}
+		fault.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.OnceOnePartition, sweep.LastingOnePartition}
 	}
-	w.LongIn = longFailures[f]
-	w.Lookups, w.Others = lostRole(f)
-	w.New = func(d *driver, e sweep.Extent) testenv.Fault {
+	fault.LongIn = longFailures[f]
+	fault.Lookups, fault.Others = lostRole(f)
+	fault.New = func(d *driver, e sweep.Extent) testenv.Fault {
 		if e.OnePartition() {
 			return d.kafka.FailPartition(trial.Hits(e, all), f.Code, testenv.AnyPartition)
 		}
 		return d.kafka.Fail(trial.Hits(e, all), f.Code)
 	}
-	w.Watch = func(d *driver) func() int { return d.countEligible(all, f.Code) }
-	return w
+	fault.Watch = func(d *driver) func() int { return d.countEligible(all, f.Code) }
+	return fault
 }
 
 // roles lists, for each role of a broker, the requests that go to it, the errors with which the broker reports that it
@@ -136,7 +137,8 @@ func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver)
 		if f.Applied || !slices.Contains(role.keys, f.Key) || !slices.Contains(role.codes, kerr.TypedErrorForCode(f.Code)) {
 			continue
 		}
-		return func(d *driver) int { return d.kafka.Requests(role.lookup.Int16()) }, func(d *driver) (faults []testenv.Fault) {
+		lookups = func(d *driver) int { return d.kafka.Requests(role.lookup.Int16()) }
+		others = func(d *driver) (faults []testenv.Fault) {
 			for _, key := range role.keys {
 				if key != f.Key {
 					faults = append(faults, reject(key, role.codes[0])(d))
@@ -144,6 +146,7 @@ func lostRole(f frames.Failure) (lookups func(*driver) int, others func(*driver)
 			}
 			return faults
 		}
+		return lookups, others
 	}
 	return nil, nil
 }

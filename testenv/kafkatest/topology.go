@@ -126,9 +126,8 @@ func (d *driver) reuseLeaderAddress(r *engine.Run) {
 func (d *driver) electUnclean(r *engine.Run) {
 	leader := d.next(d.coordinator())
 	d.pinned = []int{leader, d.next(leader)}
-	r.Do(start, engine.TruncateLog(45*time.Second, func(d *driver, write testenv.Probe) testenv.Fault {
-		return d.kafka.ElectUnclean(d.topic, 0, write)
-	}, func(d *driver) testenv.Fault { return d.kafka.Hold(testenv.KafkaRequests(kmsg.Fetch.Int16())) }))
+	elect := func(d *driver, write testenv.Probe) testenv.Fault { return d.kafka.ElectUnclean(d.topic, 0, write) }
+	r.Do(start, engine.TruncateLog(45*time.Second, elect, holdRequests(kmsg.Fetch)))
 }
 
 // cutBootstrap cuts broker 1, the producer's only address, which leads no partition.

@@ -49,7 +49,9 @@ func (d *driver) callWholeAPI(r *engine.Run) {
 		}
 		others = append(others, engine.Protocol{Title: p.Title, Imitate: func() func() {
 			d.imitated = p.Release
-			return rules.Add(framing.Match{Type: framing.Any}, framing.Edit((&frames.Imitation{Profile: p}).Edit)).Remove
+			imitation := &frames.Imitation{Profile: p}
+			rule := rules.Add(framing.Match{Type: framing.Any}, framing.Edit(imitation.Edit))
+			return rule.Remove
 		}})
 	}
 	r.CallWholeAPI(api, s, others...)

@@ -106,7 +106,7 @@ var all = slices.Concat([]claim{{
 }}, timerClaims, sharedClaims(), clusterClaims, featureClaims())
 
 func sharedClaims() []claim {
-	// The timers of these claims must survive a reconnect.
+	// These claims begin with a reconnect, because the client's timers must survive one.
 	afterReconnect := func(c *claim) {
 		c.Steps = slices.Insert(c.Steps, 1, conformance.Inject((*driver).refuseOnce), conformance.Heal, conformance.Resume)
 	}
@@ -172,12 +172,13 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 	client.form().Check(env)
 	c.RequireUpgrade(env, "pulsar")
 	isRequested := claims.IsRequested(env, c.Name) || len(client.Claims) > 0
+	wantsCluster := client.Cluster || isRequested || c.Name == claims.RollingUpgrade
 	switch {
 	case c.Setup.reads && client.Read == nil:
 		env.Unsupported("the client has no reader")
 	case c.Setup.needsSeveral && !client.Shared:
 		env.Unsupported("the subscription admits one consumer only (Client.Shared)")
-	case c.Setup.clustered && c.Name != claims.RollingUpgrade && !client.Cluster && !isRequested:
+	case c.Setup.clustered && !wantsCluster:
 		env.Unsupported("claims about a cluster run with Client.Cluster, in the profile full, or if -run or -case names them")
 	}
 	c.Require(env, conformance.Abilities{

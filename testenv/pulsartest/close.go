@@ -52,13 +52,13 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 			return nil
 		}))
 	r.Do(conformance.Heal)
-	none := d.hasNoProducer(topics...)
+	noProducer := d.hasNoProducer(topics...)
 	d.env.Witness("the producer disappears once the client's connections are cut", testenv.Independent(func(ctx context.Context) error {
 		cut := d.broker.Cut()
-		return errors.Join(cut.Apply(ctx), cut.Bites(ctx), none(ctx), cut.Heal(ctx))
+		return errors.Join(cut.Apply(ctx), cut.Bites(ctx), noProducer(ctx), cut.Heal(ctx))
 	}))
-	if r.Await(check.BrokerNoProducer, conformance.Succeeds(none)) {
-		r.Holds(check.BrokerNoProducerLater, 2*time.Second, none)
+	if r.Await(check.BrokerNoProducer, conformance.Succeeds(noProducer)) {
+		r.Holds(check.BrokerNoProducerLater, 2*time.Second, noProducer)
 	}
 	r.ResetWitness()
 }

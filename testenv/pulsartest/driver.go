@@ -37,7 +37,7 @@ type setup struct {
 	needsSeveral bool
 	// clustered says that the claim needs several brokers.
 	clustered bool
-	// survives says that no broker is killed, because a killed broker could lose acknowledgements.
+	// survives says that no broker is killed, so commits must be durable. A killed broker could lose acknowledgements.
 	survives bool
 }
 
@@ -89,6 +89,7 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 	return d
 }
 
+// with returns a driver for another topic and subscription in the same namespace.
 func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
 	return &driver{
 		setup: d.setup, t: d.t, env: d.env, broker: d.broker, client: d.client,

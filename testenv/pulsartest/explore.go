@@ -137,7 +137,8 @@ func addEpisodeFaults(q *explore.Request, wire command) {
 				f.Denies = true
 				q.Faults = append(q.Faults, f)
 			}
-			// A broker that waits for its metadata store keeps serving the connection.
+			// This fault imitates a broker that waits for its metadata store: it does not respond to this request, but
+			// keeps serving the connection.
 			ignored := explore.OnFrames("request-ignored", number, link.Up, explore.Always(framing.Drop()))
 			ignored.Silent = true
 			q.Faults = append(q.Faults, ignored)

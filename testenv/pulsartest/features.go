@@ -15,7 +15,8 @@ import (
 func featureClaims() []claim {
 	wholeAPI := conformance.WholeAPIClaim(setup{partitions: 3}, conformance.With((*driver).callWholeAPI))
 	situations := conformance.SituationsClaim(setup{partitions: episodePartitions}, conformance.With((*driver).playSituations))
-	return append(append(conformance.Features(setup{partitions: 3}, features.CodecCosts), wholeAPI, situations), recordClaims()...)
+	all := append(conformance.Features(setup{partitions: 3}, features.CodecCosts), wholeAPI, situations)
+	return append(all, recordClaims()...)
 }
 
 func (d *driver) callWholeAPI(r *conformance.Run) {

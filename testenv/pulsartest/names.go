@@ -14,7 +14,8 @@ import (
 func (d *driver) WrongTopic() error {
 	isGiven := func(topic string) bool { return topic == d.topic || strings.HasPrefix(topic, d.topic+"-partition-") }
 	used := slices.Concat(d.broker.Topics("PARTITIONED_METADATA"), d.broker.Topics("LOOKUP"))
-	if d.consuming.Load() && slices.ContainsFunc(used, isGiven) { // perhaps by the producer alone
+	// Perhaps only the producer has looked up the given topic, so a consumer is judged by what it subscribes to.
+	if d.consuming.Load() && slices.ContainsFunc(used, isGiven) {
 		used = d.broker.Topics("SUBSCRIBE")
 	}
 	used = slices.DeleteFunc(slices.Clone(used), func(topic string) bool { return slices.Contains(d.earlier, topic) })

@@ -21,19 +21,22 @@ const queued = 10
 func (d *driver) resetWithFullQueue(r *conformance.Run) {
 	r.Do(conformance.Idle, conformance.HangHandler)
 	for range 3 {
-		var before string
-		if !r.Prepare("the reference client appends a backlog", func(ctx context.Context) error { return r.Append(ctx, queued) }) ||
-			!r.Await(check.ConsumerPrefetches, conformance.Succeeds(d.isFull(&before))) {
+		if !r.Prepare("the reference client appends a backlog", func(ctx context.Context) error { return r.Append(ctx, queued) }) {
+			return
+		}
+		var oldAddress string
+		if !r.Await(check.ConsumerPrefetches, conformance.Succeeds(d.isFull(&oldAddress))) {
 			return
 		}
 		r.Inject(d.broker.ResetConnections())
-		if !r.Await(check.ConsumerReconnects, conformance.Succeeds(func(ctx context.Context) error {
+		reconnected := func(ctx context.Context) error {
 			address, _, err := d.consumer(ctx)
-			if err == nil && address == before {
+			if err == nil && address == oldAddress {
 				err = errors.New("the broker still has its old connection")
 			}
 			return err
-		})) {
+		}
+		if !r.Await(check.ConsumerReconnects, conformance.Succeeds(reconnected)) {
 			return
 		}
 	}
@@ -59,13 +62,14 @@ func (d *driver) isFull(address *string) testenv.Probe {
 	var sent int64
 	var since time.Time
 	return func(ctx context.Context) error {
-		at, now, err := d.consumer(ctx)
+		at, sentNow, err := d.consumer(ctx)
 		if err != nil {
 			return err
 		}
 		*address = at
-		if now != sent {
-			sent, since = now, time.Now()
+		if sentNow != sent {
+			sent = sentNow
+			since = time.Now()
 		}
 		quiet := 500 * time.Millisecond
 		if sent < queued { // the queue is small, or the broker is slow

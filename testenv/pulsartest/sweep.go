@@ -75,16 +75,17 @@ func addSweepFaults(q *request, wire command) {
 			damage("response-truncated", down, (*testenv.Pulsar).Truncate, once))
 	}
 	if fault, ok := unanswered[command]; ok {
-		w := damage("response-dropped", down, fault, once)
-		w.Unanswered = true
-		q.Faults = append(q.Faults, w)
+		dropped := damage("response-dropped", down, fault, once)
+		dropped.Unanswered = true
+		q.Faults = append(q.Faults, dropped)
 	}
 	q.Count = func(d *driver) int { return d.broker.Count(counted) }
 	q.Retried = command == "SEND"
 	q.Unmetered = command == "SEND" || command == "FLOW" || command == "ACK" || response == "MESSAGE"
 }
 
-// unanswered lists the commands whose response a client must not wait for indefinitely. Nothing can overtake CONNECTED.
+// unanswered lists the commands whose response a client must not wait for indefinitely, with the fault that withholds
+// it. CONNECTED is held and not dropped, because no later response may overtake it.
 var unanswered = map[string]func(*testenv.Pulsar, testenv.PulsarCommands) testenv.Fault{
 	"CONNECT": (*testenv.Pulsar).Hold, "PARTITIONED_METADATA": (*testenv.Pulsar).Drop, "LOOKUP": (*testenv.Pulsar).Drop,
 }
@@ -99,26 +100,26 @@ func damage(
 
 func failures(c testenv.PulsarCommands) (variants []variant) {
 	for _, code := range frames.Codes(c.Type, c.FromBroker) {
-		w := variant{Name: explore.ErrorName(code, c.FromBroker), New: func(d *driver, e sweep.Extent) testenv.Fault {
+		fault := variant{Name: explore.ErrorName(code, c.FromBroker), New: func(d *driver, e sweep.Extent) testenv.Fault {
 			if e.OnePartition() {
 				return d.broker.FailTopic(c, code, d.Partition(1))
 			}
 			return d.broker.Fail(trial.Hits(e, c), code)
 		}}
 		if code == "ServiceNotReady" && c.Type != "PARTITIONED_METADATA" {
-			w.LongIn = sweep.Reconnect
+			fault.LongIn = sweep.Reconnect
 		}
 		if code == "ServiceNotReady" && (c.Type == "PRODUCER" || c.Type == "SUBSCRIBE") { // another broker owns the topic
-			w.Lookups = func(d *driver) int { return d.broker.Count(testenv.PulsarFromClients("LOOKUP")) }
+			fault.Lookups = func(d *driver) int { return d.broker.Count(testenv.PulsarFromClients("LOOKUP")) }
 		}
 		if code == "CLOSE_TO_LOST_BROKER" {
-			w.Extents = once
+			fault.Extents = once
 		}
 		// Each command is about one partition, so "once" already spares the others.
 		if frames.NamesTopic(c.Type) && c.Type != "PARTITIONED_METADATA" {
-			w.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.LastingOnePartition}
+			fault.Extents = []sweep.Extent{sweep.Once, sweep.Lasting, sweep.LastingOnePartition}
 		}
-		variants = append(variants, w)
+		variants = append(variants, fault)
 	}
 	return variants
 }

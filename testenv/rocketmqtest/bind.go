@@ -16,7 +16,8 @@ import (
 // guarded returns a copy of the client whose functions turn panics into errors, and must create a producer within a
 // minute.
 func (c Client) guarded() Client {
-	c.Produce, c.Consume = clientcall.Producing(c.Produce), clientcall.Consuming("Consume", c.Consume)
+	c.Produce = clientcall.Producing(c.Produce)
+	c.Consume = clientcall.Consuming("Consume", c.Consume)
 	return c
 }
 

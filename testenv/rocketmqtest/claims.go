@@ -15,7 +15,8 @@ type claim = engine.Claim[setup]
 type setup struct {
 	// about limits the claim to clients that connect to this node. Empty is all clients.
 	about node
-	// overlapped says that the claim is too slow for a client whose claims run one at a time.
+	// overlapped says that the claim is meant to overlap with others. It is too slow for a client whose claims run one
+	// at a time.
 	overlapped bool
 	replicated bool
 	// needsSeveral says that the claim is pointless with one member.
@@ -130,7 +131,8 @@ func sharedClaims() []claim {
 		c.Heavy = false // bursts are small, and most of the time passes in timeouts
 		c.Steps = slices.Insert(c.Steps, 0, engine.Callers(callers))
 		c.Setup = setup{overlapped: true, prepare: (*driver).prepareShared}
-		// Producers have no queue, and every group has a dead-letter queue.
+		// The claims about buffers and endless retries do not apply: producers have no queue, and every group has a
+		// dead-letter queue.
 		return c.Uses != engine.SmallBuffers && c.Uses != engine.ByteLimits && !c.Retries
 	}, map[string]func(*claim){
 		"many-disconnects":     nil, // a client may need 30 s for each reconnect
@@ -202,7 +204,8 @@ func (d *driver) dropRenewedAck(r *engine.Run) {
 	const longPoll = 2500 * time.Millisecond
 	d.renews.Store(true)
 	defer d.renews.Store(false)
-	r.Allow(longPoll, engine.Until(func() bool { return d.client.Remoting })) // until the pending receives have ended
+	// A gRPC client waits here until its pending receives, which are not renewed, have ended.
+	r.Allow(longPoll, engine.Until(func() bool { return d.client.Remoting }))
 	r.Inject(d.broker.Drop(d.frames(engine.Commits).Only(1)))
 }
 

@@ -49,7 +49,8 @@ func (d *driver) retryOnce() {
 }
 
 func (d *driver) deadLetter(r *conformance.Run) {
-	// For an unordered gRPC group the proxy moves the message, so the drop is not part of the proof.
+	// For an unordered gRPC group, the proxy moves the message and the client sends no such request. The fault
+	// therefore counts as effective without a dropped request.
 	f := d.broker.Drop(testenv.RocketMQRequests(d.request("ForwardMessageToDeadLetterQueue", "CONSUMER_SEND_MSG_BACK")).Only(1))
 	f.Name = "the handler always fails on one message"
 	f.Bites = poll.That("no message was delivered", func() bool {
@@ -90,7 +91,8 @@ func (d *driver) Discarded(ctx context.Context) (values []string, err error) {
 		value := d.value(m)
 		handled, _ := d.handled.Load(value)
 		carried := slices.ContainsFunc(responses, func(response []byte) bool { return bytes.Contains(response, []byte(m.ID)) })
-		if !carried || handled == true && !d.poison.is(value) {
+		accepted := handled == true && !d.poison.is(value)
+		if !carried || accepted {
 			values = append(values, value)
 		}
 	}

@@ -111,6 +111,7 @@ func (d *driver) Read(ctx context.Context, queue int, last string) ([]conformanc
 
 func (d *driver) value(m rocketmq.Message) string { return d.client.form().Value([]byte(m.Body)) }
 
+// request returns the name that a request has in the client's protocol.
 func (d *driver) request(grpc, remoting string) string {
 	if d.client.Remoting {
 		return remoting

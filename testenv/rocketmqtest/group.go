@@ -22,11 +22,13 @@ func (d *driver) createGroup(ctx context.Context) error {
 	if err != nil || !d.client.Remoting {
 		return err
 	}
-	// The first heartbeat would create the retry topic, and the consumer would find it up to 50 s later.
+	// The retry topic is created here. Otherwise the first heartbeat would create it, and the consumer would find it up
+	// to 50 s later.
 	return d.broker.CreateTopic(ctx, d.topicSpec("%RETRY%"+d.group, 1))
 }
 
-// Members counts the running consumers for gRPC, where members do not divide the queues.
+// Members returns the size of a remoting group. For gRPC, whose members do not divide the queues, it counts the running
+// calls of Consume.
 func (d *driver) Members(ctx context.Context) (int, error) {
 	if !d.client.Remoting {
 		return int(d.consuming.Load()), nil

@@ -16,9 +16,9 @@ func (d *driver) WrongTopic() error {
 
 func (d *driver) wrongName(topics, groups []string) error {
 	// A call that is still arriving has no name yet.
-	isOther := func(name string) bool { return name == "" || slices.Contains(d.earlier, name) }
-	topics = slices.DeleteFunc(topics, isOther)
-	groups = slices.DeleteFunc(groups, isOther)
+	isIrrelevant := func(name string) bool { return name == "" || slices.Contains(d.earlier, name) }
+	topics = slices.DeleteFunc(topics, isIrrelevant)
+	groups = slices.DeleteFunc(groups, isIrrelevant)
 	// Libraries look up these topics for their own use.
 	topics = slices.DeleteFunc(topics, func(t string) bool {
 		return t == "TBW102" || strings.HasPrefix(t, "%") || strings.HasPrefix(t, "RMQ_SYS_")
@@ -30,7 +30,8 @@ func (d *driver) wrongName(topics, groups []string) error {
 	if len(topics) > 0 && !slices.Contains(topics, d.topic) {
 		return fmt.Errorf("the client uses the topic %q instead of %q: %s", topics[0], d.topic, advice)
 	}
-	// The error covers claims without a relay, and a consumer whose producer uses the right topic.
+	// The client's latest error also shows a wrong name in claims without a relay, and for a consumer whose producer
+	// uses the right topic.
 	text, _ := d.latestError.Load().(string)
 	if _, group, unknown := strings.Cut(text, "group not found: "); unknown && !strings.Contains(group, d.group) {
 		return d.otherGroup(group)
