@@ -53,13 +53,13 @@ type Target interface {
 	Scaled(d time.Duration) time.Duration
 }
 
-// ProofError is the error of a [Steps.Proof] that has run and has not seen the fault. It says what the proof saw. A
-// connection error that it wraps is part of that observation, and does not mean that the probe could not run.
+// ProofError is the error of a [Steps.Proof] that has run and has not seen the fault. It says what the proof saw. If it
+// wraps a connection error, that error is part of the observation, and does not mean that the probe could not run.
 type ProofError struct{ error }
 
 func (f ProofError) Unwrap() error { return f.error }
 
-// Found returns a [ProofError].
+// Found formats what a proof has found instead of the fault, and returns it as a [ProofError].
 func Found(format string, args ...any) error { return ProofError{fmt.Errorf(format, args...)} }
 
 // EffectIf returns the text of an effect if it has happened, and "" otherwise.

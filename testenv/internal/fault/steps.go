@@ -48,7 +48,7 @@ func (c Change) CheckLog(n runtime.Node, pattern *regexp.Regexp) error {
 }
 
 // CheckSettings returns an error unless the settings that a broker reports include the changed ones. The broker has
-// started, so the error stops the polling.
+// already started, so waiting would not change its settings, and the error stops the polling.
 func (c Change) CheckSettings(got map[string]string) error {
 	var errs error
 	for _, key := range slices.Sorted(maps.Keys(c.Config)) {
@@ -142,8 +142,8 @@ func ReplaceAuthority(t Target, replace func(*certificates.Authority) *certifica
 }
 
 // OnFrames returns a fault that applies an action to single frames at a broker's proxies. match selects the frames, or
-// returns an error if no frame can match. become describes the action in messages, for example "dropped".
-func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, error), become string, action framing.Action) Steps {
+// returns an error if no frame can match. outcome describes the action in messages, for example "dropped".
+func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, error), outcome string, action framing.Action) Steps {
 	var rule *framing.Rule
 	return Steps{
 		Effect: func() string {
@@ -151,9 +151,9 @@ func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, 
 			case rule == nil || rule.Acted() == 0:
 				return ""
 			case rule.Acted() == 1:
-				return "had 1 frame " + become
+				return "had 1 frame " + outcome
 			}
-			return fmt.Sprintf("had %d frames %s", rule.Acted(), become)
+			return fmt.Sprintf("had %d frames %s", rule.Acted(), outcome)
 		},
 		Apply: func(ctx context.Context) error {
 			m, err := match(ctx)
@@ -164,7 +164,7 @@ func OnFrames(rules *framing.Rules, match func(context.Context) (framing.Match, 
 		},
 		Proof: func(context.Context) error {
 			if rule.Acted() == 0 {
-				return framing.Missed{Matched: rule.Matched(), Become: become}
+				return framing.Missed{Matched: rule.Matched(), Become: outcome}
 			}
 			return nil
 		},

@@ -68,21 +68,21 @@ func (s *Security) AddUser(ctx context.Context, address string) error {
 
 func (s *Security) addUser(ctx context.Context, address, mechanism string) error {
 	user, password := s.Credentials()
-	add := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
-	add.Name = user
-	add.Mechanism = scramNumber(mechanism)
-	add.Iterations = iterations
-	add.Salt = []byte(rand.Text())
+	upsertion := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
+	upsertion.Name = user
+	upsertion.Mechanism = scramNumber(mechanism)
+	upsertion.Iterations = iterations
+	upsertion.Salt = []byte(rand.Text())
 	var err error
 	if mechanism == Scram512 {
-		add.SaltedPassword, err = pbkdf2.Key(sha512.New, password, add.Salt, iterations, sha512.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha512.New, password, upsertion.Salt, iterations, sha512.Size)
 	} else {
-		add.SaltedPassword, err = pbkdf2.Key(sha256.New, password, add.Salt, iterations, sha256.Size)
+		upsertion.SaltedPassword, err = pbkdf2.Key(sha256.New, password, upsertion.Salt, iterations, sha256.Size)
 	}
 	if err != nil {
 		return fmt.Errorf("hash the password: %w", err)
 	}
-	upsertions := []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{add}
+	upsertions := []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{upsertion}
 	return alterUser(ctx, address, &kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: upsertions})
 }
 
@@ -109,6 +109,7 @@ func alterUser(ctx context.Context, address string, r *kmsg.AlterUserSCRAMCreden
 	return explained(result.ErrorCode, result.ErrorMessage)
 }
 
+// explained returns the error for a code, with the broker's message if there is one. It returns nil for code zero.
 func explained(code int16, message *string) error {
 	err := kerr.ErrorForCode(code)
 	if err != nil && message != nil {

@@ -45,7 +45,7 @@ func Mechanism(name, user, password, token string) sasl.Mechanism {
 		return plain.Auth{User: user, Pass: password}.AsMechanism()
 	case Scram256:
 		return scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
-	case Scram512, AllMechanisms: // the last that [Security.AddUser] adds
+	case Scram512, AllMechanisms: // [Security.AddUser] adds the credentials for SCRAM-SHA-512 last.
 		return scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
 	case OAuthBearer:
 		return oauth.Auth{Token: token}.AsMechanism()

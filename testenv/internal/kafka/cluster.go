@@ -80,6 +80,7 @@ func (c *Cluster) IDs() []int {
 
 func (c *Cluster) spares() []int { return c.idsWhere(true) }
 
+// idsWhere returns the IDs of the spare and removed brokers if absent is true, and those of all other brokers otherwise.
 func (c *Cluster) idsWhere(absent bool) (ids []int) {
 	for id := 1; id <= c.Topology.Size(); id++ {
 		if c.IsAbsent(NodeName(id)) == absent {

@@ -119,7 +119,7 @@ const (
 )
 
 func (c *Cluster) noteRemoval(topic string, how Removal) {
-	if notify, is := c.OnRemoval.Load(topic); is {
+	if notify, ok := c.OnRemoval.Load(topic); ok {
 		notify.(func(Removal))(how)
 	}
 }
@@ -180,8 +180,10 @@ func (c *Cluster) ChangeTopic(ctx context.Context, topic string, done *kerr.Erro
 	before, lookupErr := c.partitionsAt(ctx, c.AnyAdmin(), topic)
 	err := c.askController(ctx, done, ask)
 	if lookupErr == nil && errors.Is(err, done) {
-		_, unknown := findPartition(before, Partition{Topic: topic})
-		if existed, creates := unknown == nil, done == kerr.TopicAlreadyExists; existed != creates {
+		_, notFound := findPartition(before, Partition{Topic: topic})
+		existed := notFound == nil
+		creates := done == kerr.TopicAlreadyExists
+		if existed != creates { // This call has changed the topic's state.
 			return nil
 		}
 	}
@@ -200,17 +202,17 @@ func (c *Cluster) askController(ctx context.Context, done *kerr.Error, ask func(
 // non-retriable error. During a controller change, an attempt may succeed although its response is lost. A later attempt
 // then returns done, which counts as success.
 func doneByOneOf(brokers []int, done *kerr.Error, ask func(ctx context.Context, id int) error) poll.Probe {
-	unanswered := false
+	responseLost := false
 	return func(ctx context.Context) error {
 		var errs error
 		final := false
 		for _, id := range brokers {
 			err := ask(ctx, id)
-			if err == nil || unanswered && errors.Is(err, done) {
+			if err == nil || responseLost && errors.Is(err, done) {
 				return nil
 			}
 			if code := new(kerr.Error); !errors.As(err, &code) {
-				unanswered = true
+				responseLost = true
 			} else if code == done || !code.Retriable {
 				final = true
 			}
@@ -231,7 +233,8 @@ func (c *Cluster) awaitTopic(ctx context.Context, topic string, want int) error 
 			if err != nil {
 				return err
 			}
-			switch seen := len(slices.DeleteFunc(known, func(p Partition) bool { return p.Leader < 0 })); {
+			withLeader := slices.DeleteFunc(known, func(p Partition) bool { return p.Leader < 0 })
+			switch seen := len(withLeader); {
 			case seen == want:
 			case want == 0:
 				return fmt.Errorf("ask kafka-%d: it still has %d partitions", id, seen)

@@ -23,9 +23,9 @@ type Frames struct {
 	Node    *int
 }
 
-// OnFrames applies an action to the requests or responses that f selects. become describes the action, for example
+// OnFrames applies an action to the requests or responses that f selects. outcome describes the action, for example
 // "dropped".
-func (c *Cluster) OnFrames(f Frames, become string, action framing.Action) fault.Steps {
+func (c *Cluster) OnFrames(f Frames, outcome string, action framing.Action) fault.Steps {
 	return fault.OnFrames(c.Wire, func(ctx context.Context) (framing.Match, error) {
 		m, err := c.Match(f)
 		if err != nil || f.Topic == "" {
@@ -37,24 +37,24 @@ func (c *Cluster) OnFrames(f Frames, become string, action framing.Action) fault
 			m.Where = topic.InResponse
 		}
 		return m, err
-	}, become, action)
+	}, outcome, action)
 }
 
-// Fail makes requests fail with an error code. If only is not nil, just that partition fails.
-func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Steps {
+// Fail makes requests fail with an error code. If onlyPartition is not nil, just that partition fails.
+func (c *Cluster) Fail(f Frames, outcome string, code int16, onlyPartition *int) fault.Steps {
 	failure := frames.Failure{Key: kmsg.Key(f.Key), Code: code, Applied: f.Answers}
 	partition := frames.AllPartitions
-	if only != nil {
-		partition = *only
+	if onlyPartition != nil {
+		partition = *onlyPartition
 	}
 	var topic frames.Topic
 	match := func(ctx context.Context) (m framing.Match, err error) {
 		switch err := failure.Check(); {
 		case err != nil:
 			return framing.Match{}, err
-		case only != nil && !failure.OfPartition():
+		case onlyPartition != nil && !failure.OfPartition():
 			return framing.Match{}, fmt.Errorf("%s does not hit a single partition of %s: use Fail", failure.Name(), failure.Key.Name())
-		case only != nil && partition < frames.FirstPartition:
+		case onlyPartition != nil && partition < frames.FirstPartition:
 			return framing.Match{}, fmt.Errorf("invalid partition %d", partition)
 		case f.Topic != "" && failure.Key == frames.ConsumerGroupHeartbeat:
 			return framing.Match{}, errors.New("an error of ConsumerGroupHeartbeat is about a member, not a topic: remove the call of Of")
@@ -64,12 +64,13 @@ func (c *Cluster) Fail(f Frames, become string, code int16, only *int) fault.Ste
 		if topic, err = c.topicOf(ctx, f); err != nil {
 			return m, err
 		}
-		return c.Match(Frames{Key: f.Key, Nth: f.Nth, Node: f.Node}) // the editor follows a request to its response
+		// The rule always matches requests, because the editor itself follows a request to its response.
+		return c.Match(Frames{Key: f.Key, Nth: f.Nth, Node: f.Node})
 	}
 	var skipped frames.Skipped
 	editor := sync.OnceValue(func() framing.Editor { return skipped.Editor(failure, topic, partition) })
 	action := framing.Edit(func(frame []byte, take func() bool) *framing.Outcome { return editor()(frame, take) })
-	steps := fault.OnFrames(c.Wire, match, become, action)
+	steps := fault.OnFrames(c.Wire, match, outcome, action)
 	acted := steps.Proof
 	steps.Proof = func(ctx context.Context) error {
 		err := acted(ctx)

@@ -43,7 +43,8 @@ func (c *Cluster) AddMember(group string, restarts bool, mayBeOfClient func() bo
 	added.Store(new(addedMember))
 	return fault.Steps{
 		Effect: func() string {
-			return fault.EffectIf(added.Load().progress().hitClient() && mayBeOfClient(), "had to rebalance")
+			seen := added.Load().progress()
+			return fault.EffectIf(seen.hitClient() && mayBeOfClient(), "had to rebalance")
 		},
 		Apply: func(ctx context.Context) error {
 			g, err := c.joinableGroup(ctx, group, restarts)
@@ -95,7 +96,8 @@ func (c *Cluster) newMember(group string, g reference.Group) *reference.Member {
 	if earlier, known := c.groups.Load(group); known && len(g.Topics) == 0 {
 		g = earlier.(reference.Group)
 	}
-	return &reference.Member{Client: c.Reference, Group: group, Topic: append(g.Topics, "any")[0], Assignor: cmp.Or(g.Assignor, "range")}
+	topic := append(g.Topics, "any")[0]
+	return &reference.Member{Client: c.Reference, Group: group, Topic: topic, Assignor: cmp.Or(g.Assignor, "range")}
 }
 
 // joinableGroup waits until a group has a member with a subscription, which is not visible during a rebalance. If
@@ -187,6 +189,7 @@ type rebalancing struct {
 	movesNothing bool
 }
 
+// hitClient reports whether the added member has made another member rebalance.
 func (r rebalancing) hitClient() bool {
 	return r.revocations > 0 || r.hadMembers && !r.group.ServerSide
 }
@@ -199,13 +202,15 @@ func (r rebalancing) proof(now reference.Group, overdue bool) error {
 	case r.movesNothing:
 		return poll.Stop(errors.New("the broker has moved no partition to the added member, so no client of this KIP-848 group " +
 			"has rebalanced: give the topic more partitions than the group has members, or use EvictMembers"))
-	case isLeftAlone && overdue: // The rebalance has ended the client, which is for the checks to report.
+	case isLeftAlone && overdue: // The client did not survive the rebalance. The checks report that, not the proof.
 		return nil
 	case len(now.Members) < 2:
 		return errors.New("the group has no second member")
 	case now.ServerSide && r.revocations == 0:
 		return errors.New("no member of this KIP-848 group has learned of the rebalance, which takes a heartbeat")
-	case r.restarts && !now.ServerSide, r.restarts && r.revocations > 1, !r.restarts && r.settled, overdue:
+	case r.restarts && (!now.ServerSide || r.revocations > 1): // The group keeps rebalancing.
+		return nil
+	case !r.restarts && r.settled, overdue:
 		return nil
 	}
 	return errors.New("the rebalance is not over")
@@ -269,6 +274,7 @@ func (m *addedMember) rejoin(ctx context.Context, g reference.Group) {
 	}
 }
 
+// note records the latest description of the group. settled means that the member's latest rebalance has finished.
 func (m *addedMember) note(g reference.Group, settled bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -284,8 +290,8 @@ func (m *addedMember) note(g reference.Group, settled bool) {
 	}
 	r.sawClient = r.sawClient || g.Clients > 0
 	r.settled = settled
-	isEmptyHanded := settled && len(m.partitions) == 0 && slices.Contains(g.Topics, m.Topic)
-	if g.ServerSide && isEmptyHanded && r.revocations == 0 {
+	gotNoPartition := settled && len(m.partitions) == 0 && slices.Contains(g.Topics, m.Topic)
+	if g.ServerSide && gotNoPartition && r.revocations == 0 {
 		r.movesNothing = true
 	}
 }

@@ -45,7 +45,8 @@ func (c *Cluster) MoveCoordinator(group string) fault.Steps {
 		next, err := c.nextReplicas(now[index])
 		return index, [][]int{next}, err
 	})
-	// A client that looks up its coordinator for each request gets no error.
+	// The effect counts lookups rather than errors, because a client that looks up its coordinator for each request gets
+	// no error.
 	f.Effect = func() string {
 		return fault.EffectIf(c.Wire.Seen(int(kmsg.FindCoordinator), link.Up) > lookups, "looked up a coordinator")
 	}
@@ -56,7 +57,8 @@ func (c *Cluster) MoveCoordinator(group string) fault.Steps {
 func (c *Cluster) nextReplicas(p Partition) ([]int, error) {
 	running := c.Running()
 	isCandidate := func(id int) bool { return id != p.Leader && slices.Contains(running, id) }
-	if i := slices.IndexFunc(p.Replicas, func(id int) bool { return isCandidate(id) && slices.Contains(p.ISR, id) }); i >= 0 {
+	isInSyncCandidate := func(id int) bool { return isCandidate(id) && slices.Contains(p.ISR, id) }
+	if i := slices.IndexFunc(p.Replicas, isInSyncCandidate); i >= 0 {
 		return slices.Concat(p.Replicas[i:], p.Replicas[:i]), nil
 	}
 	if i := slices.IndexFunc(running, isCandidate); i >= 0 && len(p.Replicas) == 1 {

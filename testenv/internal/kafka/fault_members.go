@@ -105,7 +105,7 @@ func (c *Cluster) decommission(ctx context.Context, ids []int) error {
 		if HasZooKeeper(c.Version) {
 			continue
 		}
-		// A KRaft controller places new replicas on every registered broker.
+		// Unregister the broker, or the KRaft controller would still place new replicas on it.
 		err := c.askController(ctx, kerr.BrokerIDNotRegistered, func(ctx context.Context, address string) error {
 			return Unregister(ctx, address, id)
 		})
@@ -161,8 +161,10 @@ func (c *Cluster) checkReplaceable(ctx context.Context, id int) error {
 	}
 	all, err := c.Partitions(ctx, "")
 	for _, p := range all {
-		_, errNew := findPartition(c.Inherited, p)
-		if needed := errNew != nil || strings.HasPrefix(p.Topic, "__"); needed && slices.Equal(p.Replicas, []int{id}) {
+		// The partitions of earlier tests may be lost, unless they belong to an internal topic.
+		_, notInherited := findPartition(c.Inherited, p)
+		isNeeded := notInherited != nil || strings.HasPrefix(p.Topic, "__")
+		if isNeeded && slices.Equal(p.Replicas, []int{id}) {
 			return fmt.Errorf("broker %d has the only replica of %v", id, p)
 		}
 	}

@@ -34,7 +34,8 @@ func (c *Cluster) Reassign(topic string, partitions ...[]int) fault.Steps {
 					return err
 				}
 			}
-			if !slices.ContainsFunc(want, func(p Partition) bool { return !slices.Equal(p.Replicas, now[p.Index].Replicas) }) {
+			changes := func(p Partition) bool { return !slices.Equal(p.Replicas, now[p.Index].Replicas) }
+			if !slices.ContainsFunc(want, changes) {
 				return errors.New("no replica would change")
 			}
 			return c.reassign(ctx, want)
@@ -96,7 +97,8 @@ func (c *Cluster) AddPartitions(topic string, n int) fault.Steps {
 			if len(want) == 0 {
 				return poll.Stop(fmt.Errorf("no partition was added to %q", topic))
 			}
-			if err := c.brokersAgree(want, func(got, _ Partition) bool { return got.Leader >= 0 })(ctx); err != nil {
+			hasAnyLeader := func(got, _ Partition) bool { return got.Leader >= 0 }
+			if err := c.brokersAgree(want, hasAnyLeader)(ctx); err != nil {
 				return err
 			}
 			return c.AwaitLeaders(ctx, topic)
@@ -133,9 +135,13 @@ func (c *Cluster) ExpireRecords(topic string) fault.Steps {
 // ElectUnclean elects a follower that was down while write appended records, so that the partition loses them.
 func (c *Cluster) ElectUnclean(topic string, partition int, write func(ctx context.Context) error) fault.Steps {
 	u := &uncleanElection{c: c, write: write, old: Partition{Topic: topic, Index: int32(partition)}}
+	noteRemoval := func(context.Context) error {
+		c.noteRemoval(topic, Discarded)
+		return nil
+	}
 	return fault.Steps{
 		Apply: poll.InOrder(u.check, u.dropFollower, u.diverge, u.failOver),
-		Proof: poll.InOrder(u.truncated, c.InSync, func(context.Context) error { c.noteRemoval(topic, Discarded); return nil }),
+		Proof: poll.InOrder(u.truncated, c.InSync, noteRemoval),
 	}
 }
 
@@ -212,7 +218,8 @@ func (u *uncleanElection) diverge(ctx context.Context) error {
 }
 
 func (u *uncleanElection) failOver(ctx context.Context) error {
-	leader, want := u.c.nodesOf(u.old.Leader), u.old
+	leader := u.c.nodesOf(u.old.Leader)
+	want := u.old
 	want.Leader = u.follower
 	elect := func(ctx context.Context) error { return u.c.elect(ctx, want, Unclean) }
 	return poll.InOrder(leader.Kill, u.c.nodesOf(u.follower).StartUp, elect, leader.StartUp)(ctx)

@@ -30,11 +30,11 @@ func (c *Cluster) admitsClients(ctx context.Context) error {
 	return c.authenticateAtEach(ctx, c.Security.Login(), func(err error) error { return err })
 }
 
-// authenticateAtEach calls login on a connection to each running broker. seen maps each result to an error, and the
-// first error is returned.
-func (c *Cluster) authenticateAtEach(ctx context.Context, login func(net.Conn) error, seen func(error) error) error {
+// authenticateAtEach calls login on a connection to each running broker. check maps the result of each login to an
+// error, and the first such error is returned.
+func (c *Cluster) authenticateAtEach(ctx context.Context, login func(net.Conn) error, check func(error) error) error {
 	for _, id := range c.Running() {
-		if err := seen(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
+		if err := check(c.Handshake(ctx, NodeName(id), ClientPort, login)); err != nil {
 			return fmt.Errorf("authenticate at kafka-%d: %w", id, err)
 		}
 	}
@@ -174,12 +174,12 @@ func (c *Cluster) RefuseLogins() fault.Steps {
 	}
 }
 
-func expectAuthFailure(came error) error {
-	if came == nil {
+func expectAuthFailure(err error) error {
+	if err == nil {
 		return errors.New("the broker accepted the credentials")
 	}
-	if !errors.Is(came, kerr.SaslAuthenticationFailed) {
-		return fmt.Errorf("expected SASL_AUTHENTICATION_FAILED: %w", came)
+	if !errors.Is(err, kerr.SaslAuthenticationFailed) {
+		return fmt.Errorf("expected SASL_AUTHENTICATION_FAILED: %w", err)
 	}
 	return nil
 }

@@ -158,8 +158,9 @@ func (p Partition) EpochEnd(ctx context.Context, leader string) (int64, error) {
 // replica is dropped if no broker is left for it.
 func Evacuate(all []Partition, stay []int) (moved []Partition) {
 	for _, p := range all {
-		turn := len(moved) % len(stay)
-		free := slices.DeleteFunc(slices.Concat(stay[turn:], stay[:turn]), func(id int) bool { return slices.Contains(p.Replicas, id) })
+		first := len(moved) % len(stay)
+		rotated := slices.Concat(stay[first:], stay[:first])
+		free := slices.DeleteFunc(rotated, func(id int) bool { return slices.Contains(p.Replicas, id) })
 		var replicas []int
 		for _, id := range p.Replicas {
 			if slices.Contains(stay, id) {
@@ -213,7 +214,8 @@ func (p Partition) Serves(ctx context.Context, address, version string, partitio
 		if err != nil {
 			return err
 		}
-		if code := response.(*kmsg.EndTxnResponse).ErrorCode; code != kerr.InvalidProducerIDMapping.Code { // The ID is unused.
+		// The transactional ID is unused, so its coordinator responds with INVALID_PRODUCER_ID_MAPPING.
+		if code := response.(*kmsg.EndTxnResponse).ErrorCode; code != kerr.InvalidProducerIDMapping.Code {
 			return kerr.ErrorForCode(code)
 		}
 		return nil

@@ -23,15 +23,15 @@ func (c *Cluster) Settled(ctx context.Context) error {
 	if c.Before(0, 11) {
 		return c.InSync(ctx)
 	}
-	there := c.Running()
-	trial := Topic{Name: "brokerfault-settled", Partitions: 1, Replicas: len(there), ValidateOnly: true}
+	running := c.Running()
+	trial := Topic{Name: "brokerfault-settled", Partitions: 1, Replicas: len(running), ValidateOnly: true}
 	var errs error
-	for _, id := range there { // with ZooKeeper, only the controller accepts the request
+	for _, id := range running { // with ZooKeeper, only the controller accepts the request
 		err := CreateTopic(ctx, c.Admin(id), c.Version, trial)
 		if err == nil {
 			return c.InSync(ctx)
 		}
-		errs = errors.Join(errs, fmt.Errorf("ask kafka-%d whether it can place %d replicas: %w", id, len(there), err))
+		errs = errors.Join(errs, fmt.Errorf("ask kafka-%d whether it can place %d replicas: %w", id, len(running), err))
 	}
 	return errs
 }
@@ -60,24 +60,24 @@ func (c *Cluster) checkMetadata(ctx context.Context, id int) error {
 	if err != nil {
 		return err
 	}
-	at := map[int]string{}
+	addresses := map[int]string{}
 	for _, b := range known.Brokers {
-		at[int(b.NodeID)] = net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
+		addresses[int(b.NodeID)] = net.JoinHostPort(b.Host, fmt.Sprint(b.Port))
 	}
-	there := c.Running()
-	for _, other := range there {
-		if at[other] == "" {
-			return fmt.Errorf("its metadata lists the brokers %v, but not broker %d", at, other)
+	running := c.Running()
+	for _, other := range running {
+		if addresses[other] == "" {
+			return fmt.Errorf("its metadata lists the brokers %v, but not broker %d", addresses, other)
 		}
 	}
-	if err := c.advertises(ctx, id, at[id]); err != nil {
+	if err := c.advertises(ctx, id, addresses[id]); err != nil {
 		return err
 	}
+	isRunning := func(id int32) bool { return slices.Contains(running, int(id)) }
 	for _, topic := range known.Topics {
 		for _, partition := range topic.Partitions {
-			could := len(there) == len(c.IDs()) ||
-				slices.ContainsFunc(partition.ISR, func(id int32) bool { return slices.Contains(there, int(id)) })
-			if partition.Leader < 0 && could {
+			canHaveLeader := len(running) == len(c.IDs()) || slices.ContainsFunc(partition.ISR, isRunning)
+			if partition.Leader < 0 && canHaveLeader {
 				return fmt.Errorf("partition %d of %q has no leader", partition.Partition, *topic.Topic)
 			}
 		}
@@ -107,7 +107,7 @@ func (c *Cluster) advertises(ctx context.Context, id int, known string) error {
 	switch {
 	case HasOneAddress(c.Version):
 	case c.Before(0, 11):
-		return nil // it does not return its settings
+		return nil // These brokers do not return their settings, so the address cannot be checked.
 	default:
 		set, err := DescribeConfigs(ctx, c.Admin(id), c.Version, id)
 		if err != nil {

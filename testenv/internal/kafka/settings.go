@@ -154,7 +154,8 @@ func ProtocolOf(version string) map[string]string {
 	if dist.Before(version, 1, 0) {
 		parts = 3
 	}
-	release := strings.Join(strings.SplitN(dist.Upstream(version), ".", parts+1)[:parts], ".")
+	numbers := strings.SplitN(dist.Upstream(version), ".", parts+1)
+	release := strings.Join(numbers[:parts], ".")
 	return map[string]string{"inter.broker.protocol.version": release, "log.message.format.version": release}
 }
 
@@ -225,9 +226,9 @@ var LoggedVersion = regexp.MustCompile(`Kafka version ?: (\S+)`)
 
 // StartedEmpty reports whether a broker's log shows a start without partitions.
 func StartedEmpty(log string) bool {
-	loading, _, old := strings.Cut(log, "Logs loading complete") // before 2.6
+	loading, _, isOldFormat := strings.Cut(log, "Logs loading complete") // before 2.6
 	_, loading, _ = strings.Cut(loading, "Loading logs")
-	return strings.Contains(log, "Loaded 0 logs") || old && !strings.Contains(loading, "Completed load of log")
+	return strings.Contains(log, "Loaded 0 logs") || isOldFormat && !strings.Contains(loading, "Completed load of log")
 }
 
 // log4j1 configures Log4j 1 to write to standard output, which the runtime captures.

@@ -27,15 +27,15 @@ type Topic struct {
 func CreateTopic(ctx context.Context, address, version string, t Topic) error {
 	r := &kmsg.CreateTopicsRequest{ValidateOnly: t.ValidateOnly, TimeoutMillis: int32(dial.Limit.Milliseconds())}
 	r.SetVersion(topicRequestVersion(version, 2))
-	one := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(t.Partitions), ReplicationFactor: int16(t.Replicas)}
+	topic := kmsg.CreateTopicsRequestTopic{Topic: t.Name, NumPartitions: int32(t.Partitions), ReplicationFactor: int16(t.Replicas)}
 	for partition, brokers := range t.Placement {
 		placed := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: convert[int32](brokers)}
-		one.ReplicaAssignment = append(one.ReplicaAssignment, placed)
+		topic.ReplicaAssignment = append(topic.ReplicaAssignment, placed)
 		// The protocol requires -1 for both if the replicas are assigned.
-		one.NumPartitions = -1
-		one.ReplicationFactor = -1
+		topic.NumPartitions = -1
+		topic.ReplicationFactor = -1
 	}
-	r.Topics = append(r.Topics, one)
+	r.Topics = append(r.Topics, topic)
 	response, err := RoundTrip(ctx, address, r)
 	if err != nil {
 		return err
@@ -55,13 +55,13 @@ func DeleteTopic(ctx context.Context, address, version, topic string) error {
 	return kerr.ErrorForCode(response.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode)
 }
 
-// topicRequestVersion returns the version of CreateTopics or DeleteTopics to send. That is oldestOfToday, the oldest
-// that Kafka 4.0 accepts, or 0 for brokers before 0.11, which lack it.
-func topicRequestVersion(broker string, oldestOfToday int16) int16 {
+// topicRequestVersion returns the version of CreateTopics or DeleteTopics to send. That is oldestAccepted, the
+// oldest version that Kafka 4.0 accepts. Brokers before 0.11 do not have that version, and get version 0.
+func topicRequestVersion(broker string, oldestAccepted int16) int16 {
 	if dist.Before(broker, 0, 11) {
 		return 0
 	}
-	return oldestOfToday
+	return oldestAccepted
 }
 
 // TopicID returns the ID of a topic (KIP-516, from Kafka 2.8 on), or zero if the broker does not know the topic.

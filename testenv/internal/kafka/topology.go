@@ -92,7 +92,8 @@ func (t Topology) checkSettings(version string, id int) error {
 	for _, key := range []string{"offsets.topic.replication.factor", "transaction.state.log.replication.factor"} {
 		value, isSet := set[key]
 		// An empty value restores Kafka's default. Brokers enforce the factor from 0.11 on (KIP-115).
-		if n, _ := strconv.Atoi(cmp.Or(value, "3")); isSet && n > t.Brokers && !dist.Before(version, 0, 11) {
+		n, _ := strconv.Atoi(cmp.Or(value, "3"))
+		if isSet && n > t.Brokers && !dist.Before(version, 0, 11) {
 			return fmt.Errorf("%s=%d needs %d brokers, but Brokers is %d", key, n, n, t.Brokers)
 		}
 	}
@@ -105,7 +106,9 @@ func (t Topology) checkSettings(version string, id int) error {
 		return errors.New("advertised.listeners would lead clients past the proxy that injects faults: remove the setting, " +
 			"and set HostNames for brokers that are advertised by name")
 	}
-	if roles := set["process.roles"]; roles != "" && !HasZooKeeper(version) && (t.DedicatedController || !strings.Contains(roles, ",")) {
+	roles := set["process.roles"]
+	conflicts := t.DedicatedController || !strings.Contains(roles, ",")
+	if roles != "" && !HasZooKeeper(version) && conflicts {
 		return fmt.Errorf(
 			"process.roles=%s conflicts with the controller quorum: remove the setting, and use DedicatedController or Spares", roles)
 	}

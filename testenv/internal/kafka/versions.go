@@ -35,7 +35,8 @@ func AcceptedVersions(ctx context.Context, address, version string) (Versions, e
 	all := Versions{}
 	for _, api := range listed.ApiKeys {
 		if api.ApiKey == kmsg.Produce.Int16() && !dist.Before(version, 4) {
-			api.MinVersion = max(api.MinVersion, 3) // It lists older ones for librdkafka, and rejects them (KAFKA-18659).
+			// The broker lists older versions for the sake of librdkafka, but rejects them (KAFKA-18659).
+			api.MinVersion = max(api.MinVersion, 3)
 		}
 		all[api.ApiKey] = [2]int16{api.MinVersion, api.MaxVersion}
 	}
@@ -114,19 +115,20 @@ func (h *headerReader) Pass(data []byte) {
 		if h.left > 0 {
 			n := min(h.left, len(rest))
 			rest = rest[n:]
-			h.left = h.left - n
+			h.left -= n
 			continue
 		}
 		n := copy(h.header[h.filled:], rest)
 		rest = rest[n:]
-		h.filled = h.filled + n
+		h.filled += n
 		if h.filled < len(h.header) {
 			break
 		}
 		size := binary.BigEndian.Uint32(h.header[:])
 		key := binary.BigEndian.Uint16(h.header[4:])
 		version := binary.BigEndian.Uint16(h.header[6:])
-		h.foreign = size < 8 || size >= framing.MaxFrameBytes || key >= framing.Types || version >= 100
+		isInvalidSize := size < 8 || size >= framing.MaxFrameBytes
+		h.foreign = isInvalidSize || key >= framing.Types || version >= 100
 		if !h.foreign {
 			h.requests.add(int16(key), int16(version))
 			h.filled = 0

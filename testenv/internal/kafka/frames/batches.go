@@ -9,7 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// magicAt is where a batch has the version of its format. Before version 2 (Kafka 0.11), each message is its own batch.
+// magicAt is the position of the magic byte, the version of a batch's format. Before version 2 (Kafka 0.11), each
+// message is its own batch.
 const magicAt = 16
 
 // wholeBatches yields the batches of a fetched partition. The broker may cut off the last one, which clients ignore.

@@ -9,8 +9,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
-// NewCache returns a cache of responses to Metadata, FindCoordinator and ApiVersions. The last includes the placeholder
-// requests that are sent in place of rejected ones.
+// NewCache returns a cache of responses to Metadata, FindCoordinator and ApiVersions. It also serves the placeholder
+// ApiVersions requests that are sent in place of rejected requests.
 func NewCache() *framing.Cache {
 	return newCache(false, int(kmsg.ApiVersions), int(kmsg.Metadata), int(kmsg.FindCoordinator))
 }

@@ -141,8 +141,9 @@ func (f Failure) Check() error {
 func (f Failure) OfPartition() bool {
 	switch f.Key {
 	case kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch:
-		return f.Code != unknownFetchSession && f.Code != invalidFetchEpoch && f.Code != unknownTopicID &&
-			f.Code != serverError && f.Code != topicDenied
+		isOfRequest := f.Code == unknownFetchSession || f.Code == invalidFetchEpoch || f.Code == serverError
+		isOfTopic := f.Code == unknownTopicID || f.Code == topicDenied
+		return !isOfRequest && !isOfTopic
 	case kmsg.Metadata:
 		return f.Code == leaderNotAvailable
 	}
@@ -156,7 +157,8 @@ func (f Failure) fits(request kmsg.Request) bool {
 	case fencedLeaderEpoch, unknownLeaderEpoch:
 		return allPartitions(request, func(p reflect.Value) bool { return p.FieldByName("CurrentLeaderEpoch").Int() >= 0 })
 	case unknownTopicID:
-		return version >= 13 || version >= 10 && (f.Key == kmsg.OffsetCommit || f.Key == kmsg.OffsetFetch)
+		isAboutOffsets := f.Key == kmsg.OffsetCommit || f.Key == kmsg.OffsetFetch
+		return version >= 13 || version >= 10 && isAboutOffsets
 	}
 	switch r := request.(type) {
 	case *kmsg.ProduceRequest:
@@ -180,10 +182,13 @@ func (f Failure) fits(request kmsg.Request) bool {
 		}
 		return f.Code != storageError || version >= 6
 	case *kmsg.ListOffsetsRequest:
-		if f.Code == leaderNotAvailable || f.Code == offsetNotAvailable { // KIP-207
+		if f.Code == leaderNotAvailable || f.Code == offsetNotAvailable {
 			const earliest = -2
-			return version >= 1 && version >= 5 == (f.Code == offsetNotAvailable) &&
-				allPartitions(r, func(p reflect.Value) bool { return p.FieldByName("Timestamp").Int() != earliest })
+			// From version 5 on, OFFSET_NOT_AVAILABLE replaces LEADER_NOT_AVAILABLE (KIP-207).
+			hasNewCode := version >= 5
+			isNewCode := f.Code == offsetNotAvailable
+			isNotEarliest := func(p reflect.Value) bool { return p.FieldByName("Timestamp").Int() != earliest }
+			return version >= 1 && hasNewCode == isNewCode && allPartitions(r, isNotEarliest)
 		}
 	case *kmsg.OffsetFetchRequest:
 		return f.Code != unstableOffset || r.RequireStable
@@ -197,8 +202,8 @@ func (f Failure) fits(request kmsg.Request) bool {
 
 // readOnly reports whether the request only reads, so that it can be forwarded although the client gets an error.
 func (f Failure) readOnly() bool {
-	return slices.Contains(
-		[]kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}, f.Key)
+	reads := []kmsg.Key{kmsg.Fetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch, kmsg.Metadata, kmsg.FindCoordinator, kmsg.OffsetFetch}
+	return slices.Contains(reads, f.Key)
 }
 
 // The codes of errors that a client need not retry.

@@ -35,6 +35,7 @@ type editor struct {
 	leaders []Leader
 }
 
+// hits reports whether a partition is selected. With [FirstPartition], the first call selects its partition permanently.
 func (e *editor) hits(partition reflect.Value) bool {
 	e.partition.CompareAndSwap(FirstPartition, numberOf(partition))
 	selected := e.partition.Load()
@@ -101,12 +102,13 @@ func (e *editor) spoil(x *exchange, response kmsg.Response) (spoiled bool) {
 // targets returns the parts of a response that carry the error.
 func (e *editor) targets(request kmsg.Request, response kmsg.Response) []reflect.Value {
 	top := fieldsOf(response)
+	isOfGroup := e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && e.Code != unknownTopicID
+	isOfFetch := e.Key == kmsg.Fetch && e.Code == serverError
+	isOfSession := e.Code == unknownFetchSession || e.Code == invalidFetchEpoch
 	switch {
 	case e.Key == kmsg.Metadata && !e.OfPartition():
 		return e.topic.partsOf(response)
-	case e.Key == kmsg.OffsetFetch && e.Code != unstableOffset && e.Code != unknownTopicID && response.GetVersion() >= 2,
-		e.Key == kmsg.Fetch && e.Code == serverError,
-		e.Code == unknownFetchSession, e.Code == invalidFetchEpoch, !top.FieldByName("Topics").IsValid():
+	case isOfGroup && response.GetVersion() >= 2, isOfFetch, isOfSession, !top.FieldByName("Topics").IsValid():
 		if !e.topic.isRequested(request) && len(e.topic.partsOf(response)) == 0 {
 			return nil
 		}
@@ -120,7 +122,8 @@ func (e *editor) targets(request kmsg.Request, response kmsg.Response) []reflect
 
 // reject fails the request, or its selected partitions, without forwarding them to the broker.
 func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
-	rejection, forwards := x.request.ResponseKind(), false
+	rejection := x.request.ResponseKind()
+	forwards := false
 	if !fieldsOf(rejection).FieldByName("Topics").IsValid() {
 		if !e.spoil(x, rejection) {
 			return nil
@@ -144,7 +147,8 @@ func (e *editor) reject(x *exchange, take func() bool) *framing.Outcome {
 			return response
 		})
 	}
-	if produce, ok := x.request.(*kmsg.ProduceRequest); ok && produce.Acks == 0 { // it has no response
+	if produce, ok := x.request.(*kmsg.ProduceRequest); ok && produce.Acks == 0 {
+		// This request has no response that could carry the error, so the connection is reset instead.
 		o.Opposite = nil
 		o.Reset = true
 		if !forwards {
@@ -180,6 +184,7 @@ func (e *editor) split(request kmsg.Request, rejection kmsg.Response) (remains b
 	return remains
 }
 
+// merge adds the rejected partitions to the broker's response for the other partitions.
 func merge(response, rejection kmsg.Response) {
 	for _, rejected := range children("Topics", fieldsOf(rejection)) {
 		topics := children("Topics", fieldsOf(response))

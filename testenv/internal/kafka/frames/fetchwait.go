@@ -32,7 +32,8 @@ func maxWaitAt(frame []byte) int {
 		return -1
 	}
 	key, version := Header(frame)
-	at := requestBytes + 2 + max(0, int(int16(binary.BigEndian.Uint16(frame[requestBytes:])))) // after the client's ID
+	clientIDBytes := int16(binary.BigEndian.Uint16(frame[requestBytes:])) // It is -1 for a null client ID.
+	at := requestBytes + 2 + max(0, int(clientIDBytes))
 	if version >= firstFlexible {
 		if at >= len(frame) || frame[at] != 0 { // The header has tags.
 			return -1

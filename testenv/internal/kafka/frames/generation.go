@@ -31,7 +31,8 @@ func generationOf(message any) (g generation) {
 
 // noteGeneration records whether a response rejects the request's generation, or grants one.
 func noteGeneration(c *tally.Conn, asked generation, response kmsg.Response, codes []tally.Code) {
-	if asked.number > 0 && slices.ContainsFunc(codes, func(code tally.Code) bool { return slices.Contains(revoking, code.Name) }) {
+	revokes := func(code tally.Code) bool { return slices.Contains(revoking, code.Name) }
+	if asked.number > 0 && slices.ContainsFunc(codes, revokes) {
 		c.SetRevoked(asked.String(), true)
 	}
 	if granted := generationOf(response); len(codes) == 0 && granted.number > 0 {

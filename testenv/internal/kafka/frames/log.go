@@ -26,8 +26,10 @@ func (p part) key() [2]string { return [2]string{p.topic, p.partition} }
 
 // covers reports whether a part of a response is, or contains, a part of its request. A response may omit the group.
 func (p part) covers(asked part) bool {
-	return (p.group == "" || p.group == asked.group) && (p.topic == "" || asked.topic == "" || p.topic == asked.topic) &&
-		(p.partition == "" || asked.partition == "" || p.partition == asked.partition)
+	coversGroup := p.group == "" || p.group == asked.group
+	coversTopic := p.topic == "" || asked.topic == "" || p.topic == asked.topic
+	coversPartition := p.partition == "" || asked.partition == "" || p.partition == asked.partition
+	return coversGroup && coversTopic && coversPartition
 }
 
 // walk calls visit for a part and all parts within it, the outer ones first. isLeaf says that a part contains no others.
@@ -56,7 +58,7 @@ func walk(c *tally.Conn, p part, visit func(p part, isLeaf bool)) {
 // subjectOf returns what a part of a request is about. request is nil if kmsg does not know its version.
 func subjectOf(request kmsg.Request, p part) requestlog.Subject {
 	s := requestlog.Subject{Group: p.group, Topic: p.topic, Partition: p.partition, Options: optionsOf(request, p)}
-	if _, isFetch := request.(*kmsg.FetchRequest); isFetch && p.topic == "" { // It only keeps or closes an empty session.
+	if _, isFetch := request.(*kmsg.FetchRequest); isFetch && p.topic == "" { // A fetch without topics only maintains its session.
 		s.Role = tally.Lookup
 	}
 	return s
@@ -134,16 +136,18 @@ func optionsOf(request kmsg.Request, p part) string {
 
 // acknowledgeTypesIn names the types of a share group's acknowledgements (KIP-932), other than a plain acceptance.
 func acknowledgeTypesIn(fields reflect.Value) string {
-	partitions := append(children("Partitions", children("Topics", fields)...), fields)
-	types := children("AcknowledgeTypes", children("AcknowledgementBatches", partitions...)...)
+	topics := children("Topics", fields)
+	partitions := append(children("Partitions", topics...), fields)
+	batches := children("AcknowledgementBatches", partitions...)
+	types := children("AcknowledgeTypes", batches...)
 	has := func(number int64) bool {
 		return slices.ContainsFunc(types, func(t reflect.Value) bool { return t.Int() == number })
 	}
 	return seq.Join(", ", seq.When(has(2), "release"), seq.When(has(3), "reject"), seq.When(has(4), "renew"))
 }
 
-// indexParts returns a function with the indexes of the parts that a part of the response may cover. Without it, a fetch
-// of many partitions would compare each of them with all others.
+// indexParts returns a function that maps a part of the response to the indexes of the request's parts that it may cover.
+// Without this index, each partition of a large fetch would be compared with all others.
 func indexParts(all []part) func(part) []int {
 	every := make([]int, len(all))
 	byPartition := map[[2]string][]int{}

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 )
 
+// exchange is a decoded request, with what is needed to encode it again and to recognize its response.
 type exchange struct {
 	request kmsg.Request
 	// header is the request's header, without the size. id is its correlation ID.
@@ -95,8 +96,8 @@ func (x *exchange) onResponse(replace func(frame []byte) kmsg.Response) framing.
 	}
 }
 
-// The messages of kmsg name their fields alike, but share no types, and have more fields with each
-// release. So they are read by reflection.
+// The messages of kmsg are read by reflection, because they use the same field names but share no types, and gain fields
+// with each release.
 
 func fieldsOf(message any) reflect.Value { return reflect.ValueOf(message).Elem() }
 
@@ -147,7 +148,7 @@ func setError(part reflect.Value, code int16) {
 	fresh.Interface().(interface{ Default() }).Default()
 	failed := fresh.Elem()
 	copyFields(failed, part, "Version", "Topic", "Partition", "Group", "Key", "Replicas", "ISR")
-	if failed.FieldByName("Leader").IsValid() { // a client ignores metadata with an older epoch
+	if failed.FieldByName("Leader").IsValid() { // Keep the epoch, because a client ignores metadata with an older one.
 		copyFields(failed, part, "LeaderEpoch")
 	}
 	for _, name := range []string{"Leader", "Offset", "BaseOffset", "EndOffset", "HighWatermark", "NodeID", "Port",

@@ -28,7 +28,8 @@ func partitionsIn(c *tally.Conn, parent reflect.Value) iter.Seq2[tally.Partition
 	}
 }
 
-// topicNameOf returns the name of a topic in a message. A topic whose name no Metadata has shown goes by its ID.
+// topicNameOf returns the name of a topic in a message. If the message has only the topic's ID, and no Metadata response
+// has named that ID yet, it returns the ID in hexadecimal.
 func topicNameOf(c *tally.Conn, topic reflect.Value) string {
 	name := cmp.Or(textOf(topic), textOf(fieldOf(topic, "Topic")))
 	if field := fieldOf(topic, "TopicID"); name == "" && field.IsValid() {

@@ -38,7 +38,9 @@ type connection struct {
 
 // isHeader reports whether b can begin a request. The two-byte key is below 256, and the two-byte version below 100.
 func isHeader(b []byte) bool {
-	return (len(b) <= 4 || b[4] == 0) && (len(b) <= 6 || b[6] == 0) && (len(b) <= 7 || b[7] < maxVersion)
+	keyFits := len(b) <= 4 || b[4] == 0
+	versionFits := (len(b) <= 6 || b[6] == 0) && (len(b) <= 7 || b[7] < maxVersion)
+	return keyFits && versionFits
 }
 
 // readToken returns a frame without a header.

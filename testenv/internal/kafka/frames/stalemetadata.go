@@ -91,8 +91,8 @@ func FormerLeaders(frame []byte, take func() bool) *framing.Outcome {
 		for _, t := range response.Topics {
 			for i := range t.Partitions {
 				if p := &t.Partitions[i]; len(p.Replicas) == 2 && p.Leader >= 0 && p.LeaderEpoch != 0 { // old versions have no epoch
-					p.Leader = p.Replicas[0] + p.Replicas[1] - p.Leader
-					p.LeaderEpoch = p.LeaderEpoch - 1
+					p.Leader = p.Replicas[0] + p.Replicas[1] - p.Leader // This is the other replica.
+					p.LeaderEpoch--
 					changed = true
 				}
 			}

@@ -68,7 +68,8 @@ func isEssential(key kmsg.Key) bool {
 // codeOf classifies an error code. isStale means that the request had a generation that the broker had already
 // rejected.
 func codeOf(key kmsg.Key, number int16, isStale bool) tally.Code {
-	name, role := fmt.Sprint("error ", number), roles[key]
+	name := fmt.Sprint("error ", number)
+	role := roles[key]
 	if known := kerr.TypedErrorForCode(number); known != nil && known.Code == number {
 		name = Failure{Code: number}.Name()
 	}
@@ -113,7 +114,8 @@ func correlationID(field []byte) tally.ID {
 
 func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 	key := kmsg.Key(f.Type)
-	kind, confirm := kindOf(key), func(kmsg.Response) {}
+	kind := kindOf(key)
+	confirm := func(kmsg.Response) {}
 	var asked generation
 	decoded := Request(frame)
 	if kind.Role.Recurs() && kind.Role != tally.Transaction || key == kmsg.OffsetFetch {
@@ -146,13 +148,14 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 	parts := partsOfRequest(c, decoded)
 	q := c.Await(correlationID(frame[requestBytes-4:]), kind, func(q *tally.Request, frame []byte) {
 		var response kmsg.Response
-		if key == kmsg.ApiVersions { // Its error tells the client which version to use.
+		if key == kmsg.ApiVersions { // Even an error is a success here: it tells the client which version to use.
 			c.Succeed(kind)
 		} else {
 			response = decodeAlone(frame, f)
 		}
 		if response != nil {
-			noteGeneration(c, asked, response, noteResponse(c, key, response, isStale))
+			codes := noteResponse(c, key, response, isStale)
+			noteGeneration(c, asked, response, codes)
 			notePositions(c, response)
 			confirm(response)
 		}
@@ -242,7 +245,7 @@ func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response
 		offset := p.FieldByName("Offset").Int()
 		confirmations[at] = []func(){c.Commit(source, fmt.Sprint(at), offset)}
 		settle := c.CommitOffset(source.Group, at, offset, isOfMember)
-		// A transaction may yet be aborted.
+		// A TxnOffsetCommit does not settle the offset, because its transaction may still be aborted.
 		if request.Key() == int16(kmsg.OffsetCommit) {
 			confirmations[at] = append(confirmations[at], settle)
 		}
@@ -316,7 +319,7 @@ func noteShareAcknowledgements(c *tally.Conn, source tally.Source, batches []ref
 				to = last
 			}
 			if kind.Int() == release || kind.Int() == renew {
-				to = from - 1
+				to = from - 1 // The range is empty, because these types do not settle a record.
 			}
 			c.Acknowledge(source, from, to)
 		}

@@ -56,8 +56,8 @@ func (t Topic) InResponse(frame []byte, f framing.Frame) bool {
 
 func (t Topic) partsOf(message any) []reflect.Value {
 	top := fieldsOf(message)
-	return slices.DeleteFunc(children("Topics", append(children("Groups", top), top)...),
-		func(entry reflect.Value) bool { return !t.is(entry) })
+	parents := append(children("Groups", top), top)
+	return slices.DeleteFunc(children("Topics", parents...), func(entry reflect.Value) bool { return !t.is(entry) })
 }
 
 func (t Topic) partitionsOf(message any) []reflect.Value {
@@ -70,7 +70,10 @@ func (t Topic) is(entry reflect.Value) bool {
 	}
 	name := reflect.Indirect(entry.FieldByName("Topic"))
 	id := entry.FieldByName("TopicID")
-	return name.IsValid() && name.String() == t.Name || id.IsValid() && !id.IsZero() && id.Interface() == any(t.ID)
+	if name.IsValid() && name.String() == t.Name {
+		return true
+	}
+	return id.IsValid() && !id.IsZero() && id.Interface() == any(t.ID)
 }
 
 // RequestedTopics returns the topics that a metadata request names, and nil for any other frame.

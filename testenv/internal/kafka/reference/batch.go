@@ -67,11 +67,13 @@ func encodeBatch(b kmsg.RecordBatch, records []Record) []byte {
 // encodeMessages returns a message set for brokers before 0.11.
 func encodeMessages(records []Record) (set []byte) {
 	for _, r := range records {
-		set = append(set, seal((&kmsg.MessageV0{Key: r.Key, Value: r.Value}).AppendTo(nil), prefixSize, crc32.IEEE)...)
+		message := &kmsg.MessageV0{Key: r.Key, Value: r.Value}
+		set = append(set, seal(message.AppendTo(nil), prefixSize, crc32.IEEE)...)
 	}
 	return set
 }
 
+// seal fills in the length and the checksum of an encoded batch or message.
 func seal(data []byte, checksumAt int, polynomial uint32) []byte {
 	binary.BigEndian.PutUint32(data[prefixSize-4:], uint32(len(data)-prefixSize))
 	binary.BigEndian.PutUint32(data[checksumAt:], crc32.Checksum(data[checksumAt+4:], crc32.MakeTable(polynomial)))

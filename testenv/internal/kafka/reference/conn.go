@@ -79,21 +79,22 @@ func (c *Client) acquire(ctx context.Context, address string) (*conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Version 0 of these two requests uses ZooKeeper.
-	made := &conn{raw, cmp.Or(c.ID, ID), map[int16]int16{kmsg.OffsetFetch.Int16(): 1, kmsg.OffsetCommit.Int16(): 1}, false}
+	// These two requests default to version 1, because version 0 keeps the offsets in ZooKeeper.
+	versions := map[int16]int16{kmsg.OffsetFetch.Int16(): 1, kmsg.OffsetCommit.Int16(): 1}
+	opened := &conn{Conn: raw, clientID: cmp.Or(c.ID, ID), versions: versions}
 	if c.Legacy {
-		return made, nil
+		return opened, nil
 	}
-	response, err := made.exchange(ctx, new(kmsg.ApiVersionsRequest))
+	response, err := opened.exchange(ctx, new(kmsg.ApiVersionsRequest))
 	if err != nil {
-		made.Close()
+		opened.Close()
 		return nil, err
 	}
-	made.negotiated = true
+	opened.negotiated = true
 	for _, k := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
-		made.versions[k.ApiKey] = max(k.MinVersion, min(k.MaxVersion, preferred[kmsg.Key(k.ApiKey)]))
+		opened.versions[k.ApiKey] = max(k.MinVersion, min(k.MaxVersion, preferred[kmsg.Key(k.ApiKey)]))
 	}
-	return made, nil
+	return opened, nil
 }
 
 func (c *Client) release(address string, used *conn, works bool) {

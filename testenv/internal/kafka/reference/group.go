@@ -19,7 +19,7 @@ func (c *Client) Committed(ctx context.Context, group, topic string, partitions 
 	request := &kmsg.OffsetFetchRequest{Group: group, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: UpTo(partitions)}}}
 	return offsets, retry(ctx, c, coordinatorOf(group), request, func(r *kmsg.OffsetFetchResponse) error {
 		code := r.ErrorCode
-		if code == kerr.GroupIDNotFound.Code { // Apache Kafka has no error for an unknown group, but kfake has.
+		if code == kerr.GroupIDNotFound.Code { // For an unknown group, kfake returns this error and Apache Kafka none.
 			return nil
 		}
 		for _, p := range first(r.Topics).Partitions {
@@ -121,7 +121,8 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 			for _, m := range described.Members {
 				var subscription kmsg.ConsumerMemberMetadata
 				_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
-				g.Members, g.Topics = append(g.Members, m.MemberID), append(g.Topics, subscription.Topics...)
+				g.Members = append(g.Members, m.MemberID)
+				g.Topics = append(g.Topics, subscription.Topics...)
 				if m.ClientID != ID {
 					g.Clients++
 				}
@@ -158,7 +159,8 @@ func (c *Client) askByName(ctx context.Context, key int16, group string, fields,
 	return once(ctx, c, coordinatorOf(group), request, func(r kmsg.Response) error { return convert(r, response) })
 }
 
-// ShareStarts returns a share group's start offset in each partition, below which all records are settled, or -1.
+// ShareStarts returns a share group's start offset in each partition, or -1 where it has none. All records below that
+// offset are settled.
 func (c *Client) ShareStarts(ctx context.Context, group, topic string, partitions int) ([]int64, error) {
 	type fields = map[string]any
 	var response struct {

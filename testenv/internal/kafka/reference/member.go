@@ -34,7 +34,8 @@ func (m *Member) Join(ctx context.Context) error {
 	subscription := (&kmsg.ConsumerMemberMetadata{Topics: []string{m.Topic}}).AppendTo(nil)
 	request := &kmsg.JoinGroupRequest{
 		Group: m.Group, MemberID: m.ID, ProtocolType: "consumer", SessionTimeoutMillis: 6000, RebalanceTimeoutMillis: 6000,
-		// The coordinator rebalances for a known member only if its protocols have changed.
+		// The second protocol has a new name at each join, because the coordinator rebalances for a known member only if
+		// its protocols have changed.
 		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: m.Assignor, Metadata: subscription},
 			{Name: strconv.Itoa(m.joins), Metadata: subscription}},
 	}
@@ -48,7 +49,7 @@ func (m *Member) Join(ctx context.Context) error {
 		}
 		request.MemberID = m.ID
 		if r.ErrorCode == 0 && r.LeaderID == m.ID && len(r.Members) > 1 && !m.Stalls {
-			// Leaving passes the leadership on.
+			// This member cannot compute an assignment, so it leaves to make another member the group leader.
 			if err := m.Client.Remove(ctx, m.Group, m.ID); err != nil {
 				return err
 			}

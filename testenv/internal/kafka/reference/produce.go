@@ -71,7 +71,8 @@ func (c *Client) AppendAt(ctx context.Context, topic string, partition int, reco
 	}
 }
 
-// producer is an idempotent producer. It never raises its own epoch (KIP-360), which not every implementation of the protocol allows.
+// producer is an idempotent producer. It never raises its own epoch (KIP-360), because not every implementation of the
+// protocol allows that.
 type producer struct {
 	id    int64
 	epoch int16
@@ -79,7 +80,8 @@ type producer struct {
 	next map[target]int32
 }
 
-// lacksEarlierBatches reports whether a partition has rejected a batch because it was truncated or recreated.
+// lacksEarlierBatches reports whether a partition has rejected a batch because the partition was truncated or
+// recreated, and has lost the producer's earlier batches.
 func lacksEarlierBatches(header kmsg.RecordBatch, err error) bool {
 	return header.FirstSequence > 0 && (errors.Is(err, kerr.OutOfOrderSequenceNumber) || errors.Is(err, kerr.UnknownProducerID))
 }
@@ -104,10 +106,10 @@ func (c *Client) acquireProducer(ctx context.Context, at target) (producer, erro
 }
 
 func (c *Client) produce(
-	ctx context.Context, topic string, partition int, id *string, header kmsg.RecordBatch, records []Record,
+	ctx context.Context, topic string, partition int, transactionalID *string, header kmsg.RecordBatch, records []Record,
 ) (receipt Receipt, err error) {
 	request := &produceRequest{header: header, records: records, ProduceRequest: kmsg.ProduceRequest{
-		TransactionID: id, Acks: -1, TimeoutMillis: int32(requestLimit.Milliseconds()),
+		TransactionID: transactionalID, Acks: -1, TimeoutMillis: int32(requestLimit.Milliseconds()),
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: int32(partition)}}}},
 	}}
 	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.ProduceResponse) error {

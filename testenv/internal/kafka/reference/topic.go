@@ -14,7 +14,7 @@ func (c *Client) Grow(ctx context.Context, topic string, partitions int) error {
 	request.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: int32(partitions)}}
 	return Admin(ctx, c, request, func(r *kmsg.CreatePartitionsResponse) (err error) {
 		for _, t := range r.Topics {
-			if t.ErrorCode != kerr.InvalidPartitions.Code { // An earlier attempt has succeeded.
+			if t.ErrorCode != kerr.InvalidPartitions.Code { // That code means that an earlier attempt has succeeded.
 				err = errors.Join(err, kerr.ErrorForCode(t.ErrorCode))
 			}
 		}
