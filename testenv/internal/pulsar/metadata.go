@@ -39,8 +39,9 @@ type registry []string
 func (r registry) has(node, address string) bool {
 	return slices.ContainsFunc(r, func(entry string) bool {
 		id := path.Base(entry)
-		return (strings.HasPrefix(entry, brokersPath) || strings.HasPrefix(entry, bookiesPath)) &&
-			(id == address || strings.HasPrefix(id, node+":"))
+		isRegistration := strings.HasPrefix(entry, brokersPath) || strings.HasPrefix(entry, bookiesPath)
+		isOfNode := id == address || strings.HasPrefix(id, node+":")
+		return isRegistration && isOfNode
 	})
 }
 

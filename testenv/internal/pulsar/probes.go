@@ -30,9 +30,9 @@ func (c Cluster) running() []int {
 }
 
 // AtEachBroker makes a handshake with each running broker, and returns the first error.
-func (c Cluster) AtEachBroker(ctx context.Context, shake func(net.Conn) error) error {
+func (c Cluster) AtEachBroker(ctx context.Context, handshake func(net.Conn) error) error {
 	for _, id := range c.running() {
-		if err := c.Handshake(ctx, c.BrokerName(id), BinaryPort, shake); err != nil {
+		if err := c.Handshake(ctx, c.BrokerName(id), BinaryPort, handshake); err != nil {
 			return err
 		}
 	}
@@ -52,7 +52,8 @@ func (c Cluster) Ready(ctx context.Context) error {
 		}
 		return c.AtEachBroker(ctx, c.Security.Handshake)
 	}
-	// The health check of a cluster's broker would go through its link, which may have a fault.
+	// In a cluster, the registrations are checked instead of the brokers' health, because a broker's health check would go
+	// through its link, where a fault may be active.
 	registered, err := c.registry(ctx)
 	if err != nil {
 		return err
@@ -132,7 +133,9 @@ func (c Cluster) Initialize(ctx context.Context, name string) error {
 		{"namespaces/public/default", nil},
 	} {
 		err := c.Admin(ctx, http.MethodPut, "/admin/v2/"+resource.path, resource.body, nil)
-		if rejected, ok := errors.AsType[*AdminError](err); err != nil && (!ok || rejected.code != http.StatusConflict) {
+		rejected, ok := errors.AsType[*AdminError](err)
+		exists := ok && rejected.code == http.StatusConflict
+		if err != nil && !exists {
 			return err
 		}
 	}

@@ -30,8 +30,9 @@ func ProxyJars(brokers dist.Distribution, version string) (dist.Distribution, er
 
 // ProxiedNodes returns the nodes with a proxy in front. Clients cannot reach the brokers, which advertise the addresses
 // that the proxy uses.
-func (t Topology) ProxiedNodes(distribution, proxyDistribution dist.Distribution, security *Security, config,
-	proxyConfig map[string]string) []broker.Node {
+func (t Topology) ProxiedNodes(
+	distribution, proxyDistribution dist.Distribution, security *Security, config, proxyConfig map[string]string,
+) []broker.Node {
 	nodes := t.Nodes(distribution, security, config)
 	for i, n := range nodes {
 		if !n.Ports[0].Client {

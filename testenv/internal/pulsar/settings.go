@@ -29,11 +29,11 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 	secrets, files := security.settings(at)
 	maps.Copy(settings, secrets)
 	cluster := ClusterName(config)
+	bookieSettings := map[string]string{"metadataServiceUri": "metadata-store:rocksdb://" + path.Join(data, "metadata")}
 	maps.Copy(files, map[string]string{
 		"standalone.conf": broker.Properties(settings, config),
-		"bookkeeper.conf": broker.Properties(
-			map[string]string{"metadataServiceUri": "metadata-store:rocksdb://" + path.Join(data, "metadata")}, nil),
-		"log4j2.xml": broker.Log4j2,
+		"bookkeeper.conf": broker.Properties(bookieSettings, nil),
+		"log4j2.xml":      broker.Log4j2,
 	})
 	return broker.Launch{
 		Main: broker.Program{
@@ -138,7 +138,8 @@ func bookieDefaults() map[string]string {
 		"diskUsageThreshold":                "0.99",
 		"diskUsageWarnThreshold":            "0.98",
 		"diskUsageLwmThreshold":             "0.97",
-		// Pulsar ships this value. The built-in one has no room for the headers of a message of the largest size, or of a chunk.
+		// This is the value in Pulsar's own configuration files. BookKeeper's default leaves no room for the headers of a
+		// message of the maximum size, or of a chunk.
 		"nettyMaxFrameSizeBytes": "5253120",
 	}
 }

@@ -56,7 +56,11 @@ var callErrors = []callError{
 // CallErrors returns the names of the errors that a method can get, before or after it was applied.
 func CallErrors(method string, applied bool) (valid []string) {
 	for _, e := range callErrors {
-		if applied && slices.Contains(e.after, method) || !applied && slices.Contains(e.before, method) {
+		methods := e.before
+		if applied {
+			methods = e.after
+		}
+		if slices.Contains(methods, method) {
 			valid = append(valid, e.name)
 		}
 	}
@@ -93,6 +97,7 @@ func Succeeded(c rawgrpc.Call) bool {
 // Acknowledged returns the IDs of the messages that a forwarded AckMessage may have acknowledged: all,
 // unless the proxy has rejected the request.
 func Acknowledged(c rawgrpc.Call) (ids []string) {
+	// The codes follow those of HTTP, so a code of the form 4xxxx rejects the request.
 	if len(c.Answers) > 0 && fields(c.Answers[0]).Nested(1).Uint(1)/10000 == 4 {
 		return nil
 	}
@@ -108,7 +113,7 @@ func WithoutRenewal(request fields, invisible time.Duration) []byte {
 	if renew := request.Uint(6); renew == 0 {
 		return request
 	}
-	// The last value of a field counts.
+	// Appending the fields overrides them, because protobuf uses the last value of a field.
 	return slices.Clone(request).WithBytes(5, popDuration(invisible)).WithUint(6, 0)
 }
 

@@ -70,11 +70,11 @@ func WaitFor(limit time.Duration) CallAction {
 }
 
 // OnCalls applies an action to gRPC calls. intercepted returns the relay in front of the proxy, or nil if there is none.
-func (f Frames) OnCalls(intercepted func() *rawgrpc.Relay, become string, action CallAction) fault.Steps {
+func (f Frames) OnCalls(intercepted func() *rawgrpc.Relay, outcome string, action CallAction) fault.Steps {
 	var rule *rawgrpc.Rule
 	remove := func() {}
 	return fault.Steps{
-		Effect: func() string { return fault.EffectIf(rule != nil && rule.Touched() > 0, "had a call "+become) },
+		Effect: func() string { return fault.EffectIf(rule != nil && rule.Touched() > 0, "had a call "+outcome) },
 		Apply: func(context.Context) error {
 			if err := f.Validate(); err != nil {
 				return err
@@ -97,6 +97,9 @@ func (f Frames) OnCalls(intercepted func() *rawgrpc.Relay, become string, action
 			return nil
 		},
 		Proof: func(ctx context.Context) error { return rule.Bites(ctx) },
-		Heal:  func(context.Context) error { remove(); return nil },
+		Heal: func(context.Context) error {
+			remove()
+			return nil
+		},
 	}
 }

@@ -47,7 +47,7 @@ func (c Cluster) ChangeSecret(login func() Login, changed func(*Login)) fault.St
 			if err := change(ctx, former); err != nil {
 				return err
 			}
-			// The proxy still has the other key for a moment.
+			// The proxy caches the key for a moment, so wait until it accepts the restored one.
 			return c.await(ctx, func(ctx context.Context) error { return c.Accepts(ctx, former) })
 		},
 	}

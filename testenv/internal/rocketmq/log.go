@@ -23,7 +23,8 @@ func subjectOf(method string, message []byte) (s requestlog.Subject) {
 	case SendMessage:
 		const properties, messageType = 3, 6
 		s.Topic = FirstResource(request.Nested(1))
-		s.Options = map[uint64]string{2: "FIFO", 3: "delayed", 4: "transactional"}[request.Nested(1).Nested(properties).Uint(messageType)]
+		kind := request.Nested(1).Nested(properties).Uint(messageType)
+		s.Options = map[uint64]string{2: "FIFO", 3: "delayed", 4: "transactional"}[kind]
 	case ReceiveMessage:
 		s.Group = first
 		s.Topic = FirstResource(request.Nested(2))
@@ -39,7 +40,10 @@ func subjectOf(method string, message []byte) (s requestlog.Subject) {
 	case "EndTransaction":
 		const resolution, source = 4, 5
 		s.Topic = first
-		s.Options = frames.DescribeResolution(request.Uint(resolution) == 1, request.Uint(resolution) == 2, request.Uint(source) == 2)
+		commits := request.Uint(resolution) == 1
+		rollsBack := request.Uint(resolution) == 2
+		isAfterCheck := request.Uint(source) == 2
+		s.Options = frames.DescribeResolution(commits, rollsBack, isAfterCheck)
 	case "Heartbeat", "NotifyClientTermination":
 		s.Group = first
 	}
@@ -58,7 +62,8 @@ func optionsOfReceive(request fields) string {
 	return seq.Join(", ", filter, seq.When(!renews, "invisible for "+invisible.String()))
 }
 
-// resultOf returns what the responses say. A call has no position, because the offsets of different queues make no range.
+// resultOf returns what the responses say. The result has no position, because offsets from different queues do not
+// form a range.
 func resultOf(call rawgrpc.Call) (r requestlog.Result) {
 	const queueID, queueOffset, attempt, sendOffset = 13, 14, 16, 4
 	if code := statusOf(call); !slices.Contains([]uint64{0, popOK, messageNotFound}, code) {

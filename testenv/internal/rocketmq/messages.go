@@ -34,7 +34,8 @@ func (s Server) Messages(ctx context.Context, topic string, queue int) (bodies [
 	var messages []Message
 	for tried := int64(-1); tried < 0 || err != nil; {
 		first, errFirst := s.MinOffset(ctx, topic, queue)
-		if errFirst != nil || first == tried { // If the minimum offset moved, messages expired during the read, so retry.
+		// A failed read is retried only if the minimum offset has moved, which means that messages expired during the read.
+		if errFirst != nil || first == tried {
 			return nil, cmp.Or(errFirst, err)
 		}
 		tried = first
@@ -143,7 +144,9 @@ func messageProperties(rest []byte) (all map[string]string) {
 	if len(rest) == 0 {
 		return nil
 	}
-	for pair := range strings.SplitSeq(string(rest[min(len(rest), 1+int(rest[0])+2):]), valueEnd) {
+	topicBytes := int(rest[0])
+	propertiesAt := min(len(rest), 1+topicBytes+2)
+	for pair := range strings.SplitSeq(string(rest[propertiesAt:]), valueEnd) {
 		if name, value, found := strings.Cut(pair, nameEnd); found {
 			if all == nil {
 				all = map[string]string{}
@@ -178,7 +181,9 @@ func (s Server) SendMessages(ctx context.Context, topic string, queue int, messa
 		for _, n := range []int{5*4 + len(body) + 2 + len(properties), 0, 0, 0, len(body)} {
 			batch = binary.BigEndian.AppendUint32(batch, uint32(n))
 		}
-		batch = append(binary.BigEndian.AppendUint16(append(batch, body...), uint16(len(properties))), properties...)
+		batch = append(batch, body...)
+		batch = binary.BigEndian.AppendUint16(batch, uint16(len(properties)))
+		batch = append(batch, properties...)
 	}
 	// The letters are those of SendMessageRequestHeaderV2.java. Release 5.2 fails on a request without "k", the unit mode.
 	_, err := s.call(ctx, command{Code: sendBatch, Body: batch, Fields: map[string]string{

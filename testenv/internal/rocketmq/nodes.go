@@ -180,9 +180,9 @@ func (c Cluster) runningReplicas() []int {
 
 // replicates succeeds once a replica is registered and has copied the readiness probe's messages from its master.
 func (c Cluster) replicates(ctx context.Context, id int) error {
-	master, err1 := c.Admin(id)
-	replica, err2 := c.Node(ReplicaName(id))
-	if err := errors.Join(err1, err2); err != nil {
+	master, masterErr := c.Admin(id)
+	replica, replicaErr := c.Node(ReplicaName(id))
+	if err := errors.Join(masterErr, replicaErr); err != nil {
 		return err
 	}
 	want, err := master.MaxOffset(ctx, Readiness, 0)

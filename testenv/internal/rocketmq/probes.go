@@ -43,10 +43,12 @@ func (c Cluster) running() []int { return broker.Running(c, c.Brokers, NodeName)
 // PrepareProxy creates what the proxy and Ready need, and succeeds once the proxy can start.
 func (c Cluster) PrepareProxy(ctx context.Context) error {
 	if err := c.HasRoute(ctx, ClusterName); err != nil {
-		// A starting broker has no connection to the name server yet, and registers again only after ten seconds.
+		// Make the brokers register now. A starting broker has no connection to the name server yet, and would register
+		// again only after ten seconds.
 		return errors.Join(err, c.OnBrokers(func(s Server) error { return s.Register(ctx) }))
 	}
-	// The proxy would create the second topic when it starts, and exits if that takes seconds.
+	// The second topic is the proxy's own. It is created in advance, because a starting proxy exits if its creation takes
+	// seconds.
 	for _, topic := range []string{Readiness, "DefaultHeartBeatSyncerTopic"} {
 		if err := c.CreateTopic(ctx, Topic{Name: topic}); err != nil {
 			return err
@@ -74,7 +76,7 @@ func (c Cluster) Ready(ctx context.Context) error {
 	err := c.Handshake(ctx, NameServer, NamesPort, RemotingHandshake)
 	proxies := broker.Running(c, max(1, c.Proxies), ProxyName)
 	if len(proxies) == 0 {
-		proxies = []int{1} // Its handshake fails.
+		proxies = []int{1} // No proxy is running, so the handshake with the first one reports the error.
 	}
 	for _, id := range proxies {
 		err = errors.Join(err, c.Handshake(ctx, ProxyName(id), GRPCPort, ProxyHandshake))

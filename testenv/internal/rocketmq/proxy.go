@@ -79,7 +79,8 @@ func roundTripInTurn(ctx context.Context, address string, to Destination, turn c
 	case <-ctx.Done():
 		return fmt.Errorf("wait for another round trip: %w", ctx.Err())
 	}
-	// The proxy sends round-robin, and receives from any broker. A receive from an empty broker would wait for seconds.
+	// Send one message for each broker. The proxy sends round-robin but receives from any broker, and a receive from an
+	// empty broker would wait for seconds.
 	for range max(1, to.Brokers) {
 		if err := p.send(ctx, p.id); err != nil {
 			return fmt.Errorf("send: %w", err)
@@ -138,8 +139,12 @@ func (p *ProxyClient) Send(ctx context.Context, bodies ...string) error {
 // signed adds the metadata that identifies and authenticates a client.
 func (p *ProxyClient) signed(ctx context.Context) context.Context {
 	ctx = p.to.Login.withSignature(ctx)
-	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO", "x-mq-client-version",
-		"5.1.4", "x-mq-protocol", "v2")
+	return metadata.AppendToOutgoingContext(ctx,
+		"x-mq-client-id", p.id,
+		"x-mq-language", "GO",
+		"x-mq-client-version", "5.1.4",
+		"x-mq-protocol", "v2",
+	)
 }
 
 func (p *ProxyClient) call(ctx context.Context, method string, request []byte) error {

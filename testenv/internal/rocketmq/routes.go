@@ -31,12 +31,14 @@ func (r Routes) Inspector(inner link.Inspector) link.Inspector {
 		if len(frame) < 8 {
 			return frame
 		}
-		body := min(len(frame), 8+int(binary.BigEndian.Uint32(frame[4:])&0xffffff))
+		headerBytes := int(binary.BigEndian.Uint32(frame[4:]) & 0xffffff)
+		bodyAt := min(len(frame), 8+headerBytes)
 		var pairs []string
 		for advertised, address := range r {
 			pairs = append(pairs, strconv.Quote(advertised), strconv.Quote(address()))
 		}
-		text := strings.NewReplacer(pairs...).Replace(string(frame[body:]))
-		return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(body-4+len(text))), frame[4:body], []byte(text))
+		text := strings.NewReplacer(pairs...).Replace(string(frame[bodyAt:]))
+		size := binary.BigEndian.AppendUint32(nil, uint32(bodyAt-4+len(text)))
+		return slices.Concat(size, frame[4:bodyAt], []byte(text))
 	})
 }

@@ -115,8 +115,9 @@ func (l Login) withSignature(ctx context.Context) context.Context {
 		return ctx
 	}
 	const at = "20060102T150405Z" // the proxy does not check the time
-	return metadata.AppendToOutgoingContext(ctx, "x-mq-date-time", at, "authorization", fmt.Sprintf(
-		"MQv2-HMAC-SHA1 Credential=%s, SignedHeaders=x-mq-date-time, Signature=%s", l.AccessKey, hex.EncodeToString(l.sign([]byte(at)))))
+	signature := hex.EncodeToString(l.sign([]byte(at)))
+	authorization := fmt.Sprintf("MQv2-HMAC-SHA1 Credential=%s, SignedHeaders=x-mq-date-time, Signature=%s", l.AccessKey, signature)
+	return metadata.AppendToOutgoingContext(ctx, "x-mq-date-time", at, "authorization", authorization)
 }
 
 func (l Login) sign(content []byte) []byte {

@@ -35,9 +35,9 @@ var (
 
 // disconnect drops a command and closes its producer or consumer on both sides. It sends the broker a close request,
 // and replaces the response with a broker CLOSE. The client thus gets all earlier receipts first, and cannot register
-// again before the broker has released its name. further holds extra fields for the CLOSE, and also is a frame to send
-// after it.
-func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *framing.Outcome {
+// again before the broker has released its name. closeFields holds extra fields for the CLOSE. nextFrame, unless it is
+// nil, is sent to the client after the CLOSE.
+func (r role) disconnect(c wire.Command, closeFields wire.Fields, nextFrame []byte) *framing.Outcome {
 	id := c.Uint(wire.Handle)
 	fromBroker := c.Type == r.receives
 	began := time.Now()
@@ -48,15 +48,16 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 		}.Frame()
 	}
 	request := math.MaxInt64 - 2*id - uint64(r.closes) // beyond the request IDs of any client
-	// The two followers share a lock. A client may still write old commands after it has asked to register again.
+	// The two followers run under one lock, so they can share these variables. Commands are dropped until the broker has
+	// accepted a new registration, because a client may still write old commands after it has asked to register again.
 	var (
-		notified, isBack bool
-		registrations    []uint64
+		notified, hasReregistered bool
+		registrations             []uint64
 	)
 	up := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame) // a malformed frame has no type, and passes
 		switch {
-		case isBack, time.Since(began) > keepAlive:
+		case hasReregistered, time.Since(began) > keepAlive:
 			return frame, true
 		case next.Type == r.registers && next.Uint(r.id) == id:
 			registrations = append(registrations, next.Uint(wire.RequestID[r.registers]))
@@ -65,20 +66,21 @@ func (r role) disconnect(c wire.Command, further wire.Fields, also []byte) *fram
 		}
 		return frame, false
 	}
-	notice := append(closing(math.MaxUint64, further), also...)
+	notice := append(closing(math.MaxUint64, closeFields), nextFrame...)
 	down := func(frame []byte) ([]byte, bool) {
 		next, _ := wire.Parse(frame)
+		isDelivery := r.receives == wire.Message && next.Type == wire.Message
 		switch {
-		case notified && r.receives == wire.Message && next.Type == wire.Message && next.Uint(wire.Handle) == id &&
-			time.Since(began) <= keepAlive:
-			return nil, false // the broker was still dispatching it, and it would overtake those that were dropped
+		case notified && isDelivery && next.Uint(wire.Handle) == id && time.Since(began) <= keepAlive:
+			// The broker was still dispatching this message. Drop it too, or it would overtake the dropped messages.
+			return nil, false
 		case notified:
-			isBack = next.Type == r.registered && slices.Contains(registrations, next.Uint(wire.RequestID[r.registered]))
-			return frame, isBack || time.Since(began) > keepAlive
+			hasReregistered = next.Type == r.registered && slices.Contains(registrations, next.Uint(wire.RequestID[r.registered]))
+			return frame, hasReregistered || time.Since(began) > keepAlive
 		case (next.Type == wire.Success || next.Type == wire.Error) && next.Uint(wire.RequestID[next.Type]) == request:
 			notified = true
 			return notice, false
-		case next.Type == r.closes && next.Uint(wire.Handle) == id, fromBroker && next.Type == r.receives && next.Uint(wire.Handle) == id:
+		case (next.Type == r.closes || fromBroker && next.Type == r.receives) && next.Uint(wire.Handle) == id:
 			return nil, false
 		}
 		return frame, false

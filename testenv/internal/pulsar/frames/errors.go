@@ -79,14 +79,14 @@ func Fail(command string, fromBroker bool, code, topic string) (framing.Action, 
 		for _, f := range failures {
 			names[f.fromBroker] = append(names[f.fromBroker], f.command)
 		}
-		return framing.Action{},
-			fmt.Errorf("this command has no transient error: valid commands are %s from clients, and %s from the broker",
-				strings.Join(names[false], ", "), strings.Join(names[true], ", "))
+		return framing.Action{}, fmt.Errorf(
+			"this command has no transient error: valid commands are %s from clients, and %s from the broker",
+			strings.Join(names[false], ", "), strings.Join(names[true], ", "))
 	case !slices.Contains(codes, code):
 		return framing.Action{}, fmt.Errorf("invalid code %q for %s: valid codes are %s", code, command, strings.Join(codes, ", "))
 	case topic != "" && !NamesTopic(command):
-		return framing.Action{},
-			fmt.Errorf("%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
+		return framing.Action{}, fmt.Errorf(
+			"%s has no topic name: only PARTITIONED_METADATA, LOOKUP, PRODUCER and SUBSCRIBE can be selected by topic", command)
 	}
 	return fail(code, topic), nil
 }

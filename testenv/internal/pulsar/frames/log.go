@@ -97,7 +97,7 @@ func (known subjects) describe(name string, command wire.Command) (s requestlog.
 	return s, at, values
 }
 
-// remember adds an entry to a map, whose size a peer must not decide.
+// remember adds an entry to a map. It first clears a map that is full, so that a peer cannot make it grow without limit.
 func remember[K comparable, V any](m map[K]V, key K, value V) {
 	if len(m) >= framing.MaxInFlight {
 		clear(m)
@@ -137,7 +137,8 @@ func describeAcknowledgement(command wire.Command) (options string, highest requ
 	return options, highestOf(command, messageIDs)
 }
 
-// isPartOfBatch reports whether a message ID has a bit set, which leaves a part of its entry unacknowledged.
+// isPartOfBatch reports whether a message ID has an ack_set, the bitset that leaves some messages of its batch
+// unacknowledged.
 func isPartOfBatch(id wire.Fields) bool {
 	const bitSet = 5
 	return id.HasUint(bitSet) || id.Nested(bitSet) != nil

@@ -66,6 +66,8 @@ func typeOf(command []byte, complete bool) (int, error) {
 	return 0, broken(0, complete)
 }
 
+// broken returns the error for a command whose type cannot be read. code is protowire's error code, or zero at the end of
+// the input.
 func broken(code int, complete bool) error {
 	if !complete && (code == 0 || errors.Is(protowire.ParseError(code), io.ErrUnexpectedEOF)) {
 		return framing.ErrIncomplete

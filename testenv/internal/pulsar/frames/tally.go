@@ -58,7 +58,8 @@ func kindOf(command string) tally.Kind {
 // handshake pairs CONNECT, which has no request ID, with its response.
 var handshake = tally.ID{Scope: -1}
 
-// sendOf pairs a SEND with its response by their producer and sequence ID. All chunks of a message have the same.
+// sendOf pairs a SEND with its response by their producer and sequence ID. All chunks of a message have the same
+// sequence ID.
 func sendOf(command wire.Command) tally.ID {
 	return tally.ID{Scope: scopeOf(command.Uint(wire.Handle)), Number: command.Uint(wire.Sequence)}
 }
@@ -81,7 +82,7 @@ type counter struct {
 	unconfirmed map[tally.ID]batch
 	// response is the broker's command that is being read.
 	response wire.Command
-	// sendResponder is endSend, which is bound once and not for each send.
+	// sendResponder is the method value of endSend. It is stored so that it is not allocated again for each send.
 	sendResponder tally.Responder
 }
 
@@ -150,7 +151,8 @@ func (c *counter) noteEffect(name string, command wire.Command) (confirm func())
 	case "PRODUCER":
 		id := command.Uint(wire.ProducerID)
 		c.producers[id] = command.Text(wire.Topic)
-		confirm = func() { c.forgetSends(id) } // They may have crossed the broker's CLOSE_PRODUCER.
+		// The client may have written sends while the broker's CLOSE_PRODUCER was on its way. They get no response.
+		confirm = func() { c.forgetSends(id) }
 	case "SEEK":
 		c.noteSeek(command)
 	case "UNSUBSCRIBE":
@@ -202,8 +204,8 @@ func (c *counter) responder(confirm func()) tally.Responder {
 	}
 }
 
-// noteStrayError counts an ERROR that is the response to no counted request. Those of a handshake, and of its renewal,
-// are the usual ones.
+// noteStrayError counts an ERROR that is not the response to a counted request. It is counted as a failure of CONNECT,
+// because such an error usually rejects a handshake or a reauthentication.
 func (c *counter) noteStrayError() {
 	if c.response.Type == wire.Error {
 		c.Fail(kindOf("CONNECT"), codeOf(c.response.Uint(wire.ErrorCode), ""))
@@ -275,7 +277,7 @@ func (c *counter) noteFlow(command wire.Command) {
 	}
 }
 
-// noteReceipt reads a SEND_RECEIPT. That of a duplicate has the entry ID -1.
+// noteReceipt records a SEND_RECEIPT. The receipt of a duplicate, which has the entry ID -1, counts as a success too.
 func (c *counter) noteReceipt(command wire.Command) {
 	id := sendOf(command)
 	if !c.Respond(id, nil) { // A receipt can still arrive after the producer or the client's side was closed.
@@ -285,8 +287,8 @@ func (c *counter) noteReceipt(command wire.Command) {
 	delete(c.unconfirmed, id)
 }
 
-// acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with a bit set
-// covers only part of a batch.
+// acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with an ack_set
+// covers only part of a batch, so neither acknowledges its entry.
 func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
 	const ackType, messageIDs, transaction = 2, 3, 6
 	s, isKnown := c.consumers[command.Uint(wire.Handle)]
@@ -340,7 +342,7 @@ func (c *counter) noteResponse(name string, command wire.Command) {
 	}
 }
 
-// pushed lists the commands that a broker sends unasked.
+// pushed lists the commands that a broker sends without a request.
 var pushed = []string{"MESSAGE", "CLOSE_PRODUCER", "CLOSE_CONSUMER", "ACTIVE_CONSUMER_CHANGE", "REACHED_END_OF_TOPIC"}
 
 func (c *counter) notePush(name string, command wire.Command) {

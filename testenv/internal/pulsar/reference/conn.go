@@ -96,8 +96,9 @@ func (c *Client) dialOwner(ctx context.Context, topic string) (*conn, error) {
 	return nil, errors.New("look up: too many redirects")
 }
 
+// bound limits the next I/O to silenceLimit, and closes the connection if ctx ends before release is called.
 func (c *conn) bound(ctx context.Context) (release func() bool) {
-	_ = c.SetDeadline(time.Now().Add(silenceLimit)) // only a closed connection fails, as its I/O will
+	_ = c.SetDeadline(time.Now().Add(silenceLimit)) // It fails only on a closed connection, whose I/O fails too.
 	return context.AfterFunc(ctx, func() { c.Close() })
 }
 

@@ -47,7 +47,9 @@ var errorCodes = []errorCode{
 // Errors returns the names of the errors that a request can get, before or after it was applied.
 func Errors(request string, applied bool) (valid []string) {
 	for _, c := range errorCodes {
-		if applied && slices.Contains(c.after, request) || !applied && slices.Contains(c.before, request) && !codes[request].fromBroker {
+		failsAfter := slices.Contains(c.after, request)
+		failsBefore := slices.Contains(c.before, request) && !codes[request].fromBroker
+		if applied && failsAfter || !applied && failsBefore {
 			valid = append(valid, c.name)
 		}
 	}
@@ -104,5 +106,6 @@ func (c errorCode) response(serialization byte, opaque int32, fields map[string]
 		h = binary.BigEndian.AppendUint32(append(h, remark...), 0)
 	}
 	frame := binary.BigEndian.AppendUint32(nil, uint32(4+len(h)))
-	return append(binary.BigEndian.AppendUint32(frame, uint32(serialization)<<24|uint32(len(h))), h...)
+	frame = binary.BigEndian.AppendUint32(frame, uint32(serialization)<<24|uint32(len(h)))
+	return append(frame, h...)
 }

@@ -75,7 +75,9 @@ func readHeader(b []byte) (h header, bytes int, err error) {
 	}
 	bytes = framing.SizeBytes + int(binary.BigEndian.Uint32(b))
 	end := headerEnd(b)
-	if end > min(bytes, headerAt+maxHeaderBytes) || b[framing.SizeBytes] == inJSON && len(b) > headerAt && b[headerAt] != '{' {
+	isTooLong := end > min(bytes, headerAt+maxHeaderBytes)
+	isInvalidJSON := b[framing.SizeBytes] == inJSON && len(b) > headerAt && b[headerAt] != '{'
+	if isTooLong || isInvalidJSON {
 		return h, 0, framing.ErrForeign
 	}
 	if b[framing.SizeBytes] == inBinary {
