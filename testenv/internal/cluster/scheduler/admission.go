@@ -30,7 +30,8 @@ func (s *Scheduler) admits(b *slot, r Request) bool {
 		return true
 	}
 	if time.Since(b.checked) >= admitEvery {
-		b.checked, b.window = time.Now(), len(b.tests)+limits.CPUs
+		b.checked = time.Now()
+		b.window = len(b.tests) + limits.CPUs
 		if b.cluster.Overloaded() {
 			b.window = 0
 		}
@@ -74,7 +75,7 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 	var demand Demand
 	for _, pid := range families {
 		for _, thread := range platform.ThreadFiles(pid, "schedstat") {
-			if total, there := secondsOf(thread); there {
+			if total, exists := secondsOf(thread); exists {
 				spent[thread] = total
 				demand.Used += (total.Used - m.spent[thread].Used) / took
 				demand.Awaited += (total.Awaited - m.spent[thread].Awaited) / took
@@ -87,7 +88,7 @@ func (m *Meter) Measure(pids []int) (Demand, error) {
 }
 
 // secondsOf returns how long a thread has run and waited for a CPU, and false if the thread has exited.
-func secondsOf(schedstat string) (total Demand, there bool) {
+func secondsOf(schedstat string) (total Demand, exists bool) {
 	text, err := os.ReadFile(schedstat)
 	if err != nil {
 		return Demand{}, false

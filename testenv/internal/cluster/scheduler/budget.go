@@ -32,7 +32,8 @@ const (
 )
 
 // Budget is the memory that the clusters of all processes share. Each reservation and each waiting request is a ticket
-// file, which counts only while its process lives. The time of a reservation's file is the last activity on its cluster.
+// file, which counts only while its process lives. The modification time of a reservation's file is that of the last
+// activity on its cluster.
 //
 // Requests are granted in order. The first one is granted if it fits, or if no reservation can be expected to end. The
 // second condition prevents deadlocks, and lets a cluster that exceeds the budget run alone.
@@ -69,7 +70,8 @@ func (b Budget) reserve(ctx context.Context, request *ticket, need Need) (*ticke
 		return nil, used, err
 	}
 	requests, err := b.requests()
-	if err != nil || slices.ContainsFunc(requests, func(name string) bool { return request == nil || name < request.name }) {
+	isAhead := func(name string) bool { return request == nil || name < request.name }
+	if err != nil || slices.ContainsFunc(requests, isAhead) {
 		return nil, used, err
 	}
 	reserved, err := b.tickets(reservedPrefix).draw(ctx, fmt.Sprint(need.Bytes, " ", need.Who))

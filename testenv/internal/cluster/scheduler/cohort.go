@@ -19,7 +19,8 @@ type step struct {
 // first waits until every member has called Together or has left. After the first call, the cohort admits no further
 // member. A member that names a step other than the pending one gets an error.
 func (l *Lease) Together(ctx context.Context, name string, do func() error) (err error) {
-	b, leads := l.slot, false
+	b := l.slot
+	leads := false
 	var s *step
 	l.scheduler.update(func() {
 		b.sealed = true
@@ -44,7 +45,7 @@ func (l *Lease) Together(ctx context.Context, name string, do func() error) (err
 			return context.Cause(ctx)
 		}
 	}
-	s.err = errors.New("the test that ran it has ended") // if do does not return
+	s.err = errors.New("the test that ran it has ended") // This error remains if do does not return.
 	defer close(s.done)
 	defer l.scheduler.update(func() { b.step = nil })
 	select {
@@ -71,6 +72,7 @@ func (l *Lease) leave() (last bool) {
 	return len(b.members) == 0
 }
 
+// gather lets the pending step run if every member has reached it.
 func (b *slot) gather() {
 	if b.step == nil || slices.ContainsFunc(b.members, func(l *Lease) bool { return l.at != b.step }) {
 		return

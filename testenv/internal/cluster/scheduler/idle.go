@@ -87,7 +87,8 @@ func (s *Scheduler) evict(maxNodes int) (evicted []Cluster) {
 		nodes += c.nodes
 	}
 	for nodes > maxNodes {
-		c := s.idle[max(0, slices.IndexFunc(s.idle, func(c *idleCluster) bool { return !s.wanted(c.key) }))]
+		unwanted := slices.IndexFunc(s.idle, func(c *idleCluster) bool { return !s.wanted(c.key) })
+		c := s.idle[max(0, unwanted)]
 		nodes -= c.nodes
 		evicted = append(evicted, s.removeIdle(c))
 	}

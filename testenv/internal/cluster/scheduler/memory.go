@@ -26,17 +26,20 @@ type Need struct {
 	Bytes uint64
 	// Cluster is the value that the holder will pass to [Lease.Ready].
 	Cluster Cluster
-	// Lasting means that the holder is no test, so nobody waits for the cluster to stop.
+	// Lasting means that the holder is not a test, so nobody waits for the cluster to stop.
 	Lasting bool
 	// Blocked is called on the waiting goroutine when the wait begins, and then every twenty seconds.
 	Blocked func(Usage)
 }
 
 // Reserve waits until a budget has memory for the lease's new cluster. It returns what the other clusters use at that
-// moment, which leaves too little if there was nothing to wait for. Call it within [Lease.WhileNeeded], and call free once
-// the cluster has stopped. Until then, the scheduler stops the cluster if it is idle while any process waits for memory.
+// moment. If none of them can be expected to stop, Reserve succeeds even though the budget is exceeded.
+//
+// Call it within [Lease.WhileNeeded], and call free once the cluster has stopped. Until then, the scheduler stops the
+// cluster if it is idle while any process waits for memory.
 func (l *Lease) Reserve(ctx context.Context, b Budget, need Need) (free func(), others Usage, err error) {
-	reserved, others, err := b.await(ctx, need, l.scheduler.holdsCluster(l.request.Test))
+	urgent := l.scheduler.holdsCluster(l.request.Test)
+	reserved, others, err := b.await(ctx, need, urgent)
 	if err != nil {
 		return nil, others, fmt.Errorf("wait for memory: %w", err)
 	}
@@ -51,7 +54,7 @@ func (l *Lease) Reserve(ctx context.Context, b Budget, need Need) (free func(), 
 }
 
 func (b Budget) await(ctx context.Context, need Need, urgent bool) (*ticket, Usage, error) {
-	// A request stops idle clusters, so only a caller that has to wait makes one.
+	// Try without a request ticket first, because such a ticket makes all processes stop their idle clusters.
 	reserved, used, err := b.reserve(ctx, nil, need)
 	if reserved != nil || err != nil {
 		return reserved, used, err
@@ -100,7 +103,8 @@ func (s *Scheduler) watch(ctx context.Context, b Budget, reserved *ticket, need 
 		}
 		if idle != nil && time.Since(idle.since) >= idleGrace {
 			if requests, _ := b.requests(); len(requests) > 0 && s.withdraw(idle) {
-				go idle.stop() // Stopping the cluster frees the reservation, which waits for this goroutine.
+				// Stopping the cluster calls free, which waits for this goroutine, so a direct call would deadlock.
+				go idle.stop()
 			}
 		}
 		if !poll.Sleep(ctx, budgetEvery) {
@@ -116,11 +120,12 @@ func (s *Scheduler) activity(c Cluster) (active time.Time, idle *idleCluster) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	b := seq.Find(s.busy, func(b *slot) bool { return b.cluster == c })
+	waitsForLease := func(l *Lease) bool { return b.serves(l.request.Test) }
+	waitsToStart := func(other *slot) bool { return other != b && other.interrupt != nil && b.serves(other.Test) }
 	switch {
 	case b == nil:
 		return time.Now(), seq.Find(s.idle, func(idle *idleCluster) bool { return idle.cluster == c })
-	case slices.ContainsFunc(s.waiting, func(l *Lease) bool { return b.serves(l.request.Test) }),
-		slices.ContainsFunc(s.busy, func(other *slot) bool { return other != b && other.interrupt != nil && b.serves(other.Test) }):
+	case slices.ContainsFunc(s.waiting, waitsForLease), slices.ContainsFunc(s.busy, waitsToStart):
 		return time.Now().Add(-stuckAfter), nil
 	}
 	return b.changed, nil

@@ -177,14 +177,16 @@ func (s *Scheduler) dispatch() {
 // joinable returns a slot in use that the request can share as soon as the slot is ready, or nil.
 func (s *Scheduler) joinable(r Request) *slot {
 	return seq.Find(s.busy, func(b *slot) bool {
-		return r.sharesWith(b.Request) && !b.sealed && !b.retired && (!b.ready || b.cluster.Alive())
+		isOpen := !b.sealed && !b.retired
+		return r.sharesWith(b.Request) && isOpen && (!b.ready || b.cluster.Alive())
 	})
 }
 
 // sharesWith reports whether two tests can use one cluster concurrently.
 func (r Request) sharesWith(other Request) bool {
-	return r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort &&
-		(r.Mode == Shared || r.Mode == Exclusive && r.Cohort != "")
+	isAlike := r.Key == other.Key && r.Mode == other.Mode && r.Cohort == other.Cohort
+	canShare := r.Mode == Shared || r.Mode == Exclusive && r.Cohort != ""
+	return isAlike && canShare
 }
 
 func (s *Scheduler) open(l *Lease) {
@@ -193,6 +195,7 @@ func (s *Scheduler) open(l *Lease) {
 	s.decide(l, b, nil)
 }
 
+// decide ends a lease's wait, with either a slot or an error.
 func (s *Scheduler) decide(l *Lease, b *slot, err error) {
 	s.waiting = without(s.waiting, l)
 	l.slot = b
@@ -268,7 +271,8 @@ func (s *Scheduler) congested(r Request, cpus int) bool {
 	waiting := 0
 	for i, l := range s.waiting {
 		counted := slices.ContainsFunc(s.waiting[:i], func(other *Lease) bool { return l.request.sharesWith(other.request) })
-		if l.request.Mode == Exclusive && l.request.Key == r.Key && !counted && s.joinable(l.request) == nil {
+		wantsKey := l.request.Mode == Exclusive && l.request.Key == r.Key
+		if wantsKey && !counted && s.joinable(l.request) == nil {
 			waiting++
 		}
 	}

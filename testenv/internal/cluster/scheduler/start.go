@@ -70,7 +70,9 @@ func (s Start) stalls(ctx context.Context) bool {
 		if cpus, known := s.Demand(); cpus >= busyCPUs || known != measured {
 			busyAt, measured = time.Now(), known
 		}
-		if idle := time.Since(busyAt); idle > unmeasuredLimit || measured && idle > stallLimit || time.Since(began) > turnLimit {
+		idle := time.Since(busyAt)
+		isStalled := idle > unmeasuredLimit || measured && idle > stallLimit
+		if isStalled || time.Since(began) > turnLimit {
 			return true
 		}
 	}

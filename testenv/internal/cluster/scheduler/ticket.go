@@ -84,6 +84,7 @@ func (s queue) purge() (kept []string, err error) {
 	return kept, nil
 }
 
+// begin appends the time at which the turn began to the ticket, for the reports of waiting processes.
 func (t *ticket) begin() error {
 	f, err := os.OpenFile(t.path, os.O_WRONLY|os.O_APPEND, 0)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -103,14 +104,15 @@ func (t *ticket) leave() {
 	})
 }
 
-func (s queue) before(mine *ticket, most int) ([]string, error) {
+// before returns the names of up to limit earlier tickets whose owners are still running.
+func (s queue) before(mine *ticket, limit int) ([]string, error) {
 	names, err := s.names()
 	if err != nil {
 		return nil, err
 	}
 	var earlier []string
 	for _, name := range names {
-		if name >= mine.name || len(earlier) == most {
+		if name >= mine.name || len(earlier) == limit {
 			break
 		}
 		held, err := s.held(name)
@@ -138,6 +140,7 @@ func (s queue) names() ([]string, error) {
 	return names, nil
 }
 
+// held reports whether a ticket's owner still locks its file. The lock ends when the owner leaves or exits.
 func (s queue) held(name string) (bool, error) {
 	lock := flock.New(filepath.Join(s.Dir, name), flock.SetFlag(os.O_RDONLY))
 	defer lock.Close()

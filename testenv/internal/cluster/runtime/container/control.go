@@ -54,7 +54,7 @@ func (n *node) signal(ctx context.Context, name string) error {
 		return err
 	}
 	if n.paused {
-		// Some engines resume the container on a signal, so an error means nothing.
+		// The error is ignored, because some engines have already resumed the container on the signal.
 		_, _ = n.engine.ContainerUnpause(ctx, n.container, client.ContainerUnpauseOptions{})
 		n.paused = false
 	}
@@ -98,7 +98,7 @@ func (n *node) Resume(ctx context.Context) error {
 func (n *node) DumpThreads(ctx context.Context) error {
 	err := runtime.ErrNotRunning
 	if n.running() {
-		// An engine resumes a paused container that it sends a signal to.
+		// A paused container gets no signal, because the engine would resume it.
 		err = errors.New("it is paused")
 		if !n.paused {
 			_, err = n.engine.ContainerKill(ctx, n.container, client.ContainerKillOptions{Signal: "QUIT"})

@@ -59,14 +59,14 @@ func findEngine(ctx context.Context) (*testcontainers.DockerProvider, error) {
 	if named {
 		where = "DOCKER_HOST=" + host
 	}
-	_, noPing := ping(ctx, supervisor.EngineAt(host))
-	hangs := errors.Is(noPing, context.DeadlineExceeded)
-	if hangs || named && noPing != nil {
-		return nil, noEngine(where, noPing)
+	_, pingErr := ping(ctx, supervisor.EngineAt(host))
+	hangs := errors.Is(pingErr, context.DeadlineExceeded)
+	if hangs || named && pingErr != nil {
+		return nil, noEngine(where, pingErr)
 	}
 	library, err := discover(ctx)
 	if err != nil {
-		return nil, noEngine(where, cmp.Or(noPing, err))
+		return nil, noEngine(where, cmp.Or(pingErr, err))
 	}
 	if named && library.Client().DaemonHost() != host {
 		return nil, noEngine(where, errors.New("it responds to a ping, but docker info fails"))
@@ -76,7 +76,7 @@ func findEngine(ctx context.Context) (*testcontainers.DockerProvider, error) {
 
 func noEngine(where string, cause error) error {
 	remedy := "start Docker, set DOCKER_HOST to the address of an engine"
-	// The client does not wrap these causes.
+	// The first two causes are recognized by their text, because the Docker client does not wrap them.
 	switch text := cause.Error(); {
 	case strings.Contains(text, "permission denied while trying to connect"):
 		remedy = "add this user to the group that owns the socket (usermod -aG docker, or --group-add for a container) and log in again"

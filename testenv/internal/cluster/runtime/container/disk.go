@@ -134,12 +134,12 @@ func (d *disk) Full(ctx context.Context) error  { return d.sh(ctx, full) }
 func (d *disk) Clear(ctx context.Context) error { return d.sh(ctx, "rm -f "+filler) }
 
 func (d *disk) sh(ctx context.Context, script string) error {
-	said, status, err := d.run(ctx, "cd "+d.dir+" || exit 1\n"+script)
+	output, status, err := d.run(ctx, "cd "+d.dir+" || exit 1\n"+script)
 	if err != nil {
 		return err
 	}
 	if status != 0 {
-		return fmt.Errorf("%s (exit status %d)", strings.TrimSpace(said), status)
+		return fmt.Errorf("%s (exit status %d)", strings.TrimSpace(output), status)
 	}
 	return nil
 }

@@ -71,8 +71,8 @@ func currentContext() (name, host string) {
 	if err != nil {
 		return name, ""
 	}
-	text, err := os.ReadFile(
-		filepath.Join(filepath.Dir(path), "contexts", "meta", fmt.Sprintf("%x", sha256.Sum256([]byte(name))), "meta.json"))
+	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(name)))
+	text, err := os.ReadFile(filepath.Join(filepath.Dir(path), "contexts", "meta", digest, "meta.json"))
 	var meta struct {
 		Endpoints map[string]struct{ Host string }
 	}

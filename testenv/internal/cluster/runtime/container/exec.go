@@ -34,10 +34,10 @@ func (r *Runtime) startShell(ctx context.Context, image string, network containe
 }
 
 func (r *Runtime) exec(ctx context.Context, container, script string) (output string, status int, err error) {
-	var said bytes.Buffer
+	var printed bytes.Buffer
 	command := client.ExecCreateOptions{Cmd: []string{"/bin/sh", "-c", script}, Env: []string{"LC_ALL=C"}}
-	status, err = Exec(ctx, r.engine, container, command, &said)
-	return said.String(), status, err
+	status, err = Exec(ctx, r.engine, container, command, &printed)
+	return printed.String(), status, err
 }
 
 // Exec runs a command in a container, and returns its exit status.

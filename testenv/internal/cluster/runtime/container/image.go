@@ -78,8 +78,8 @@ func (r *Runtime) image(ctx context.Context, distribution dist.Distribution, rep
 
 // once builds an image unless it exists, and returns its reference.
 func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, prepare func() (*dist.Archive, error)) (string, error) {
-	there, err := r.has(ctx, repo+":"+tag)
-	if err != nil || there {
+	exists, err := r.has(ctx, repo+":"+tag)
+	if err != nil || exists {
 		return repo + ":" + tag, err
 	}
 	unlock, err := r.lock(ctx, strings.ReplaceAll(repo, "/", "-")+"-"+tag)
@@ -87,7 +87,7 @@ func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, p
 		return "", err
 	}
 	defer unlock()
-	if there, err = r.has(ctx, repo+":"+tag); err != nil || there {
+	if exists, err = r.has(ctx, repo+":"+tag); err != nil || exists {
 		return repo + ":" + tag, err
 	}
 	archive, err := prepare()
@@ -99,8 +99,9 @@ func (r *Runtime) once(ctx context.Context, repo, tag string, report progress, p
 }
 
 // Prepare implements runtime.Runtime.
-func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, report func(format string, args ...any)) (runtime.Prepared,
-	error) {
+func (r *Runtime) Prepare(
+	ctx context.Context, distribution dist.Distribution, report func(format string, args ...any),
+) (runtime.Prepared, error) {
 	made, err := r.imageFor(ctx, distribution, report)
 	if err != nil {
 		return runtime.Prepared{}, err
@@ -224,8 +225,9 @@ func fromHub(image string) string {
 // mirrored returns an image's reference in the user's Docker Hub mirror. prefix is hub.image.name.prefix in
 // ~/.testcontainers.properties, or TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX. Images of other registries are unchanged.
 func mirrored(prefix, image string) string {
-	registry, _, named := strings.Cut(image, "/")
-	if prefix == "" || named && (strings.ContainsAny(registry, ".:") || registry == "localhost") {
+	registry, _, hasSlash := strings.Cut(image, "/")
+	namesRegistry := hasSlash && (strings.ContainsAny(registry, ".:") || registry == "localhost")
+	if prefix == "" || namesRegistry {
 		return image
 	}
 	return path.Join(prefix, image)

@@ -37,8 +37,8 @@ type node struct {
 	copied bool // the files of an earlier node's setup were copied
 	// anyAddress means that its ports are published on all addresses of the engine's machine.
 	anyAddress bool
-	begun      bool
-	made       bool
+	begun      bool // The node has been started since its creation or its last Wipe.
+	made       bool // The node's container exists.
 	closed     bool
 	paused     bool
 	run        *run
@@ -82,7 +82,7 @@ func (n *node) setAddresses(a map[string]string) {
 func (n *node) Start(ctx context.Context) error {
 	err := n.start(ctx)
 	if !n.begun && n.route.isTranslated(err) {
-		n.anyAddress = true
+		n.anyAddress = true // The engine cannot bind the route's address, so retry with all of its addresses.
 		if err = n.remove(ctx); err == nil {
 			err = n.start(ctx)
 		}

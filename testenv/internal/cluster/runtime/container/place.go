@@ -69,7 +69,7 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 			shared.ports[b.Name][port.Name] = port
 		}
 		key := b.Distribution.Key()
-		if _, there := images[key]; !there {
+		if _, ok := images[key]; !ok {
 			made, err := r.imageFor(ctx, b.Distribution, report)
 			if err != nil {
 				return nil, err
@@ -94,7 +94,7 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 		n := each.(*node)
 		main := n.Launch().Main.Class
 		key := [2]string{n.image.ref, main}
-		if _, there := archived[key]; !there {
+		if _, ok := archived[key]; !ok {
 			archived[key] = r.withClasses(ctx, n.image, main, report)
 		}
 		n.image = archived[key]

@@ -22,6 +22,7 @@ const (
 	tidyLimit = 10 * time.Second
 )
 
+// tidy runs a clean-up step for up to tidyLimit, even if ctx has ended.
 func tidy(ctx context.Context, step func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tidyLimit)
 	defer cancel()
@@ -51,8 +52,9 @@ func (n *node) running() bool {
 // begin starts the container. It subscribes to the exit and the output first, so that it misses neither the first line
 // nor a quick exit. Because it attaches for each run, no line of an earlier run is written twice.
 func (n *node) begin(ctx context.Context) error {
+	// The run outlives ctx. Until detach is called, however, the end of ctx cancels it.
 	life, cancel := context.WithCancel(context.Background())
-	starting := context.AfterFunc(ctx, cancel)
+	detach := context.AfterFunc(ctx, cancel)
 	log, err := os.OpenFile(n.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		cancel()
@@ -60,7 +62,7 @@ func (n *node) begin(ctx context.Context) error {
 	}
 	output, err := n.engine.ContainerAttach(life, n.container, client.ContainerAttachOptions{Stream: true, Stdout: true, Stderr: true})
 	if err != nil {
-		if !starting() && ctx.Err() != nil {
+		if !detach() && ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
 		cancel()
@@ -69,17 +71,17 @@ func (n *node) begin(ctx context.Context) error {
 	}
 	r := &run{over: make(chan struct{}), cancel: cancel}
 	end := n.engine.ContainerWait(life, n.container, client.ContainerWaitOptions{Condition: container.WaitConditionNextExit})
-	followed := make(chan struct{})
+	logged := make(chan struct{})
 	go func() {
-		defer close(followed)
+		defer close(logged)
 		defer log.Close()
 		_, _ = stdcopy.StdCopy(log, log, output.Reader)
 	}()
 	n.run = r
-	n.watches.Go(func() { n.watch(r, end, followed, output.Close) })
+	n.watches.Go(func() { n.watch(r, end, logged, output.Close) })
 
 	_, err = n.engine.ContainerStart(ctx, n.container, client.ContainerStartOptions{})
-	if !starting() && err == nil {
+	if !detach() && err == nil {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
@@ -90,40 +92,40 @@ func (n *node) begin(ctx context.Context) error {
 }
 
 // watch waits until the container exits, and reports an unexpected exit.
-func (n *node) watch(r *run, end client.ContainerWaitResult, followed <-chan struct{}, stop func()) {
-	var how error
-	rest := lastLines
+func (n *node) watch(r *run, end client.ContainerWaitResult, logged <-chan struct{}, stop func()) {
+	var cause error
+	grace := lastLines
 	select {
 	case e := <-end.Result:
-		how = n.explain(e)
+		cause = n.explain(e)
 	case err := <-end.Error:
-		how = fmt.Errorf("lose sight of the container: %w", err)
-		rest = 0
+		cause = fmt.Errorf("lose sight of the container: %w", err)
+		grace = 0
 	}
 	n.setAddresses(nil)
 	r.cancel()
-	late := time.AfterFunc(rest, stop)
-	<-followed
+	late := time.AfterFunc(grace, stop)
+	<-logged
 	late.Stop()
 	stop()
 	close(r.over)
 	if !r.stopRequested.Load() && n.died != nil {
-		n.died(n.Name(), how)
+		n.died(n.Name(), cause)
 	}
 }
 
 func (n *node) explain(e container.WaitResponse) error {
-	how := fmt.Errorf("exit status %d", e.StatusCode)
+	cause := fmt.Errorf("exit status %d", e.StatusCode)
 	if e.Error != nil {
-		how = fmt.Errorf("%w: %s", how, e.Error.Message)
+		cause = fmt.Errorf("%w: %s", cause, e.Error.Message)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lastLines)
 	defer cancel()
 	found, err := n.engine.ContainerInspect(ctx, n.container, client.ContainerInspectOptions{})
 	if err == nil && found.Container.State != nil && found.Container.State.OOMKilled {
-		return fmt.Errorf("%w: %w", how, runtime.ErrOutOfMemory)
+		return fmt.Errorf("%w: %w", cause, runtime.ErrOutOfMemory)
 	}
-	return how
+	return cause
 }
 
 // abandon ends a run whose start failed. The container may still be running, so it is killed.

@@ -54,11 +54,11 @@ func (r *Runtime) inspectImageOnce(ctx context.Context, id string, distribution 
 	if known, is := r.inspected.Load(id); is {
 		return known.(*thirdPartyImage), nil
 	}
-	said, err := r.inspectImage(ctx, distribution.Image)
+	inspected, err := r.inspectImage(ctx, distribution.Image)
 	if err != nil {
 		return nil, err
 	}
-	found, err := said.validate(distribution)
+	found, err := inspected.validate(distribution)
 	if err != nil {
 		return nil, err
 	}

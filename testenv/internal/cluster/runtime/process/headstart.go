@@ -43,7 +43,7 @@ func (n *node) findArchive(ctx context.Context) {
 
 func (n *node) classArchive(ctx context.Context) (string, error) {
 	main := n.Launch().Main.Class
-	if _, there := n.start.Classes(main); !there {
+	if _, isCached := n.start.Classes(main); !isCached {
 		return "", nil
 	}
 	build, err := n.runtime.build()
@@ -66,8 +66,8 @@ func (n *node) prepare(ctx context.Context, l broker.Launch) error {
 	if n.setUp {
 		return nil
 	}
-	made, there := n.start.Setup(l.MadeFrom)
-	if l.Makes == "" || !there {
+	made, isCached := n.start.Setup(l.MadeFrom)
+	if l.Makes == "" || !isCached {
 		return n.runSetup(ctx, l)
 	}
 	for name, content := range made {
@@ -96,7 +96,7 @@ func (n *node) runSetup(ctx context.Context, l broker.Launch) error {
 	return nil
 }
 
-// tidy runs the node's BeforeRestart programs, unless this is its first start.
+// tidy runs the node's BeforeRestart programs, unless this is its first start. It retries them once after an error.
 func (n *node) tidy(ctx context.Context, l broker.Launch) error {
 	if n.process == nil {
 		return nil

@@ -141,7 +141,7 @@ func (n *node) classPath() []string {
 func (n *node) scratch() string { return filepath.Join(n.home, "tmp") }
 
 func (n *node) command(l broker.Launch, p broker.Program, flags ...string) supervisor.Command {
-	// The JVM writes its performance data to /tmp, whatever java.io.tmpdir says.
+	// Performance data is disabled, because the JVM would write it to /tmp regardless of java.io.tmpdir.
 	args := []string{n.runtime.java.Path, "-Djava.io.tmpdir=" + n.scratch(), "-XX:-UsePerfData"}
 	args = append(args, l.JVM...)
 	args = append(args, flags...)

@@ -107,8 +107,9 @@ func closeAll(ctx context.Context, nodes []runtime.Node) error {
 }
 
 // Prepare implements runtime.Runtime.
-func (r *Runtime) Prepare(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (runtime.Prepared,
-	error) {
+func (r *Runtime) Prepare(
+	ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any),
+) (runtime.Prepared, error) {
 	jars, err := r.jars(ctx, distribution, progress)
 	if err != nil {
 		return runtime.Prepared{}, err
