@@ -26,7 +26,8 @@ func (b HeadBug) causes(run *results.Cell, f evidence.FailedCheck) bool {
 	})
 }
 
-// causesAll reports whether a bug causes a failure in each run of the head that has it.
+// causesAll reports whether the bug is the cause of a failure in every head run that has this failure. It returns false
+// if no head run has it.
 func (ch *Change) causesAll(b HeadBug, n CheckCount) bool {
 	return n.Head > 0 && !slices.ContainsFunc(ch.HeadRuns.cells, func(run *results.Cell) bool {
 		return run.Has(func(f evidence.FailedCheck) bool { return sameFailure(n.example, f) && !b.causes(run, f) })
@@ -46,7 +47,7 @@ func (ch *Change) dropAccepted() {
 	})
 }
 
-// failsOnlyAsAccepted reports whether accepted bugs cause all failures of the head, and there are any.
+// failsOnlyAsAccepted reports whether the head has failures, and accepted bugs cause all of them.
 func (ch Change) failsOnlyAsAccepted() bool {
 	return len(ch.accepted) > 0 && seq.All(ch.Checks, func(n CheckCount) bool { return n.Head == 0 })
 }

@@ -26,7 +26,7 @@ type CheckCount struct {
 	// baseAsBad counts the base runs that have this failure or a worse one in the same check. It also counts the base
 	// runs that ended with another failure after fewer replays of a schedule than the head needed to show this one.
 	baseAsBad int
-	// baseUnchecked and headUnchecked count those partial runs.
+	// baseUnchecked and headUnchecked count the partial runs that BaseRuns and HeadRuns leave out.
 	baseUnchecked, headUnchecked int
 	// sometimes reports whether the base is known to fail this check intermittently.
 	sometimes bool
@@ -68,8 +68,8 @@ func (n CheckCount) failure() evidence.FailedCheck {
 
 // listsSometimes reports whether the run's versions are known to have this failure intermittently.
 func listsSometimes(c *results.Cell, f evidence.FailedCheck) bool {
-	return c.Sometimes != "" && (c.Sometimes == f.Check || evidence.FailsAt(c.Sometimes, f.Claim, f.Reason)) ||
-		c.Has(func(own evidence.FailedCheck) bool { return own.Sometimes && sameFailure(own, f) })
+	namesWait := c.Sometimes != "" && (c.Sometimes == f.Check || evidence.FailsAt(c.Sometimes, f.Claim, f.Reason))
+	return namesWait || c.Has(func(own evidence.FailedCheck) bool { return own.Sometimes && sameFailure(own, f) })
 }
 
 // sameFailure reports whether two failures have the same check and symptom. If testenv recorded no symptom, it compares
@@ -81,6 +81,7 @@ func sameFailure(a, b evidence.FailedCheck) bool {
 	return a.Check == b.Check && a.Symptom == b.Symptom
 }
 
+// countChecks returns a count for each distinct failure in the runs of both sides.
 func countChecks(base, head []*results.Cell) []CheckCount {
 	var distinct []evidence.FailedCheck
 	for run, c := range slices.Concat(head, base) {
@@ -100,13 +101,17 @@ func countChecks(base, head []*results.Cell) []CheckCount {
 		}
 		worse := func(g evidence.FailedCheck) bool {
 			if f.Symptom == evidence.Panic && g.Symptom == evidence.Panic {
-				return true // it ends whichever check happens to be waiting
+				return true // A panic ends whichever check happens to be waiting.
 			}
 			return g.Check == f.Check && !f.Symptom.Conclusive() && (g.Symptom.Conclusive() || f.Follows != "")
 		}
 		needed := fewestReplays(head, same)
 		asBad := func(c *results.Cell) bool {
-			return same(c) || c.Has(worse) || len(c.Checks()) > 0 && c.Replays() < needed
+			if same(c) || c.Has(worse) {
+				return true
+			}
+			// Another failure may have ended the replays before this one could appear.
+			return len(c.Checks()) > 0 && c.Replays() < needed
 		}
 		baseUnchecked := seq.Count(base, func(c *results.Cell) bool { return c.IsPartial() && !asBad(c) })
 		headUnchecked := seq.Count(head, func(c *results.Cell) bool { return c.IsPartial() && !same(c) })

@@ -35,7 +35,8 @@ const (
 	Changed Kind = "changed"
 )
 
-// Human-readable reports show the first two kinds instead of Unchanged, and the third instead of Environment.
+// Human-readable reports show failingOnBoth and flaky instead of Unchanged, and failingWithoutBase instead of
+// Environment. See [Change.Label].
 const (
 	failingOnBoth      Kind = "failing on both sides"
 	flaky              Kind = "flaky"
@@ -70,13 +71,16 @@ type Change struct {
 	Optional bool `json:"optional,omitempty"`
 
 	// showsKnownBug reports whether the case reproduces a known bug that only the head has.
-	showsKnownBug    bool
-	listedForBoth    bool
-	forked           bool
+	showsKnownBug bool
+	// listedForBoth and forked are copied from the [Policy].
+	listedForBoth bool
+	forked        bool
+	// uncompiledOnBase reports whether the case's package is in [Policy.Uncompiled].
 	uncompiledOnBase bool
 	// headBugs is [Known.OfHead]. accepted has those that --ignore accepts, once for each failure that they cause.
 	headBugs, accepted []HeadBug
-	// gap is why the test is left out, if it is. isGivenUp means that the head may leave it out.
+	// gap is the reason why the test is left out, or empty. isGivenUp reports whether the head is allowed to leave it
+	// out.
 	gap       Gap
 	isGivenUp bool
 }
@@ -158,7 +162,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	}
 	c.Uncompiled = p.Uncompiled
 	type key struct{ name, test string }
-	at := map[key]*Change{}
+	byKey := map[key]*Change{}
 	var order []*Change
 	put := func(cells []results.Cell, set func(*Change, *results.Cell)) {
 		for _, cell := range cells {
@@ -166,11 +170,11 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 			if cell.Trial() != "" {
 				k.test = "" // go test numbers the concurrent runs of a trial.
 			}
-			if at[k] == nil {
-				at[k] = &Change{Case: cell.Case, Test: cell.Test, headBugs: p.Known.OfHead}
-				order = append(order, at[k])
+			if byKey[k] == nil {
+				byKey[k] = &Change{Case: cell.Case, Test: cell.Test, headBugs: p.Known.OfHead}
+				order = append(order, byKey[k])
 			}
-			set(at[k], &cell)
+			set(byKey[k], &cell)
 		}
 	}
 	put(b.Cells, func(ch *Change, cell *results.Cell) { ch.BaseRuns.cells = append(ch.BaseRuns.cells, cell) })
@@ -216,7 +220,9 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 	c.sort()
 	c.compareTraits()
 	c.listCosts()
-	c.Other = append(append(append(c.Other, h.Environment...), b.Environment...), h.Failures...)
+	c.Other = append(c.Other, h.Environment...)
+	c.Other = append(c.Other, b.Environment...)
+	c.Other = append(c.Other, h.Failures...)
 	for _, ch := range c.lackingTrials() {
 		c.Other = append(c.Other, results.Failure{
 			Package: ch.Head.Package,
@@ -312,8 +318,9 @@ func (ch *Change) headFailsAsListed() bool {
 // with a failure that no KnownBad entry describes. That suggests a broken adapter or machine, so the comparison must
 // not allow the change.
 func (c *Comparison) NothingPassed() bool {
-	return !c.Blocks() && seq.All(c.Changes, func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }) &&
-		slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() })
+	neverPassed := func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }
+	failsUnlisted := func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() }
+	return !c.Blocks() && seq.All(c.Changes, neverPassed) && slices.ContainsFunc(c.Changes, failsUnlisted)
 }
 
 // isUneventful reports whether a run shows no sign that its case is flaky.
@@ -336,7 +343,8 @@ func (c *Comparison) stop() {
 
 func (c *Comparison) sort() {
 	slices.SortStableFunc(c.Changes, func(x, y Change) int {
-		return cmp.Or(cmp.Compare(slices.Index(labels, x.Label()), slices.Index(labels, y.Label())), cmp.Compare(x.Case, y.Case))
+		byUrgency := cmp.Compare(slices.Index(labels, x.Label()), slices.Index(labels, y.Label()))
+		return cmp.Or(byUrgency, cmp.Compare(x.Case, y.Case))
 	})
 }
 
@@ -359,19 +367,30 @@ func (ch Change) Undecided() bool {
 	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost() && !ch.Optional
 }
 
-// ExitCode returns 1 to block and 0 to allow. It returns 3 if no verdict is worse, but a verdict is missing or nothing
+// ExitCode returns 1 to block and 0 to allow. If nothing blocks, it returns 3 if a verdict is missing or nothing
 // passed, and 4 if nothing was compared.
 func (c *Comparison) ExitCode() int {
 	switch {
 	case c.Blocks():
 		return results.ExitFailed
-	case len(c.Other) > 0, len(c.Untested) > 0, c.NothingPassed(), c.noFaultMet(), c.Limit.Missed(), c.lacksRequiredCase(),
-		slices.ContainsFunc(c.Changes, Change.Undecided), slices.ContainsFunc(c.Uncompiled, func(u Uncompiled) bool { return u.Required }):
+	case c.isInconclusive():
 		return results.ExitEnvironment
 	case !slices.ContainsFunc(c.Changes, func(ch Change) bool { return ch.Kind != NotRun }):
 		return results.ExitNothingRan
 	}
 	return results.ExitOK
+}
+
+// isInconclusive reports whether the results lack something that the decision "allow" requires.
+func (c *Comparison) isInconclusive() bool {
+	return len(c.Other) > 0 ||
+		len(c.Untested) > 0 ||
+		c.NothingPassed() ||
+		c.noFaultMet() ||
+		c.Limit.Missed() ||
+		c.lacksRequiredCase() ||
+		slices.ContainsFunc(c.Changes, Change.Undecided) ||
+		slices.ContainsFunc(c.Uncompiled, func(u Uncompiled) bool { return u.Required })
 }
 
 // Decision returns "block", "allow" or "undecided".

@@ -33,7 +33,8 @@ type Policy struct {
 	Quick bool
 	// Own reports whether the user wrote the cases.
 	Own bool
-	// Listing has the user's cases, for which the decision accounts. It is nil for other cases.
+	// Listing has the user's own cases, each of which the decision must account for. It is nil if the cases are not the
+	// user's.
 	Listing *Listing
 	// IsPartial reports whether a note names something that is not tested.
 	IsPartial bool
@@ -65,7 +66,7 @@ type Policy struct {
 
 // Needs lists the runs that are still required for a decision.
 type Needs struct {
-	// Base has the cases that have not run on the base, and that the head fails or gives up.
+	// Base has the cases that have not run on the base, and that the head fails, skips or lists as failing.
 	Base []string
 	// Repeats has the cases that need one more run on both sides.
 	Repeats []string

@@ -137,7 +137,8 @@ func (ch Change) Slowdown() *Slowdown {
 	for _, wait := range slices.Sorted(maps.Keys(base)) {
 		b, h := base[wait], head[wait]
 		// Without names, only the budget distinguishes waits.
-		if (named || b.BudgetMS == h.BudgetMS) && h.MS > 2*b.MS && h.MS-b.MS > delay {
+		isSameWait := named || b.BudgetMS == h.BudgetMS
+		if isSameWait && h.MS > 2*b.MS && h.MS-b.MS > delay {
 			worst = &Slowdown{wait, b, h}
 			delay = h.MS - b.MS
 		}
@@ -145,6 +146,7 @@ func (ch Change) Slowdown() *Slowdown {
 	return worst
 }
 
+// slowest returns the longest recovery of each wait. If named is false, each run counts as one wait with an empty label.
 func (r Runs) slowest(named bool) map[string]evidence.Recovery {
 	slowest := map[string]evidence.Recovery{}
 	for _, c := range r.cells {

@@ -69,7 +69,7 @@ func describeEnding(runs []evidence.Trait) string {
 }
 
 // changedEndings returns the calls whose outcome differs in all runs, and the calls that differ only in their duration.
-func changedEndings(cases []Change) (ways, times []suspect) {
+func changedEndings(cases []Change) (outcomes, durations []suspect) {
 	for _, ch := range cases {
 		for _, t := range ch.HeadRuns.family(evidence.CallEndings) {
 			base := ch.BaseRuns.traits(t.Name)
@@ -84,13 +84,13 @@ func changedEndings(cases []Change) (ways, times []suspect) {
 				s.weight = slices.Min(samplesOf(head)) - slices.Max(samplesOf(base))
 			}
 			switch {
-			case base[0].Panicked() && t.Panicked(): // Their messages name lines of the source.
+			case base[0].Panicked() && t.Panicked(): // Panic messages name source lines, which differ between versions.
 			case was != is && was != evidence.Unfinished && is != evidence.Unfinished:
-				ways = append(ways, s)
+				outcomes = append(outcomes, s)
 			case base[0].Returned() && isSlower(head, base), t.Returned() && isSlower(base, head):
-				times = append(times, s)
+				durations = append(durations, s)
 			}
 		}
 	}
-	return ways, times
+	return outcomes, durations
 }

@@ -16,8 +16,9 @@ type growth struct{ ratio, margin float64 }
 
 var (
 	// Faults make counts vary, because retries depend on timing.
-	requestsWithoutFault, requestsWithFault = growth{4, 20}, growth{10, 100}
-	flood                                   = growth{5, 100}
+	requestsWithoutFault = growth{ratio: 4, margin: 20}
+	requestsWithFault    = growth{ratio: 10, margin: 100}
+	flood                = growth{ratio: 5, margin: 100}
 )
 
 func (g growth) from(base, head float64) bool { return head >= g.ratio*base && head >= base+g.margin }
@@ -53,9 +54,9 @@ func (c *Comparison) compareFamilies(paired []Change) {
 		c.listWorst(own, adminResults(own))
 		// One hang by chance must not hide the changes of the other calls.
 		ended := seq.Filter(paired, func(ch Change) bool { return ch.Head.Client == client && ch.Kind != Regressed })
-		ways, times := changedEndings(ended)
-		c.listWorst(ended, ways)
-		c.listWorst(ended, times)
+		outcomes, durations := changedEndings(ended)
+		c.listWorst(ended, outcomes)
+		c.listWorst(ended, durations)
 	}
 }
 
@@ -74,8 +75,11 @@ func (c *Comparison) listWorst(cases []Change, suspects []suspect) {
 	}
 	repeatedFaults := seq.Count(cases, func(ch Change) bool { return ch.hasFault() && ch.runs() > 1 })
 	for _, s := range suspects {
-		isCase := s.Trial() == "" && !s.Head.IsSweep() // The others are repeated by rules of their own.
-		if isCase && s.runsLeft() > 0 && (!s.hasFault() || s.runs() > 1 || repeatedFaults < maxRepeatedFaults) {
+		isCase := s.Trial() == "" && !s.Head.IsSweep() // Trials and sweeps have separate rules for repeats.
+		if !isCase || s.runsLeft() <= 0 {
+			continue
+		}
+		if !s.hasFault() || s.runs() > 1 || repeatedFaults < maxRepeatedFaults {
 			c.addOnceRepeated(s.Change, s.name, s.base, s.head)
 			return
 		}
@@ -176,7 +180,8 @@ func formerCount(kind string, base, head map[string]float64) (count float64) {
 	words := strings.Fields(strings.ToLower(kind))
 	for former, n := range base {
 		formerWords := strings.Fields(strings.ToLower(former))
-		if head[former] == 0 && 2*seq.Count(words, func(w string) bool { return slices.Contains(formerWords, w) }) > len(words) {
+		isShared := func(w string) bool { return slices.Contains(formerWords, w) }
+		if head[former] == 0 && 2*seq.Count(words, isShared) > len(words) {
 			count = max(count, n)
 		}
 	}

@@ -22,7 +22,7 @@ type Known struct {
 	// Adds are the listed bugs that only head has, and Fixes those that only base has.
 	Adds  []KnownBug `json:"adds_known_bugs,omitempty"`
 	Fixes []KnownBug `json:"fixes_known_bugs,omitempty"`
-	// MayAdd are the bugs that the head is known to have, and of which that is not known for the base.
+	// MayAdd are the bugs that the head is known to have, and that the base may or may not have.
 	MayAdd []KnownBug `json:"may_add_known_bugs,omitempty"`
 	// Ignored has the values of --ignore, and what each has hidden.
 	Ignored ignore.List `json:"ignored,omitempty"`
@@ -67,9 +67,10 @@ type SharedBug struct{ Client, Check string }
 // "topic".
 func (ch *Change) markShared(bugs []SharedBug) {
 	for i, n := range ch.Checks {
-		ch.Checks[i].shared = ch.Head != nil && n.Symptom.Conclusive() && n.Symptom != evidence.Panic &&
-			slices.ContainsFunc(bugs, func(b SharedBug) bool {
-				return library.Current(b.Client) == library.Current(ch.Head.Client) && path.Dir(b.Check) == path.Dir(n.Check)
-			})
+		mayExplain := func(b SharedBug) bool {
+			return library.Current(b.Client) == library.Current(ch.Head.Client) && path.Dir(b.Check) == path.Dir(n.Check)
+		}
+		isDataFailure := n.Symptom.Conclusive() && n.Symptom != evidence.Panic
+		ch.Checks[i].shared = ch.Head != nil && isDataFailure && slices.ContainsFunc(bugs, mayExplain)
 	}
 }

@@ -29,7 +29,7 @@ const (
 	SkippedByBase Gap = "skipped by the base"
 )
 
-// gaps has the order of reports.
+// gaps lists the gaps in the order in which reports show them.
 var gaps = []Gap{
 	Removed, Skipped, ListedAsFailing, NotCompared, ListedForBoth, NotFinished, NotCompiled, NotSelected, SkippedByBase,
 }
@@ -46,7 +46,8 @@ var gapReasons = map[Gap]string{
 	SkippedByBase:   "the base skips it, and the head skips it too or fails as listed",
 }
 
-// isByHead reports whether the head has given up the case, which only a change of tests alone may do.
+// isByHead reports whether the head has given up the case, by removing it, skipping it or listing it as failing. That
+// is allowed only if the change touches nothing but tests, or if --ignore accepts it.
 func (o Gap) isByHead() bool { return o == Removed || o == Skipped || o == ListedAsFailing }
 
 // LeftOut is a case of the base that has neither passed on the head nor failed alike on both sides.
@@ -62,7 +63,7 @@ type LeftOut struct {
 	Ignored bool `json:"ignored,omitempty"`
 }
 
-// Name returns the case, and its test if only that is left out.
+// Name returns the name of the case, followed by the test if only one of its tests is left out.
 func (o LeftOut) Name() string { return o.Case + seq.When(o.Test != "", " ("+o.Test+")") }
 
 // maxNamed limits the cases that a line names.

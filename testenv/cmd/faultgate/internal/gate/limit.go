@@ -32,7 +32,7 @@ func (l Limit) hasOptional(name string) bool {
 	return slices.ContainsFunc(l.Groups, func(g Group) bool { return !g.Required && g.Cases.Named(name) })
 }
 
-// Lacking returns the cases of a group in which some test has no result of all its checks.
+// Lacking returns the cases of a group that have a test without a complete result, on any side that the group runs on.
 func (r Results) Lacking(g Group) results.Catalogue {
 	has := func(report *results.Report, completed map[string]bool, e results.Entry) bool {
 		tests := map[string]bool{}
@@ -64,8 +64,8 @@ func (c *Comparison) account(r Results, l Limit) *TimeLimit {
 		stage := c.stageOf(g, r)
 		spent.Stages = append(spent.Stages, stage)
 		if stage.Required {
-			required = required + stage.Cases
-			ran = ran + stage.Ran
+			required += stage.Cases
+			ran += stage.Ran
 		}
 	}
 	if l.Costs > 0 {
@@ -74,19 +74,20 @@ func (c *Comparison) account(r Results, l Limit) *TimeLimit {
 	if r.Repeatable > 0 {
 		spent.Stages = append(spent.Stages, Stage{Name: "repeats of passing cases", Cases: r.Repeatable, Ran: r.Repeated})
 	}
-	limits, confirm := 1.0, c.timeToConfirm()
+	factor := 1.0 // The required cases need this multiple of the limit.
+	confirm := c.timeToConfirm()
 	switch {
 	case c.Blocks(), !r.TimedOut:
 		return spent
 	case len(c.Changes) == 0 || ran == 0 && required > 0:
-		limits = maxExtrapolation
+		factor = maxExtrapolation
 	case ran < required:
-		limits = min(float64(required)/float64(ran), maxExtrapolation)
+		factor = min(float64(required)/float64(ran), maxExtrapolation)
 	case confirm == 0:
 		return spent
 	}
-	needs := time.Duration(float64(l.Within) * limits)
-	if limits == maxExtrapolation {
+	needs := time.Duration(float64(l.Within) * factor)
+	if factor == maxExtrapolation {
 		needs = max(needs, usualLimit)
 	}
 	spent.NeedsMS = ((needs + confirm).Truncate(time.Minute) + time.Minute).Milliseconds()

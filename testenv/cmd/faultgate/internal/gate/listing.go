@@ -14,7 +14,7 @@ type Listing struct {
 	Base, Head results.Catalogue
 	// Selected are the cases that the comparison is to run.
 	Selected results.Catalogue
-	// OnlyTests reports whether the change has neither code nor versions.
+	// OnlyTests reports whether the change touches only tests, and neither other code nor versions.
 	OnlyTests bool
 }
 
@@ -29,8 +29,8 @@ func (l *Listing) isNewlyListed(name string) bool {
 	return slices.ContainsFunc(l.Head.Entry(name).KnownBad, func(bad results.Combination) bool { return !slices.Contains(onBase, bad) })
 }
 
-// gap returns why a test with a result on the head is left out. It returns "" if the base does not list the test,
-// or if its row already accounts for it.
+// gap returns why a test with a result on the head is left out. It returns "" if the base does not list the test, or if
+// the test's row in the report already accounts for it.
 func (p Policy) gap(ch Change) Gap {
 	if ch.Head == nil || !p.Listing.Base.Named(ch.Case) {
 		return ""
@@ -83,7 +83,8 @@ func (ch *Change) reclassify(kind Kind) {
 	ch.Optional = false
 }
 
-// gapsWithoutBase returns the cases that a run on the base may still account for.
+// gapsWithoutBase returns the cases that the head gives up, and that have not run on the base. A run there may show
+// that the base gives them up too.
 func (c *Comparison) gapsWithoutBase() []string {
 	open := seq.Filter(c.Changes, func(ch Change) bool { return ch.Base == nil && ch.gap.isByHead() })
 	return seq.Map(open, func(ch Change) string { return ch.Case })

@@ -27,11 +27,11 @@ func (ch Change) neverReachesFault() bool {
 		return false
 	}
 	kinds := []evidence.ReasonKind{evidence.BeforeFault, evidence.Asserted, evidence.FaultFailed}
-	way := func(c *results.Cell) string { return logkinds.Words(c.Reason+" "+c.Output, reasonWords) }
+	message := func(c *results.Cell) string { return logkinds.Words(c.Reason+" "+c.Output, reasonWords) }
 	runs := slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells)
 	return slices.Contains(kinds, ch.Head.ReasonKind) && seq.All(runs, func(c *results.Cell) bool {
 		isEarly := c.Verdict == evidence.Environment && len(c.Details.Faults) == 0
-		return isEarly && c.ReasonKind == ch.Head.ReasonKind && way(c) == way(ch.Head)
+		return isEarly && c.ReasonKind == ch.Head.ReasonKind && message(c) == message(ch.Head)
 	})
 }
 

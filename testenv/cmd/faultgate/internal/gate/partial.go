@@ -17,8 +17,9 @@ func completeness(c *results.Cell) int {
 	return slices.Index([]results.Partial{results.Unfinished, results.Shortened, ""}, c.Partial)
 }
 
-// awaitBase disregards the runs of the base while all are partial, unless they already have every failure of the head.
-// In that case, the base's remaining checks cannot make the head the worse side.
+// awaitBase disregards the runs of the base as long as all of them are partial. It keeps them if the head fails, and
+// they already show every failure of the head, because the base's remaining checks then cannot make the head the worse
+// side.
 func (ch *Change) awaitBase() {
 	base := ch.BaseRuns.verdicts()
 	if len(base) == 0 || slices.ContainsFunc(base, isWhole) {

@@ -6,6 +6,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
+// maxRuns limits the runs of a case on each side. Trials have a separate limit, maxTrialRuns.
 const maxRuns = 5
 
 // Confirmed returns the regressions that need no further runs.
@@ -49,8 +50,8 @@ func (ch Change) unsettled() bool {
 
 // mayNotWork reports whether one side failed once before the fault, and needs more runs to show if that was by chance.
 func (ch Change) mayNotWork() bool {
-	open := func(r, other Runs) bool {
+	needsRun := func(r, other Runs) bool {
 		return r.hasOneEarlyFailure() && !r.conclusive() && (other.All == 0 || len(other.verdicts()) > 0)
 	}
-	return ch.Kind == Environment && (open(ch.HeadRuns, ch.BaseRuns) || open(ch.BaseRuns, ch.HeadRuns))
+	return ch.Kind == Environment && (needsRun(ch.HeadRuns, ch.BaseRuns) || needsRun(ch.BaseRuns, ch.HeadRuns))
 }

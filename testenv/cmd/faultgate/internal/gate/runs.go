@@ -51,13 +51,25 @@ func (r *Runs) summarize() *results.Cell {
 		return nil
 	}
 	worst := slices.MaxFunc(cells, func(a, b *results.Cell) int {
-		return cmp.Or(cmp.Compare(severity(a), severity(b)), cmp.Compare(provenBugs(a), provenBugs(b)),
+		return cmp.Or(
+			cmp.Compare(severity(a), severity(b)),
+			cmp.Compare(provenBugs(a), provenBugs(b)),
 			cmp.Compare(completeness(a), completeness(b)),
-			cmp.Compare(len(a.Warnings), len(b.Warnings)), cmp.Compare(len(a.Omissions), len(b.Omissions)),
-			cmp.Compare(*cmp.Or(a.RecoveryMS, new(int64)), *cmp.Or(b.RecoveryMS, new(int64))))
+			cmp.Compare(len(a.Warnings), len(b.Warnings)),
+			cmp.Compare(len(a.Omissions), len(b.Omissions)),
+			cmp.Compare(recoveryMS(a), recoveryMS(b)),
+		)
 	})
 	r.Worst = seq.Count(cells, func(c *results.Cell) bool { return severity(c) == severity(worst) })
 	return worst
+}
+
+// recoveryMS returns the recovery time of a run, or zero if it has none.
+func recoveryMS(c *results.Cell) int64 {
+	if c.RecoveryMS == nil {
+		return 0
+	}
+	return *c.RecoveryMS
 }
 
 func severity(c *results.Cell) int {

@@ -18,7 +18,7 @@ type TimeLimit struct {
 	Stages   []Stage `json:"stages"`
 	// NeedsMS estimates the limit that a decision needs. It is zero if the time was enough.
 	NeedsMS int64 `json:"needs_ms,omitempty"`
-	// AlsoLeftOut names what was left out although no stage lacks it.
+	// AlsoLeftOut names the omissions that the counts of the stages do not show.
 	AlsoLeftOut []string `json:"also_left_out,omitempty"`
 }
 
@@ -97,7 +97,8 @@ func (c *Comparison) endAtLimit(l Limit) {
 		}
 		// A base that has no result by now probably stalls too, and a head that has passed since is flaky.
 		inconclusive := ch.Base == nil || ch.heaviest().Head == 1 && ch.heaviest().HeadRuns > 1
-		ch.Optional = ch.Kind == Unconfirmed && l.isOptional(*ch) && inconclusive && !c.Strict && !ch.isOnlyCost()
+		isUnconfirmedOptional := ch.Kind == Unconfirmed && l.isOptional(*ch)
+		ch.Optional = isUnconfirmedOptional && inconclusive && !c.Strict && !ch.isOnlyCost()
 	}
 	c.sort()
 }

@@ -160,7 +160,8 @@ func quartile(samples []float64, n int) float64 {
 
 // median returns the median of all samples, with three significant digits and its unit.
 func median(traits []evidence.Trait) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(quartile(samplesOf(traits), 2), 'g', 3, 64), 64)
+	exact := quartile(samplesOf(traits), 2)
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(exact, 'g', 3, 64), 64)
 	return strings.TrimSpace(strconv.FormatFloat(rounded, 'f', -1, 64) + " " + traits[0].Unit)
 }
 

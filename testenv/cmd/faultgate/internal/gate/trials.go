@@ -45,8 +45,8 @@ func (ch Change) ShortName() string {
 func (c *Comparison) lackingTrials() []Change {
 	return seq.Filter(c.Changes, func(ch Change) bool {
 		isTrial := func(other Change) bool { return path.Dir(other.Case) == ch.Case && other.Head.HasVerdict() }
-		return ch.cell().IsSweep() && !ch.cell().IsExploration() &&
-			slices.ContainsFunc(ch.HeadRuns.cells, (*results.Cell).Holds) && !slices.ContainsFunc(c.Changes, isTrial)
+		isSweep := ch.cell().IsSweep() && !ch.cell().IsExploration()
+		return isSweep && slices.ContainsFunc(ch.HeadRuns.cells, (*results.Cell).Holds) && !slices.ContainsFunc(c.Changes, isTrial)
 	})
 }
 
@@ -78,6 +78,7 @@ func (ch *Change) judgeTrial() {
 	ch.dropAccepted()
 	ch.Base, ch.Head = cmp.Or(worstVerdict(base), ch.Base), cmp.Or(worstVerdict(head), ch.Head)
 	failures := slices.DeleteFunc(slices.Clone(ch.Checks), ch.isCost)
+	hasNoNewFailure := func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }
 	switch n := ch.strongest(); {
 	case len(head) == 0:
 		ch.Kind = Environment
@@ -89,8 +90,7 @@ func (ch *Change) judgeTrial() {
 		ch.Kind = Environment
 	case len(base) == 0:
 		ch.Kind = Unconfirmed
-	case seq.All(base, (*results.Cell).IsNotRun) && seq.All(head, func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }) &&
-		(ch.Head.Fails() || ch.Base.IsAbsent()):
+	case seq.All(base, (*results.Cell).IsNotRun) && seq.All(head, hasNoNewFailure) && (ch.Head.Fails() || ch.Base.IsAbsent()):
 		ch.Kind = KnownFailure
 	case seq.All(base, (*results.Cell).EndedEarly) && !n.Symptom.Conclusive():
 		ch.Kind = Unchanged // The base did not get to that check.
@@ -138,9 +138,12 @@ func (ch Change) strongest() CheckCount {
 
 // worthRepeating reports whether more runs of a trial are likely to confirm the failure as new.
 func (n CheckCount) worthRepeating() bool {
-	frequent := 3*n.Head >= n.HeadRuns || n.Head > 0 && n.Symptom.Conclusive() && n.HeadRuns < decisiveRuns
+	isFrequent := 3*n.Head >= n.HeadRuns
+	// A conclusive failure is worth the first few repeats, however rare it is.
+	isEarlyProof := n.Head > 0 && n.Symptom.Conclusive() && n.HeadRuns < decisiveRuns
+	// The base's failure rate is at most a third of the head's.
 	rareOnBase := 3*n.baseAsBad*n.HeadRuns <= n.Head*n.BaseRuns
-	return frequent && rareOnBase && n.example.Follows == "" && n.HeadRuns < maxTrialRuns
+	return (isFrequent || isEarlyProof) && rareOnBase && n.example.Follows == "" && n.HeadRuns < maxTrialRuns
 }
 
 // trialRepeats returns the trials of a sweep that each side has to run next. A name occurs once for each run.

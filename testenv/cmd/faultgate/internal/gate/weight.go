@@ -14,9 +14,9 @@ const (
 type weight int
 
 const (
-	tolerated weight = iota // allows
-	suspected               // needs further runs
-	confirmed               // blocks
+	tolerated weight = iota // The failure does not count against the head.
+	suspected               // The failure needs further runs.
+	confirmed               // The failure blocks the change.
 )
 
 // weight rates the failure as evidence of a regression. It treats all symptoms alike, because both versions may have a
@@ -61,6 +61,7 @@ func (n CheckCount) seenOnce() bool {
 	return n.Head == 1 && n.baseAsBad == 0 && n.Symptom != evidence.Stall && !n.example.Warning && !n.varies()
 }
 
+// moreOnHead reports whether the head's failure rate is higher than the base's.
 func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
 
 // pValue returns the probability that head gets at least its share of the failures if both sides are
@@ -98,7 +99,8 @@ func (ch Change) heaviest() CheckCount {
 	}
 	var found CheckCount
 	for i, n := range ch.Checks {
-		if i == 0 || n.weight() > found.weight() || n.weight() == found.weight() && ch.Kind == SeenOnce && n.seenOnce() {
+		winsTie := ch.Kind == SeenOnce && n.seenOnce()
+		if i == 0 || n.weight() > found.weight() || winsTie && n.weight() == found.weight() {
 			found = n
 		}
 	}

@@ -100,7 +100,8 @@ func failures(r *results.Report, g ClaimGrid) string {
 		for at, cells := range claim.Cells {
 			failed := slices.DeleteFunc(slices.Clone(cells), func(n int) bool {
 				c := r.Cells[n]
-				return c.Holds() && c.Sometimes == "" && len(c.Warnings) == 0 || c.Verdict == evidence.NotRun
+				isCleanPass := c.Holds() && c.Sometimes == "" && len(c.Warnings) == 0
+				return isCleanPass || c.Verdict == evidence.NotRun
 			})
 			for i, n := range failed {
 				if i == 0 {
@@ -135,9 +136,9 @@ func notRun(r *results.Report, g ClaimGrid) string {
 	return "Not run:\n\n" + b.String() + "\n"
 }
 
-var unslugged = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+var notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 
 // Anchor returns the anchor that GitHub gives to a heading.
 func Anchor(heading string) string {
-	return strings.ReplaceAll(unslugged.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
 }

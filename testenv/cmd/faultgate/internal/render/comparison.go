@@ -65,7 +65,8 @@ func ComparisonMarkdown(c *gate.Comparison) string {
 
 // Notes returns the lines of a comparison that are not part of a failure.
 func Notes(c *gate.Comparison) []string {
-	notes, labels := c.Remarks(), map[string][]string{}
+	notes := c.Remarks()
+	labels := map[string][]string{}
 	for _, ch := range c.Changes {
 		if name, _, is := sweep.SplitCase(ch.Case); is {
 			labels[name] = append(labels[name], string(ch.Label()))
@@ -129,7 +130,8 @@ func HeadOf(ch gate.Change) *results.Cell {
 	if i < 0 {
 		return ch.Head
 	}
-	head, blocking := *ch.Head, ch.Head.Warnings[i]
+	head := *ch.Head
+	blocking := ch.Head.Warnings[i]
 	blocking.Warning = false
 	head.Verdict = evidence.NotRecovered
 	head.Reason = blocking.Reason

@@ -48,7 +48,8 @@ func ReportMarkdown(r *results.Report) string {
 	for _, text := range Overview(r) {
 		b.WriteString(escape.Markdown(text) + "\n\n")
 	}
-	grids, others := claimsMarkdown(r), *r
+	grids := claimsMarkdown(r)
+	others := *r
 	b.WriteString(grids)
 	if grids != "" {
 		others.Cells = slices.DeleteFunc(slices.Clone(r.Cells), inGrid)
@@ -84,7 +85,8 @@ func reportTable(r *results.Report, shown func(string) string) Table {
 		if IsTrial(c.Case) {
 			continue
 		}
-		verdict, took := trials.verdict(sweepOf(c), &r.Cells[i]), ""
+		verdict := trials.verdict(sweepOf(c), &r.Cells[i])
+		took := ""
 		if verdict == "" {
 			verdict = Verdict(c) + otherBrokers(r, c)
 			took = recovery(c)
@@ -141,8 +143,8 @@ func summary(r *results.Report) string {
 		}
 	}
 	parts := []string{}
-	for _, v := range []evidence.Verdict{evidence.Passed, evidence.Recovered, evidence.NotRecovered, evidence.Environment,
-		evidence.NotRun} {
+	order := []evidence.Verdict{evidence.Passed, evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun}
+	for _, v := range order {
 		if v == evidence.NotRecovered && slices.ContainsFunc(symptoms, func(s string) bool { return s != string(v) }) {
 			parts = append(parts, fmt.Sprintf("%d failed (%s)", counts[v], tally(symptoms, ", ")))
 		} else if counts[v] > 0 {

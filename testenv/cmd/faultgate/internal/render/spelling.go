@@ -7,7 +7,8 @@ import (
 // NearestName returns the name that a word is probably a misspelling of, or "".
 func NearestName(word string, names []string) (found string) {
 	word = strings.ToLower(word)
-	best := min(len(word)/3+1, 3) + 1
+	maxEdits := min(len(word)/3+1, 3)
+	best := maxEdits + 1
 	for _, name := range names {
 		if len(word) > len(name)+best {
 			continue

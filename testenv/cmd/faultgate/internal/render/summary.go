@@ -16,7 +16,7 @@ import (
 type Section struct {
 	Heading string
 	Lines   []string
-	// shown is how many of the lines a terminal or a pull request gets.
+	// shown is the number of lines that a terminal or a pull request shows. The other lines are only counted.
 	shown int
 }
 

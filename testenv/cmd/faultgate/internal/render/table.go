@@ -144,6 +144,7 @@ func wrapCell(cell string, width int) string {
 	return strings.Join(lines, "\n")
 }
 
+// each returns the cells of a row, escaped with shown.
 func each(shown func(string) string, cells ...string) []string { return seq.Map(cells, shown) }
 
 // Columns returns rows below their headings, without borders. The last column wraps between words at the width of a
@@ -185,6 +186,7 @@ func indented(s string) string {
 	return b.String()
 }
 
+// item formats an item of a Markdown list.
 func item(format string, args ...any) string {
 	return "- " + escape.Markdown(strings.TrimSpace(fmt.Sprintf(format, args...))) + "\n"
 }

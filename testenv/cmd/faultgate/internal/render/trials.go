@@ -22,7 +22,8 @@ func IsTrial(name string) bool {
 // IsQuietTrial reports whether a run is a trial that reports count but do not list, because it passed without warnings
 // or was not reached.
 func IsQuietTrial(c results.Cell) bool {
-	return (c.Outcome() == results.Recovered && len(c.Warnings) == 0 || c.Outcome() == results.NotRun) && IsTrial(c.Case)
+	isCleanPass := c.Outcome() == results.Recovered && len(c.Warnings) == 0
+	return (isCleanPass || c.Outcome() == results.NotRun) && IsTrial(c.Case)
 }
 
 // SweepName returns the name of a trial's sweep, followed by the client and broker versions.
@@ -132,6 +133,7 @@ func IsPassedBaseline(c results.Cell) bool {
 	return c.Outcome() == results.Recovered && c.IsSweep()
 }
 
+// trialTotals counts the outcomes of the trials of each sweep.
 type trialTotals map[string]map[results.Outcome]int
 
 func (t trialTotals) add(name string, c *results.Cell) {

@@ -64,7 +64,8 @@ func testsOnOneBroker(listed []string, counts map[string]int) []string {
 }
 
 // missingCells returns a cell for each test of a case that has too few runs. A subtest's name may change between runs,
-// so it reports no more tests as missing than the listing has in excess of the run.
+// so an unmatched name is not enough: the number of missing tests is at most the number of listed tests minus the
+// number that ran.
 func (r *Report) missingCells(e Entry, counts map[string]int, runs int) (cells []Cell) {
 	missing := len(e.Tests) - len(counts)
 	for _, test := range e.Tests {

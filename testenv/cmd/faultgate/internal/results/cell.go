@@ -40,7 +40,8 @@ type Cell struct {
 	With    string           `json:"with,omitempty"`
 	Verdict evidence.Verdict `json:"verdict"`
 	AtFault evidence.Blame   `json:"at_fault"`
-	// Responsible says what other releases have shown about a failure, and then the side. It is empty if none ran.
+	// Responsible says how the failing case behaved with other releases, followed by the side at fault if that is still
+	// known. It is empty if no other release was compared.
 	Responsible string `json:"responsible,omitempty"`
 	// NoFault reports whether the case declares that it injects no fault. Reports of earlier versions lack it.
 	NoFault bool `json:"no_fault,omitempty"`
@@ -96,7 +97,7 @@ type Cell struct {
 	listing listing
 	// pairedAs replaces Test when a comparison pairs the cells of base and head. See [Report.PairAcross].
 	pairedAs string
-	// crashed marks a case that crashed its process, and absent a placeholder for one that the base lacks.
+	// crashed marks a case that crashed its process. absent marks a placeholder for a case that the base lacks.
 	crashed, absent bool
 }
 
@@ -208,7 +209,8 @@ func (c *Cell) Has(is func(evidence.FailedCheck) bool) bool {
 
 // EndedEarly reports whether a failure kept the run from its remaining checks.
 func (c *Cell) EndedEarly() bool {
-	return c.Fails() && len(c.FailedChecks) == 0 || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
+	failedOutsideChecks := c.Fails() && len(c.FailedChecks) == 0
+	return failedOutsideChecks || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
 }
 
 // clientWarnings returns the warnings that are about the client, and not about the case.

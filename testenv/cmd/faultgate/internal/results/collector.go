@@ -35,7 +35,7 @@ type test struct {
 	traits      []string // the values of the traits attribute, the only one that may repeat
 	artifacts   string
 	output      []string
-	died        string
+	died        string // the first line that says why the process exited early
 	refused     string // the line before the usage that package flag prints
 	ended       bool   // the package's test binary printed PASS or FAIL
 	failedBuild string
@@ -79,7 +79,8 @@ func (c *Collector) Begin() { c.began = time.Now() }
 // BuildTime returns the time from Begin until the first test ran.
 func (c *Collector) BuildTime() time.Duration { return c.built }
 
-// Progress reports the end of a test, or one of the events below.
+// Progress reports the end of a test, or an event in a test that is still running. The comments of the fields describe
+// these events.
 type Progress struct {
 	Package, Test, Result string
 	Elapsed               float64
@@ -145,7 +146,7 @@ func (c *Collector) test(k key) *test {
 func (c *Collector) event(t *test, e Event) {
 	switch e.Action {
 	case "run":
-		if t.result != "" { // -count: it is run again
+		if t.result != "" { // With -count, the test runs again and needs a new record.
 			delete(c.tests, t.key)
 			c.test(t.key)
 		}
@@ -173,7 +174,7 @@ func (c *Collector) event(t *test, e Event) {
 			c.Echo(line)
 		}
 		c.watch(t, line, strings.HasSuffix(e.Output, "\n"))
-		t.say(line)
+		t.addOutput(line)
 		c.finishEarly(t, line)
 	case "pause", "cont":
 		t.paused = e.Action == "pause"
@@ -185,7 +186,8 @@ func (c *Collector) event(t *test, e Event) {
 			c.attribute(t)
 			return
 		}
-		if p := c.tests[key{pkg: t.pkg}]; p != nil && t.result == failed && (t.attrs["case"] != "" || !c.failedBelow(t.key)) {
+		isOwnFailure := t.result == failed && (t.attrs["case"] != "" || !c.failedBelow(t.key))
+		if p := c.tests[key{pkg: t.pkg}]; p != nil && isOwnFailure {
 			p.lastFailed = t
 		}
 		c.finish(t)
@@ -223,7 +225,7 @@ func (c *Collector) finishEarly(t *test, line string) {
 }
 
 func (c *Collector) finish(t *test) {
-	if c.Finished == nil || t.announced || c.isAroundCases(t) {
+	if c.Finished == nil || t.announced || c.isOnlyParent(t) {
 		return
 	}
 	p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}
@@ -234,13 +236,14 @@ func (c *Collector) finish(t *test) {
 	c.Finished(p)
 }
 
-// isAroundCases reports whether a test is only the parent of cases, and either did not fail or has a failed subtest.
-func (c *Collector) isAroundCases(t *test) bool {
+// isOnlyParent reports whether a test is only the parent of cases, and either did not fail or has a failed subtest.
+func (c *Collector) isOnlyParent(t *test) bool {
 	return t.attrs["case"] == "" && c.below(t.key, func(sub *test) bool { return sub.attrs["case"] != "" }) &&
 		(t.result != failed || c.failedBelow(t.key))
 }
 
-func (t *test) say(line string) {
+// addOutput keeps a line among the last lines of the test, and notes what the line says about the process.
+func (t *test) addOutput(line string) {
 	if strings.HasPrefix(line, "=== ") {
 		return
 	}

@@ -46,7 +46,7 @@ func (c *Control) Judge(r *Report) {
 		return cell.Verdict == evidence.NotRecovered && (!c.Bad || !c.At.Sometimes || !cell.Accepted())
 	})
 	listed := slices.IndexFunc(cells, c.shows)
-	broke := slices.IndexFunc(cells, func(cell Cell) bool { return cell.Verdict == evidence.Recovered && !cell.Holds() })
+	heldButFailed := slices.IndexFunc(cells, func(cell Cell) bool { return cell.Verdict == evidence.Recovered && !cell.Holds() })
 	noVerdict := slices.IndexFunc(cells, func(cell Cell) bool { return !cell.HasVerdict() })
 	switch {
 	case len(cells) == 0:
@@ -65,14 +65,14 @@ func (c *Control) Judge(r *Report) {
 	case bad >= 0:
 		c.Outcome = NotAsListed
 		c.Reason = "listed as holding, but: " + cells[bad].Reason
-	case broke >= 0:
+	case heldButFailed >= 0:
 		c.Outcome = NotAsListed
-		c.Reason = "the claim held, but the test failed: " + cells[broke].Reason
+		c.Reason = "the claim held, but the test failed: " + cells[heldButFailed].Reason
 	case noVerdict >= 0:
 		c.Outcome = Environment
 		c.Reason = cells[noVerdict].Reason
 	case c.Bad && c.At.Sometimes:
-		c.Outcome = AsListed // but not seen to fail
+		c.Outcome = AsListed // An intermittent failure need not appear in this run.
 	case c.Bad:
 		c.Outcome = NotAsListed
 		c.Reason = "listed as failing, but it holds: the check or the entry is wrong"
@@ -216,7 +216,7 @@ func StallControl(name string, usual, stalled *Report) Control {
 		}
 	}
 	if c.Outcome == "" {
-		c.Judge(usual) // It says why no test ran.
+		c.Judge(usual) // Judge sets the reason why no test ran.
 	}
 	return c
 }

@@ -23,7 +23,7 @@ type crash struct {
 	pkg string
 	// partial reports whether the last line is an incomplete goroutine header. go test splits long lines.
 	partial bool
-	// suspects are the tests that may have caused it. A single one is the culprit.
+	// suspects are the tests that may have caused the crash. If there is only one, it is the culprit.
 	suspects []*test
 	// printedUnder is the test to which go test assigned the report, and before is that test's earlier output.
 	printedUnder *test
@@ -78,6 +78,7 @@ func (c *Collector) attribute(p *test) {
 	}
 }
 
+// suspects returns the tests that may have crashed a package's process.
 func (c *Collector) suspects(p *test) []*test {
 	if t := c.tests[key{p.pkg, p.crash.test}]; t != nil && t != p {
 		return []*test{t}
@@ -86,8 +87,12 @@ func (c *Collector) suspects(p *test) []*test {
 		return []*test{p.lastFailed} // Package testing reports the test before it lets the panic through.
 	}
 	return slices.DeleteFunc(slices.Clone(c.order), func(t *test) bool {
-		return t.pkg != p.pkg || t == p || t.result != "" || t.paused || c.inUnfinishedCase(t) ||
-			t.attrs["case"] == "" && c.unfinishedBelow(t.key)
+		isRunning := t.pkg == p.pkg && t != p && t.result == "" && !t.paused
+		if !isRunning || c.inUnfinishedCase(t) {
+			return true
+		}
+		// A parent that is not a case only waits for its subtests.
+		return t.attrs["case"] == "" && c.unfinishedBelow(t.key)
 	})
 }
 
@@ -173,7 +178,10 @@ func (c *Collector) Crashed() map[string][]string {
 func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []string) {
 	open := slices.Concat(withheld, c.Crashed()[pkg])
 	incomplete := func(t *test) bool {
-		return t == nil || t.result == "" || t.attrs["case"] == "" && slices.ContainsFunc(open, func(name string) bool {
+		if t == nil || t.result == "" {
+			return true
+		}
+		return t.attrs["case"] == "" && slices.ContainsFunc(open, func(name string) bool {
 			return strings.HasPrefix(name, t.name+"/")
 		})
 	}
@@ -187,7 +195,7 @@ func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []stri
 		case t.name != "" && t.crash != nil:
 			results[t.name] += runs
 		case t.name == "", incomplete(t), c.inUnfinishedCase(t),
-			hasTrials(t.kind()) && incomplete(c.tests[key{pkg, path.Dir(t.name)}]): // Its trials derive from it.
+			hasTrials(t.kind()) && incomplete(c.tests[key{pkg, path.Dir(t.name)}]): // A sweep's trials derive from its fault-free run.
 			forgotten[t] = true
 		default:
 			results[t.name]++

@@ -25,7 +25,8 @@ type Experiment struct {
 	Broker Attempt `json:"broker"`
 	// Wrapper has the runs with only the wrapper upgraded. It is zero unless the wrapper is a versioned dependency.
 	Wrapper Attempt `json:"wrapper,omitzero"`
-	// WrapperEndsIt says that the wrapper's upgrade ends the failure, whether or not another does.
+	// WrapperEndsIt reports whether the wrapper's upgrade fixes the failure, whether or not another upgrade fixes it
+	// too.
 	WrapperEndsIt bool `json:"wrapper_ends_it,omitempty"`
 	// Bisect has the commands that find the first release with the fix.
 	Bisect []string `json:"bisect,omitempty"`
@@ -33,9 +34,11 @@ type Experiment struct {
 
 // Attempt counts the runs of an experiment with one combination of versions.
 type Attempt struct {
-	// Versions names the upgrade, such as "kafka 4.4.0", or today's versions. It is empty if there are none to name.
+	// Versions names the upgrade, such as "kafka 4.4.0", or the current versions. It is empty if there are none to
+	// name.
 	Versions string `json:"versions,omitempty"`
-	// Failed counts the runs with today's failure. A run without a verdict, or with another failure, is Inconclusive.
+	// Failed counts the runs with the same failure as the current versions. A run without a verdict, or with another
+	// failure, is Inconclusive.
 	Failed       int `json:"failed"`
 	Passed       int `json:"passed"`
 	Inconclusive int `json:"inconclusive"`

@@ -13,9 +13,9 @@ func (c Catalogue) Entry(name string) Entry {
 	return Entry{}
 }
 
-// PairTests maps the tests that a case has on the base to those that it has on the head. A case is identified by its
-// name, so its functions may have been renamed. Only the names of subtests tell several tests apart. The map lacks the
-// tests that the head has removed.
+// PairTests maps the tests that a case has on the base to the tests that it has on the head. A case is identified by
+// its name, so its test functions may have been renamed. If a case has several tests, they are paired by their whole
+// names, and then by the names of their subtests. The map lacks the tests that the head has removed.
 func PairTests(base, head Entry) map[string]string {
 	if len(base.Tests) == 1 && len(head.Tests) == 1 {
 		return map[string]string{base.Tests[0]: head.Tests[0]}
@@ -39,8 +39,9 @@ func subtestOf(test string) string {
 	return subtest
 }
 
-// PairWith makes a comparison pair a cell of the base with the test that pairs has for it (see [PairTests]). A subtest
-// that only runs have, such as one that is named after a broker's version, follows its function.
+// PairWith sets the head's test with which a comparison pairs this cell of the base. pairs comes from [PairTests]. A
+// subtest that the listing lacks, such as one that is named after a broker's version, is paired with the same subtest
+// of the function that corresponds to its own.
 func (c *Cell) PairWith(pairs map[string]string) {
 	c.pairedAs = pairs[c.Test]
 	if c.pairedAs != "" {

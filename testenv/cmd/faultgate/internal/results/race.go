@@ -138,7 +138,7 @@ func (r *firstRace) judge(cell *Cell) {
 		}
 		return
 	}
-	if cell.ReasonKind == evidence.Asserted { // That assertion is the race.
+	if cell.ReasonKind == evidence.Asserted { // Package testing reports a race as a failed assertion.
 		cell.FailedChecks = slices.DeleteFunc(cell.FailedChecks, func(f evidence.FailedCheck) bool {
 			return f.Check == evidence.ScenarioCheck
 		})

@@ -24,7 +24,7 @@ func Read(path string) (*Report, error) {
 			return nil, err
 		}
 		if len(some) == 1 {
-			return some[0].Report, nil // in its own order
+			return some[0].Report, nil // Unlike join, this keeps the order of the cells.
 		}
 		return join(some)
 	}

@@ -19,7 +19,8 @@ type Fix struct {
 	Attempts []Attempt
 }
 
-// CompareReleases tells each failure whether its case has passed with only another release of the broker or the client.
+// CompareReleases adds a note to each failure whose case has passed in a run that differs only in the release of the
+// broker or of the client.
 func (r *Report) CompareReleases() {
 	for i, c := range r.Cells {
 		var fixes []Fix
@@ -77,22 +78,23 @@ func (r *Report) OtherReleases(failed Cell, side evidence.Blame) (own Attempt, p
 	return own, passing
 }
 
-// NoteFixes makes a failure say first that other releases pass. today has the runs without them. The failure keeps its
-// side only if another release of that side passes.
+// NoteFixes begins the explanation of a failure with the other releases that pass. today has the runs with the failing
+// release. The side at fault stays only if another release of that side passes.
 func (c *Cell) NoteFixes(today Attempt, fixes []Fix) {
 	var clauses []string
 	isConfirmed := false
 	for _, fix := range fixes {
 		runs := seq.Map(fix.Attempts, func(a Attempt) string { return a.Versions + " (" + a.runs(a.Passed) + ")" })
 		clauses = append(clauses, fmt.Sprintf("with only the %s changed, to %s", fix.Side, strings.Join(runs, " or ")))
-		isConfirmed = isConfirmed || (fix.Side == string(evidence.Broker)) == (c.AtFault == evidence.Broker)
+		isOfBlamedSide := (fix.Side == string(evidence.Broker)) == (c.AtFault == evidence.Broker)
+		isConfirmed = isConfirmed || isOfBlamedSide
 	}
 	result := fmt.Sprintf("the case passes %s, and fails with %s (%s)",
 		strings.Join(clauses, ", or "), today.Versions, today.runs(today.Failed))
 	c.noteExperiment(result, isConfirmed && c.AtFault != evidence.Unknown)
 }
 
-// NoteNoFix makes a failure say first that an experiment has found no release that passes.
+// NoteNoFix begins the explanation of a failure with the result of an experiment that has found no passing release.
 func (c *Cell) NoteNoFix(result string) { c.noteExperiment(result, true) }
 
 func (a Attempt) runs(n int) string {
@@ -102,7 +104,8 @@ func (a Attempt) runs(n int) string {
 	return "1 run"
 }
 
-// noteExperiment puts the result of an experiment before the side of each failed check, or in its place.
+// noteExperiment records the result of an experiment in each failed check. If keepsSide is set, the result comes before
+// the side at fault. Otherwise it replaces that side.
 func (c *Cell) noteExperiment(result string, keepsSide bool) {
 	if c.Verdict != evidence.NotRecovered {
 		return
@@ -133,11 +136,13 @@ func (c *Cell) noteExperiment(result string, keepsSide bool) {
 		f.Responsible = result
 	}
 	if !keepsSide && c.AtFault != "" {
-		c.AtFault, c.Reason = evidence.Unknown, withoutBlame(c.Reason, "")
+		c.AtFault = evidence.Unknown
+		c.Reason = withoutBlame(c.Reason, "")
 	}
 }
 
-// withoutBlame returns the reason of a failure without its side, and without the explanation of an unknown side.
+// withoutBlame returns the reason of a failure without the clause that names the side at fault, or that says why the
+// side is unknown.
 func withoutBlame(reason, responsible string) string {
 	if why, isUnknown := strings.CutPrefix(responsible, "unknown: "); isUnknown {
 		reason = strings.Replace(reason, "; "+why, "", 1)

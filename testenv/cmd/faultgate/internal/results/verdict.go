@@ -55,20 +55,20 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 	if p.result == failed && p.failedBuild == "" && !p.ended {
 		r.CutShort = append(r.CutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
 	}
+	explainsFailure := func(t *test) bool { return t.pkg == p.pkg && t != p && (t.result == failed || t.result == "") }
 	switch {
 	case p.failedBuild != "":
 		words := strings.Join(c.builds[p.failedBuild], "\n")
 		f := Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())}
-		r.Environment, r.Uncompiled = append(r.Environment, f), append(r.Uncompiled, f)
+		r.Environment = append(r.Environment, f)
+		r.Uncompiled = append(r.Uncompiled, f)
 	// If a test exits the process with code 0, go test assigns the package's result to that test.
 	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
-		r.CutShort = append(r.CutShort,
-			Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)})
-		r.Environment = append(r.Environment, r.CutShort[len(r.CutShort)-1])
+		f := Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)}
+		r.CutShort = append(r.CutShort, f)
+		r.Environment = append(r.Environment, f)
 	case p.result != failed:
-	case slices.ContainsFunc(c.order, func(t *test) bool {
-		return t.pkg == p.pkg && t != p && (t.result == failed || t.result == "")
-	}):
+	case slices.ContainsFunc(c.order, explainsFailure):
 	case !p.ended && p.refused == "" || strings.HasPrefix(p.died, "signal: ") || r.Interrupted:
 		r.Environment = append(r.Environment, Failure{Package: p.pkg, Output: p.tail()})
 	default:
@@ -100,9 +100,9 @@ func (c *Collector) below(k key, is func(*test) bool) bool {
 	})
 }
 
-// diedOf returns the line that explains why the test's process exited early. go test may assign a panic to any test of
+// exitCause returns the line that explains why the test's process exited early. go test may assign a panic to any test of
 // the package.
-func (c *Collector) diedOf(t *test) string {
+func (c *Collector) exitCause(t *test) string {
 	if t.died != "" {
 		return t.died
 	}
@@ -117,20 +117,40 @@ func (c *Collector) diedOf(t *test) string {
 // cell returns the cell of a test with a case, and a failure for each invalid attribute.
 func (c *Collector) cell(t *test) (Cell, []Failure) {
 	cell := Cell{
-		Case: t.attrs["case"], Kind: evidence.Kind(t.attrs[evidence.KindAttr]), Issue: t.attrs["issue"], Package: t.pkg, Test: t.name,
-		Client: t.attrs["client"], ClientVersion: t.attrs["client_version"], BuiltOn: t.attrs["built_on"],
-		Broker: t.attrs["broker"], BrokerVersion: t.attrs["broker_version"], Runtime: t.attrs["runtime"],
-		Verdict: evidence.Verdict(t.attrs["verdict"]), AtFault: evidence.Blame(t.attrs["at_fault"]),
-		KnownBad: t.attrs["known_bad"], Reason: t.attrs["reason"], NoFault: t.attrs["no_fault"] == "true",
-		ReasonKind: cmp.Or(evidence.ReasonKind(t.attrs["reason_kind"]), oldReasonKind(t.attrs["reason"])),
-		FailedWait: t.attrs["failed_wait"],
-		Evidence:   map[string]int64{}, SpentMS: map[string]int64{}, Artifacts: t.artifacts,
-		ElapsedMS: int64(math.Round(t.elapsed * 1000)), Result: cmp.Or(t.result, cutOff),
-		Claim: t.attrs["claim"], ClaimID: t.attrs["claim_id"], Subject: t.attrs["subject"],
-		FixedIn: t.attrs["fixed_in"], Helps: t.attrs["helps"], Reported: t.attrs["reported"], Sometimes: t.attrs["sometimes"],
+		Case:          t.attrs["case"],
+		Kind:          evidence.Kind(t.attrs[evidence.KindAttr]),
+		Issue:         t.attrs["issue"],
+		Package:       t.pkg,
+		Test:          t.name,
+		Client:        t.attrs["client"],
+		ClientVersion: t.attrs["client_version"],
+		BuiltOn:       t.attrs["built_on"],
+		Broker:        t.attrs["broker"],
+		BrokerVersion: t.attrs["broker_version"],
+		Runtime:       t.attrs["runtime"],
+		Verdict:       evidence.Verdict(t.attrs["verdict"]),
+		AtFault:       evidence.Blame(t.attrs["at_fault"]),
+		KnownBad:      t.attrs["known_bad"],
+		Reason:        t.attrs["reason"],
+		NoFault:       t.attrs["no_fault"] == "true",
+		ReasonKind:    cmp.Or(evidence.ReasonKind(t.attrs["reason_kind"]), oldReasonKind(t.attrs["reason"])),
+		FailedWait:    t.attrs["failed_wait"],
+		Evidence:      map[string]int64{},
+		SpentMS:       map[string]int64{},
+		Artifacts:     t.artifacts,
+		ElapsedMS:     int64(math.Round(t.elapsed * 1000)),
+		Result:        cmp.Or(t.result, cutOff),
+		Claim:         t.attrs["claim"],
+		ClaimID:       t.attrs["claim_id"],
+		Subject:       t.attrs["subject"],
+		FixedIn:       t.attrs["fixed_in"],
+		Helps:         t.attrs["helps"],
+		Reported:      t.attrs["reported"],
+		Sometimes:     t.attrs["sometimes"],
 		listing: listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"],
 			evidence.About(t.attrs["about"])},
-		BrokerUpgradedTo: t.attrs["broker_upgraded_to"], ProxyVersion: t.attrs["proxy_version"],
+		BrokerUpgradedTo: t.attrs["broker_upgraded_to"],
+		ProxyVersion:     t.attrs["proxy_version"],
 	}
 	if t.attrs[evidence.ShortenedAttr] == "true" {
 		cell.Partial = Shortened
@@ -152,7 +172,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
 		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
 	}
-	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // No traits are nil, as in a report that was read.
+	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // An empty list becomes nil, as in a stored report.
 	if t.result == failed || len(cell.Warnings) > 0 {
 		cell.Replay = t.attrs["replay"]
 	}
@@ -225,12 +245,12 @@ var timelineLine = regexp.MustCompile(`^\s+\S+\.go:\d+: ( *\d+\.\d+s  |.* \[chec
 // assertion returns the test's own output, without testenv's timeline.
 func assertion(output []string) string {
 	var own []string
-	ours := false
+	inTimeline := false
 	for _, line := range output {
 		if logged.MatchString(line) {
-			ours = timelineLine.MatchString(line)
+			inTimeline = timelineLine.MatchString(line)
 		}
-		if !ours && !strings.HasPrefix(strings.TrimSpace(line), "--- FAIL") {
+		if !inTimeline && !strings.HasPrefix(strings.TrimSpace(line), "--- FAIL") {
 			own = append(own, line)
 		}
 	}
@@ -249,7 +269,7 @@ func (c *Collector) inferVerdict(cell *Cell, t *test) {
 		cell.Reason = "the test passed without a verdict"
 	case t.result == "":
 		cell.Verdict = evidence.Environment
-		cell.Reason = "the run was cut off: " + cmp.Or(c.diedOf(t), "the stream ended")
+		cell.Reason = "the run was cut off: " + cmp.Or(c.exitCause(t), "the stream ended")
 	case t.result == failed && strings.HasPrefix(t.died, "panic: test timed out"):
 		cell.Verdict = evidence.Environment
 		cell.Reason = "the run was cut off: " + t.died

@@ -13,8 +13,11 @@ import (
 
 // TestsBroker reports whether a case can find a broker bug that would affect any client library.
 func (e Entry) TestsBroker() bool {
-	return e.Client == "" || e.About == evidence.AboutBroker || e.ClaimID == "" && !e.IsSweep() &&
-		slices.ContainsFunc(e.KnownBad, func(bad Combination) bool { return bad.Broker != "" && bad.Client == "" })
+	if e.Client == "" || e.About == evidence.AboutBroker {
+		return true
+	}
+	namesOnlyBroker := func(bad Combination) bool { return bad.Broker != "" && bad.Client == "" }
+	return e.ClaimID == "" && !e.IsSweep() && slices.ContainsFunc(e.KnownBad, namesOnlyBroker)
 }
 
 // BrokerVersions returns the broker's version, or both versions of an upgrade: "3.9.2 to 4.0.0". A proxy's version
