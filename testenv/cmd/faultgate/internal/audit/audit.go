@@ -115,7 +115,8 @@ type Finding struct {
 	Cause *findings.Cause `json:"cause,omitempty"`
 	// Needs names the features and settings that the bug needs.
 	Needs string `json:"needs,omitempty"`
-	// ClientsLack names the needs of a broker's bug that keep all audited clients from meeting it.
+	// ClientsLack names the needs of a broker's bug that the audited clients cannot meet. It is empty if any of them
+	// may hit the bug.
 	ClientsLack string `json:"clients_lack,omitempty"`
 	// NeedsBroker describes the brokers on which a client bug occurs. It is empty if the bug occurs on all.
 	NeedsBroker string `json:"needs_broker,omitempty"`
@@ -204,7 +205,8 @@ func (a auditor) examine(p *findings.Product, d Dependency) Client {
 		c.Findings = append(c.Findings, a.describe(f, d))
 	}
 	slices.SortStableFunc(c.Findings, worstFirst)
-	c.Upgrade, c.NearestPassing = a.recommendedUpgrade(&c), a.nearestPassing(&c)
+	c.Upgrade = a.recommendedUpgrade(&c)
+	c.NearestPassing = a.nearestPassing(&c)
 	c.SaferUpgrade = a.saferUpgrade(&c)
 	if c.NearestPassing != "" {
 		c.NearestUpgrade = a.upgradeTo(&c, c.NearestPassing)

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// maxAbsent is how many bugs of other versions one text of [View.Show] prints.
+// maxAbsent limits how many bugs of other versions are printed for each text of [View.Show].
 const maxAbsent = 5
 
 // search is a text of [View.Show] with the known bugs that it finds.

@@ -23,8 +23,9 @@ func (a auditor) gateBlocks(c *Client, module, release string) (ids []string) {
 	return ids
 }
 
-// saferUpgrade returns the upgrade for which the gate has the least to block, if that is less than for the recommended
-// one, and otherwise nil. The release has to fix something and to pass the audit. The newest release wins a tie.
+// saferUpgrade returns the upgrade with the mildest bugs that the gate blocks on, if they are milder than those of the
+// recommended upgrade, and otherwise nil. The release has to fix something and to pass the audit. The newest release
+// wins a tie.
 func (a auditor) saferUpgrade(c *Client) *Upgrade {
 	if c.Upgrade == nil || c.isBroker() { // A broker's first offer is the upgrade within its line.
 		return nil

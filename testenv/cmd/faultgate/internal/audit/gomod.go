@@ -146,7 +146,11 @@ func (m *Module) complete() bool {
 		tidied = tidied || r.Indirect
 		onlyClients = onlyClients && client
 	}
-	return onlyClients || tidied && m.File().Go != nil && version.Compare("go"+m.File().Go.Version, "go1.17") >= 0
+	if onlyClients {
+		return true
+	}
+	goDirective := m.File().Go
+	return tidied && goDirective != nil && version.Compare("go"+goDirective.Version, "go1.17") >= 0
 }
 
 func (m *Module) buildList(ctx context.Context, paths []string) (map[string]buildlist.Version, error) {

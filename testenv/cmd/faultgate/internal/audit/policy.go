@@ -66,8 +66,8 @@ func (a auditor) exemption(f *Finding, version string) Exemption {
 	return ""
 }
 
-// everyFixAddsLoss reports whether each later release without a bug has a reproduced loss that a version is not known to
-// have. An ignored loss counts too, so that ignoring one bug never makes another one block.
+// everyFixAddsLoss reports whether every later release that fixes the bug has a reproduced data loss that the given
+// version is not known to have. An ignored loss counts too, so that ignoring one bug never makes another one block.
 func (a auditor) everyFixAddsLoss(bug *findings.Finding, version string) bool {
 	p := bug.Product()
 	var losses []*findings.Finding
@@ -86,8 +86,9 @@ func (a auditor) everyFixAddsLoss(bug *findings.Finding, version string) bool {
 	})
 }
 
-// clientsLack returns what keeps all audited clients of a broker from meeting one of its bugs. It returns "" if a client
-// may meet the bug, and if the clients are not known. As for the exit code, a module without data counts as a wrapper.
+// clientsLack returns the needs of a broker's bug that the audited clients cannot meet. It returns "" if any client may
+// hit the bug, or if the clients are not known. It skips a module without data, which counts as a wrapper, as it does
+// for the exit code.
 func (a auditor) clientsLack(bug *findings.Finding) string {
 	if bug.Product().Module != "" {
 		return ""

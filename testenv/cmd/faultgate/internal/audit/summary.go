@@ -74,7 +74,8 @@ func (c *Client) whyNotAudited() string {
 func (c *Client) totals() string {
 	known := c.count(Finding.known)
 	confirmed := c.count(Finding.confirmed)
-	possible, where := len(c.Findings)-known, ""
+	possible := len(c.Findings) - known
+	where := ""
 	if c.isBroker() {
 		where = " in the broker itself"
 	}

@@ -33,7 +33,7 @@ const (
 
 // openCommit reads the names of the module files of a commit. top is the top of the working tree.
 func openCommit(ctx context.Context, top, hash string) (*commit, error) {
-	// MODE TYPE OBJECT<tab>PATH, and MODE OBJECT STAGE<tab>PATH
+	// git ls-tree prints "MODE TYPE OBJECT<tab>PATH", and git ls-files prints "MODE OBJECT STAGE<tab>PATH".
 	files, err := entries(ctx, top, 2, "ls-tree", "-r", "-z", "--full-tree", hash)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,9 @@ func openCommit(ctx context.Context, top, hash string) (*commit, error) {
 	return &commit{top, hash, files, known}, err
 }
 
-func entries(ctx context.Context, top string, object int, args ...string) (map[string]entry, error) {
+// entries runs a git command that lists files, and returns the module files, symbolic links and submodules among them.
+// objectField is the index of the object's hash among the fields of a line.
+func entries(ctx context.Context, top string, objectField int, args ...string) (map[string]entry, error) {
 	out, err := git(ctx, top, args...)
 	if err != nil {
 		return nil, err
@@ -51,9 +53,13 @@ func entries(ctx context.Context, top string, object int, args ...string) (map[s
 	for line := range strings.SplitSeq(out, "\x00") {
 		about, path, _ := strings.Cut(line, "\t")
 		words := strings.Fields(about)
-		if len(words) == 3 &&
-			(words[0] == symlink || words[0] == submodule || slices.Contains(moduleFiles, path[strings.LastIndex(path, "/")+1:])) {
-			all[path] = entry{words[0], words[object]}
+		if len(words) != 3 {
+			continue
+		}
+		mode := words[0]
+		name := path[strings.LastIndex(path, "/")+1:]
+		if mode == symlink || mode == submodule || slices.Contains(moduleFiles, name) {
+			all[path] = entry{mode, words[objectField]}
 		}
 	}
 	return all, nil
@@ -134,8 +140,8 @@ func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]by
 		return nil, fmt.Errorf("read %s: the submodule %s is not checked out; run git submodule update --init", path, at)
 	}
 	if _, err := commitOf(ctx, dir, hash); err != nil {
-		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; run git -C %s fetch origin %s", path, at, hash,
-			at, hash)
+		return nil, fmt.Errorf("read %s: the submodule %s does not have its commit %s; run git -C %s fetch origin %s",
+			path, at, hash, at, hash)
 	}
 	sub, err := openCommit(ctx, dir, hash)
 	if err != nil {
@@ -144,6 +150,7 @@ func (c *commit) readSubmodule(ctx context.Context, at, hash, path string) ([]by
 	return sub.read(ctx, path)
 }
 
+// holds reports whether the commit has a module file, or a symbolic link or submodule on the path to it.
 func (c *commit) holds(path string) bool {
 	rel, inside := c.rel(throughLinks(path))
 	at, _ := find(c.files, rel)

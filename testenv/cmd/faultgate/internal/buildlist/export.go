@@ -57,7 +57,8 @@ func (m *Module) copyCommit(ctx context.Context) error {
 		return err
 	}
 	for name, file := range c.files {
-		if base := filepath.Base(name); file.mode != symlink && file.mode != submodule && (base == "go.mod" || base == "go.work") {
+		isPlainFile := file.mode != symlink && file.mode != submodule
+		if base := filepath.Base(name); isPlainFile && (base == "go.mod" || base == "go.work") {
 			if err := m.relocate(ctx, filepath.Join(c.top, name), filepath.Join(m.copy, name)); err != nil {
 				return err
 			}
@@ -76,10 +77,9 @@ func (m *Module) relocate(ctx context.Context, from, to string) error {
 	if err != nil {
 		return err
 	}
+	export := func(d workspace.Directory) (string, error) { return m.Export(ctx, d.Path) }
 	// An invalid file, as in test data, is left to the go command, which may never read it.
-	if moved, err := workspace.Relocate(from, text, func(d workspace.Directory) (string, error) {
-		return m.Export(ctx, d.Path)
-	}); err == nil {
+	if moved, err := workspace.Relocate(from, text, export); err == nil {
 		text = moved
 	}
 	return write(to, text)
@@ -88,8 +88,11 @@ func (m *Module) relocate(ctx context.Context, from, to string) error {
 // checkOut writes the commit's files to dir, with those of the submodules that are checked out. Unlike git archive,
 // it includes files with the attribute export-ignore.
 func (c *commit) checkOut(ctx context.Context, index, dir string) error {
-	for _, args := range [][]string{{"read-tree", "--no-recurse-submodules", c.hash},
-		{"checkout-index", "--all", "--prefix=" + dir + "/"}} {
+	commands := [][]string{
+		{"read-tree", "--no-recurse-submodules", c.hash},
+		{"checkout-index", "--all", "--prefix=" + dir + "/"},
+	}
+	for _, args := range commands {
 		if _, err := gitWith(ctx, []string{"GIT_INDEX_FILE=" + index}, c.top, args...); err != nil {
 			return err
 		}

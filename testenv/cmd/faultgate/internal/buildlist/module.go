@@ -62,7 +62,7 @@ func Open(ctx context.Context, base, head string) (b, h *Module, err error) {
 	if err := h.find(ctx, placeOf(ctx, base)); err != nil {
 		return nil, nil, fmt.Errorf("--head: %w", err)
 	}
-	if err := b.leave(ctx, h); err != nil {
+	if err := b.useMergeBase(ctx, h); err != nil {
 		return nil, nil, fmt.Errorf("--base: %w", err)
 	}
 	errBase, errHead := b.read(ctx), h.read(ctx)
@@ -92,9 +92,9 @@ func (m *Module) SameFile(other *Module) bool {
 	return m.Commit == "" && other.Commit == "" && workspace.Same(m.file, other.file)
 }
 
-// leave sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are not part
+// useMergeBase sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are not part
 // of the head's change.
-func (m *Module) leave(ctx context.Context, head *Module) error {
+func (m *Module) useMergeBase(ctx context.Context, head *Module) error {
 	if m.Commit == "" {
 		return nil
 	}
@@ -123,7 +123,7 @@ func placeOf(ctx context.Context, other string) string {
 			return "."
 		}
 	}
-	if file, is := fileOf(other); is && filepath.Base(file) == "go.mod" {
+	if file, isFile := fileOf(other); isFile && filepath.Base(file) == "go.mod" {
 		if _, err := git(ctx, filepath.Dir(file), "rev-parse", "--show-toplevel"); err == nil {
 			return filepath.Dir(file)
 		}
@@ -151,8 +151,8 @@ func (m *Module) find(ctx context.Context, place string) error {
 	if strings.TrimSpace(m.Name) == "" {
 		return errors.New("the value is empty, perhaps because a shell variable is unset; name a go.mod or a git revision")
 	}
-	file, is := fileOf(m.Name)
-	if strings.HasSuffix(m.Name, "/") && !is {
+	file, isFile := fileOf(m.Name)
+	if strings.HasSuffix(m.Name, "/") && !isFile {
 		return fmt.Errorf("%q names no branch, perhaps because a shell variable is unset", m.Name)
 	}
 	var err error
@@ -162,12 +162,12 @@ func (m *Module) find(ctx context.Context, place string) error {
 			return err
 		}
 	}
-	if is && !isPath(m.Name) {
+	if isFile && !isPath(m.Name) {
 		if there := ofRemotes(ctx, place, m.Name); there != "" {
 			return fmt.Errorf("%q can be a path or %s; name ./%s or %s", m.Name, there, m.Name, there)
 		}
 	}
-	if is {
+	if isFile {
 		m.file, err = resolved(file)
 		return err
 	}

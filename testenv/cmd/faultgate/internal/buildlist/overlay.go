@@ -108,8 +108,9 @@ func eachFile(root string, visit func(path string, file fs.DirEntry) error) erro
 		case !file.IsDir():
 			return visit(filepath.FromSlash(path), file)
 		}
-		_, lacksModule := os.Stat(filepath.Join(root, path, "go.mod"))
-		if file.Name() == ".git" || path != "." && lacksModule == nil {
+		_, err = os.Stat(filepath.Join(root, path, "go.mod"))
+		isNestedModule := path != "." && err == nil
+		if file.Name() == ".git" || isNestedModule {
 			return fs.SkipDir
 		}
 		return nil

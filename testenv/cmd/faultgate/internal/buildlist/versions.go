@@ -75,7 +75,7 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 	if err != nil {
 		return nil, unresolved("read the versions of %s: %w", m.Name, err)
 	}
-	answers := map[string]pins.Listed{}
+	listed := map[string]pins.Listed{}
 	for d := json.NewDecoder(strings.NewReader(out)); d.More(); {
 		var a pins.Listed
 		if err := d.Decode(&a); err != nil {
@@ -85,10 +85,10 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 			a.Replace.Path = l.original(a.Replace.Path)
 		}
 		a.Dir = l.original(a.Dir)
-		answers[a.Path] = a
+		listed[a.Path] = a
 	}
 	var incomplete error
-	if _, all := answers[nowhere]; !all {
+	if _, hasWholeGraph := listed[nowhere]; !hasWholeGraph {
 		incomplete = errors.Join(l.missing...)
 		if incomplete == nil {
 			// Without -e the go command prints the reason.
@@ -103,8 +103,8 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 		if work == "" && m.leavesOut(path) {
 			continue
 		}
-		a, answered := answers[path]
-		known := incomplete == nil || a.Main || answered && work == "" && m.pins(path)
+		a, isListed := listed[path]
+		known := incomplete == nil || a.Main || isListed && work == "" && m.pins(path)
 		if !known {
 			versions[path] = Version{Err: unresolved("resolve %s in %s: %w", path, m.Name, incomplete)}
 			continue
@@ -164,8 +164,8 @@ func (m *Module) list(ctx context.Context, dir, work string, args ...string) (st
 	return gocmd.Output(gocmd.Command(ctx, dir, []string{"GOWORK=" + work, "GOFLAGS="}, append([]string{"list", mod, "-m"}, args...)...))
 }
 
-// MayDiffer returns the listed modules whose code may differ between two sides, without running the go command.
-// [Module.Versions] decides.
+// MayDiffer returns the listed modules whose code may differ between two sides. It does not run the go command, so only
+// [Module.Versions] can tell whether they really differ.
 func MayDiffer(base, head *Module) []string {
 	modules := seq.Set(base.Requires(), head.Requires())
 	if base.work != "" || head.work != "" {

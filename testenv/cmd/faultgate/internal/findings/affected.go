@@ -122,9 +122,10 @@ func (f *Finding) On(broker string) *Finding {
 	}
 	// This broker version hides the bug in some client versions, so only results on this broker count.
 	elsewhere := func(c results.Combination) bool { return c.Broker != broker }
-	on, c := *f, f.cases[0]
-	c.KnownBad, c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere),
-		slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
+	on := *f
+	c := f.cases[0]
+	c.KnownBad = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere)
+	c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
 	if len(c.KnownBad) == 0 {
 		return nil
 	}
@@ -184,7 +185,8 @@ func (f *Finding) passing() []string {
 // fix.
 func (f *Finding) maskedBy(broker string) bool {
 	return broker != "" && f.Reproduced() && slices.ContainsFunc(f.cases[0].KnownGood, func(c results.Combination) bool {
-		return c.Broker == broker && (c.Client == "" && f.product.Module != "" || slices.Contains(f.failing(), c.Client))
+		isForAnyClient := c.Client == "" && f.product.Module != ""
+		return c.Broker == broker && (isForAnyClient || slices.Contains(f.failing(), c.Client))
 	})
 }
 

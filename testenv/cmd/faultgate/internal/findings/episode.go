@@ -104,7 +104,9 @@ func (e *Episode) asCase(p *Product) Case {
 }
 
 func (e *Episode) validate() error {
-	if len(e.Failures) == 0 || len(e.Fails) == 0 && e.Schedule != "" || len(e.Passes) > 0 && e.Schedule == "" {
+	lacksFails := e.Schedule != "" && len(e.Fails) == 0
+	lacksSchedule := e.Schedule == "" && len(e.Passes) > 0
+	if len(e.Failures) == 0 || lacksFails || lacksSchedule {
 		return errors.New("its episode needs failures, a schedule needs fails, and passes needs a schedule")
 	}
 	if e.Schedule != "" {

@@ -49,8 +49,9 @@ func (f *Finding) isListedIn(run *results.Cell, failed evidence.FailedCheck, lis
 	})
 }
 
-// isDescribedBy is stricter than [evidence.Combination.Describes]: an entry without a symptom does not let a stall of the
-// bug stand for a loss in the same wait.
+// isDescribedBy reports whether a KnownBad entry of the bug describes a failure. It is stricter than
+// [evidence.Combination.Describes]: if the entry has no symptom, a bug that only stalls does not explain a loss in the
+// same wait.
 func (f *Finding) isDescribedBy(entry evidence.Combination, failed evidence.FailedCheck) bool {
 	harmsData := ByImpact(f.Impact, "order") <= 0
 	fitsImpact := entry.NamesCheck() && (harmsData || !failed.Symptom.Conclusive())

@@ -35,9 +35,9 @@ type Product struct {
 	Recommended string
 	// Compiles is the range of client versions with which all of the client's cases compile. Empty means all versions.
 	Compiles string
-	// Common lists the needs of a broker's bugs that are not unusual, because many teams have them, or because they are an
-	// ordinary way to consume with the broker's default settings. A bug with only such needs blocks an audit even if its fix
-	// is in another release line.
+	// Common lists the needs (see [Finding.Needs]) of a broker's bugs that count as usual, because many teams meet
+	// them, or because they are an ordinary way to consume with the broker's default settings. A bug with only such
+	// needs blocks an audit even if its fix is in another release line.
 	Common []string
 	// Lacks lists the needs of its broker's bugs that a client cannot meet.
 	Lacks []Lack

@@ -44,8 +44,8 @@ func NeedName(need string) string {
 	return strings.Join(words, "-")
 }
 
-// NeedNamed returns the bug's need that has a text or a [NeedName], in any case, or else "". A part of a need does not
-// name it, because "idempotence or transactions" is met without transactions.
+// NeedNamed returns the need of the bug whose text or [NeedName] equals name, ignoring case, or else "". A part of a
+// need does not match, because "idempotence or transactions" is met without transactions.
 func (f *Finding) NeedNamed(name string) string {
 	return seq.Find(f.Needs, func(need string) bool { return strings.EqualFold(NeedName(need), NeedName(name)) })
 }
@@ -54,7 +54,8 @@ func (f *Finding) NeedNamed(name string) string {
 func (f *Finding) HasNeed(name string) bool { return f.NeedNamed(name) != "" }
 
 // Lacking returns the first need of a broker's bug that a version of this client cannot meet, or "" if it may meet all
-// of them. A release that is newer than the data may have gained any feature. A commit counts as the release before it.
+// of them. It returns "" for a release that is newer than the data, because that release may have gained any feature. A
+// commit counts as the release before it.
 func (p *Product) Lacking(version string, bug *Finding) string {
 	if base, err := module.PseudoVersionBase(version); err == nil {
 		version = base

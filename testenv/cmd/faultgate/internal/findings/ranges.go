@@ -88,11 +88,13 @@ func (f *Finding) Range() string {
 	var notes []string
 	if f.Reproduced() {
 		oldestRun := slices.MinFunc(append(f.failing(), releases[last]), results.ByVersion)
-		read := releases[first] == f.oldestKnown() && before(f.oldestKnown(), oldestRun)
-		if read {
+		isFromSource := releases[first] == f.oldestKnown() && before(f.oldestKnown(), oldestRun)
+		if isFromSource {
 			notes = append(notes, "before "+oldestRun+" from reading the source")
 		}
-		notes = append(notes, inferredEdges(!read && !f.isEdge(first, first-1), f.Fixed != "" && !f.isEdge(last, last+1))...)
+		isLowerInferred := !isFromSource && !f.isEdge(first, first-1)
+		isUpperInferred := f.Fixed != "" && !f.isEdge(last, last+1)
+		notes = append(notes, inferredEdges(isLowerInferred, isUpperInferred)...)
 	}
 	switch oldest := slices.IndexFunc(releases, func(v string) bool { return f.Affects(v) != Unaffected }); {
 	case oldest == 0 && first > 0:
@@ -109,11 +111,11 @@ func (f *Finding) describeGap(releases []string) string {
 	if len(spared) == 0 {
 		return ""
 	}
-	return ", except " + strings.Join(f.product.describeRuns(spared), ", ")
+	return ", except " + strings.Join(f.product.describeReleases(spared), ", ")
 }
 
-// describeRuns returns sorted releases, with "FIRST to LAST" in place of three or more consecutive ones.
-func (p *Product) describeRuns(releases []string) (texts []string) {
+// describeReleases returns sorted releases, with "FIRST to LAST" in place of three or more consecutive ones.
+func (p *Product) describeReleases(releases []string) (texts []string) {
 	for len(releases) > 0 {
 		first, n := slices.Index(p.releases, releases[0]), 1
 		for first >= 0 && n < len(releases) && slices.Index(p.releases, releases[n]) == first+n {
@@ -169,7 +171,8 @@ func (f *Finding) brokerEdges() []string {
 		_, _ = fmt.Sscanf(backport, "%d.%d", &major, &minor) // A test checks the resulting range.
 		edges = append(edges, fmt.Sprintf("%d.%d.0", major, minor+1))
 	}
-	return slices.SortedFunc(slices.Values(slices.DeleteFunc(edges, func(v string) bool { return v == "" })), results.ByVersion)
+	edges = slices.DeleteFunc(edges, func(v string) bool { return v == "" })
+	return slices.SortedFunc(slices.Values(edges), results.ByVersion)
 }
 
 // isEdge reports whether runs confirm that the release at index inside fails and the one at index outside passes.
@@ -208,7 +211,7 @@ func (f *Finding) brokerRange() string {
 		text = from + oldest + ", before " + f.Fixed
 	}
 	inRange := func(v string) bool { return !before(v, oldest) }
-	exceptions := f.product.describeRuns(seq.Filter(f.Unaffected, inRange))
+	exceptions := f.product.describeReleases(seq.Filter(f.Unaffected, inRange))
 	for _, backport := range seq.Filter(f.Backports, inRange) {
 		exceptions = append(exceptions, line(backport)+"x from "+backport)
 	}
@@ -257,10 +260,11 @@ func (p *Product) Uncovered(published []string) []string {
 func (f *Finding) Fails() string {
 	all := f.knownBad()
 	// A version that is listed for a particular broker need not be repeated without one.
-	return f.product.summarize(slices.DeleteFunc(slices.Clone(all), func(c results.Combination) bool {
-		return c.Broker == "" && slices.ContainsFunc(all,
-			func(o results.Combination) bool { return o.Broker != "" && o.Client == c.Client })
-	}))
+	isRedundant := func(c results.Combination) bool {
+		namesBroker := func(other results.Combination) bool { return other.Broker != "" && other.Client == c.Client }
+		return c.Broker == "" && slices.ContainsFunc(all, namesBroker)
+	}
+	return f.product.summarize(slices.DeleteFunc(slices.Clone(all), isRedundant))
 }
 
 // Passes lists the tested versions that pass the first case. It is empty if there are none.

@@ -15,8 +15,8 @@ func (p *Product) TestedReleases() []string {
 	return slices.Compact(all)
 }
 
-// LacksRelease reports whether the list of releases should have a version and does not. The list says nothing about the
-// time before its first release.
+// LacksRelease reports whether a version is missing from the list of releases. It returns false for a version that is
+// older than the first listed release, because the list does not cover such versions.
 func (p *Product) LacksRelease(version string) bool {
 	isCovered := len(p.releases) > 0 && results.ByVersion(version, p.releases[0]) >= 0
 	return isCovered && !slices.Contains(p.releases, version)

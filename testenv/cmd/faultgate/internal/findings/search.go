@@ -22,7 +22,7 @@ func (f *Finding) names() string {
 	return strings.Join(slices.Concat(names, f.Formerly, f.ShownBy()), "\n")
 }
 
-// mentions reports whether a text occurs in another, in any case and not as a part of a longer number.
+// mentions reports whether text occurs in all. It ignores case, and does not match a part of a longer number.
 func mentions(all, text string) bool {
 	all = strings.ToLower(all)
 	text = strings.ToLower(text)
@@ -38,8 +38,9 @@ func mentions(all, text string) bool {
 	return false
 }
 
-// Search returns the findings that [Finding.Matches] a text. If there are none, it takes the text for a symptom, and
-// returns the findings that have each of its words, also in their description or cause. A number alone is no symptom.
+// Search returns the findings for which [Finding.Matches] is true. If there are none, it treats the text as a symptom,
+// and returns the findings that contain each of its words, including in their description or cause. A text without
+// letters is not treated as a symptom.
 func (db Database) Search(text string) []*Finding {
 	found := seq.Filter(db.Findings(), func(f *Finding) bool { return f.Matches(text) })
 	if len(found) > 0 || !strings.ContainsFunc(text, unicode.IsLetter) {

@@ -23,9 +23,9 @@ func (b loadedBuild) conflict(rejected []ModuleVersion) error {
 				"Upgrade the first in the service: go get %s", s.whole.Module, s.whole.Version, s.part.Module, s.part.Version,
 				p.ImportPath, s.remedy())
 		}
-		suspects := innermost(b.circles(p), rejected)
+		suspects := mostLikely(b.suspectGroups(p), rejected)
 		if b.isOfHarness(p) {
-			suspects = innermost(b.circles(p), b.replaced())
+			suspects = mostLikely(b.suspectGroups(p), b.replaced())
 		}
 		if len(suspects) > 0 {
 			return b.conflictOver(suspects[0])

@@ -14,8 +14,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// oldestPins has the oldest release with which go mod tidy works in a tests module, for modules whose older releases
-// suffice to build the tests. That command also loads the imports of brokerfault's own tests, such as other clients.
+// oldestPins has the oldest release of a module with which go mod tidy works in a tests module. An older release may be
+// enough to build the tests, but go mod tidy also loads the imports of brokerfault's own tests, such as other clients.
 var oldestPins = map[string]string{
 	"google.golang.org/protobuf": "v1.30.0", // The Prometheus client, which Pulsar's client imports, needs protodelim.
 }
@@ -23,8 +23,9 @@ var oldestPins = map[string]string{
 // dependencySearch finds which of the service's dependency versions the tests compile with. The compiler's errors guide
 // it, because trying dozens of modules one at a time would compile most of the tests for each.
 //
-// It tries the service's version of each module that the clients run. It tries that of another module only if the
-// service's code, or a package that it imports, fails with the version that brokerfault requires.
+// It tries the service's version of each module that the clients run. For any other module, it tries the service's
+// version only if the service's code, or a package that this code imports, fails with the version that brokerfault
+// requires.
 type dependencySearch struct {
 	module  Module
 	clients []ModuleVersion
@@ -36,8 +37,8 @@ type dependencySearch struct {
 	build loadedBuild
 	// tried are the service's versions that any build has had, and kept are those that the next build gets.
 	tried, kept []ModuleVersion
-	// rejected maps each module for which the tests cannot use the service's version to the reason, as the end of a
-	// sentence about the tests.
+	// rejected has the modules for which the tests cannot use the service's version. Each value is the reason, worded
+	// as the end of the sentence that noteExceptions prints.
 	rejected map[string]string
 	// broken are the packages that fail to compile regardless of these versions. Their runs report that.
 	broken map[string]bool
@@ -95,7 +96,8 @@ func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) 
 	// Another version of a dependency may import further modules, so each round looks again.
 	more, err := d.differing(ctx, d.runByClients())
 	d.keep(more)
-	if err != nil || len(more) > 0 || len(d.kept)+len(d.rejected) == 0 && !d.isForPins {
+	needsCompiling := len(d.kept)+len(d.rejected) > 0 || d.isForPins
+	if err != nil || len(more) > 0 || !needsCompiling {
 		return len(more) == 0, err
 	}
 	d.announce()
@@ -127,7 +129,8 @@ func (d *dependencySearch) runByClients() []string {
 	return d.build.modulesRunBy(Paths(d.libraries()))
 }
 
-// differing returns the service's version of each of the modules that is undecided, and has another one in the build.
+// differing returns the service's versions of the modules for which the latest build has a different version. It skips
+// the modules that the search has already kept or rejected.
 func (d *dependencySearch) differing(ctx context.Context, modules []string) (more []ModuleVersion, err error) {
 	modules = seq.Filter(modules, func(module string) bool {
 		isDecided := OneOf(d.kept, module) || d.rejected[module] != ""
@@ -172,12 +175,12 @@ func (d *dependencySearch) restoreNeeded(ctx context.Context) (hasChanged bool, 
 		if d.broken[p.ImportPath] || p.Module.Main || d.build.isOfHarness(p) {
 			continue
 		}
-		circles := d.build.circles(p)
-		candidates, err := d.differing(ctx, seq.Set(circles...))
+		groups := d.build.suspectGroups(p)
+		candidates, err := d.differing(ctx, seq.Set(groups...))
 		if err != nil {
 			return false, err
 		}
-		needed := innermost(circles, candidates)
+		needed := mostLikely(groups, candidates)
 		d.keep(needed)
 		hasChanged = hasChanged || len(needed) > 0
 	}
@@ -192,7 +195,7 @@ func (d *dependencySearch) rejectCauses() (hasChanged bool) {
 	for _, p := range d.build.failed() {
 		// The service can build each replaced module. If it fails here, it is incompatible with a module that is still
 		// newer.
-		switch suspects := innermost(d.build.wideCircles(p), inBuild); {
+		switch suspects := mostLikely(d.build.wideSuspectGroups(p), inBuild); {
 		case d.broken[p.ImportPath]:
 		case len(suspects) > 0:
 			d.reject(suspects)
@@ -214,7 +217,8 @@ func (d *dependencySearch) rejectCauses() (hasChanged bool) {
 }
 
 func (d *dependencySearch) keep(versions []ModuleVersion) {
-	d.kept, d.tried = slices.Concat(d.kept, versions), slices.Concat(d.tried, versions)
+	d.kept = slices.Concat(d.kept, versions)
+	d.tried = slices.Concat(d.tried, versions)
 }
 
 func (d *dependencySearch) reject(suspects []ModuleVersion) {

@@ -99,15 +99,15 @@ func (b loadedBuild) failed() []Package {
 // qualifier matches the name of a package before an exported name, or at the end of its quoted path.
 var qualifier = regexp.MustCompile(`(\w+)"?\.\p{Lu}`)
 
-// circles returns the modules that may make a package fail, in groups, the most likely first: its own module, and those
-// of the imports and of the indirect imports that the errors name. For a package that no module or more than one module
-// contains, it returns each path that its module may have.
-func (b loadedBuild) circles(p Package) (circles [][]string) {
+// suspectGroups returns the modules that may make a package fail, in three groups, the most likely first: the package's
+// own module, the modules of the direct imports that the errors name, and the modules of all imports that the errors
+// name. If no module or more than one module contains the package, each path that its module may have is a group.
+func (b loadedBuild) suspectGroups(p Package) (groups [][]string) {
 	if p.Module.Path == "" {
 		for dir := p.ImportPath; dir != "." && dir != "/"; dir = path.Dir(dir) {
-			circles = append(circles, []string{dir})
+			groups = append(groups, []string{dir})
 		}
-		return circles
+		return groups
 	}
 	names := map[string]bool{}
 	for _, match := range qualifier.FindAllStringSubmatch(p.Error.Err, -1) {
@@ -119,18 +119,18 @@ func (b loadedBuild) circles(p Package) (circles [][]string) {
 	return [][]string{{p.Module.Path}, named(p.Imports), named(p.Deps)}
 }
 
-// wideCircles adds the modules of all imports to [loadedBuild.circles].
-func (b loadedBuild) wideCircles(p Package) [][]string {
-	circles := append(b.circles(p), b.modulesOf(p.Imports))
-	if p.Module.Source().Dir == "" { // A release, unlike a working tree, has no typing errors.
-		circles = append(circles, b.modulesOf(p.Deps))
+// wideSuspectGroups extends [loadedBuild.suspectGroups] with the modules of the imports that the errors do not name.
+func (b loadedBuild) wideSuspectGroups(p Package) [][]string {
+	groups := append(b.suspectGroups(p), b.modulesOf(p.Imports))
+	if p.Module.Source().Dir == "" { // A working tree may have mistakes of its own, but a release does not.
+		groups = append(groups, b.modulesOf(p.Deps))
 	}
-	return circles
+	return groups
 }
 
-// innermost returns those of the candidates that are in the first circle that has any.
-func innermost(circles [][]string, candidates []ModuleVersion) []ModuleVersion {
-	for _, modules := range circles {
+// mostLikely returns the candidates in the first group of modules that contains any of them.
+func mostLikely(groups [][]string, candidates []ModuleVersion) []ModuleVersion {
+	for _, modules := range groups {
 		if found := seq.Filter(candidates, func(c ModuleVersion) bool { return slices.Contains(modules, c.Module) }); len(found) > 0 {
 			return found
 		}

@@ -102,10 +102,10 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(root, "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
 	}
-	outvoted := overridesRequires(f, slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency }))
-	outvoted = outvoted || m.Untidy // The service of a tests module requires its own versions.
-	required, replaced := splitByDirective(clients, outvoted)
-	if !outvoted {
+	withoutDependencies := slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency })
+	replaceAll := overridesRequires(f, withoutDependencies) || m.Untidy // The service of a tests module requires its own versions.
+	required, replaced := splitByDirective(clients, replaceAll)
+	if !replaceAll {
 		if err := copied.require(ctx, slices.Concat(required, copied.partsOfForks(ctx, clients))); err != nil {
 			return nil, err
 		}
@@ -125,14 +125,14 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 	return []string{"GOFLAGS=" + strings.TrimSpace(flags+" -mod=mod "+quoted("-modfile="+copied.file)), gocmd.InWorkspace("")}, nil
 }
 
-// splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if outvoted is
+// splitByDirective returns the clients that a go.mod can require, and those that it has to replace: all, if replaceAll is
 // set. A transport such as gRPC is replaced, and so is a dependency: requiring an older one would downgrade every
 // module that uses it.
-func splitByDirective(clients []ModuleVersion, outvoted bool) (required, replaced []ModuleVersion) {
+func splitByDirective(clients []ModuleVersion, replaceAll bool) (required, replaced []ModuleVersion) {
 	for _, c := range clients {
 		transport := !IsBrokerClient(c.Module) &&
 			slices.ContainsFunc(library.All, func(l library.Library) bool { return slices.Contains(l.Carriers, c.Module) })
-		if outvoted || transport || c.isDependency || !c.isUpstream() {
+		if replaceAll || transport || c.isDependency || !c.isUpstream() {
 			replaced = append(replaced, c)
 		} else {
 			required = append(required, c)

@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Releases returns a module's releases between good and bad, inclusive, oldest first. The candidates are given, or the go
-// command's list if given is empty. The arguments must have passed [CheckReleases].
+// Releases returns a module's releases between good and bad, inclusive, oldest first. It takes them from given, or from
+// the go command if given is empty. The arguments must have passed [CheckReleases].
 func (m Module) Releases(ctx context.Context, module, good, bad string, given []string) ([]string, error) {
 	if len(given) == 0 {
 		text, err := m.Run(ctx, "list", "-mod=readonly", "-m", "-versions", "-f", `{{join .Versions " "}}`, module)
@@ -82,7 +82,8 @@ func Retraction(ctx context.Context, c ModuleVersion) (string, error) {
 	if err == nil {
 		return reason, nil
 	}
-	// The module cache can stand in for the proxy. It may lack the latest release, so only a retraction counts.
+	// The module cache can stand in for the proxy. The cache may lack the latest release, so its result counts only if
+	// it shows a retraction.
 	if cache, errCache := outside.RunWith(ctx, env, "env", "GOMODCACHE"); errCache == nil {
 		proxy := url.URL{Scheme: "file", Path: filepath.ToSlash(filepath.Join(cache, "cache", "download"))}
 		reason, errCache = retraction(ctx, outside, append(env, "GOPROXY="+proxy.String()), c)

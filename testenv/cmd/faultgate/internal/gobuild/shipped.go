@@ -30,8 +30,8 @@ type Shipped struct {
 	noted   map[string]bool
 }
 
-// NewShipped returns what builds the packages with the versions of a service, as far as they compile with them. It writes the
-// exceptions to notes.
+// NewShipped returns a Shipped that builds the packages with a service's versions, as far as the packages compile with
+// them. It writes a line to notes for each module that gets another version.
 func NewShipped(versions ServiceVersions, packages []string, notes io.Writer) *Shipped {
 	return &Shipped{versions: versions, packages: packages, notes: notes, byBuild: map[string][]ModuleVersion{}, noted: map[string]bool{}}
 }
@@ -54,7 +54,8 @@ func (m Module) DependenciesToPin(ctx context.Context, clients []ModuleVersion) 
 // shippedDependencies returns the dependencies to replace so that the tests use the same versions as the service.
 // If there are any, it compiles the tests.
 func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion, isForPins bool) ([]ModuleVersion, error) {
-	sh, key := m.Shipped, fmt.Sprint(m.Key(clients), isForPins)
+	sh := m.Shipped
+	key := fmt.Sprint(m.Key(clients), isForPins)
 	if sh == nil || len(clients) == 0 && !isForPins {
 		return nil, nil
 	}

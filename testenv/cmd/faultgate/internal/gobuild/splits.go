@@ -60,8 +60,9 @@ func (m Module) Complete(ctx context.Context) error {
 	return m.complete(ctx, filepath.Join(m.Dir, "go.mod"))
 }
 
-// complete adds what the tests need to any go.mod of the module. A service may require a module from before its
-// split, and brokerfault the nested modules. complete then raises the former, unless the go.mod replaces it.
+// complete adds what the tests need to any go.mod of the module. The service may require a module in a version from
+// before its split, while brokerfault requires the nested modules that were split from it. complete then upgrades the
+// old module, unless the go.mod replaces it.
 func (m Module) complete(ctx context.Context, gomod string) error {
 	f, err := parse(gomod)
 	if err != nil {

@@ -141,14 +141,14 @@ func (m Module) releases(ctx context.Context, dir string, used map[string]bool, 
 // selected returns the workspace's versions of a go.mod's requirements, excluding the workspace's own modules.
 func (m Module) selected(ctx context.Context, f *modfile.File, used map[string]bool) (map[string]string, error) {
 	list := []string{"list", "-mod=readonly", "-m", "-f", "{{.Path}} {{.Version}}"}
-	asked := len(list)
+	withoutModules := len(list)
 	for _, r := range f.Require {
 		if !used[r.Mod.Path] {
 			list = append(list, r.Mod.Path)
 		}
 	}
 	selected := map[string]string{}
-	if len(list) == asked {
+	if len(list) == withoutModules {
 		return selected, nil
 	}
 	text, err := m.Run(ctx, list...)
