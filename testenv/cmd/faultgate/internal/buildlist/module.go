@@ -92,8 +92,8 @@ func (m *Module) SameFile(other *Module) bool {
 	return m.Commit == "" && other.Commit == "" && workspace.Same(m.file, other.file)
 }
 
-// useMergeBase sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are not part
-// of the head's change.
+// useMergeBase sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are
+// not part of the head's change.
 func (m *Module) useMergeBase(ctx context.Context, head *Module) error {
 	if m.Commit == "" {
 		return nil

@@ -186,9 +186,11 @@ func (c *Collector) event(t *test, e Event) {
 			c.attribute(t)
 			return
 		}
-		isOwnFailure := t.result == failed && (t.attrs["case"] != "" || !c.failedBelow(t.key))
-		if p := c.tests[key{pkg: t.pkg}]; p != nil && isOwnFailure {
-			p.lastFailed = t
+		if p := c.tests[key{pkg: t.pkg}]; p != nil && t.result == failed {
+			isOwnFailure := t.attrs["case"] != "" || !c.failedBelow(t.key)
+			if isOwnFailure {
+				p.lastFailed = t
+			}
 		}
 		c.finish(t)
 	}

@@ -14,7 +14,7 @@ func TestOutputBeginsWithTheAccessesOfTheFirstRace(t *testing.T) {
 	}
 	racy := test{result: failed, attrs: map[string]string{"case": "k/explore/c", "verdict": "not recovered", "reason": "an assertion of the test failed"}}
 	for line := range strings.SplitSeq(report("kgo.Flush()")+report("kgo.Produce()"), "\n") {
-		racy.say(line)
+		racy.addOutput(line)
 	}
 	accesses, _, _ := strings.Cut(report("kgo.Flush()"), "Goroutine 7")
 	require.True(t, strings.HasPrefix(racy.tail(), accesses+"...\n"), racy.tail())
@@ -43,9 +43,9 @@ Previous read at 0x00c0 by goroutine 8:
       /mod/client@v1.1.0/balancer.go:49 +0x44
 
 Goroutine 7 (running) created at:`) {
-			printer.say(strings.TrimSuffix(line, "\n"))
+			printer.addOutput(strings.TrimSuffix(line, "\n"))
 		}
-		racy.say("    testing.go:1712: race detected during execution of test")
+		racy.addOutput("    testing.go:1712: race detected during execution of test")
 		racy.result = failed
 		racy.attrs = map[string]string{"case": "p/racy", "verdict": "not recovered", "reason_kind": "assertion", "replay": replay}
 		cell, _ := c.cell(racy)

@@ -147,8 +147,12 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		Helps:         t.attrs["helps"],
 		Reported:      t.attrs["reported"],
 		Sometimes:     t.attrs["sometimes"],
-		listing: listing{t.attrs["known_bad_at"], t.attrs["known_good_at"], t.attrs["known_trials"],
-			evidence.About(t.attrs["about"])},
+		listing: listing{
+			knownBad:    t.attrs["known_bad_at"],
+			knownGood:   t.attrs["known_good_at"],
+			knownTrials: t.attrs["known_trials"],
+			about:       evidence.About(t.attrs["about"]),
+		},
 		BrokerUpgradedTo: t.attrs["broker_upgraded_to"],
 		ProxyVersion:     t.attrs["proxy_version"],
 	}
