@@ -31,7 +31,8 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 			sc.Note(fmt.Sprintf("no go.mod has a supported client of %s, so brokerfault's version of %s is tested", u.Broker, builtin))
 		}
 		sc.brokerClients = append(sc.brokerClients, used...)
-		libraries = append(append(libraries, used...), builtin)
+		libraries = append(libraries, used...)
+		libraries = append(libraries, builtin)
 	}
 	return libraries
 }
@@ -47,8 +48,9 @@ func (sc *Scope) selectCases() results.Catalogue {
 		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
 		// The user's code may use a client that its case does not name.
 		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0 || sc.Own && len(sc.changed) > 0
-		byBroker := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0) ||
-			suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
+		testsUpgrade := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0)
+		// A case whose broker is unknown may use any of the upgraded ones.
+		byBroker := testsUpgrade || suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
 		switch {
 		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
 		case sc.code, sc.Own && len(sc.imports) > 0, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():

@@ -42,7 +42,8 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 	}
 	sc.code = true
 	sc.codeFiles = files
-	// Any Go file counts, because only a case that the head has removed may have been built from it.
+	// Every changed Go file counts, even if the head's cases are not built from it, because a case that the head has
+	// removed may have been.
 	sc.onlyTestFiles = seq.All(slices.Concat(files, seq.Filter(changed, isGoFile)), sc.isTestFile)
 	sc.Note("the code under test changed: " + names)
 	return nil
@@ -50,7 +51,7 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 
 func isGoFile(file string) bool { return strings.HasSuffix(file, ".go") }
 
-// isTestFile reports whether no service is built from a file.
+// isTestFile reports whether a file belongs only to the tests, so that no service is built from it.
 func (sc *Scope) isTestFile(file string) bool {
 	if sc.serviceDirs != nil && pins.Within(file, sc.Head.Dir()) {
 		isNestedService := func(dir string) bool { return pins.Within(dir, sc.Head.Dir()) && pins.Within(file, dir) }
@@ -58,7 +59,8 @@ func (sc *Scope) isTestFile(file string) bool {
 	}
 	// The repository itself may be below a directory named testdata.
 	rel, err := filepath.Rel(sc.Head.Dir(), file)
-	return strings.HasSuffix(file, "_test.go") || err == nil && slices.Contains(strings.Split(filepath.ToSlash(rel), "/"), "testdata")
+	isTestData := err == nil && slices.Contains(strings.Split(filepath.ToSlash(rel), "/"), "testdata")
+	return strings.HasSuffix(file, "_test.go") || isTestData
 }
 
 // inputs returns the changed files that can affect the head's cases or, if there are none, the base's.

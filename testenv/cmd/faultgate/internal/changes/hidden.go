@@ -48,12 +48,12 @@ func (sc *Scope) findHiddenChanges(ctx context.Context) error {
 		case ignoredBy != "" && isOverridden:
 			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+module+" in go.mod")
 		case isEdited:
-			sc.untested = append(sc.untested,
-				ch.untested("its vendored files were edited, and only modules can be tested: "+
-					"keep the patch in a directory that a replace directive names"))
+			const why = "its vendored files were edited, and only modules can be tested: " +
+				"keep the patch in a directory that a replace directive names"
+			sc.untested = append(sc.untested, ch.untested(why))
 		case isOverridden:
-			sc.untested = append(sc.untested,
-				ch.untested("go.mod changes its version, but the untracked "+work+" overrides it: compare with GOWORK=off"))
+			why := "go.mod changes its version, but the untracked " + work + " overrides it: compare with GOWORK=off"
+			sc.untested = append(sc.untested, ch.untested(why))
 		}
 	}
 	return nil

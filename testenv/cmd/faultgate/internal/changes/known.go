@@ -30,7 +30,10 @@ func (sc *Scope) findKnown(ctx context.Context) error {
 			continue
 		}
 		reported := sc.Known
-		sc.addKnownBugs(db.Client(ch.module()), sc.releaseOf(ctx, sc.Base, ch.base[0]), sc.releaseOf(ctx, sc.Head, ch.head[0]))
+		product := db.Client(ch.module())
+		base := sc.releaseOf(ctx, sc.Base, ch.base[0])
+		head := sc.releaseOf(ctx, sc.Head, ch.head[0])
+		sc.addKnownBugs(product, base, head)
 		if ch.base[0].Release == "" || ch.head[0].Release == "" {
 			sc.Known = reported // A fork may have fixed any of them, so they only order the tests.
 		}
@@ -61,7 +64,8 @@ func (sc *Scope) findRetractions(ctx context.Context, ch clientChange) {
 	}
 }
 
-// addKnownBugs adds the bugs that one version is known to have and the other to lack. An empty version is unknown.
+// addKnownBugs sorts a product's bugs into those that the upgrade adds, may add, keeps and fixes. It does nothing if a
+// version is empty, which means unknown.
 func (sc *Scope) addKnownBugs(product *findings.Product, base, head string) {
 	if product == nil || base == "" || head == "" {
 		return

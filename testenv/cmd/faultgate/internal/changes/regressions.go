@@ -56,7 +56,8 @@ func (sc *Scope) judgeBump(b bump) {
 		return
 	}
 	for _, r := range b.product.Regressions(b.base, b.head, sc.brokerOf(b.product)) {
-		// The user's own cases stand in for all of brokerfault's. Otherwise --case can leave out those of a bug.
+		// With the user's own cases, every such bug blocks. With brokerfault's cases, a bug blocks only if one of its
+		// cases is selected, so --case can leave it out.
 		isSelected := sc.Own || slices.ContainsFunc(r.Cases, sc.cases.Named)
 		if value := sc.Known.Ignored.Accepts(r.Bug, b.name, b.head); value != "" {
 			sc.Known.Ignored.Hide(value, knownBug(r.Bug).Brief())

@@ -215,18 +215,23 @@ func (sc *Scope) classify(changes []clientChange) error {
 		module := ch.module()
 		_, known := library.Of(module)
 		tested := slices.Contains(sc.tested, module)
-		unknown := cmp.Or(ch.head.err(), ch.base.err())
+		errVersion := cmp.Or(ch.head.err(), ch.base.err())
 		ignoredBy := sc.Known.Ignored.Module(module, ch.head.version())
 		sibling := func(other clientChange) bool { return library.Current(other.module()) == library.Current(module) }
+		isOwnCode := func() bool {
+			if ch.head == nil || !ch.head[0].IsDirectory() {
+				return false
+			}
+			return module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)
+		}
 		switch {
-		case sc.Own && tested && ch.head != nil && ch.head[0].IsDirectory() &&
-			(module == sc.Head.Path() || !known && (ch.inPlace() || ch.base == nil)):
+		case sc.Own && tested && isOwnCode():
 			// The user's own code is compared by its files.
 		case !ch.differs() && sc.upgrades(module) && tested && !sc.Own && ignoredBy != "":
 			sc.Known.Ignored.Hide(ignoredBy, "the tests of "+module+" on the new broker")
 			sc.Note(module + " is not tested on the new broker: --ignore names it")
-		case !ch.differs() && sc.upgrades(module) && tested && unknown != nil:
-			return unknown
+		case !ch.differs() && sc.upgrades(module) && tested && errVersion != nil:
+			return errVersion
 		case !ch.differs() && tested:
 			sc.same = append(sc.same, ch)
 		case !ch.differs():
@@ -239,8 +244,8 @@ func (sc *Scope) classify(changes []clientChange) error {
 			sc.Note(ch.note("--ignore names it"))
 		case ch.head == nil:
 			sc.Note(ch.note("the head does not have it"))
-		case unknown != nil && (tested || known):
-			return unknown
+		case errVersion != nil && (tested || known):
+			return errVersion
 		case !tested && ownerOf(module, slices.Concat(sc.tested, library.Paths())) != "":
 			sc.Note(ch.note("it is an add-on that the client is not built from"))
 		case !tested && !known && ch.inPlace():
@@ -267,8 +272,8 @@ func (sc *Scope) setSecondPathsAside() {
 	taken := pathsOf(sc.changed)
 	sc.same = slices.DeleteFunc(sc.same, func(ch clientChange) bool {
 		module := ch.module()
-		if !sc.upgrades(module) ||
-			!slices.ContainsFunc(taken, func(other string) bool { return library.Current(other) == library.Current(module) }) {
+		isSameLibrary := func(other string) bool { return library.Current(other) == library.Current(module) }
+		if !sc.upgrades(module) || !slices.ContainsFunc(taken, isSameLibrary) {
 			taken = append(taken, module)
 			return false
 		}

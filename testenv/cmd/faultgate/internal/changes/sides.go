@@ -15,12 +15,12 @@ import (
 // Plan selects the cases, and exports the directories of git revisions so that they can be built. It moves the clients
 // that turn out to be untestable to sc.untested, and pins the unchanged clients of the user's cases in sc.Suite.
 func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
-	t := &comparison.Plan{
+	plan := &comparison.Plan{
 		Stderr: sc.Suite.Stderr, Quick: sc.Quick, FailFast: sc.FailFast, Within: sc.Within, Note: sc.Note, Findings: sc.findings,
 	}
-	t.Head.Unlisted = sc.listing.Uncompiled
-	t.Base.Brokers, t.Head.Brokers = sc.Brokers.Sides()
-	if err := sc.setImports(ctx, sc.imports, &t.Base.Set, &t.Head.Set); err != nil {
+	plan.Head.Unlisted = sc.listing.Uncompiled
+	plan.Base.Brokers, plan.Head.Brokers = sc.Brokers.Sides()
+	if err := sc.setImports(ctx, sc.imports, &plan.Base.Set, &plan.Head.Set); err != nil {
 		return nil, err
 	}
 	var testable []clientChange
@@ -34,7 +34,8 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 			if sc.Own {
 				sc.Suite = sc.Suite.WithPinned(after)
 			} else if sc.upgrades(ch.module()) {
-				t.Base.Clients, t.Head.Clients = append(t.Base.Clients, after...), append(t.Head.Clients, after...)
+				plan.Base.Clients = append(plan.Base.Clients, after...)
+				plan.Head.Clients = append(plan.Head.Clients, after...)
 			}
 		case len(sc.cases.Of(ch.module())) == 0:
 			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
@@ -44,36 +45,37 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 			sc.untested = append(sc.untested, ch.untested(why))
 		default:
 			testable = append(testable, ch)
-			t.Base.Clients, t.Head.Clients = append(t.Base.Clients, before...), append(t.Head.Clients, after...)
+			plan.Base.Clients = append(plan.Base.Clients, before...)
+			plan.Head.Clients = append(plan.Head.Clients, after...)
 		}
 	}
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
-	t.Base.Forks = sc.forksOf(ctx, sc.Base, func(ch clientChange) build { return ch.base })
-	t.Head.Forks = sc.forksOf(ctx, sc.Head, func(ch clientChange) build { return ch.head })
+	plan.Base.Forks = sc.forksOf(ctx, sc.Base, func(ch clientChange) build { return ch.base })
+	plan.Head.Forks = sc.forksOf(ctx, sc.Head, func(ch clientChange) build { return ch.head })
 	selected := sc.selectCases()
-	onBase, err := sc.casesOnBase(ctx, t)
+	onBase, err := sc.casesOnBase(ctx, plan)
 	if err != nil {
 		return nil, err
 	}
-	t.GoTest = suite.Runner{Suite: sc.Suite, Listing: sc.listing, Options: sc.Options}
-	t.Divide(selected, onBase)
+	plan.GoTest = suite.Runner{Suite: sc.Suite, Listing: sc.listing, Options: sc.Options}
+	plan.Divide(selected, onBase)
 	// The head may have the cases that --case excludes.
 	matching := onBase.Matching(sc.Pattern)
-	t.Head.Listed = slices.Concat(sc.cases, seq.Filter(onBase, func(e results.Entry) bool { return !matching.Named(e.Case) }))
-	t.IsPartial = sc.isPartial || len(sc.ignored) > 0
-	t.OnlyTests, err = sc.changesOnlyTests(ctx)
-	return t, err
+	plan.Head.Listed = slices.Concat(sc.cases, seq.Filter(onBase, func(e results.Entry) bool { return !matching.Named(e.Case) }))
+	plan.IsPartial = sc.isPartial || len(sc.ignored) > 0
+	plan.OnlyTests, err = sc.changesOnlyTests(ctx)
+	return plan, err
 }
 
 // casesOnBase returns the cases that the base has. If the code differs, it makes the base use its own source.
-func (sc *Scope) casesOnBase(ctx context.Context, t *comparison.Plan) (cases results.Catalogue, err error) {
+func (sc *Scope) casesOnBase(ctx context.Context, plan *comparison.Plan) (cases results.Catalogue, err error) {
 	if sc.code {
-		t.Head.Code = sc.Head.Label()
-		return sc.casesInSourceOfBase(ctx, &t.Base)
+		plan.Head.Code = sc.Head.Label()
+		return sc.casesInSourceOfBase(ctx, &plan.Base)
 	}
 	cases = sc.cases
 	if sc.Own && len(sc.changed)+len(sc.imports) > 0 { // A test may skip a version before it names its case.
-		cases, err = sc.listBase(ctx, &t.Base)
+		cases, err = sc.listBase(ctx, &plan.Base)
 	}
 	ofNew := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base == nil }))...)
 	ofOld := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base != nil }))...)

@@ -106,12 +106,15 @@ func untestedBrokers(all upgrade.Upgrades, result *gate.Comparison) (untested []
 	for _, u := range all {
 		judged := result != nil && slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
 			h := ch.Head
-			return h != nil && h.Broker == u.Broker && (u.IsHead(h.BrokerVersion) || u.IsHead(h.BrokerUpgradedTo)) &&
-				(ch.Kind == gate.Regressed || h.HasVerdict())
+			if h == nil || h.Broker != u.Broker {
+				return false
+			}
+			ranOnTarget := u.IsHead(h.BrokerVersion) || u.IsHead(h.BrokerUpgradedTo)
+			return ranOnTarget && (ch.Kind == gate.Regressed || h.HasVerdict())
 		})
 		if !judged {
-			untested = append(untested, gate.Untested{Module: u.Broker, Base: u.From, Head: u.To,
-				Reason: "no selected case has a verdict on " + u.To})
+			reason := "no selected case has a verdict on " + u.To
+			untested = append(untested, gate.Untested{Module: u.Broker, Base: u.From, Head: u.To, Reason: reason})
 		}
 	}
 	return untested

@@ -14,7 +14,8 @@ import (
 func (r *runner) build(ctx context.Context) bool {
 	head := r.plan.GoTest.Build(ctx, slices.Concat(r.plan.Cases, r.plan.Added), r.plan.Head.Set)
 	base := results.NewReport()
-	// Without a time limit, the runs report the other failures, which may be those of only one client.
+	// Without a time limit, a failure other than a compile error is left for the runs to report, because it may affect
+	// only one client.
 	isBroken := r.plan.Within > 0 && !seq.All(head.Environment, head.IsUncompiled)
 	if isBroken || head.Interrupted || head.Refused() != nil {
 		r.started = append(r.started, &job{side: &r.plan.Head, report: head})
@@ -89,8 +90,11 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 		taken := slices.ContainsFunc(raced, func(other results.Entry) bool {
 			return other.Client == e.Client && other.ClaimID == e.ClaimID
 		})
-		if (e.ClaimID == raceClaim || e.ClaimID == apiRaceClaim) && !taken && !needsCgo(e.Client) &&
-			!slices.ContainsFunc(e.BuiltOn, needsCgo) {
+		isRaceClaim := e.ClaimID == raceClaim || e.ClaimID == apiRaceClaim
+		if !isRaceClaim || taken {
+			continue
+		}
+		if !needsCgo(e.Client) && !slices.ContainsFunc(e.BuiltOn, needsCgo) {
 			raced = append(raced, e)
 		}
 	}
@@ -102,7 +106,8 @@ func (p *Plan) raceCases(ctx context.Context) (raced results.Catalogue) {
 }
 
 // separateRaces gives each race detector run a separate job, because the detector reports a race once per process, and
-// fails all running tests. It drops the jobs without cases, and gives the others the tests of their side.
+// fails all running tests. It drops the jobs without cases. The other jobs get the packages and test names that their
+// side lists.
 func (r *runner) separateRaces(jobs ...job) (separated []*job) {
 	for _, j := range jobs {
 		j.cases = j.side.asListed(j.cases)

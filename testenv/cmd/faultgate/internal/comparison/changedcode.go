@@ -60,7 +60,9 @@ func declared(module, dir string) (all []function, err error) {
 			return err
 		case entry.IsDir():
 			_, err := fs.Stat(root, path.Join(name, "go.mod"))
-			if err == nil || strings.ContainsAny(entry.Name()[:1], "._") || entry.Name() == "testdata" || entry.Name() == "vendor" {
+			isNestedModule := err == nil
+			isIgnoredByGo := strings.ContainsAny(entry.Name()[:1], "._") || entry.Name() == "testdata" || entry.Name() == "vendor"
+			if isNestedModule || isIgnoredByGo {
 				return fs.SkipDir
 			}
 		case strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go"):

@@ -64,8 +64,8 @@ func (r *runner) isPending(result *gate.Comparison, e results.Entry) bool {
 }
 
 func (r *runner) needsBase(result *gate.Comparison, e results.Entry) bool {
-	return slices.Contains(result.Needs.Base, e.Case) && !r.ranOnBase[e.Case] &&
-		!slices.ContainsFunc(r.started, func(j *job) bool { return j.side == &r.plan.Base && !j.isFollowUp() && j.cases.Named(e.Case) })
+	isFirstRunOnBase := func(j *job) bool { return j.side == &r.plan.Base && !j.isFollowUp() && j.cases.Named(e.Case) }
+	return slices.Contains(result.Needs.Base, e.Case) && !r.ranOnBase[e.Case] && !slices.ContainsFunc(r.started, isFirstRunOnBase)
 }
 
 func (r *runner) needsRepeat(n gate.Needs, e results.Entry) bool {
@@ -124,8 +124,9 @@ func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) [
 		return r.plan.FailFast || r.plan.Within > 0 && ch.Head.ScenarioTime() >= longWait
 	})
 	base := job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, times: times, urgent: len(failures) > 0}
-	head, copies := base, 1
+	head := base
 	head.side = &r.plan.Head
+	copies := 1
 	if overlaps && r.plan.Parallel > 1 && len(cases) <= maxOverlapped {
 		// The machine is idle while a stall uses up its time budget, so extra clusters are worth the earlier decision.
 		head.times = 1

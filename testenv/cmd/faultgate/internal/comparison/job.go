@@ -64,8 +64,8 @@ func (j *job) isAlone() bool     { return j.group != nil && j.group.alone }
 // stragglers is the largest number of remaining cases that is too small to use all CPUs.
 const stragglers = 3
 
-// hasMuchRequiredWork reports whether a required job has more than a quarter of its cases left, and more than
-// stragglers. Its CPUs are then idle only briefly, so an optional job would compete with it.
+// hasMuchRequiredWork reports whether a job is required, and has more than a quarter of its cases left, and more than
+// [stragglers] cases. Its CPUs are then idle only briefly, so an optional job would compete with it.
 func (j *job) hasMuchRequiredWork() bool {
 	return !j.isOptional() && len(j.cases)-len(j.ended) > max(stragglers, len(j.cases)/4)
 }
@@ -105,7 +105,8 @@ func (r *runner) start(ctx context.Context, j *job) {
 	ctx, j.cancel = context.WithCancelCause(ctx)
 	j.runs = cmp.Or(j.times, r.plan.runs())
 	goTest := r.goTestOf(ctx, j)
-	r.started, r.running = append(r.started, j), append(r.running, j)
+	r.started = append(r.started, j)
+	r.running = append(r.running, j)
 	r.cpus.reset()
 	go func() {
 		defer stopWindow()
@@ -193,7 +194,8 @@ func (j *job) cutShort() *results.Report {
 		hasTrials := slices.ContainsFunc(j.ended, func(t results.Cell) bool {
 			return path.Dir(t.Case) == c.Case && t.Outcome() == results.Recovered
 		})
-		if j.sweep.FaultFree || !c.IsSweep() || c.Outcome() != results.Recovered || hasTrials && !c.IsExploration() {
+		isPassedSweep := c.IsSweep() && c.Outcome() == results.Recovered
+		if j.sweep.FaultFree || !isPassedSweep || hasTrials && !c.IsExploration() {
 			report.Cells = append(report.Cells, c)
 		}
 	}

@@ -103,11 +103,12 @@ func (p *Plan) listedForBoth() map[string]bool {
 	}
 	for _, e := range p.Cases {
 		all := slices.Concat(slices.Collect(maps.Values(e.KnownTrials))...)
-		names[e.Case] = !e.IsExploration() && !slices.ContainsFunc(append(all, e.KnownBad...), func(bad results.Combination) bool {
+		isOnlyForHead := func(bad results.Combination) bool {
 			one := e
 			one.KnownBad = []results.Combination{bad}
 			return listedAsBad(one, p.Head.Set) && !listedAsBad(one, p.Base.Set)
-		})
+		}
+		names[e.Case] = !e.IsExploration() && !slices.ContainsFunc(append(all, e.KnownBad...), isOnlyForHead)
 	}
 	return names
 }

@@ -55,7 +55,8 @@ type Plan struct {
 	Base, Head Side
 	// Cases can run on both sides, and Added only on the head.
 	Cases, Added results.Catalogue
-	// OnlyTests reports whether the change has neither code nor versions, so that it may remove the user's cases.
+	// OnlyTests reports whether the change touches only tests, and neither other code nor versions. Such a change may
+	// remove the user's cases.
 	OnlyTests bool
 	// IsPartial reports whether a note names something that is not tested.
 	IsPartial bool

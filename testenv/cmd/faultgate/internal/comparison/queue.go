@@ -147,7 +147,8 @@ func (r *runner) due(needed results.Catalogue) (results.Catalogue, *group) {
 	for _, g := range r.planned {
 		own := seq.Filter(needed, func(e results.Entry) bool { return g.share == 0 && g.cases.Named(e.Case) })
 		if g.alone && len(own) > 0 && len(own.Sweeps()) == 0 {
-			if slices.ContainsFunc(r.running, func(j *job) bool { return j.group == g }) && !r.inReserve() && !r.plan.FailFast {
+			isGroupRunning := slices.ContainsFunc(r.running, func(j *job) bool { return j.group == g })
+			if isGroupRunning && !r.inReserve() && !r.plan.FailFast {
 				return nil, nil
 			}
 			return own, g

@@ -31,11 +31,16 @@ type runner struct {
 	// events carries the state changes that running jobs request.
 	events chan func()
 
-	// repeats and sweepsAgain count the follow-ups of each case, and ranOnBase holds the cases whose first base run was
-	// a follow-up. fruitless holds the cases whose follow-up gave no result, which are not retried.
-	repeats, sweepsAgain            map[string]int
-	ranOnBase, fruitless, announced map[string]bool
-	costsCompared                   int
+	// repeats counts the rounds of repeats of each case, and sweepsAgain the reruns of each sweep.
+	repeats, sweepsAgain map[string]int
+	// ranOnBase holds the cases that have had a follow-up as their first run on the base.
+	ranOnBase map[string]bool
+	// fruitless holds the cases whose follow-up gave no result. They are not retried.
+	fruitless map[string]bool
+	// announced holds the cases whose regression is confirmed.
+	announced map[string]bool
+	// costsCompared counts the explorations whose costs were compared.
+	costsCompared int
 	// repeatable counts the cases whose spare runs were queued.
 	repeatable int
 	// reserveBegins is the start of the time reserved for follow-ups.

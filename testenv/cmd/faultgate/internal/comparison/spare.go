@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// ownRuns is how often a passing case of the user's runs on the head if the time allows it. One run misses half of
-	// the bugs that show in every other run, and three runs miss an eighth.
+	// ownRuns is how often each of the user's passing cases runs on the head if the time allows it. One run misses half
+	// of the bugs that show in every other run, and three runs miss an eighth.
 	ownRuns = 3
 	// spareShare is the part of the remaining time that a job of spare runs may take.
 	spareShare = 0.5

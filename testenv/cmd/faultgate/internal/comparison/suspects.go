@@ -50,7 +50,7 @@ func (r *runner) immediateRound(result *gate.Comparison) []*job {
 	return r.begin(&round{immediate: true}, r.aloneGroupOf(onBase[0]), r.firstOnBase(result, onBase))
 }
 
-// isCheapest reports whether a suspect takes less than half as long as each one that is being confirmed.
+// isCheapest reports whether a suspect takes less than half as long as each suspect that is already being confirmed.
 func (r *runner) isCheapest(s gate.Suspect) bool {
 	return !slices.ContainsFunc(r.running, func(j *job) bool {
 		return j.isImmediate() && j.round.suspect != nil && j.round.suspect.Takes() <= 2*s.Takes()
