@@ -21,45 +21,52 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 	j.t.Helper()
 	claim, err := f.Claim, f.err
 	reason = fmt.Sprintf("%s: %v", claim, err)
-	requests, w := j.leases.Tally().Read(), j.window()
-	q := verdict.FailedWait{
-		Suspect: j.suspect(), FaultActive: j.faults.AwaitsHealing(), Obstacle: obstacle,
-		Listed: j.listedSide(f), Signs: j.signs(f, requests, w),
-		ClientPanicked: errors.As(err, new(*panicking.Client)), Incompatible: isIncompatibility(err), ProbePanicked: poll.IsPanic(err),
+	requests, window := j.Requests()
+	facts := verdict.FailedWait{
+		Suspect:        j.suspect(),
+		FaultActive:    j.faults.AwaitsHealing(),
+		Obstacle:       obstacle,
+		Listed:         j.listedSide(f),
+		Signs:          j.signs(f, requests, window),
+		ClientPanicked: errors.As(err, new(*panicking.Client)),
+		Incompatible:   isIncompatibility(err),
+		ProbePanicked:  poll.IsPanic(err),
 	}
-	if q.ClientPanicked || q.Incompatible {
-		found = verdict.Blame(q)
+	if facts.ClientPanicked || facts.Incompatible {
+		found = verdict.Blame(facts)
 		return found, reason + found.Suffix, nil
 	}
-	if q.ProbePanicked {
+	if facts.ProbePanicked {
 		j.record.LogStack(err)
 	}
 	if why := j.leases.Standstill(); why != "" {
 		reason += "; " + why
 	}
-	if q.Suspect != "" && obstacle == "" {
-		q.Hung = j.hungCall(err)
-		q.Witness = j.askAbout(f, j.witnessFor(f))
-		since := j.leases.Tally().Read()
-		if request, clause := j.finalRejection(f, requests, w); request != "" && !since.HasSucceeded(request, w.Now) {
-			q.Unexplained = cmp.Or(q.Unexplained, clause)
+	if facts.Suspect != "" && obstacle == "" {
+		facts.Hung = j.hungCall(err)
+		facts.Witness = j.askAbout(f, j.witnessFor(f))
+		afterWitness := j.leases.Tally().Read()
+		request, clause := j.finalRejection(f, requests, window)
+		if request != "" && !afterWitness.HasSucceeded(request, window.Now) {
+			facts.Unexplained = cmp.Or(facts.Unexplained, clause)
 		}
 	}
-	if kind := j.Interrupted(nil); kind != "" && q.Witness.Outcome != verdict.NotAsked {
+	if kind := j.Interrupted(nil); kind != "" && facts.Witness.Outcome != verdict.NotAsked {
 		return found, "", evidence.Environmentf(kind, "%s: %v", claim, context.Cause(j.scope.Context()))
 	}
-	found = verdict.Blame(q)
+	found = verdict.Blame(facts)
 	if found.AtFault != evidence.Broker && evidence.IsOfHarness(err) {
 		return found, "", evidence.Environmentf(evidence.HarnessFailed, "%s: %v%s", claim, err, harnessAdvice(err))
 	}
 	return found, reason + found.Suffix + j.record.DescribeCounters(), nil
 }
 
-// askAbout asks a witness, which may be nil, whether it can do what has failed. The reference client can only show that
-// the broker is at fault, so the case's own witness follows it.
+// askAbout runs a witness, which may be nil, to learn whether it can do what has failed. The reference client can only
+// show that the broker is at fault. If it succeeds after a stall, the case's own witness therefore runs too.
 func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 	j.t.Helper()
-	before, began := j.leases.Tally().Read(), time.Now()
+	before := j.leases.Tally().Read()
+	began := time.Now()
 	said := j.Ask(w)
 	if said.Outcome != verdict.Succeeded {
 		return said
@@ -71,7 +78,7 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 		}
 		if !j.c.OfSuite && !usesSameGroup(ofCase, ofWitness, f.component == "consumer") {
 			said.Outcome = verdict.SucceededElsewhere
-			said.Claim = said.Claim + " (the links have not seen it use the case's group)"
+			said.Claim += " (the links have not seen it use the case's group)"
 		}
 		return said
 	}
@@ -83,8 +90,8 @@ func (j *Judge) askAbout(f failure, w *Witness) verdict.WitnessResult {
 	return said
 }
 
-// usesSameGroup reports whether a witness has consumed with the case's groups and no others. That is required if the
-// witness has consumed at all, or if the failure is known to be a consumer's.
+// usesSameGroup reports whether a witness has consumed with the case's groups and no others. It also returns true if
+// the witness has not consumed and the failure is not known to be a consumer's, or if only the witness has consumed.
 func usesSameGroup(ofCase, ofWitness tally.Use, isOfConsumer bool) bool {
 	if !ofWitness.Consumes {
 		return !isOfConsumer
@@ -162,11 +169,11 @@ type Witness struct {
 
 	// bypasses says that the witness does not use the fault proxies.
 	bypasses bool
-	// ofCase is the case's own witness, which this one replaces for a time, or nil.
+	// ofCase is the case's own witness, which this one replaces temporarily, or nil.
 	ofCase *Witness
 	// isDefault says that the harness supplied the witness, not the case.
 	isDefault bool
-	// asked says that it was tried, and closed that the clients under test were closed for it.
+	// asked says that the witness has been tried. closed says that the clients under test were closed before it ran.
 	asked, closed bool
 }
 
@@ -177,13 +184,14 @@ const NeverFailsCheck = "client/never-fails"
 // after its run.
 func (w *Witness) repeats(f failure, ofSuite bool, before, after tally.Reading) bool {
 	switch {
-	case w.bypasses: // The reference client has neither the client's settings, nor its group, nor its past.
+	case w.bypasses: // The reference client shares neither settings, nor a group, nor any state with the client.
 		return false
 	case f.Check == NeverFailsCheck: // The call has failed during a fault, and the witness runs afterward.
 		return false
 	case w.Only != "":
-		// The requests of a busy client are those of its calls.
-		return f.component == w.Only || f.Check == evidence.RequestsCheck && w.isDefault
+		// The witness of a busy client makes the same calls, so it also repeats that client's requests.
+		repeatsRequests := f.Check == evidence.RequestsCheck && w.isDefault
+		return f.component == w.Only || repeatsRequests
 	case ofSuite: // The reference client has written and read the same partitions.
 		return true
 	}
@@ -207,9 +215,9 @@ func (j *Judge) OfferWitness(w *Witness) {
 	}
 }
 
-// WithWitness makes the reference client the witness until restore is called. Its failure counts against the broker, and
-// its success against nobody. While no fault is active, the brokers must also pass their readiness probes. A nil probe
-// means no witness.
+// WithWitness makes the reference client the witness until restore is called. If that witness fails, the broker is
+// blamed, but its success does not put the blame on the client. While no fault is active, the brokers must also pass
+// their readiness probes. A nil probe means no witness.
 func (j *Judge) WithWitness(claim string, probe poll.Probe) (restore func()) {
 	former := j.witness
 	restore = func() { j.witness = former }
@@ -271,9 +279,10 @@ func (j *Judge) Ask(w *Witness) verdict.WitnessResult {
 		j.scope.CloseClients()
 		w.closed = true
 	}
-	wait := evidence.Begun(w.Claim, j.settings.Scaled(witnessBudget))
+	budget := j.settings.Scaled(witnessBudget)
+	wait := evidence.Begun(w.Claim, budget)
 	j.record.Trace(wait, "witness", "%s?", w.Claim)
-	r, err := poll.Until(j.scope.Context(), poll.Options{Budget: j.settings.Scaled(witnessBudget), Every: time.Second}, w.Probe)
+	r, err := poll.Until(j.scope.Context(), poll.Options{Budget: budget, Every: time.Second}, w.Probe)
 	j.record.LogStack(err)
 	said := verdict.WitnessResult{Claim: w.Claim, Err: err}
 	switch {

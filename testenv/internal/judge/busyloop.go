@@ -17,7 +17,7 @@ import (
 
 const (
 	noBusyLoopClaim = "no goroutine runs in a busy loop"
-	// A client that moves more bytes or sends more messages between two profiles has a reason to be running.
+	// A client that exceeds one of these limits between two profiles is doing real work, so its goroutines are not sampled.
 	maxQuietBytes, maxQuietMessages = 512 << 10, 600
 	// suspicionLimit is how long the end of a case waits for further profiles of a goroutine that keeps running.
 	suspicionLimit = 15 * time.Second
@@ -35,8 +35,11 @@ func (j *Judge) hasClientCode() bool { return j.c.Client.IsLibrary() && j.c.Clie
 // WatchBusyLoops begins to take a goroutine profile each second, if the case has a broker and a client in this process.
 // Call it before each wait and each fault, because the case may have started a further broker.
 func (j *Judge) WatchBusyLoops() {
-	if !j.JudgesClient() || !j.hasClientCode() || j.loops.meter.Swap(new(j.leases.Meter())) != nil {
+	if !j.JudgesClient() || !j.hasClientCode() {
 		return
+	}
+	if former := j.loops.meter.Swap(new(j.leases.Meter())); former != nil {
+		return // The profiles have begun already, and continue with the new meter.
 	}
 	library, _ := j.c.Library()
 	client := monitor.Suspect{
@@ -44,7 +47,8 @@ func (j *Judge) WatchBusyLoops() {
 	}
 	traffic := func() (bytes, messages int64) { return j.loops.meter.Load().Bytes(), j.leases.Tally().Read().Confirmed }
 	j.scope.Go(func() {
-		for bytes, messages := traffic(); j.scope.Pause(time.Second); {
+		bytes, messages := traffic()
+		for j.scope.Pause(time.Second) {
 			var own, called map[string]string
 			formerBytes, formerMessages := bytes, messages
 			bytes, messages = traffic()
@@ -52,7 +56,7 @@ func (j *Judge) WatchBusyLoops() {
 				own, called = client.RunningIn(monitor.RecentProfile())
 			}
 			if len(called) > 0 {
-				own = nil // A loop of the case may give the client's goroutines their work.
+				own = nil // The client's goroutines may be running only because the case calls the client in a loop.
 			}
 			j.loops.own.Sample(own)
 			j.loops.called.Sample(called)
@@ -72,7 +76,8 @@ func (j *Judge) judgeBusyLoops() (end error) {
 	if !isDecided() {
 		defer j.record.Announce(noBusyLoopClaim)()
 		// A goroutine that is still undecided at the limit has been parked too often for a busy loop.
-		_, _ = poll.Until(j.scope.Context(), poll.Options{Budget: suspicionLimit}, poll.That("a goroutine keeps running", isDecided))
+		decided := poll.That("a goroutine keeps running", isDecided)
+		_, _ = poll.Until(j.scope.Context(), poll.Options{Budget: suspicionLimit}, decided)
 	}
 	own, called := loops.own.Found(), loops.called.Found()
 	if !areForbidden && len(called) > 0 {

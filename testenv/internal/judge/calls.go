@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path"
 	"runtime"
 	"slices"
@@ -21,12 +20,13 @@ import (
 )
 
 const (
-	// One look at the stacks would take a short call for a wait, so there are several.
+	// The stacks are sampled several times, because a single sample cannot distinguish a short call from a blocked one.
 	samples     = 5
 	samplePause = 50 * time.Millisecond
 	// maxCalls limits the calls that a failure names.
 	maxCalls = 4
-	// A probe that has run for longProbe is sampled at lastMoment before its deadline, which would end its call.
+	// A probe that begins at least longProbe before its deadline is sampled lastMoment before that deadline. A later
+	// sample would miss its call, which the deadline ends.
 	longProbe  = time.Second
 	lastMoment = 100 * time.Millisecond
 )
@@ -54,13 +54,13 @@ var roleMarks = map[string]role{
 	panicking.FunctionName(RunService): ofService,
 }
 
-// call is where a goroutine has left the user's code.
+// call is the place at which the user's code, on one goroutine, has called other code.
 type call struct {
 	role role
 	// task is the user's outermost function on the stack, which stays the same while the goroutine loops.
 	task string
-	// function is what the user's innermost frame has called, or empty. line is that frame, or empty if the harness has
-	// called the function itself.
+	// function is the function that the user's innermost frame has called, or empty. line is the location of that frame,
+	// or empty if the harness has called the function itself.
 	function, line string
 	isWaiting      bool
 	// caller is the innermost line of the user's test that has led to line, or empty.
@@ -73,7 +73,8 @@ func (c call) isSame(other call) bool {
 	return c == other
 }
 
-// callOf returns the call of a stack, and reports whether the goroutine runs the user's code and has not called the harness.
+// callOf returns the call of a stack, whose innermost frame comes first. It reports whether the goroutine runs the user's
+// code and has not called the harness.
 func callOf(stack []runtime.Frame) (c call, found bool) {
 	c.role = ofNothing
 	for i, f := range stack {
@@ -108,7 +109,7 @@ func callOf(stack []runtime.Frame) (c call, found bool) {
 	return c, found && c.function+c.line != ""
 }
 
-// operations has the words for the runtime's functions that the compiler calls.
+// operations maps the runtime's functions to the channel operations that they implement.
 var operations = map[string]string{
 	"runtime.chansend1": "a send on a channel", "runtime.chanrecv1": "a receive from a channel",
 	"runtime.chanrecv2": "a receive from a channel", "runtime.selectgo": "a select", "runtime.block": "a select",
@@ -131,8 +132,9 @@ func (c call) innermostPlace() string {
 	return "in " + c.function + ", called at " + c.line
 }
 
-// activity is a call in which count goroutines have waited in every sample. If the call is not waiting, it is the latest
-// one of a task that was running in count samples.
+// activity is what some goroutines were doing while they were sampled. For a waiting call, count is the number of
+// goroutines that were in it in every sample. Otherwise the call is a task's latest one, and count is the number of
+// samples in which that task was running.
 type activity struct {
 	call
 	count int
@@ -155,7 +157,8 @@ func activities(sampled [][]call) []activity {
 	for i, calls := range sampled {
 		seen := map[call]bool{}
 		for k, c := range calls {
-			if task := (call{role: c.role, task: c.task}); !c.isWaiting && !seen[task] {
+			task := call{role: c.role, task: c.task}
+			if !c.isWaiting && !seen[task] {
 				running[task] = activity{c, running[task].count + 1}
 				seen[task] = true
 			}
@@ -169,7 +172,11 @@ func activities(sampled [][]call) []activity {
 			}
 		}
 	}
-	all = append(all, seq.Filter(slices.Collect(maps.Values(running)), func(a activity) bool { return 2*a.count > len(sampled) })...)
+	for _, a := range running {
+		if 2*a.count > len(sampled) {
+			all = append(all, a)
+		}
+	}
 	slices.SortFunc(all, func(a, b activity) int {
 		return cmp.Or(cmp.Compare(a.role, b.role), cmp.Compare(a.String(), b.String()))
 	})
@@ -195,34 +202,36 @@ func (j *Judge) sampleCalls() []activity {
 	return activities(sampled)
 }
 
-// watchProbe keeps the stacks from just before the deadline of a probe that is still running then, unless stop is called.
+// watchProbe captures the stacks just before a probe's deadline, unless stop is called first.
 func (j *Judge) watchProbe(ctx context.Context) (stop func() bool) {
 	j.atDeadline.Store(nil)
 	deadline, _ := ctx.Deadline()
 	if time.Until(deadline) < longProbe {
 		return func() bool { return false }
 	}
-	return time.AfterFunc(time.Until(deadline)-lastMoment, func() { j.atDeadline.Store(new(j.record.OwnStacks())) }).Stop
+	capture := func() { j.atDeadline.Store(new(j.record.OwnStacks())) }
+	return time.AfterFunc(time.Until(deadline)-lastMoment, capture).Stop
 }
 
-// sight is what the stacks and the brokers' logs show at the moment of a failure, before a witness changes them.
-type sight struct {
+// snapshot is what the stacks and the brokers' logs show at the moment of a failure, before a witness changes them.
+type snapshot struct {
 	activities []activity
 	// lines describe the activities, and the call of a probe that its deadline has ended.
 	lines     []string
 	exception string
 }
 
-// look returns the sight of a failed wait. The calls matter only if something has not happened in time.
-func (j *Judge) look(wait Check, err error) sight {
-	s := sight{exception: j.record.NewException()}
-	isLate := slices.Contains(symptomsOf(err, true), evidence.Stall) || errors.Is(err, poll.ErrHung) || errors.Is(err, ErrCallHangs)
+// takeSnapshot returns the snapshot of a failed wait. It samples the calls only if something has not happened in time.
+func (j *Judge) takeSnapshot(wait Check, err error) snapshot {
+	s := snapshot{exception: j.record.NewException()}
+	isLate := slices.Contains(symptomsIfBehind(err), evidence.Stall) || errors.Is(err, poll.ErrHung) || errors.Is(err, ErrCallHangs)
 	if !isLate || j.c.Generated().MixesClients {
 		s.lines = j.describeReturns()
 		return s
 	}
 	s.activities = j.sampleCalls()
-	if stacks := j.atDeadline.Swap(nil); stacks != nil && wait.probe != nil && errors.As(err, new(*poll.NotWithin)) {
+	stacks := j.atDeadline.Swap(nil)
+	if stacks != nil && wait.probe != nil && errors.As(err, new(*poll.NotWithin)) {
 		for _, c := range callsOf(*stacks) {
 			if c.role == ofProbe && !slices.ContainsFunc(s.activities, func(a activity) bool { return a.isSame(c) }) {
 				s.lines = append(s.lines, "when the time ran out, the wait's function was "+c.place())
@@ -247,7 +256,7 @@ func (j *Judge) describeLeftovers() (text string) {
 	return text
 }
 
-// harnessDir is the directory of package testenv, as the frames have it.
+// harnessDir is the directory of package testenv, as it appears in stack frames.
 var harnessDir = func() string {
 	_, file, _, _ := runtime.Caller(0)
 	return path.Join(file, "../../..") + "/"

@@ -32,9 +32,10 @@ func (j *Judge) End(why error) (message string, fails bool) {
 	if why != ErrStop { //nolint:errorlint // An error that wraps it has another reason.
 		j.record.LogStack(why)
 		kind, reason := j.leases.Diagnose(why)
-		// The proof of a further fault often needs a client that works.
+		// Verifying a fault often needs a working client, so an earlier failed check explains a failed injection.
 		injecting := j.faults.IsInjecting() && j.Interrupted(nil) == ""
-		if failureDecides := j.Continues() && (injecting || j.Outcome().Fails); !failureDecides {
+		failureDecides := j.Continues() && (injecting || j.Outcome().Fails)
+		if !failureDecides {
 			j.recordEnding(verdict.Environment(kind, reason))
 			j.failures.stopped = true
 			j.record.Timeline().Add("verdict", "environment: %s", reason)
@@ -64,7 +65,8 @@ func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
 // example because no fault was injected yet.
 func (j *Judge) asEnvironment(claim string, err error) (end error) {
 	const tooEarly = "; no fault had been injected yet"
-	kind, suffix := j.Interrupted(err), ""
+	kind := j.Interrupted(err)
+	suffix := ""
 	switch {
 	case kind != "":
 	case errors.As(err, new(*panicking.Client)), isIncompatibility(err):
@@ -142,7 +144,7 @@ func proofCouldNotRun(err error) bool {
 	return wasRejected || errors.As(err, new(net.Error)) || evidence.IsOfHarness(err) || errors.Is(err, context.Canceled)
 }
 
-// NotePanic fails the test if its goroutine is panicking. It reports whether the caller must recover.
+// NotePanic fails the test if its goroutine is panicking. It reports whether the caller must stop the panic.
 func (j *Judge) NotePanic() (mustEnd bool) {
 	j.t.Helper()
 	where, is := panicking.Where()
@@ -154,13 +156,15 @@ func (j *Judge) NotePanic() (mustEnd bool) {
 	if !j.Continues() {
 		return false
 	}
-	// The code may rely on the wait that failed, and its panic would abort the package's other cases.
+	// The test's code may have relied on the wait that failed. The panic is stopped, because it would abort the package's
+	// other cases.
 	j.failScenario(evidence.Panic, "the test panicked at "+where)
 	j.record.Append(string(debug.Stack()))
 	return true
 }
 
-// NoteCleanup records a step of the clean-up. A panic would have ended the program, so it fails the test.
+// NoteCleanup records a step of the clean-up. A panic in the step fails the test, because it would have crashed a real
+// program.
 func (j *Judge) NoteCleanup(step string, took time.Duration, err error) {
 	j.t.Helper()
 	if err == nil {
@@ -183,7 +187,7 @@ func (j *Judge) NoteCleanup(step string, took time.Duration, err error) {
 		r.Reason = fmt.Sprintf("%s: %v: the client is at fault", step, own)
 	}
 	j.recordEnding(r)
-	if j.HasFailures() { // No known bug may hide it.
+	if j.HasFailures() { // The panic gets its own failure, so that an accepted known bug cannot hide it.
 		var f failure
 		f.Check = evidence.CheckID(step)
 		f.Symptom = evidence.Panic

@@ -74,7 +74,7 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 		f.Trace = traced.Trace()
 	}
 	f.Observed += j.describeHungCall(err)
-	// The waits of a suite and of a ledger report progress, and not errors.
+	// The first error of a wait in a suite, or of a wait for a ledger, only describes progress, so it is left out.
 	if c.First != nil && !j.c.OfSuite && !errors.As(err, new(*ledger.Error)) {
 		first := c.First()
 		if first != nil && !strings.Contains(lifecycle.WithoutNumbers(f.Observed), lifecycle.WithoutNumbers(first.Error())) {
@@ -98,7 +98,7 @@ func (j *Judge) nextStep(f failure) (command, fix string) {
 	return "", ""
 }
 
-// hint returns advice on what to try next, and never a guess at the cause. A known bug gets none, because advice on
+// hint returns advice on what to try next, and never a guess at the cause. A known bug gets no hint, because advice on
 // settings would mislead.
 func (j *Judge) hint(f failure) string {
 	if f.Listed || f.Symptom == evidence.Incompatible {
@@ -112,20 +112,22 @@ func (j *Judge) hint(f failure) string {
 		hints = append(hints, hinted.Hint)
 	}
 	// A wrapper does not list the bugs of its library, but the suites give a hint where a setting explains loss.
-	bug := f.Symptom == evidence.Panic || f.Symptom == evidence.Loss && f.component != "" && len(hints) == 0
-	alone := j.libraryCommand()
-	// The probe of a named check may belong to a workload, such as package numbered, so that the case cannot try it.
+	isUnexplainedLoss := f.Symptom == evidence.Loss && f.component != "" && len(hints) == 0
+	suggestsBug := f.Symptom == evidence.Panic || isUnexplainedLoss
+	command := j.libraryCommand()
+	// Named checks are excluded: their probe may belong to a workload, such as package numbered, so the case cannot try it.
 	isUntried := j.faults.Unprepared() && f.component == ""
+	isClientStall := f.AtFault == evidence.Client && f.Symptom == evidence.Stall
 	switch {
-	case f.AtFault == evidence.Client && f.Symptom == evidence.Stall && isUntried && j.c.Help == "":
+	case isClientStall && isUntried && j.c.Help == "":
 		hints = append(hints, "no wait had passed before the fault: try the same function there with Within, to see that it can succeed")
 	case f.AtFault != evidence.Client || j.c.Help == "" || j.isLibraryAlone():
 	case j.c.Client.IsProgram:
 		hints = append(hints, "usual causes: "+j.c.Help)
-	case hasSameVersions() && (alone != "" || bug):
-	case alone != "":
-		hints = append(hints, "test the library alone; if it passes, the cause is in the wrapper or its settings: "+alone)
-	case bug:
+	case hasSameVersions() && (command != "" || suggestsBug):
+	case command != "":
+		hints = append(hints, "test the library alone; if it passes, the cause is in the wrapper or its settings: "+command)
+	case suggestsBug:
 		hints = append(hints, "faultgate audit lists the known bugs of the client library")
 	default:
 		hints = append(hints, "workarounds: "+j.c.Help)
@@ -156,7 +158,8 @@ func (j *Judge) attribute(f *failure) {
 }
 
 func (j *Judge) observedCause(f failure) observed.Cause {
-	// The remaining faults of a suite move leaders, but those of a program hit the program.
+	// A fault that hits neither the links nor the service is assumed to move leaders. If the client is a program, such a
+	// fault hits the program instead, so only the faults of the broker count.
 	movesLeaders := func(i *lifecycle.Injection) bool {
 		return i.OfBroker || (!i.OfLinks && !i.OfClient && !j.c.Client.IsProgram)
 	}
@@ -164,7 +167,7 @@ func (j *Judge) observedCause(f failure) observed.Cause {
 	return j.leases.Observed().Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover})
 }
 
-// hasFollowers reports whether a cluster is a Kafka with several brokers. With one, acks=1 is as good as acks=all.
+// hasFollowers reports whether a cluster is a Kafka with several brokers. With one broker, acks=1 is as good as acks=all.
 func hasFollowers(l *lease.Lease) bool {
 	return slices.ContainsFunc(l.Whole().Processes(), func(n runtime.Node) bool { return n.Name() == kafka.NodeName(2) })
 }

@@ -30,10 +30,11 @@ func (f failure) byTextOnly() bool { return f.Listed && f.Entry.Check == "" && f
 
 type failures struct {
 	all []failure
-	// stalled says that a check has stalled since the latest wait began.
+	// stalled says that a check has stalled since the latest call of [Judge.TakeStall].
 	stalled bool
 	// stopped says that the test has been ended with a message.
-	stopped   bool
+	stopped bool
+	// explained says that the failure's explanation has been produced, so [Judge.Conclude] does not log it again.
 	explained bool
 }
 
@@ -81,7 +82,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
 		return end
 	}
-	j.preserve() // The witness takes its time.
+	j.preserve() // The stacks are saved first, because they change while the witness runs.
 	err = j.asIncompatibility(err)
 	if end := j.asEnvironment(claim, err); end != nil {
 		return end
@@ -116,7 +117,8 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 		}
 		continues = j.mayContinue(c, f) && continues
 	}
-	if !continues || !j.judging() || isIncompatibility(err) || j.endsRepeat() {
+	mustStop := !continues || !j.judging() || isIncompatibility(err)
+	if mustStop || j.endsRepeat() {
 		return ErrStop
 	}
 	if len(j.failures.all) >= MaxFailures {
@@ -138,14 +140,18 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	if end := j.watchOvertime(c, &f); end != nil {
 		return end
 	}
-	clientIsGone := f.Check == serviceRunsCheck || j.witness != nil && j.witness.closed
-	f.explainsAll = f.byTextOnly() && !record.KeepsGoing() || clientIsGone
+	clientIsGone := f.Check == serviceRunsCheck || j.witnessHasClosedClients()
+	f.explainsAll = (f.byTextOnly() && !record.KeepsGoing()) || clientIsGone
 	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
 	j.add(f)
 	j.failures.stalled = j.failures.stalled || f.Symptom == evidence.Stall
 	return nil
 }
 
+// witnessHasClosedClients reports whether the clients under test were closed so that the witness could run.
+func (j *Judge) witnessHasClosedClients() bool { return j.witness != nil && j.witness.closed }
+
+// mayContinue reports whether the scenario runs its remaining checks after a failure.
 func (j *Judge) mayContinue(c Check, f failure) bool {
 	j.t.Helper()
 	if record.KeepsGoing() {
@@ -162,7 +168,7 @@ func (j *Judge) mayContinue(c Check, f failure) bool {
 // classify returns a failure for each symptom of a wait's error.
 func (j *Judge) classify(c Check, claim string, err error) (found []failure, end error) {
 	behind := slices.ContainsFunc(j.failures.roots(), func(f failure) bool { return f.Symptom == evidence.Stall && c.dependsOn(f) })
-	look := sync.OnceValue(func() sight { return j.look(c, err) })
+	atFailure := sync.OnceValue(func() snapshot { return j.takeSnapshot(c, err) })
 	unsupported := sync.OnceValue(j.describeUnsupported)
 	for _, s := range symptomsOf(err, behind) {
 		if !slices.Contains(evidence.Symptoms, s) {
@@ -184,9 +190,9 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 			f.Observed += unsupported()
 		}
 		if f.Follows == "" {
-			f.activities = look().activities
-			f.Calls = look().lines
-			f.Exception = look().exception
+			f.activities = atFailure().activities
+			f.Calls = atFailure().lines
+			f.Exception = atFailure().exception
 		}
 		found = append(found, f)
 	}
@@ -199,15 +205,22 @@ func (j *Judge) cause(c Check, s evidence.Symptom, err error) string {
 		return ""
 	}
 	for _, f := range j.failures.roots() {
-		explains := c.dependsOn(f) && s == f.Symptom
-		if !s.Conclusive() {
-			explains = f.explainsAll || c.dependsOn(f) || c.mayDependOn(f) && (s == evidence.Stall || errors.Is(err, innermost(f.err)))
-		}
-		if explains {
+		if f.explains(c, s, err) {
 			return f.Check
 		}
 	}
 	return ""
+}
+
+// explains reports whether symptom s of a later check, which has failed with err, is a consequence of f.
+func (f failure) explains(later Check, s evidence.Symptom, err error) bool {
+	if s.Conclusive() {
+		return later.dependsOn(f) && s == f.Symptom
+	}
+	if f.explainsAll || later.dependsOn(f) {
+		return true
+	}
+	return later.mayDependOn(f) && (s == evidence.Stall || errors.Is(err, innermost(f.err)))
 }
 
 func innermost(err error) error {

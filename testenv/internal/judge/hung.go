@@ -36,7 +36,10 @@ func (j *Judge) hungCall(err error) string {
 		budget = broken.Budget
 	}
 	began := j.probeBegan.Load()
-	if !errors.Is(err, poll.ErrHung) || began == nil || time.Since(*began) < budget/2 || j.c.Client.Module == "" {
+	if !errors.Is(err, poll.ErrHung) || j.c.Client.Module == "" {
+		return ""
+	}
+	if began == nil || time.Since(*began) < budget/2 {
 		return ""
 	}
 	return j.functionInProbe()

@@ -53,15 +53,20 @@ type Judge struct {
 	result verdict.Result
 
 	// unconfirmed holds the recoveries that probes have reported, and that the traffic at the proxies has yet to confirm.
-	unconfirmed            []*Recovery
+	unconfirmed []*Recovery
+
 	control                control
 	beforeEachFault, atEnd []func()
 	requests               requests
 	loops                  busyLoops
-	probeBegan             atomic.Pointer[time.Time]
-	atDeadline             atomic.Pointer[[][]runtime.Frame]
-	activity               atomic.Int64
-	returns                returns
+
+	// probeBegan is when the latest probe of a wait was called.
+	probeBegan atomic.Pointer[time.Time]
+	// atDeadline holds the stacks from just before that probe's deadline, if the probe was still running then.
+	atDeadline atomic.Pointer[[][]runtime.Frame]
+	// activity counts the probes and goroutines that the case has started.
+	activity atomic.Int64
+	returns  returns
 	// serviceExit is why the function of Env.RunService has ended too early, until a check reports that.
 	serviceExit atomic.Pointer[error]
 }

@@ -42,12 +42,14 @@ func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
 			return c.Client == version && j.appliesToBroker(c)
 		})
 	}
+	affects := func(bad evidence.Combination, version string) bool { return bad.Covers(version) && !goodAt(version) }
 	for _, bad := range j.c.KnownBad {
+		isInherited := bad.Open != "" && base != ""
 		switch {
 		case !j.appliesToBroker(bad):
 		case bad.Tested(own):
 			tested = append(tested, bad)
-		case bad.Covers(client) && !goodAt(client), bad.Open != "" && base != "" && bad.Covers(base) && !goodAt(base):
+		case affects(bad, client), isInherited && affects(bad, base):
 			bad.Evidence += fmt.Sprintf(" (seen with %s, inferred for this build)", bad.Client)
 			inferred = append(inferred, bad)
 		}
@@ -92,7 +94,7 @@ func (j *Judge) libraryBug(f evidence.FailedCheck) (evidence.Combination, bool) 
 	module, version := j.c.Library()
 	for _, good := range j.c.KnownGood {
 		if good.Client == "" || good.Client == version {
-			return evidence.Combination{}, false // the wrapper has a workaround
+			return evidence.Combination{}, false // The wrapper has a workaround.
 		}
 	}
 	claim, _ := subject.SplitName(j.c.Name)
@@ -157,7 +159,8 @@ func (j *Judge) factsToMatch(f failure) knownbugs.Failure {
 	return q
 }
 
-// callsToMatch returns the clauses by which the signature of a finding recognizes a call.
+// callsToMatch returns clauses that name the functions in which the client is blocked. The signature of a known bug
+// can match them.
 func (j *Judge) callsToMatch(f failure) (text string) {
 	if errors.Is(f.err, poll.ErrHung) {
 		text = "; it hangs in " + j.functionInProbe()
@@ -183,9 +186,10 @@ func libraryAlone(caseName, module, version string) string {
 	command := subject.ArgumentsFor(claim)
 	pkg, _, _ := strings.Cut(caseName, "/")
 	l, supported := library.Of(module)
-	adapter := (pkg == l.Broker+"test" || pkg == l.Broker+"clients") && strings.HasPrefix(client, evidence.LibraryName(module))
+	isOfHarness := pkg == l.Broker+"test" || pkg == l.Broker+"clients"
+	usesAdapter := isOfHarness && strings.HasPrefix(client, evidence.LibraryName(module))
 	switch {
-	case !supported || adapter:
+	case !supported || usesAdapter:
 		return ""
 	case version == subject.Unversioned: // faultgate follows the service's replace directive.
 		return "faultgate " + command
@@ -205,8 +209,8 @@ func (j *Judge) libraryCommand() string {
 	return libraryAlone(j.c.Name, module, version)
 }
 
-// tryUpgrades returns the command that looks for an upgrade that ends a failure. It returns "" if no upgrade can be the
-// remedy, because each side that may be at fault has its newest known release, or because only the user's code has changed.
+// tryUpgrades returns the command that looks for an upgrade that fixes a failure. It returns "" if no upgrade can help,
+// because each side that may be at fault has its newest known release, or because only the user's code has changed.
 func (j *Judge) tryUpgrades(atFault evidence.Blame) string {
 	if hasSameVersions() {
 		return ""

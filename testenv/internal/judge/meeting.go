@@ -24,7 +24,9 @@ func (j *Judge) IsCutOff() bool { return j.faults.AnyActive() && j.leases.IsUnre
 // faults were applied at the proxies, and no client used them.
 func (j *Judge) isBypassed() bool {
 	hitsMoreThanLinks := j.faults.Any(func(i *lifecycle.Injection) bool { return !i.OfLinks })
-	return !j.c.OfSuite && !j.c.Client.IsNone && !j.faults.AnyActive() && !hitsMoreThanLinks && j.leases.SeemsBypassed()
+	isClientCase := !j.c.OfSuite && !j.c.Client.IsNone
+	hadOnlyLinkFaults := !j.faults.AnyActive() && !hitsMoreThanLinks
+	return isClientCase && hadOnlyLinkFaults && j.leases.SeemsBypassed()
 }
 
 // MeetLimit is how long a client that is in use gets to notice a fault. It covers three heartbeats of a Kafka consumer.
@@ -44,9 +46,9 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	if latest == nil || !latest.BeginAwaiting() {
 		return false
 	}
-	// The result does not matter here: judgeMeetings draws the conclusion.
 	limit := poll.Options{Budget: j.settings.Scaled(MeetLimit), Every: 50 * time.Millisecond}
 	hasMet := func() bool { return len(latest.Meeting().Effects) > 0 }
+	// A timeout is no error here, because judgeMeetings later reports a fault that the client has not met.
 	r, _ := poll.Until(j.scope.Context(), limit, poll.That("the client has not met the fault", hasMet))
 	return r.Probes > 1
 }
@@ -60,7 +62,8 @@ func (j *Judge) judgeMeetings() {
 		return
 	}
 	for _, i := range j.faults.Unmet() {
-		switch m := i.Meeting(); lifecycle.ConsequenceOf(j.faults.Strict, m.Visible) {
+		m := i.Meeting()
+		switch lifecycle.ConsequenceOf(j.faults.Strict, m.Visible) {
 		case lifecycle.Environment:
 			reason := fmt.Sprintf("the client did not meet the fault %q, so the case proves nothing: %s; %s", i.Name, noEffect, m.Advice)
 			j.recordEnding(verdict.Environment(evidence.FaultNotMet, reason))
@@ -98,7 +101,8 @@ func (j *Judge) NoteChanceToRecover() {
 		return
 	}
 	j.control.faultsEnded++
-	if j.control.faultsEnded == evidence.LockOutsOf(os.Getenv(evidence.LockOut))[j.c.Name][j.t.Name()] {
+	lockOuts := evidence.LockOutsOf(os.Getenv(evidence.LockOut))
+	if j.control.faultsEnded == lockOuts[j.c.Name][j.t.Name()] {
 		j.record.Note("this run is a control: the client never gets its broker back, so the case has to fail")
 		j.setLockedOut(true)
 	}
@@ -108,7 +112,7 @@ func (j *Judge) NoteChanceToRecover() {
 // links.
 func (j *Judge) endControl() {
 	if j.faults.AwaitsHealing() || j.IsCutOff() {
-		j.control.faultsEnded = 0 // The case itself never gives the broker back.
+		j.control.faultsEnded = 0 // The case ends during a fault, so it is reported as having no recovery to control.
 	}
 	if j.control.lockedOut {
 		j.setLockedOut(false)

@@ -20,8 +20,9 @@ func (j *Judge) reportSoFar() {
 	})
 }
 
-// endsRepeat reports whether the case has had the failure that a comparison repeats it for, and records that it ends there.
-// A check that passes ends nothing, because a scenario may run the same check again.
+// endsRepeat reports whether a comparison has repeated the case to confirm a failure, and that failure has now occurred.
+// If so, it records that the case ends early. If the check passes instead, the case continues, because a scenario may
+// run the same check again.
 func (j *Judge) endsRepeat() bool {
 	j.t.Helper()
 	wanted := os.Getenv(evidence.EndAt)

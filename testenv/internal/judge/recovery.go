@@ -76,7 +76,7 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 	switch {
 	case err != nil:
 		if late, is := errors.AsType[*poll.NotWithin](err); is && late.Budget == left {
-			late.Budget = budget // It counts from the healing, not from this call.
+			late.Budget = budget // The message names the whole budget, and not the part that was left for this call.
 		}
 		return nil, j.Fail(c, claim, budget, err)
 	case clock.Hidden > budget:
@@ -89,7 +89,8 @@ func (j *Judge) AwaitRecovery(c Check, claim string, budget time.Duration, probe
 	}
 	j.faults.NoteWait()
 	clock.Hidden = 0
-	if c.SteadySince == nil && (r.Probes > 1 || r.Took > slowProbe) {
+	hasWaited := r.Probes > 1 || r.Took > slowProbe
+	if c.SteadySince == nil && hasWaited {
 		j.requests.probeNeedsBroker = true
 	}
 	return &Recovery{Claim: claim, Start: clock.Start, Budget: budget, took: took}, nil
@@ -131,8 +132,8 @@ func (j *Judge) watch(r *Recovery, deadline time.Time, confirm func() error) {
 	}
 }
 
-// ReportOnceConfirmed reports a recovery once traffic confirms it. It does not wait for that, because the next wait may be the
-// first that makes the client send something.
+// ReportOnceConfirmed reports a recovery once traffic confirms it. It returns without waiting for that traffic, because
+// the client may send nothing until the case's next wait uses it.
 func (j *Judge) ReportOnceConfirmed(r *Recovery) {
 	j.t.Helper()
 	confirm := j.confirmation(lifecycle.ReportedRecovery{})
@@ -164,7 +165,8 @@ func (j *Judge) judgeRecoveries() (end error) {
 	return nil
 }
 
-// JudgeRecovery reports a recovery that traffic has confirmed, and otherwise returns an error that ends with advice.
+// JudgeRecovery reports a recovery that traffic has confirmed. Otherwise it returns an error, to whose message it appends
+// advice.
 func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
 	j.t.Helper()
 	if r.Missing == nil {
@@ -208,13 +210,15 @@ type Reading struct {
 // succeed that late if the client kept making progress or the broker was slow.
 func (j *Judge) RecordRecovery(r Reading) {
 	j.t.Helper()
-	j.recordRecovery(r, true)
+	const hasOwnClock = true
+	j.recordRecovery(r, hasOwnClock)
 }
 
 // RecordTime reports the time since the latest heal as it is, even if it exceeds the budget.
 func (j *Judge) RecordTime(claim string, budget time.Duration) {
 	j.t.Helper()
-	j.recordRecovery(Reading{Claim: claim, At: time.Now(), Limit: budget}, false)
+	const hasOwnClock = false
+	j.recordRecovery(Reading{Claim: claim, At: time.Now(), Limit: budget}, hasOwnClock)
 }
 
 func (j *Judge) recordRecovery(r Reading, hasOwnClock bool) {
@@ -241,7 +245,8 @@ func (j *Judge) warnOfSilence() {
 	if !j.IsPassing() || neverOver || lifecycle.ConsequenceOf(j.faults.Strict, hasRecovered) == lifecycle.Passes {
 		return
 	}
-	missing := j.confirmation(lifecycle.ReportedRecovery{})()
+	confirm := j.confirmation(lifecycle.ReportedRecovery{})
+	missing := confirm()
 	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
 	if missing == nil && hasRecovered {
 		missing = j.unseenRecovery()

@@ -78,8 +78,10 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 			j.NotChecked(evidence.RequestsCheck, broken.Kind.Name+" keeps failing, but the case claims no recovery")
 		}
 	default:
-		if broken, isOverdue := j.awaitRequests(max(budget, j.settings.Scaled(CommitLimit))); broken.Count() > 0 {
-			return j.failRequests(broken, !isOverdue || !j.faults.Strict)
+		limit := max(budget, j.settings.Scaled(CommitLimit))
+		if broken, isOverdue := j.awaitRequests(limit); broken.Count() > 0 {
+			onlyWarns := !isOverdue || !j.faults.Strict
+			return j.failRequests(broken, onlyWarns)
 		}
 	}
 	if !commits.ArePossible(j.faults) {
@@ -101,9 +103,9 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 	return end
 }
 
-// awaitRequests waits until the client's requests work again. If one has only failed since the fault, it returns that
-// request's errors. They are overdue after the budget, unless a lasting fault explains them. No fault that a client can
-// tolerate explains a failure to follow a redirect.
+// awaitRequests waits until the client's requests work again. If a request has never succeeded since the fault, it
+// returns that request's errors. They are overdue once the budget has expired, unless a lasting fault explains them.
+// A fault under which a correct client can work does not explain redirects, because the client has to follow those.
 func (j *Judge) awaitRequests(budget time.Duration) (broken tally.Errors, isOverdue bool) {
 	defer j.record.Announce(requestsClaim)()
 	for {
@@ -131,7 +133,7 @@ func (j *Judge) failRequests(broken tally.Errors, warns bool) (end error) {
 	j.t.Helper()
 	err := fmt.Errorf("%s has only failed in the %v since the %s, with %s", broken.Kind.Name,
 		time.Since(j.faults.Clock.Start).Round(time.Second), j.faults.Clock.Event, broken.Code.Name)
-	if warns { // The witness may close the client.
+	if warns { // The case continues after a warning, so no witness runs: it might close the client.
 		defer j.WithWitness("", nil)()
 	}
 	_, end = j.Report(Check{ID: evidence.RequestsCheck, Advisory: warns}, requestsClaim, WithSymptom(evidence.Stall, err))
@@ -142,8 +144,11 @@ func (j *Judge) failRequests(broken tally.Errors, warns bool) (end error) {
 func (j *Judge) AwaitCommits(since time.Time, budget time.Duration, debts func() []commits.Debt) (_ commits.Debt, isOverdue bool) {
 	j.t.Helper()
 	defer j.record.Announce(commits.Claim)()
-	began, usual := time.Now(), j.settings.Scaled(CommitLimit)
-	var asked time.Time // The debts are as of then, however long the broker takes to respond.
+	began := time.Now()
+	usual := j.settings.Scaled(CommitLimit)
+	deadline := since.Add(max(budget, usual))
+	// asked is when the debts were requested. They are judged as of that time, however long the broker takes to respond.
+	var asked time.Time
 	mayBeAtWork := func(d commits.Debt) bool {
 		recently := asked.Add(-max(usual, d.Rhythm.Patience()))
 		isInTime := time.Since(began) < budget+d.Rhythm.Patience()+commits.LongestInterval
@@ -152,7 +157,7 @@ func (j *Judge) AwaitCommits(since time.Time, budget time.Duration, debts func()
 	for {
 		asked = time.Now()
 		owed := debts()
-		overdue := slices.IndexFunc(owed, func(d commits.Debt) bool { return d.IsOverdue(since.Add(max(budget, usual))) })
+		overdue := slices.IndexFunc(owed, func(d commits.Debt) bool { return d.IsOverdue(deadline) })
 		switch {
 		case overdue >= 0:
 			return owed[overdue], true
@@ -179,7 +184,8 @@ func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
 		if isPaid || d.Rhythm.Commits == 0 || slices.Contains(j.requests.skippedGroups, s.Group) {
 			continue
 		}
-		delivered, polled := r.Delivered, r.Of(tally.Receive).Asked
+		delivered := r.Delivered
+		polled := r.Of(tally.Receive).Asked
 		if got := s.Delivered.Since(since); len(got) > 0 {
 			d.Messages = got.Count()
 			d.First = got[0].At
@@ -189,7 +195,8 @@ func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
 			d.Messages = j.backlog(s.Group)
 		}
 		d.Last = tally.Later(delivered, polled)
-		if d.Rhythm.IsEnough(d.Messages) || d.Messages > 0 && time.Since(delivered) < 2*time.Second {
+		isStillReceiving := d.Messages > 0 && time.Since(delivered) < 2*time.Second
+		if d.Rhythm.IsEnough(d.Messages) || isStillReceiving {
 			debts = append(debts, d)
 		}
 	}
@@ -213,9 +220,11 @@ func (j *Judge) backlog(group string) (records int64) {
 }
 
 // unseenRecovery returns why traffic between client and broker does not prove a recovery, or nil. A case with a history
-// has other proof, because it reads its messages back, and a busy client must send further messages.
+// needs no such proof, because it reads its messages back. The sends of a busy client are not checked here, because its
+// own recovery check requires further messages.
 func (j *Judge) unseenRecovery() error {
-	i, r := j.faults.Recovering(), j.leases.Tally().Read()
+	i := j.faults.Recovering()
+	r := j.leases.Tally().Read()
 	if i == nil || i.Read == nil || j.record.History() != nil {
 		return nil
 	}

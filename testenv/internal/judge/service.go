@@ -3,7 +3,6 @@ package judge
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
@@ -56,13 +55,14 @@ func (j *Judge) RequireRunningService() (end error) {
 }
 
 // followsServiceExit reports whether the exit of a service is to be reported in place of a wait's error. An exit explains
-// why something has not happened. It does not explain a loss or a duplicate, which only a panic outweighs.
+// why something has not happened. It does not explain a loss or a duplicate, so such an error is reported unless the
+// service has panicked.
 func (j *Judge) followsServiceExit(err error) bool {
 	exit := j.serviceExit.Load()
 	if exit == nil || evidence.IsOfHarness(err) {
 		return false
 	}
-	return isClientPanic(*exit) || !slices.ContainsFunc(symptomsOf(err, true), evidence.Symptom.Conclusive)
+	return isClientPanic(*exit) || !isConclusive(err)
 }
 
 // IsServiceHang reports whether the error of an injection only says that the service has not stopped in time. The fault

@@ -85,7 +85,8 @@ func signsOfDebt(streams []tally.Stream) verdict.Signs {
 	return verdict.Signs{Omission: seq.When(!mixesFetches(streams), commits.Omission)}
 }
 
-// mixesFetches reports whether several Kafka groups have committed. A fetch does not name its group.
+// mixesFetches reports whether several Kafka groups have committed. Their fetches then cannot be told apart, because a
+// fetch does not name its group.
 func mixesFetches(streams []tally.Stream) bool {
 	return seq.Count(streams, func(s tally.Stream) bool { return s.Topic == "" }) > 1
 }
@@ -121,7 +122,7 @@ func (c circumstances) signsOfStall(f failure, r tally.Reading, w tally.Window) 
 	}
 	switch {
 	case c.expectsRejections:
-	case c.hasActiveFault: // A client has to leave a node that does not respond.
+	case c.hasActiveFault: // Silence is no excuse, because a client has to leave a node that does not respond.
 		s.Unexplained = r.Rejection(w)
 	default:
 		s.Unexplained = cmp.Or(r.Rejection(w), r.Throttling(w), r.Silence(w))
@@ -136,7 +137,9 @@ func (c circumstances) signsOfStall(f failure, r tally.Reading, w tally.Window) 
 
 // expectsRejections reports whether rejected requests count as part of the active fault, which the client must handle.
 func (j *Judge) expectsRejections() bool {
-	return j.faults.AwaitsHealing() || j.faults.AnyActive() && (j.c.OfSuite || j.witness != nil && j.witness.UnderFault)
+	witnessRunsUnderFault := j.witness != nil && j.witness.UnderFault
+	judgesUnderFault := j.c.OfSuite || witnessRunsUnderFault
+	return j.faults.AwaitsHealing() || (j.faults.AnyActive() && judgesUnderFault)
 }
 
 // finalRejection returns the result of [tally.Reading.FinalRejection]. It returns empty strings for a conclusive symptom

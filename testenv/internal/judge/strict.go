@@ -25,7 +25,7 @@ var unprovenKinds = map[string]evidence.ReasonKind{
 type strictness struct {
 	isTotal bool
 	ids     []string
-	// declared are the IDs of the case's and the workloads' checks. They reveal a misspelled one among ids.
+	// declared are the IDs of the case's and the workloads' checks. They are needed to detect a misspelled ID in ids.
 	declared []string
 }
 

@@ -58,6 +58,18 @@ func symptomsOf(err error, behind bool) []evidence.Symptom {
 	return []evidence.Symptom{evidence.Violation}
 }
 
+// symptomsIfBehind is like [symptomsOf], but assumes that the consumer has stalled. Unread records then count as a stall,
+// and not as lost.
+func symptomsIfBehind(err error) []evidence.Symptom {
+	const behind = true
+	return symptomsOf(err, behind)
+}
+
+// isConclusive reports whether an error proves a bug, even if the consumer has not read all records yet.
+func isConclusive(err error) bool {
+	return slices.ContainsFunc(symptomsIfBehind(err), evidence.Symptom.Conclusive)
+}
+
 // ledgerSymptoms returns the symptoms in a ledger's error. Unread records count as a stall if the consumer may be
 // behind, and otherwise as lost, because it has reached the end.
 func ledgerSymptoms(e *ledger.Error, behind bool) []evidence.Symptom {
@@ -101,12 +113,13 @@ var rejectionErrors = map[string]*regexp.Regexp{
 // asIncompatibility returns the error of a failed wait, marked if a broker rejects the client's requests as unsupported.
 // Conclusive symptoms, such as loss, are never reclassified.
 func (j *Judge) asIncompatibility(err error) error {
-	if j.c.Client.IsNone || j.Interrupted(err) != "" || slices.ContainsFunc(symptomsOf(err, true), evidence.Symptom.Conclusive) {
+	if j.c.Client.IsNone || j.Interrupted(err) != "" || isConclusive(err) {
 		return err
 	}
 	for _, l := range j.leases.All() {
 		rejection := l.Rejection(j.scope.Context(), 1)
-		if pattern := rejectionErrors[l.Plan().Name]; rejection == "" && pattern != nil && pattern.MatchString(err.Error()) {
+		pattern := rejectionErrors[l.Plan().Name]
+		if rejection == "" && pattern != nil && pattern.MatchString(err.Error()) {
 			rejection = fmt.Sprintf("the broker responds with %q", pattern.FindString(err.Error()))
 		}
 		if rejection != "" {
@@ -116,8 +129,8 @@ func (j *Judge) asIncompatibility(err error) error {
 	return err
 }
 
-// describeUnsupported returns a suffix for what a conclusive failure has observed, or "". It names a request that a broker
-// does not support, which [Judge.asIncompatibility] leaves out for such a failure.
+// describeUnsupported returns a clause that names a request that a broker does not support, or "". It is appended to the
+// description of a conclusive failure, which [Judge.asIncompatibility] leaves unmarked.
 func (j *Judge) describeUnsupported() string {
 	for _, l := range j.leases.All() {
 		if rejection := l.Rejection(j.scope.Context(), 1); rejection != "" {

@@ -61,11 +61,12 @@ func (j *Judge) Conclude() (end error) {
 	return nil
 }
 
-// ReleaseLog ends the test's log with its timeline. The timeline is whole unless the client or the broker has failed the
-// test in time, because then the failure's message has the facts.
+// ReleaseLog ends the test's log with its timeline. The timeline is shortened if the verdict is "not recovered" and
+// nothing has interrupted the test, because the failure's message then has the facts.
 func (j *Judge) ReleaseLog() {
 	j.t.Helper()
-	j.record.ReleaseLog(j.result.Verdict == evidence.NotRecovered && j.Interrupted(nil) == "")
+	isExplained := j.result.Verdict == evidence.NotRecovered && j.Interrupted(nil) == ""
+	j.record.ReleaseLog(isExplained)
 }
 
 // Result returns the verdict. It is zero until [Judge.Conclude].
@@ -80,7 +81,7 @@ func (j *Judge) decide() {
 	f.Failed = j.t.Failed()
 	f.Skipped = j.t.Skipped()
 	switch {
-	case len(f.Failures) > 0 || f.Ending.Verdict != "": // the other facts take time to gather, and change nothing
+	case len(f.Failures) > 0 || f.Ending.Verdict != "": // The other facts take time to gather, and would change nothing.
 	case f.Failed:
 		f.FullDisk = j.leases.FullDisk()
 	case !j.c.Generated().ListsAllBugs:

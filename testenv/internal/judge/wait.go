@@ -91,8 +91,9 @@ func (c Check) component() string {
 
 // dependsOn reports whether the scenario declares that the check cannot pass after failure f.
 func (c Check) dependsOn(f failure) bool {
-	stalled := (f.Symptom == evidence.Stall || f.Symptom == evidence.Panic) && f.component != ""
-	return slices.Contains(c.Needs, f.Check) || stalled && (f.component == c.component() || slices.Contains(c.Needs, f.component))
+	stopsComponent := (f.Symptom == evidence.Stall || f.Symptom == evidence.Panic) && f.component != ""
+	needsComponent := f.component == c.component() || slices.Contains(c.Needs, f.component)
+	return slices.Contains(c.Needs, f.Check) || (stopsComponent && needsComponent)
 }
 
 // mayDependOn reports whether f is a stall that may explain the check's failure. Any stall may, unless both checks have
@@ -183,8 +184,10 @@ func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
 	explainsStall := func(f failure) bool { return c.dependsOn(f) || c.mayDependOn(f) && !c.Once }
 	if limit < budget && slices.ContainsFunc(j.failures.roots(), explainsStall) {
 		r, err := poll.Until(j.scope.Context(), poll.Options{Budget: limit}, j.observed(probe))
-		// Missing records are lost only if they do not arrive within the whole budget.
-		if r.Hung || c.Once || !errors.As(err, new(*poll.NotWithin)) || j.cause(c, symptomsOf(err, true)[0], err) != "" {
+		// The wait continues if no earlier failure explains the error, because missing records are lost only if they do
+		// not arrive within the whole budget.
+		mayRetry := !r.Hung && !c.Once && errors.As(err, new(*poll.NotWithin))
+		if !mayRetry || j.cause(c, symptomsIfBehind(err)[0], err) != "" {
 			return r, err
 		}
 		budget -= limit
@@ -195,7 +198,8 @@ func (j *Judge) until(c Check, budget time.Duration) (poll.Result, error) {
 // observed returns a probe that writes its result to the timeline whenever that changes. Once the wait's own
 // deadline makes requests fail, it keeps returning the error from before that.
 func (j *Judge) observed(probe poll.Probe) poll.Probe {
-	last, noted := "", 0
+	lastKind := ""
+	noted := 0
 	var former error
 	isTooLate := false
 	return func(ctx context.Context) error {
@@ -217,10 +221,10 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		if err != nil {
 			kind = lifecycle.WithoutNumbers(err.Error())
 		}
-		if kind == last || noted == maxProbes {
+		if kind == lastKind || noted == maxProbes {
 			return err
 		}
-		last = kind
+		lastKind = kind
 		noted++
 		if err != nil {
 			j.record.Timeline().Add("probe", "fails: %v", evidence.OneLine(err.Error()))
@@ -241,7 +245,8 @@ func (j *Judge) Activity() int64 { return j.activity.Load() }
 // client recovered late.
 func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
 	setting := os.Getenv(evidence.Overtime)
-	if setting == "" || f.Symptom != evidence.Stall || c.probe == nil || c.Once || j.witness != nil && j.witness.closed {
+	canProbeAgain := c.probe != nil && !c.Once && !j.witnessHasClosedClients()
+	if setting == "" || f.Symptom != evidence.Stall || !canProbeAgain {
 		return nil
 	}
 	limit, err := time.ParseDuration(setting)
@@ -253,7 +258,7 @@ func (j *Judge) watchOvertime(c Check, f *failure) (end error) {
 	}
 	_, err = poll.Until(j.scope.Context(), poll.Options{Budget: limit, Every: 200 * time.Millisecond}, func(ctx context.Context) error {
 		if c.probe(ctx) != nil {
-			return errors.New("still stalled") // also after a Permanent error
+			return errors.New("still stalled") // A new error keeps a Permanent one from ending the wait.
 		}
 		return nil
 	})

@@ -31,7 +31,8 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 		f.Warning = true
 		f.AtFault = blamed.AtFault
 		f.Responsible = blamed.Responsible
-		f.Hint, f.Candidates = j.hint(f), j.candidates(f)
+		f.Candidates = j.candidates(f)
+		f.Hint = j.hint(f)
 		j.addWarning(f.FailedCheck)
 	}
 	return true, nil

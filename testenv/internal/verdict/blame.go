@@ -142,7 +142,8 @@ const (
 // Blame returns who is at fault.
 func Blame(q FailedWait) Attribution {
 	table := q.rules()
-	r := table[slices.IndexFunc(table, func(r rule) bool { return r.applies })]
+	first := slices.IndexFunc(table, func(r rule) bool { return r.applies })
+	r := table[first]
 	found := Attribution{AtFault: r.side, Kind: evidence.WaitFailed, Suffix: "; " + strings.TrimPrefix(r.why, sameBroker)}
 	switch r.side {
 	case evidence.Client:

@@ -65,8 +65,10 @@ type Facts struct {
 // Decide returns the verdict.
 func Decide(f Facts) Result {
 	if len(f.Failures) > 0 {
-		// Checks that the environment has prevented must not count as passed, so a known bug cannot hide that.
-		if first := decisive(f.Failures); !first.Accepted() || f.Ending.Verdict != evidence.Environment {
+		// The verdict environment takes precedence over an accepted known bug. Otherwise the test would stay green
+		// although its remaining checks could not run.
+		first := decisive(f.Failures)
+		if !first.Accepted() || f.Ending.Verdict != evidence.Environment {
 			return first.result()
 		}
 	}
@@ -97,7 +99,11 @@ func Decide(f Facts) Result {
 
 // decisive returns the failure that the verdict names: the first that fails the test, else the first.
 func decisive(all []Failure) Failure {
-	return all[max(0, slices.IndexFunc(all, func(f Failure) bool { return f.Follows == "" && !f.Accepted() }))]
+	failsTest := func(f Failure) bool { return f.Follows == "" && !f.Accepted() }
+	if i := slices.IndexFunc(all, failsTest); i >= 0 {
+		return all[i]
+	}
+	return all[0]
 }
 
 func (f Failure) result() Result {
