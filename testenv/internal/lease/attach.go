@@ -59,8 +59,8 @@ func (l *Lease) IsAttached() bool { return l.attached != nil }
 // Attached returns the attached cluster, or nil if the harness started the broker.
 func (l *Lease) Attached() *attached.Cluster { return l.attached }
 
-// current returns the selection with its current nodes and links. They change only if it selects a whole attached
-// cluster.
+// current returns the selection with its current nodes and links. They can change only in the selection of a whole
+// attached cluster, which nodes may join at any time.
 func (s *Selection) current() *Selection {
 	if !s.IsAttached() || s != s.whole {
 		return s

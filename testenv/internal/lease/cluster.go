@@ -30,7 +30,8 @@ type cluster struct {
 	logDir  string
 	// relays means that a proxy of the runtime, such as Docker's, is in front of the nodes.
 	relays bool
-	kept   sync.Once
+	// kept makes saveStartupData run only once.
+	kept sync.Once
 	// upgrade is the latest restart that named a version, even the original one, or nil.
 	upgrade atomic.Pointer[Upgrade]
 	// load measures the nodes' CPU demand for the scheduler, under the scheduler's lock.
@@ -38,6 +39,7 @@ type cluster struct {
 	// freeMemory ends the cluster's reservation of memory. It is nil if there is none.
 	freeMemory func()
 
+	// linking guards parked and cohortLinks.
 	linking sync.Mutex
 	parked  []*link.Link
 	// cohortLinks holds the private links of all tests that share process faults (a cohort), because such a fault
@@ -122,20 +124,20 @@ func (c *cluster) park(l *link.Link) {
 
 // NoteExit is called by the runtime when a node exits unexpectedly.
 func (c *cluster) NoteExit(node string, err error) {
-	d := &ExitError{node: node, err: err}
+	exit := &ExitError{node: node, err: err}
 	for _, n := range c.members {
 		if n.Name() != node {
 			continue
 		}
-		d.log = evidence.LogTail(n.LogFile(), lastLines)
+		exit.log = evidence.LogTail(n.LogFile(), lastLines)
 		if c.state.isStarting(node) {
-			d.quotes, _ = c.state.quoteLogs(n)
+			exit.quotes, _ = c.state.quoteLogs(n)
 		}
 	}
-	d.abortedStart = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
-		return n.Name == node && n.GivesUp != "" && strings.Contains(d.log, n.GivesUp)
+	exit.abortedStart = slices.ContainsFunc(c.specs, func(n broker.Node) bool {
+		return n.Name == node && n.GivesUp != "" && strings.Contains(exit.log, n.GivesUp)
 	})
-	c.state.exited(d)
+	c.state.exited(exit)
 }
 
 func (c *cluster) pids() (pids []int) {

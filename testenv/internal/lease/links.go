@@ -36,15 +36,14 @@ func (l *Lease) openLinks() error {
 	return nil
 }
 
-// closeLinks releases the lease's links. If leftovers says that clients may still be running, private links are parked
-// instead of closed.
-func (l *Lease) closeLinks(leftovers bool) {
+// closeLinks releases the lease's links. If clients may still be running, private links are parked instead of closed.
+func (l *Lease) closeLinks(clientsMayRun bool) {
 	l.withdrawLinks()
 	for _, at := range l.whole.links {
 		switch {
 		case !l.shared:
 			at.Inspect(nil)
-		case leftovers:
+		case clientsMayRun:
 			l.park(at)
 		default:
 			_ = at.Close()

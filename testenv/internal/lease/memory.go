@@ -11,8 +11,8 @@ import (
 // memoryAdvice is for a test that gave up its wait for memory, or whose broker the kernel has killed.
 const memoryAdvice = "give the container engine or the machine more memory, or run fewer packages at a time (go test -p 1)"
 
-// awaitMemory waits until the budget has memory for the cluster, which keeps that memory until it is closed. A node counts
-// with its maximum heap.
+// awaitMemory waits until the budget has memory for the cluster, and reserves that memory until the cluster is closed.
+// Each node needs the size of its maximum heap.
 func (l *Lease) awaitMemory(ctx context.Context, budget scheduler.Budget) error {
 	s := l.set
 	s.o.Helper()

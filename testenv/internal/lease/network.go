@@ -155,7 +155,8 @@ func (s *Selection) Throttle(bytesPerSecond int) fault.Steps {
 			if err != nil {
 				return err
 			}
-			if least := time.Second * time.Duration(n) / time.Duration(rate); took < least*9/10 {
+			least := time.Second * time.Duration(n) / time.Duration(rate)
+			if took < least*9/10 {
 				return fmt.Errorf("%d bytes took %v through the link to %s, not %v", n, took.Round(time.Microsecond), at.Name, least)
 			}
 			if _, limit := at.Link.Shape(); limit != rate {
@@ -218,7 +219,7 @@ func (s *Selection) onOpenConnections(act func(l *link.Link) int, seen func(at L
 				if err != nil {
 					return fmt.Errorf("check a connection to %s: %w", at.Name, err)
 				}
-				clients += n - 1
+				clients += n - 1 // One of the connections was the harness's own.
 			}
 			return nil
 		},
@@ -261,6 +262,7 @@ func (s *Selection) RefuseConnections() fault.Steps {
 	})
 }
 
+// opened is a connection from before the fault of [Selection.RefuseConnections], which must keep working.
 type opened struct {
 	conn    net.Conn
 	checked bool

@@ -64,7 +64,7 @@ func (s *Selection) Pause() fault.Steps {
 		Apply: func(ctx context.Context) error {
 			var errs error
 			for _, n := range s.Present().nodes {
-				if !s.state.pause(n.Name()) { // Healing the first would end both.
+				if !s.state.pause(n.Name()) { // Healing one pause would also end the other.
 					return fmt.Errorf("%s is paused already: heal that fault first", n.Name())
 				}
 				s.state.markDown(n.Name())
@@ -195,10 +195,10 @@ func (s *Selection) startPrecondition(node string) poll.Probe {
 // stop sends SIGTERM to the nodes concurrently, as in a machine's shutdown. If peers stopped one after another, the last
 // would lack the quorum that its shutdown needs.
 func (s *Selection) stop(ctx context.Context) error {
-	for _, last := range []bool{false, true} {
+	for _, stopsLast := range []bool{false, true} {
 		var stopping errgroup.Group
 		for _, n := range s.nodes {
-			if s.plan.Node(n.Name()).StopsLast == last {
+			if s.plan.Node(n.Name()).StopsLast == stopsLast {
 				stopping.Go(func() error { return s.stopNode(ctx, n) })
 			}
 		}

@@ -9,7 +9,6 @@ package lease
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
@@ -175,9 +175,11 @@ type Lease struct {
 }
 
 func (s *Set) add(l *Lease) *Lease {
-	l.set, l.cluster = s, newCluster(l.plan)
-	if n := len(slices.DeleteFunc(slices.Clone(s.leases), func(other *Lease) bool { return other.plan.Name != l.plan.Name })); n > 0 {
-		l.suffix = fmt.Sprintf(" (cluster %d)", n+1)
+	l.set = s
+	l.cluster = newCluster(l.plan)
+	isSameBroker := func(other *Lease) bool { return other.plan.Name == l.plan.Name }
+	if earlier := seq.Count(s.leases, isSameBroker); earlier > 0 {
+		l.suffix = fmt.Sprintf(" (cluster %d)", earlier+1)
 	}
 	l.whole = &Selection{Lease: l, name: l.plan.Name + l.suffix, links: map[string]*link.Link{}}
 	s.leases = append(s.leases, l)

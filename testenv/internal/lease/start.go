@@ -76,7 +76,8 @@ func (s *Set) StartIn(from *scheduler.Scheduler, rt runtime.Runtime, on Machine,
 	if err != nil {
 		return err
 	}
-	l.active, l.logReady = true, l.logSizes()
+	l.active = true
+	l.logReady = l.logSizes()
 	l.grant.Ready(scheduled{l.cluster})
 	return nil
 }
@@ -90,10 +91,11 @@ func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 	defer measure(&s.spent.Queueing)()
 	c := s.o.Case
 	r := scheduler.Request{Key: s.runtime + " " + p.key(), Nodes: len(p.Nodes), Test: s.o.Name}
-	switch private := p.Concurrent && (!p.Secured || c.OfSuite); {
-	case c.Concurrent && private:
+	allowsPrivateLinks := p.Concurrent && (!p.Secured || c.OfSuite)
+	switch {
+	case c.Concurrent && allowsPrivateLinks:
 		r.Mode = scheduler.Shared
-	case c.Shares && private:
+	case c.Shares && allowsPrivateLinks:
 		r.Mode = scheduler.Exclusive
 		r.Cohort = c.Cohort
 	case c.Concurrent || c.Shares:
@@ -110,7 +112,8 @@ func (s *Set) acquire(from *scheduler.Scheduler, p Plan) (*Lease, error) {
 
 // bind connects the lease and the holder's handle to the nodes of the lease's cluster.
 func (l *Lease) bind() error {
-	l.whole.nodes, l.logFrom = l.members, l.logSizes()
+	l.whole.nodes = l.members
+	l.logFrom = l.logSizes()
 	l.plan.Bind(l.whole)
 	if err := l.openLinks(); err != nil {
 		return l.plan.notStarted(err)
@@ -146,7 +149,7 @@ func (l *Lease) reuse(c *cluster) (usable bool, err error) {
 }
 
 func (l *Lease) isHealthy() bool {
-	// Until it has settled, a cluster may be ready only briefly.
+	// Settled comes first, because a cluster that has not settled may pass its readiness probe and then fail it again.
 	for _, probe := range []poll.Probe{l.plan.Settled, l.plan.Ready, l.plan.Warm} {
 		if probe == nil {
 			continue
@@ -211,8 +214,10 @@ func (l *Lease) create(rt runtime.Runtime, on Machine) (usable bool, err error) 
 func (l *Lease) startFirst() error {
 	defer measure(&l.set.spent.Starting)()
 	nodes := l.whole.part(slices.DeleteFunc(l.plan.nodeNames(), l.state.isDown))
-	// A start after a fault gets its whole time, because a case may be about a broker that recovers from a defect.
-	err := nodes.start(l.set.ctx(), nodes.unlessStuck(l.plan.Ready, l.Scaled(stuckPeriod)))
+	// Only this first start gives up early on a stuck node. A start after a fault gets its whole time limit, because a
+	// case may be about a broker that recovers from a defect.
+	ready := nodes.unlessStuck(l.plan.Ready, l.Scaled(stuckPeriod))
+	err := nodes.start(l.set.ctx(), ready)
 	if err == nil && l.plan.Warm != nil {
 		_, err = poll.Until(l.set.ctx(), poll.Options{Budget: l.Scaled(ReadyLimit)}, l.plan.Warm)
 	}

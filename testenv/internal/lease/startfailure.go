@@ -33,11 +33,11 @@ const (
 )
 
 var (
-	// defect matches the exceptions that waiting does not cure. Others are no reason to give up: a node repeats them for
-	// as long as its peers are slow, and RocketMQ's proxy repeats one even when it is healthy.
+	// defect matches the exceptions that do not go away with time. Other exceptions are no reason to give up: a node
+	// repeats them for as long as its peers are slow, and RocketMQ's proxy repeats one even when it is healthy.
 	defect = regexp.MustCompile(`\bjava\.lang\.((NullPointer|ClassCast|ClassNotFound)Exception|` +
 		`(NoClassDefFound|NoSuchMethod|NoSuchField|AbstractMethod|UnsatisfiedLink)Error)\b`)
-	// printed matches an exception on a line of its own, with which no record of a log begins.
+	// printed matches a line that begins with an exception, and not with the time of a log record.
 	printed = regexp.MustCompile(`(?m)^(Exception in thread|(Caused by: )?[a-z][\w.$]*(Exception|Error))\b.*`)
 	warning = regexp.MustCompile(`^\S+( \S+)? +WARN\b`)
 )
@@ -97,7 +97,7 @@ func errorsIn(node, log string) (all []loggedError) {
 			all = append(all, e)
 		}
 	}
-	// RocketMQ prints the reason for an exit without a record.
+	// RocketMQ prints the reason for an exit as a bare exception, outside any log record.
 	if lines := printed.FindAllString(log, -1); len(lines) > 0 {
 		if last := clip(lines[len(lines)-1]); !inRecords[kindOf(last)] {
 			all = append(all, loggedError{node: node, text: last, kind: kindOf(last), count: 1, rank: printedException})
@@ -146,7 +146,8 @@ func (s *state) quoteLogs(nodes ...runtime.Node) (quotes []string, areErrors boo
 		}
 		all = append(all, errorsIn(n.Name(), log)...)
 		lines := strings.Split(log, "\n")
-		for _, line := range lines[max(0, len(lines)-max(1, maxQuotes/len(nodes))):] {
+		linesPerNode := max(1, maxQuotes/len(nodes))
+		for _, line := range lines[max(0, len(lines)-linesPerNode):] {
 			quotes = append(quotes, fmt.Sprintf("the log of %s ends with: %s", n.Name(), clip(line)))
 		}
 	}
@@ -183,7 +184,7 @@ func (e *stuckError) Error() string {
 }
 
 // unlessStuck returns a readiness probe that ends its wait if a node keeps logging the same defect although all ports
-// respond. A node that is still initializing may log a defect for each early request, however long that takes.
+// respond. The ports are checked because a node that is still initializing may log a defect for each early request.
 func (s *Selection) unlessStuck(ready poll.Probe, period time.Duration) poll.Probe {
 	var (
 		began    = time.Now()

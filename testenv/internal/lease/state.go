@@ -168,22 +168,22 @@ func (s *state) clearDisk(node string) {
 
 // exited handles the exit of a node. It cancels the tests that use the cluster, unless the node's disk was full, or the
 // node aborted its startup and may be restarted.
-func (s *state) exited(d *ExitError) {
+func (s *state) exited(exit *ExitError) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if start := s.starting[d.node]; start != nil && d.abortedStart && start.times < maxRestarts {
+	if start := s.starting[exit.node]; start != nil && exit.abortedStart && start.times < maxRestarts {
 		start.aborted = true
 		start.times++
 		return
 	}
 	s.dead = true
 	for _, owner := range s.owners {
-		if s.mayExit[d.node] {
-			owner.trace("%s exited after its disk was full: %v", d.node, d.err)
+		if s.mayExit[exit.node] {
+			owner.trace("%s exited after its disk was full: %v", exit.node, exit.err)
 			continue
 		}
-		owner.trace("%s exited unexpectedly: %v", d.node, d.err)
-		owner.o.Scope.Cancel(d)
+		owner.trace("%s exited unexpectedly: %v", exit.node, exit.err)
+		owner.o.Scope.Cancel(exit)
 	}
 }
 
@@ -228,19 +228,19 @@ type ExitError struct {
 	abortedStart bool
 }
 
-func (d *ExitError) Error() string {
-	why := evidence.ExitReason(d.err, d.log)
-	if errors.Is(d.err, runtime.ErrOutOfMemory) {
+func (e *ExitError) Error() string {
+	why := evidence.ExitReason(e.err, e.log)
+	if errors.Is(e.err, runtime.ErrOutOfMemory) {
 		why = memoryAdvice + ", or lower BROKERFAULT_MEMORY"
 	}
 	if why != "" {
 		why = ": " + why
 	}
-	logged := "; its last lines:\n" + d.log
-	if len(d.quotes) > 0 {
-		logged = "\n" + strings.Join(d.quotes, "\n")
+	logged := "; its last lines:\n" + e.log
+	if len(e.quotes) > 0 {
+		logged = "\n" + strings.Join(e.quotes, "\n")
 	}
-	return fmt.Sprintf("%s exited unexpectedly (%v)%s%s", d.node, d.err, why, logged)
+	return fmt.Sprintf("%s exited unexpectedly (%v)%s%s", e.node, e.err, why, logged)
 }
 
-func (d *ExitError) Unwrap() error { return d.err }
+func (e *ExitError) Unwrap() error { return e.err }

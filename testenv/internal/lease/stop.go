@@ -74,10 +74,13 @@ func (l *Lease) release(r verdict.Result) {
 	s.o.Helper()
 	harmed := s.harmed || s.o.Scope.HasLeftovers()
 	brokerIsCleared := r.Verdict == evidence.Recovered || r.Verdict == evidence.NotRun || r.AtFault == evidence.Client
-	l.closeLinks(harmed || r.Verdict == evidence.NotRecovered)
+	clientsMayRun := harmed || r.Verdict == evidence.NotRecovered
+	l.closeLinks(clientsMayRun)
 	s.o.Scope.Step("keep the head start of "+name, scope.StepLimit, l.saveStartupData)
 	// A failure of a Concurrent case affects only its own topics and links.
-	reusable := l.shared && !l.inCohort || !harmed && brokerIsCleared && !l.keepsClients()
+	isConcurrent := l.shared && !l.inCohort
+	isIntact := !harmed && brokerIsCleared
+	reusable := isConcurrent || (isIntact && !l.keepsClients())
 	for _, c := range l.grant.Release(reusable) {
 		s.o.Scope.Step("stop "+name, scope.StepLimit, c.Stop)
 	}
@@ -86,14 +89,16 @@ func (l *Lease) release(r verdict.Result) {
 // discard stops a cluster that does not belong to the scheduler.
 func (l *Lease) discard() {
 	l.set.o.Helper()
-	l.closeLinks(false)
+	const clientsMayRun = false
+	l.closeLinks(clientsMayRun)
 	l.set.o.Scope.Step("stop "+l.whole.name, scope.StepLimit, l.close)
 }
 
 // keepsClients reports whether the test has left clients connected. The next test uses the same addresses, so its
 // faults would hit those clients and wrongly count as effective.
 func (l *Lease) keepsClients() bool {
-	if l.shared || l.plan.UsesLinks || !l.set.o.Case.Shares && !l.set.o.Case.Concurrent {
+	isDedicated := !l.set.o.Case.Shares && !l.set.o.Case.Concurrent
+	if l.shared || l.plan.UsesLinks || isDedicated {
 		return false
 	}
 	_, err := poll.Until(context.Background(), poll.Options{Budget: l.Scaled(2 * time.Second)}, func(context.Context) error {

@@ -73,12 +73,13 @@ func (s *Set) ReadsTLS(configs ...map[string]string) bool {
 	return s.ReadsDefaultTLS(configs...) && !s.o.Case.Client.IsNone
 }
 
-// ReadsDefaultTLS is like [Set.ReadsTLS], for a broker whose clients use TLS without being asked to. It also holds in a
-// case about the broker, which has not chosen TLS as its subject.
+// ReadsDefaultTLS is like [Set.ReadsTLS], for a broker whose clients use TLS by default. It can also be true in a case
+// without a client under test, because the use of TLS does not mean that such a case is about TLS.
 func (s *Set) ReadsDefaultTLS(configs ...map[string]string) bool {
 	for _, config := range configs {
 		for key := range config {
-			if name := strings.ToLower(key); strings.Contains(name, "ssl") || strings.Contains(name, "tls") {
+			name := strings.ToLower(key)
+			if strings.Contains(name, "ssl") || strings.Contains(name, "tls") {
 				return false
 			}
 		}
@@ -208,6 +209,7 @@ func isRequestOfKafkaNode(request []byte) bool {
 	if key != kmsg.Fetch && key != kmsg.ListOffsets {
 		return kmsg.LeaderAndISR <= key && key <= kmsg.ControlledShutdown
 	}
-	body := clientIDOffset + 2 + max(0, int(int16(binary.BigEndian.Uint16(request[clientIDOffset:]))))
+	clientIDLength := int16(binary.BigEndian.Uint16(request[clientIDOffset:])) // It is -1 if the client ID is null.
+	body := clientIDOffset + 2 + max(0, int(clientIDLength))
 	return body < len(request) && int8(request[body]) >= 0 // The replica ID of a consumer is -1.
 }

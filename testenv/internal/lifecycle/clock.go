@@ -40,11 +40,13 @@ func (c *Clock) Record(claim string, took, budget time.Duration) {
 	if c.Slowest == nil {
 		c.Slowest = map[string]evidence.Recovery{}
 	}
-	if wait := evidence.OneLine(claim); took.Milliseconds() >= c.Slowest[wait].MS {
+	wait := evidence.OneLine(claim)
+	if took.Milliseconds() >= c.Slowest[wait].MS {
 		c.Slowest[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}
 	}
-	if t := &c.Tightest; t.Budget == 0 || float64(took)/float64(budget) > float64(t.Took)/float64(t.Budget) {
-		t.Took = took
-		t.Budget = budget
+	share := func(part, whole time.Duration) float64 { return float64(part) / float64(whole) }
+	if c.Tightest.Budget == 0 || share(took, budget) > share(c.Tightest.Took, c.Tightest.Budget) {
+		c.Tightest.Took = took
+		c.Tightest.Budget = budget
 	}
 }

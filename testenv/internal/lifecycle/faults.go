@@ -108,7 +108,8 @@ func (fs *Faults) AwaitsHealing() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && !i.Lasting })
 }
 
-// MayDelayCalls reports whether a fault is active that a client cannot avoid. A client can avoid a node that is down.
+// MayDelayCalls reports whether an active fault may slow down the calls of a correct client. A node that is down does not
+// count, because a client can use other nodes.
 func (fs *Faults) MayDelayCalls() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && (i.Slows || !i.HitsNodes) })
 }

@@ -86,15 +86,17 @@ type ProofError struct{ Err error }
 func (e ProofError) Error() string { return e.Err.Error() }
 func (e ProofError) Unwrap() error { return e.Err }
 
-// Inject applies the fault and waits until Proof succeeds. The context proving cancels only that wait, because an
-// interrupted restart would leave the broker down. After an error, the fault may be partly applied.
+// Inject applies the fault and waits until Proof succeeds. ctx cancels both steps. proving cancels only the wait for
+// Proof, so that a caller can give up without interrupting a restart, which would leave the broker down. After an error,
+// the fault may be partly applied.
 func (i *Injection) Inject(ctx, proving context.Context) error {
 	if _, err := poll.Until(ctx, poll.Options{Budget: i.ApplyLimit}, poll.NoRetry(i.Apply)); err != nil {
 		return err
 	}
 	proof, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer context.AfterFunc(proving, func() { cancel(context.Cause(proving)) })()
+	stop := context.AfterFunc(proving, func() { cancel(context.Cause(proving)) })
+	defer stop()
 	if _, err := poll.Until(proof, poll.Options{Budget: i.ProofLimit}, i.Proof); err != nil {
 		return ProofError{err}
 	}
@@ -120,7 +122,9 @@ func (i *Injection) NoteEnd() {
 // IsOpaque reports whether the harness does not know what the fault does. Such a fault is the case's own, or changes what a
 // cluster stores.
 func (i *Injection) IsOpaque() bool {
-	return !i.OfLinks && !i.OfClient && !i.HitsNodes && !i.CausesErrors && i.Effect == nil
+	hasKnownTarget := i.OfLinks || i.OfClient || i.HitsNodes
+	hasKnownEffect := i.CausesErrors || i.Effect != nil
+	return !hasKnownTarget && !hasKnownEffect
 }
 
 // IsActive reports whether the fault still has to be healed.

@@ -165,8 +165,8 @@ const (
 	Environment
 )
 
-// ConsequenceOf returns the consequence of an apparently broken rule. certain says that, had the rule held, the links
-// would have shown it.
+// ConsequenceOf returns the consequence of a rule that seems to be broken. certain says that the links cannot have missed
+// the evidence that the rule requires.
 func ConsequenceOf(strict, certain bool) Consequence {
 	switch {
 	case strict && certain:

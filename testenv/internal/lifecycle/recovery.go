@@ -26,9 +26,10 @@ var (
 
 // Confirm returns nil if the links have seen the client work with the broker after the fault.
 func (o Observation) Confirm(c ReportedRecovery) error {
+	hasAffectedCalls := o.Now.FailedCalls+o.Now.SlowCalls > o.Start.FailedCalls+o.Start.SlowCalls
 	switch {
-	case c.Unlinked && o.Now.FailedCalls+o.Now.SlowCalls > o.Start.FailedCalls+o.Start.SlowCalls:
-		// The fault has shown that the calls need the broker.
+	case c.Unlinked && hasAffectedCalls:
+		// The fault has shown that the calls need the broker, so their success proves the recovery.
 	case c.Consumes && !o.Now.Polled.After(o.over().At):
 		return ErrNoPoll
 	case !o.Now.Traffic.Exchanged.After(o.overAt(c)):

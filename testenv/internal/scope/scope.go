@@ -79,7 +79,8 @@ func (s *Scope) CloseClients() {
 	s.helper()
 	s.mu.Lock()
 	closers := s.closers
-	s.closers, s.isOver = nil, s.ctx.Err() != nil
+	s.closers = nil
+	s.isOver = s.ctx.Err() != nil
 	s.mu.Unlock()
 	slices.Reverse(closers) // With slices.Backward, the loop body would be a stack frame that is not marked as a test helper.
 	for _, c := range closers {
