@@ -71,7 +71,9 @@ func NewException(log io.Reader, before int64) (most Complaint, _ error) {
 		if found == nil || strings.Contains(text, proxysOwnTopic) {
 			return ""
 		}
-		cause, _, _ := strings.Cut(text[found[len(found)-1][2]:], "\n")
+		innermost := found[len(found)-1]
+		classStart := innermost[2] // The pattern's first group is the class name without its package.
+		cause, _, _ := strings.Cut(text[classStart:], "\n")
 		if ofClosedConnection.MatchString(cause) {
 			return ""
 		}
@@ -90,7 +92,8 @@ type extract func(level, text string, throws bool) string
 
 func summarize(log io.Reader, before int64, part extract) ([]Complaint, error) {
 	c := complaints{seen: map[string]*Complaint{}, before: before, part: part}
-	for lines, atEnd := bufio.NewReader(log), false; !atEnd; {
+	lines := bufio.NewReader(log)
+	for atEnd := false; !atEnd; {
 		line, err := lines.ReadString('\n')
 		atEnd = errors.Is(err, io.EOF)
 		if err != nil && !atEnd {
@@ -119,8 +122,9 @@ func (c *complaints) line(line string) {
 	switch {
 	case strings.HasPrefix(line, "\tat "):
 	case recordStart.MatchString(line):
-		level, head := "", line[:min(len(line), lineLimit)]
-		// The pattern is too slow for every line.
+		level := ""
+		head := line[:min(len(line), lineLimit)]
+		// The pattern is too slow to try on every line.
 		if strings.Contains(head, "WARN") || strings.Contains(head, "ERROR") || strings.Contains(head, "FATAL") {
 			level = levelWord.FindString(head)
 		}

@@ -101,14 +101,15 @@ func (t *Timeline) Details() Details {
 	defer t.mu.Unlock()
 	var d Details
 	if s := t.series; s.StepMS > 0 {
-		s.Acknowledged, s.Consumed = slices.Clone(s.Acknowledged), slices.Clone(s.Consumed)
+		s.Acknowledged = slices.Clone(s.Acknowledged)
+		s.Consumed = slices.Clone(s.Consumed)
 		d.Series = &s
 	}
-	for _, e := range t.was.Entries {
+	for _, e := range t.record.Entries {
 		if e.Wait != nil || e.Kind == "failed" || e.Kind == "warning" {
 			d.EndMS = e.AtMS
 		}
-		if e.Kind == "fault" && e.Wait != nil && e.Wait.TookMS != nil {
+		if e.Kind == "fault" && e.endsWait() {
 			d.Faults = append(d.Faults, Span{e.Wait.Name, e.AtMS - *e.Wait.TookMS, e.AtMS})
 		}
 		for i, f := range slices.Backward(d.Faults) {
@@ -123,9 +124,16 @@ func (t *Timeline) Details() Details {
 
 // Heals reports whether the entry ends the named fault.
 func (e Entry) Heals(fault string) bool {
-	return e.Kind == "heal" && e.Wait != nil && e.Wait.TookMS != nil && e.Wait.Name == fault ||
-		e.Kind == "cleanup" && strings.HasPrefix(e.Text, HealingStep(fault)+":")
+	switch e.Kind {
+	case "heal":
+		return e.endsWait() && e.Wait.Name == fault
+	case "cleanup":
+		return strings.HasPrefix(e.Text, HealingStep(fault)+":")
+	}
+	return false
 }
+
+func (e Entry) endsWait() bool { return e.Wait != nil && e.Wait.TookMS != nil }
 
 // HealingStep returns the name of the clean-up's step that heals a fault. Stored timelines have it, so it cannot change.
 func HealingStep(fault string) string { return "heal " + fault }

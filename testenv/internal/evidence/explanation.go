@@ -80,7 +80,8 @@ const Passed = "passed"
 func (r Result) Decisive() (FailedCheck, bool) {
 	var found FailedCheck
 	for _, f := range r.Checks {
-		if f.Reason == r.Reason && (found.Check == "" || found.Listed && !f.Listed) {
+		isPreferred := found.Check == "" || (found.Listed && !f.Listed)
+		if f.Reason == r.Reason && isPreferred {
 			found = f
 		}
 	}
@@ -101,12 +102,13 @@ func (r Result) What() string {
 	var words []string
 	first, _ := r.Decisive()
 	for _, f := range append([]FailedCheck{first}, r.Checks...) {
-		if f.Check != "" && f.Follows == "" && !f.Warning && !slices.Contains(words, f.What()) {
+		isRootFailure := f.Check != "" && f.Follows == "" && !f.Warning
+		if isRootFailure && !slices.Contains(words, f.What()) {
 			words = append(words, f.What())
 		}
 	}
-	return cmp.Or(strings.Join(words, ", "), map[ReasonKind]string{Panicked: "panic", Asserted: "assertion failed"}[r.Kind],
-		string(r.Verdict))
+	outsideChecks := map[ReasonKind]string{Panicked: "panic", Asserted: "assertion failed"}
+	return cmp.Or(strings.Join(words, ", "), outsideChecks[r.Kind], string(r.Verdict))
 }
 
 // Explain returns the explanation of a result that failed, has warnings or has no verdict.
@@ -217,11 +219,13 @@ func (r Result) addKnown(x *Explanation, fix string) {
 		bug = strings.TrimPrefix(bug+"; it fails in some runs only", "; ")
 	}
 	x.Add("known bug", bug)
+	isKnown := r.Known.Evidence != ""
+	hasAdvice := r.Known.Open != "" || r.Known.Helps != ""
 	switch {
-	case r.FixedIn != "" && r.Known.Evidence != "" && r.AtFault != Broker:
+	case isKnown && r.FixedIn != "" && r.AtFault != Broker:
 		fix = "upgrade the client: " + r.FixedIn + " is the first release that is known to fix this"
 	case fix != "":
-	case r.Known.Evidence != "" && r.Known.Open == "" && r.Known.Helps == "" && r.AtFault == Client:
+	case isKnown && !hasAdvice && r.AtFault == Client:
 		fix = "change the client's version; faultgate audit recommends one"
 	}
 	x.Add("fix", fix)

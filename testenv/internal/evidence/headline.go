@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// headline names a kind of failure. An empty symptom or pattern of check IDs matches all. Without a meaning, the first
-// line of the failure has the words of its claim.
+// headline names a kind of failure. checks is a pattern of check IDs. An empty symptom or pattern matches every failure.
+// The first line of the failure is word, followed by meaning or, if that is empty, by a sentence made from the claim.
 type headline struct {
 	symptom               Symptom
 	checks, word, meaning string
@@ -61,7 +61,10 @@ func (f FailedCheck) headline() headline {
 		return earlyCommit
 	}
 	for _, h := range headlines {
-		if matches, _ := path.Match(h.checks, f.Check); (matches || h.checks == "") && (h.symptom == "" || h.symptom == f.Symptom) {
+		matchesPattern, _ := path.Match(h.checks, f.Check)
+		matchesCheck := h.checks == "" || matchesPattern
+		matchesSymptom := h.symptom == "" || h.symptom == f.Symptom
+		if matchesCheck && matchesSymptom {
 			return h
 		}
 	}

@@ -79,8 +79,9 @@ type Replay struct {
 
 // String returns a shell command to run in the module's root.
 func (r Replay) String() string {
+	needsFaultgate := len(r.Clients)+len(r.Dependencies) > 0 || r.Installed || r.Revision != ""
 	// faultgate cannot select a case that has no name.
-	if r.Case != "" && (len(r.Clients)+len(r.Dependencies) > 0 || r.Installed || r.Revision != "") {
+	if needsFaultgate && r.Case != "" {
 		return r.withFaultgate()
 	}
 	words := r.assignments()
@@ -148,7 +149,8 @@ func (r Replay) assignments() (words []string) {
 	for _, s := range r.Settings {
 		name, value, _ := strings.Cut(s, "=")
 		selectsTrials := name == "BROKERFAULT_TRIALS" || strings.HasPrefix(name, "BROKERFAULT_SWEEP_")
-		if !selectsTrials && (!isTrial || !strings.HasPrefix(name, "BROKERFAULT_EXPLORE_")) {
+		selectsEpisodes := isTrial && strings.HasPrefix(name, "BROKERFAULT_EXPLORE_")
+		if !selectsTrials && !selectsEpisodes {
 			words = append(words, name+"="+shellescape.Quote(value))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // Timeline records events in order, with the time since its start.
 type Timeline struct {
 	mu     sync.Mutex
-	was    Record
+	record Record
 	series Series
 }
 
@@ -54,10 +54,12 @@ func (w *Wait) After(took time.Duration) *Wait {
 }
 
 // NewTimeline starts the clock.
-func NewTimeline() *Timeline { return &Timeline{was: Record{Started: time.Now(), Entries: []Entry{}}} }
+func NewTimeline() *Timeline {
+	return &Timeline{record: Record{Started: time.Now(), Entries: []Entry{}}}
+}
 
 // Started returns the time from which the entries count.
-func (t *Timeline) Started() time.Time { return t.was.Started }
+func (t *Timeline) Started() time.Time { return t.record.Started }
 
 // Add records an event that happens now, and returns its line as WriteTo writes it.
 func (t *Timeline) Add(kind, format string, args ...any) string {
@@ -68,8 +70,8 @@ func (t *Timeline) Add(kind, format string, args ...any) string {
 func (t *Timeline) AddWait(w *Wait, kind, format string, args ...any) Entry {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	e := Entry{time.Since(t.was.Started).Milliseconds(), kind, fmt.Sprintf(format, args...), w}
-	t.was.Entries = append(t.was.Entries, e)
+	e := Entry{time.Since(t.record.Started).Milliseconds(), kind, fmt.Sprintf(format, args...), w}
+	t.record.Entries = append(t.record.Entries, e)
 	return e
 }
 
@@ -94,8 +96,8 @@ func (t *Timeline) WriteTo(w io.Writer) (int64, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "started %s\n", t.was.Started.Format(time.RFC3339Nano))
-	for _, e := range t.was.Entries {
+	fmt.Fprintf(&text, "started %s\n", t.record.Started.Format(time.RFC3339Nano))
+	for _, e := range t.record.Entries {
 		fmt.Fprintln(&text, e)
 	}
 	return text.WriteTo(w)
@@ -107,7 +109,7 @@ func (t *Timeline) WriteJSON(w io.Writer) error {
 	defer t.mu.Unlock()
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
-	return e.Encode(t.was)
+	return e.Encode(t.record)
 }
 
 const (
@@ -145,13 +147,14 @@ func (s *Series) add(atMS int64, acknowledged, consumed int) {
 	}
 	atMS -= s.StartMS
 	for atMS/s.StepMS >= maxSteps {
-		s.StepMS = 2 * s.StepMS
+		s.StepMS *= 2
 		s.Acknowledged = sumPairs(s.Acknowledged)
 		s.Consumed = sumPairs(s.Consumed)
 	}
 	i := int(atMS / s.StepMS)
 	for len(s.Acknowledged) <= i {
-		s.Acknowledged, s.Consumed = append(s.Acknowledged, 0), append(s.Consumed, 0)
+		s.Acknowledged = append(s.Acknowledged, 0)
+		s.Consumed = append(s.Consumed, 0)
 	}
 	s.Acknowledged[i] += acknowledged
 	s.Consumed[i] += consumed
@@ -169,5 +172,5 @@ func sumPairs(counts []int) []int {
 func (t *Timeline) Count(acknowledged, consumed int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.series.add(time.Since(t.was.Started).Milliseconds(), acknowledged, consumed)
+	t.series.add(time.Since(t.record.Started).Milliseconds(), acknowledged, consumed)
 }

@@ -60,8 +60,9 @@ func Load(r io.Reader) (*History, error) {
 	if head.Format != format {
 		return nil, fmt.Errorf("the history has format %d, and this release reads format %d", head.Format, format)
 	}
-	h, mentions := New(head.Promises), 0
+	h := New(head.Promises)
 	h.began = head.Began
+	mentions := 0
 	for line := 2; lines.Scan(); line++ {
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
@@ -74,7 +75,9 @@ func Load(r io.Reader) (*History, error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
-		if e.Kind == Sent && e.N > maxRecords-h.state.Len() || e.N > maxMentions-mentions {
+		exceedsRecords := e.Kind == Sent && e.N > maxRecords-h.state.Len()
+		exceedsMentions := e.N > maxMentions-mentions
+		if exceedsRecords || exceedsMentions {
 			return nil, fmt.Errorf("line %d: the history is too large: the limit is %d records", line, maxRecords)
 		}
 		mentions += e.N

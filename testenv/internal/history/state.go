@@ -166,6 +166,7 @@ func (s *State) update(span Span, change func(*Record)) {
 	}
 }
 
+// waiting returns 1 if a record belongs to the backlog, because it is acknowledged and not handled. Otherwise it returns 0.
 func (s *State) waiting(id ID) int {
 	if outcome, _ := s.Outcome(id); outcome == Acknowledged && s.Record(id).Handled == 0 {
 		return 1
@@ -175,16 +176,18 @@ func (s *State) waiting(id ID) int {
 
 func (s *State) validate(e Event) error {
 	sent := len(s.records)
+	isEarlier := func(seq int) bool { return 0 <= seq && seq <= s.now }
+	spanWasSent := e.First >= 1 && e.N >= 0 && e.N <= sent-int(e.First)+1
 	switch {
 	case e.Seq != s.now+1:
 		return fmt.Errorf("event %d follows event %d", e.Seq, s.now)
 	case e.Kind == 0:
 		return fmt.Errorf("event %d has no kind", e.Seq)
-	case e.Ref < 0 || e.Ref > s.now || e.AsOf < 0 || e.AsOf > s.now:
+	case !isEarlier(e.Ref) || !isEarlier(e.AsOf):
 		return fmt.Errorf("event %d refers to an event that does not precede it", e.Seq)
 	case e.Kind == Sent && (int(e.First) != sent+1 || e.N < 0):
 		return fmt.Errorf("event %d sends %d records from %d, but the next record is %d", e.Seq, e.N, e.First, sent+1)
-	case e.Kind != Sent && e.N != 0 && (e.First < 1 || e.N < 0 || e.N > sent-int(e.First)+1):
+	case e.Kind != Sent && e.N != 0 && !spanWasSent:
 		return fmt.Errorf("event %d is about %d records from %d, but %d were sent", e.Seq, e.N, e.First, sent)
 	}
 	for _, partition := range e.Partitions {

@@ -148,10 +148,11 @@ func (r *Record) addClientLogs(b *evidence.Bundle) {
 func AddNodes(b *evidence.Bundle, leases *lease.Set, logsAtFault map[string]int64) {
 	for _, l := range leases.All() {
 		if l.IsAttached() {
-			continue // Its logs and settings are its owner's.
+			continue // The harness has neither the logs nor the settings of an attached broker.
 		}
 		for _, n := range l.Whole().Processes() {
-			if isUnusedSpare := l.IsAbsent(n.Name()) && logfile.Size(n.LogFile()) == 0; !isUnusedSpare {
+			isUnusedSpare := l.IsAbsent(n.Name()) && logfile.Size(n.LogFile()) == 0
+			if !isUnusedSpare {
 				addNode(b, l, n, logsAtFault)
 			}
 		}

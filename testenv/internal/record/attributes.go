@@ -37,7 +37,7 @@ func (r *Record) AttrJSON(key string, value any) {
 	if err != nil {
 		r.t.Errorf("record the attribute %s: %v", key, err)
 	}
-	// An attribute has no runs of spaces, but the aligned columns of a failure need them.
+	// Attr collapses consecutive spaces. They are escaped here, because the aligned columns of a failure need them.
 	r.Attr(key, strings.ReplaceAll(string(text), "  ", ` \u0020`))
 }
 
@@ -139,7 +139,7 @@ func (r *Record) ReportEvidence(failed, warnings []evidence.FailedCheck, faultsE
 	r.AttrChecks("failed_checks", failed)
 	r.AttrChecks("warnings", warnings)
 	if d := r.timeline.Details(); d.Series != nil || len(d.Faults) > 0 {
-		if r.c.OfSuite { // The links of other cases also carry further clients.
+		if r.c.OfSuite { // Outside a suite, the observed settings may be those of other clients of the case.
 			d.Settings = r.leases.Observed().Settings()
 		}
 		d.FaultsEnded = faultsEnded

@@ -32,7 +32,7 @@ type heldLog struct {
 	isReleased bool
 }
 
-// isDirect reports whether the test is one of go test, and no wrapper or double.
+// isDirect reports whether the test is a plain *testing.T, and not a wrapper or a test double.
 func (r *Record) isDirect() bool {
 	_, isDirect := r.t.(*testing.T)
 	return isDirect
@@ -48,7 +48,7 @@ func (r *Record) isHeld() bool {
 	return !r.streamsLocked()
 }
 
-// hold calls keep with the held log, and reports whether it has. It does not if the test's log streams.
+// hold calls keep with the held log and returns true. If the test's log streams, it only returns false.
 func (r *Record) hold(keep func(*heldLog)) bool {
 	r.held.mu.Lock()
 	defer r.held.mu.Unlock()
@@ -111,8 +111,8 @@ func (r *Record) logIndent() int {
 	return evidence.LogIndent + step*strings.Count(r.t.Name(), "/")
 }
 
-// locationWidth estimates how many columns the file and line take that go test puts before a message, beyond the
-// indentation of its further lines. It returns 0 if no test file is on the stack, as in a clean-up.
+// locationWidth estimates how much further right the first line of a message begins than its other lines, because go test
+// puts the file and line number before it. It returns 0 if no test file is on the stack, as in a clean-up.
 func locationWidth() int {
 	callers := make([]uintptr, 64)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(0, callers)])

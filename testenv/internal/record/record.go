@@ -90,7 +90,8 @@ func (r *Record) Note(format string, args ...any) {
 // NoteBriefly is Note for a line that the short timeline of a failure has too.
 func (r *Record) NoteBriefly(format string, args ...any) {
 	r.t.Helper()
-	r.log(r.timeline.AddWait(nil, "note", format, args...), true)
+	const isBrief = true
+	r.log(r.timeline.AddWait(nil, "note", format, args...), isBrief)
 }
 
 // double is a test that stands in for a real one, and whose warnings are expected. This repository's tests have several.
@@ -106,11 +107,15 @@ func (r *Record) ShowWarning(x evidence.Explanation) {
 }
 
 // printPastGoTest prints to the go command's standard error through /proc, because go test with package arguments
-// discards a passing package's output. If that is a regular file, where it would overwrite text, it uses os.Stderr.
+// discards a passing package's output. It falls back to os.Stderr if the parent process is not the go command, or if
+// the go command's standard error is a regular file, in which the text would overwrite other output.
 func printPastGoTest(text string) {
-	out, parent := os.Stderr, fmt.Sprintf("/proc/%d/", os.Getppid())
+	out := os.Stderr
+	parent := fmt.Sprintf("/proc/%d/", os.Getppid())
 	name, _ := os.ReadFile(parent + "comm")
-	if info, err := os.Stat(parent + "fd/2"); string(name) == "go\n" && err == nil && !info.Mode().IsRegular() {
+	info, err := os.Stat(parent + "fd/2")
+	isStream := err == nil && !info.Mode().IsRegular()
+	if string(name) == "go\n" && isStream {
 		if theirs, err := os.OpenFile(parent+"fd/2", os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
 			defer theirs.Close()
 			out = theirs
@@ -122,12 +127,14 @@ func printPastGoTest(text string) {
 // SayWait is Say for the beginning or the end of a wait.
 func (r *Record) SayWait(w *evidence.Wait, kind, format string, args ...any) {
 	r.t.Helper()
-	r.log(r.timeline.AddWait(w, kind, format, args...), false)
+	const isBrief = false
+	r.log(r.timeline.AddWait(w, kind, format, args...), isBrief)
 }
 
 // Trace is SayWait for a routine step, which terse output omits.
 func (r *Record) Trace(w *evidence.Wait, kind, format string, args ...any) {
-	r.prepareForCrash(false)
+	const force = false
+	r.prepareForCrash(force)
 	entry := r.timeline.AddWait(w, kind, format, args...)
 	if !r.terse() {
 		r.t.Helper()

@@ -49,7 +49,8 @@ func (r *Record) replayOf(assignments []string) evidence.Replay {
 	}
 	clients := r.c.ChosenClients()
 	if tests, err := pins.Load(workspace.RootOrSelf(r.dir)); err == nil {
-		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || os.Getenv(evidence.InstalledSetting) == "true")
+		saysInstalled := os.Getenv(evidence.InstalledSetting) == "true"
+		replay.Installed = pins.IsBrokerfault(tests.Path) && (!inCheckout(tests.Dir) || saysInstalled)
 		replay.Own = !pins.IsBrokerfault(tests.Path) || strings.HasSuffix(tests.Path, clientsModule)
 		replay.LacksTool = tests.Tool() == ""
 		if !replay.Installed {
@@ -57,8 +58,9 @@ func (r *Record) replayOf(assignments []string) evidence.Replay {
 		}
 		client := r.c.Client.Built()
 		source, selected := client.Source(), tests.Source(client.Path)
-		// The source of the build also replaces a query such as "latest".
-		if none := (pins.Source{}); source != none && selected != none && (replay.Installed || !source.Same(selected)) {
+		areKnown := source != (pins.Source{}) && selected != (pins.Source{})
+		// The replay names the source that the test was built with, even if the user gave a query such as "latest".
+		if areKnown && (replay.Installed || !source.Same(selected)) {
 			clients[client.Path] = source.String()
 		}
 	}
@@ -75,7 +77,8 @@ func (r *Record) replaySettings() (all []string) {
 		if r.settings.UpgradeStart(p.Name) != "" {
 			continue // The setting is the upgrade's target, which need not be the version that was started.
 		}
-		if name, _, _ := strings.Cut(p.Setting, "="); !l.IsAttached() && !slices.Contains(named, name) {
+		name, _, _ := strings.Cut(p.Setting, "=")
+		if !l.IsAttached() && !slices.Contains(named, name) {
 			all = append(all, p.Setting)
 			named = append(named, name)
 		}
