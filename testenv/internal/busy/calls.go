@@ -100,7 +100,8 @@ func (c *Calls) finish(err error, canceled bool) bool {
 	c.longest = max(c.longest, now.Sub(began))
 	if c.slowFrom > 0 && now.Sub(began) > c.slowFrom {
 		c.slow++
-		if !c.mayBeSlow && c.streak > 0 { // Otherwise this call alone would fill the time that a streak needs.
+		// A slow call restarts the streak, because that call alone would make the streak last long enough.
+		if !c.mayBeSlow && c.streak > 0 {
 			c.streak = 0
 			c.err = fmt.Errorf("a call took %v", now.Sub(began).Round(time.Millisecond))
 		}
@@ -114,7 +115,7 @@ func (c *Calls) finish(err error, canceled bool) bool {
 			c.first = err
 		}
 	case !began.Before(c.from):
-		c.streak = c.streak + 1
+		c.streak++
 		c.latest = now
 		if c.streak == 1 {
 			c.since = now
@@ -174,16 +175,19 @@ func (c *Calls) Returned(context.Context) error {
 func (c *Calls) Steady(context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch waiting := time.Since(c.pending); {
+	waiting := time.Since(c.pending)
+	isHanging := !c.pending.IsZero() && waiting > SteadyFor
+	isFailing := c.streak == 0 && c.err != nil
+	switch {
 	case c.fatal != nil:
 		return c.fatal
 	case c.streak >= steadyCalls && c.latest.Sub(c.since) >= SteadyFor:
 		return nil
-	case !c.pending.IsZero() && waiting > SteadyFor && c.streak == 0 && c.err != nil:
+	case isHanging && isFailing:
 		return fmt.Errorf("%w for %v; the one before it failed: %w", judge.ErrCallHangs, waiting.Round(time.Second), c.err)
-	case !c.pending.IsZero() && waiting > SteadyFor:
+	case isHanging:
 		return fmt.Errorf("%w for %v", judge.ErrCallHangs, waiting.Round(time.Second))
-	case c.streak == 0 && c.err != nil:
+	case isFailing:
 		return c.err
 	case c.err != nil:
 		return fmt.Errorf("calls succeed, but not for %v in a row; the latest failure: %w", SteadyFor, c.err)
@@ -202,8 +206,10 @@ func (c *Calls) StreakBegan() time.Time {
 func (c *Calls) forecast(deadline time.Time) (from time.Time, streak int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	pace := float64(c.streak) / max(time.Since(c.since), CallPause).Seconds()
-	return c.from, int64(c.streak) + int64(pace*max(0, time.Until(deadline)).Seconds())
+	elapsed := max(time.Since(c.since), CallPause)
+	left := max(0, time.Until(deadline))
+	callsPerSecond := float64(c.streak) / elapsed.Seconds()
+	return c.from, int64(c.streak) + int64(callsPerSecond*left.Seconds())
 }
 
 // failedAndSlow returns how many calls have failed, and how many were slow, including one that is in progress.

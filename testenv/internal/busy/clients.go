@@ -52,8 +52,9 @@ type Client struct {
 	reported lifecycle.ReportedRecovery
 	// recoveredFrom is the latest fault after which it has worked, or nil.
 	recoveredFrom *lifecycle.Injection
-	retire        func(ctx context.Context)
-	witness       judge.Witness
+	// retire stops the client's calls and closes it, so that the witness can take its place.
+	retire  func(ctx context.Context)
+	witness judge.Witness
 }
 
 // Add registers a client, which [Client.Starts] opens later.
@@ -77,7 +78,7 @@ func (c *Client) Starts(ctx context.Context) error {
 // starter returns a function that opens a client and starts its calls. Once it has succeeded, it does nothing.
 func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) func() error {
 	started := false
-	var lock sync.Mutex // A wait leaves a constructor behind if it hangs.
+	var lock sync.Mutex // A wait abandons a call of open that hangs, so two calls could otherwise overlap.
 	return func() error {
 		lock.Lock()
 		defer lock.Unlock()
@@ -90,7 +91,7 @@ func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) fu
 		}
 		closeClient := sync.OnceFunc(func() {
 			if client != nil {
-				_ = client.Close() // The case is about the calls.
+				_ = client.Close() // The case checks the calls, and not the result of Close.
 			}
 		})
 		s.scope.CloseAtEnd("a busy client", closeClient)
@@ -104,7 +105,8 @@ func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) fu
 			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, calls.Returned)
 			_, _ = poll.Until(ctx, poll.Options{Budget: time.Second}, func(context.Context) error { closeClient(); return nil })
 		}
-		calls.ObserveFromNow(true)
+		const mayBeSlow = true
+		calls.ObserveFromNow(mayBeSlow)
 		s.scope.Go(func() { calls.run(ctx, call) })
 		started = true
 		return nil
@@ -176,7 +178,7 @@ func (s *Set) FindProducers() {
 		c.SetPaused(true)
 	}
 	resume()
-	s.scope.Pause(lingerFor) // The fault has to hit clients at work.
+	s.scope.Pause(lingerFor) // The clients get time to resume, because the fault has to hit them while they work.
 	for _, c := range s.clients {
 		if len(s.clients) > 1 && !c.reported.Publishes { // A consumer may have had nothing to receive meanwhile.
 			c.forgetTroubles()
@@ -187,15 +189,17 @@ func (s *Set) FindProducers() {
 // Confirm waits until traffic confirms the recovery that the calls have reported, and otherwise sets r.Missing. A
 // producer gets at least minLimit to send a message while the other clients pause.
 func (c *Client) Confirm(j *judge.Judge, r *judge.Recovery, from *lifecycle.Injection, deadline time.Time, minLimit time.Duration) {
-	c.recoveredFrom, c.reported.Publishes = from, c.publishes()
+	c.reported.Publishes = c.publishes()
+	c.recoveredFrom = from
 	reported := c.reported
 	reported.Consumes = c.hasToPoll(j, deadline)
 	j.Confirm(r, deadline, reported)
 	// A closed asynchronous client looks stalled, so a client that the case may have closed needs only one message.
 	hasRival := slices.ContainsFunc(c.others(), func(other *Client) bool { return other.reported.Publishes })
 	mayBeClosed := r.Budget == 0 && (c.latestError() != nil || !hasRival)
-	// The first messages may have been retries, or those of another client.
-	if r.Missing == nil && c.reported.Publishes && !mayBeClosed && !c.publishesAlone(max(time.Until(deadline), minLimit)) {
+	// The first messages may have been retries, or those of another client, so the client has to send one more alone.
+	needsFurtherMessage := r.Missing == nil && c.reported.Publishes && !mayBeClosed
+	if needsFurtherMessage && !c.publishesAlone(max(time.Until(deadline), minLimit)) {
 		r.Missing = lifecycle.ErrNoMessage
 	}
 }

@@ -20,11 +20,13 @@ func (s *Set) HasEarlierConsumer(mayBeStarting bool) bool {
 func (c *Client) NoteConsumer() { c.mayConsume = c.set.hasConsumer() }
 
 // FindConsumer determines after [Set.FindProducers] which client keeps asking for messages. Heartbeats do not prove the
-// recovery of such a client. One that has prefetched a long backlog asks for nothing, and need not after the fault.
+// recovery of such a client. A consumer that has prefetched a long backlog asks for nothing before the fault, so it is
+// not required to ask after the fault either.
 func (s *Set) FindConsumer() {
 	for _, c := range s.clients {
 		began := time.Now()
-		c.reported.Consumes = c.mayConsume && !c.reported.Publishes && s.sees(SteadyFor, func() bool { return s.hasPolledAfter(began) })
+		hasPolled := func() bool { return s.hasPolledAfter(began) }
+		c.reported.Consumes = c.mayConsume && !c.reported.Publishes && s.sees(SteadyFor, hasPolled)
 	}
 }
 
@@ -33,8 +35,8 @@ func (c *Client) consumes() bool {
 	return c.reported.Consumes && !c.set.leases.Tally().Read().Unreadable
 }
 
-// hasToPoll reports whether the client has to ask for messages by the deadline. A consumer need not while it works off
-// its latest fetch, of which each call may take only one message.
+// hasToPoll reports whether the client has to ask for messages by the deadline. A consumer does not have to if its latest
+// fetch may last until then, given that each call may take only one message.
 func (c *Client) hasToPoll(j *judge.Judge, deadline time.Time) bool {
 	if !c.consumes() {
 		return false

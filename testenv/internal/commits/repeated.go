@@ -44,7 +44,7 @@ func (o Observation) Repeats() (found []Repeat) {
 			}
 		}
 	}
-	if len(doubtful) > 1 { // A timer does not hit that moment twice.
+	if len(doubtful) > 1 { // An auto-commit timer may explain one such repeat by coincidence, but not several.
 		for _, i := range doubtful {
 			found[i].Excuse = None
 		}
@@ -125,7 +125,9 @@ func (o repeatRules) undoing(m Message, k int) Excuse {
 		isFirst := k == 1 || m.Handled[k-1].Before(s.At)
 		// The consumer may have committed its first repeats by the time of the reading.
 		isUncommitted := m.Offset >= s.To-1 || again.Before(s.At)
-		if s.Partition == m.Partition && m.Offset < s.From && isUncommitted && isFirst && again.After(s.After) {
+		wasCommitted := s.Partition == m.Partition && m.Offset < s.From
+		isUndone := wasCommitted && isUncommitted
+		if isUndone && isFirst && again.After(s.After) {
 			return s.Excuse
 		}
 	}
@@ -144,8 +146,8 @@ func (o repeatRules) undoing(m Message, k int) Excuse {
 	return None
 }
 
-// isResumed reports whether the consumer had got a position below a message before the commit was confirmed, and has
-// fetched the message again for that reason. Each such position explains one repeat.
+// isResumed reports whether the consumer has received a message again because it had fetched its position before the
+// message's commit was confirmed. Each such position explains one repeat.
 func (o Observation) isResumed(m Message, k int, confirmed time.Time) bool {
 	resumptions := seq.Filter(o.movesOf(m.Partition).Resumptions, func(r tally.Resumption) bool {
 		return r.From <= m.Offset && m.Offset < r.To && r.At.Before(confirmed)

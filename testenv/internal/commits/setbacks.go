@@ -82,7 +82,7 @@ func (o Observation) follows(at time.Time, meets func(Fault) bool) bool {
 }
 
 // wasTruncated reports whether a fault before a time has removed the end of a partition, which forces any consumer to go
-// back. A message shows that if it was stored at an offset that the group had already passed.
+// back. The evidence is a removed message, or a message that was stored at an offset that the group had already passed.
 func (o Observation) wasTruncated(partition int, before time.Time) bool {
 	if !o.follows(before, func(f Fault) bool { return f.MayReset || f.MayForget }) {
 		return false

@@ -52,7 +52,8 @@ func (o Observation) Rhythm(count func(Reading) int64) Rhythm {
 			calmSince = o.Faults[i-1].Ended
 			provoked = provokedCommits
 		}
-		r, latest := Rhythm{Until: f.Began}, calmSince
+		r := Rhythm{Until: f.Began}
+		latest := calmSince
 		var batches []int64
 		for _, reading := range o.Readings {
 			n := count(reading)
@@ -88,7 +89,7 @@ func (r Rhythm) String() string {
 
 // Debt describes a group that committed before a fault, but has committed no message received since.
 type Debt struct {
-	// Of names the partition or the group. Partition is the number of the former.
+	// Of names the partition or the group. If it names a partition, Partition is that partition's number.
 	Of        string
 	Partition int
 	Rhythm    Rhythm
@@ -189,6 +190,7 @@ func RhythmOf(s tally.Stream, began time.Time, faults []Fault) Rhythm {
 	return r
 }
 
+// below returns how many of a partition's messages have an offset below position.
 func below(messages []Message, position int64) int {
 	return sort.Search(len(messages), func(i int) bool { return messages[i].Offset >= position })
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// steadyRun is the least number of consecutive messages that show a habit of the consumer.
+// steadyRun is how many consecutive messages must be handled too often before that counts as steady behavior.
 const steadyRun = 10
 
 func (m Message) hasSurplus() bool { return len(m.Handled) > max(1, m.Received) }
@@ -21,8 +21,8 @@ func (o Observation) Surplus() (found []Message) {
 }
 
 // SteadySurplus returns the last messages of a partition, if each of them was sent after the last fault had ended, and was
-// handled more often than it was delivered. The retry of one batch is not enough: it repeats no message before it has
-// handled all of them.
+// handled more often than it was delivered. The retry of one batch does not count. It is recognized because it repeats
+// no message until all messages of the batch have been handled once.
 func (o Observation) SteadySurplus() []Message {
 	if len(o.Faults) == 0 {
 		return nil

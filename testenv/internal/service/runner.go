@@ -77,6 +77,7 @@ func (r *Runner) start() {
 
 // serve calls the service's function, and tells the judge if it panics or returns too early.
 func (r *Runner) serve(ctx context.Context) {
+	// This error remains if the function ends its goroutine with runtime.Goexit instead of returning.
 	err := errors.New("its goroutine was ended, as require does")
 	defer func() {
 		if value := recover(); value != nil {
@@ -100,7 +101,8 @@ func (r *Runner) noteExit(err error) {
 	r.judge.NoteServiceExit(err)
 }
 
-// finish stops an instance for good. No check follows, so it passes an unreported panic on to the clean-up.
+// finish stops an instance when the clients are closed. If the service has panicked and no check has reported that,
+// finish panics too, so that the clean-up reports it.
 func (r *Runner) finish(i *instance) {
 	i.cancel()
 	<-i.done
