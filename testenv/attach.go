@@ -113,7 +113,8 @@ func (h *holder) AttachPulsar(a Attached) (*Pulsar, error) {
 	p.terminatesTLS = spec.TLS != nil
 	p.security = pulsar.NewSecurity(p.terminatesTLS, false)
 	p.security.GivenToken = spec.Token
-	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, h.leases.Tap(nil, pulsarframes.Tally, p.wire.Inspect)), lease.Plan{
+	layers := h.leases.Tap(nil, pulsarframes.Tally, p.wire.Inspect)
+	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, layers), lease.Plan{
 		Name:   "pulsar",
 		Frames: func() *framing.Rules { return p.wire },
 		Bind:   p.bind,

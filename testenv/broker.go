@@ -48,6 +48,7 @@ func (b *Broker) part(names ...string) *Broker {
 
 func (b *Broker) isAttached() bool { return b.selection() != nil && b.nodes.IsAttached() }
 
+// requireOwn ends the test if the broker is attached, because method needs a broker that the harness has started.
 func (b *Broker) requireOwn(method string) {
 	if b.isAttached() {
 		b.holder.Helper()
@@ -55,9 +56,17 @@ func (b *Broker) requireOwn(method string) {
 	}
 }
 
-// requireControl ends the test unless the selected nodes can be paused or, with stops, also stopped.
-func (b *Broker) requireControl(method string, stops bool) {
+// requirePausable ends the test unless the selected nodes can be paused.
+func (b *Broker) requirePausable(method string) {
 	b.holder.Helper()
+	const stops = false
+	b.holder.endIf(b.nodes.CheckControl(method, stops))
+}
+
+// requireStoppable ends the test unless the selected nodes can be paused and stopped.
+func (b *Broker) requireStoppable(method string) {
+	b.holder.Helper()
+	const stops = true
 	b.holder.endIf(b.nodes.CheckControl(method, stops))
 }
 

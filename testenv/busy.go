@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// startLimit is the budget of a busy client's start. Before the first fault, a wait gets three times as much.
+	// startLimit is the budget for a busy client to start. Like any budget, it is tripled before the first fault.
 	startLimit = 15 * time.Second
 	// usualOutage is how long Survives leaves a fault active after it has affected the client.
 	usualOutage = 2 * time.Second
@@ -99,9 +99,9 @@ func (c *BusyClient) Rounds(n int) *BusyClient {
 	return &repeated
 }
 
-// Survives injects one fault after another, and requires after each that the client [BusyClient.Recovers] within the
-// budget. A fault that needs healing is healed two seconds after the client was affected by it, unless it is
-// [Fault.Lasting] or has a duration from [Fault.For].
+// Survives injects one fault after another, and requires after each that the client recovers within the budget (see
+// [BusyClient.Recovers]). A fault that needs healing is healed two seconds after it has affected the client, unless it
+// is [Fault.Lasting] or has a duration from [Fault.For].
 //
 // Some bugs need a call in progress, and others an idle connection. So if there are only network, frame and process
 // faults, a second round follows, in which the calls pause until the fault is over or [Fault.Bites] needs them.
@@ -137,8 +137,8 @@ func (c *BusyClient) Survives(budget time.Duration, faults ...Fault) {
 	}
 }
 
-// hasFailed reports whether a fresh client was tried in place of this one. The case may continue after a failure that
-// is listed as known.
+// hasFailed reports whether the witness was tried in place of this client, which is closed for that purpose. The case
+// may continue after a known failure, and then has to skip the client's remaining checks.
 func (c *BusyClient) hasFailed() bool { return c.client.Witness().WasAsked() }
 
 func (c *BusyClient) injectAndHeal(f Fault, idle bool) {
@@ -179,7 +179,8 @@ func (c *BusyClient) resumingAfterFailure(proof Probe) Probe {
 }
 
 // NeverFailed checks that no call has failed since [Env.Busy] returned. It is for a client that has to hide a fault
-// from its callers. A fresh client that works after the fault says nothing about such a call, so it blames nobody.
+// from its callers. A fresh client that works after the fault says nothing about a call that failed during the fault,
+// so the witness's success does not put the blame on the client.
 func (c *BusyClient) NeverFailed() {
 	c.env.t.Helper()
 	if !c.hasFailed() {
@@ -241,7 +242,8 @@ func (c *BusyClient) requireWorkAtEnd() {
 		return
 	}
 	if e.faults.AwaitsHealing() || e.judge.IsCutOff() {
-		if _, err := poll.Until(e.Context(), poll.Options{Budget: e.settings.Scaled(busy.SteadyFor)}, c.client.Fails); err == nil {
+		briefly := poll.Options{Budget: e.settings.Scaled(busy.SteadyFor)}
+		if _, err := poll.Until(e.Context(), briefly, c.client.Fails); err == nil {
 			return // The case requires an error during the fault, or has closed the client.
 		}
 		e.healActive(func(*lifecycle.Injection) bool { return true })
@@ -249,7 +251,8 @@ func (c *BusyClient) requireWorkAtEnd() {
 	limit := max(e.settings.Scaled(minUncheckedBudget), e.faults.Clock.LongestBudget())
 	defer e.record.Announce(recoversClaim)()
 	c.takeWitness()
-	c.client.ObserveFromNow(true)
+	const mayBeSlow = true
+	c.client.ObserveFromNow(mayBeSlow)
 	deadline := time.Now().Add(limit)
 	_, err := poll.Until(e.Context(), poll.Options{Budget: limit}, c.client.WorkedAfter(e.faults.Clock.Start))
 	switch {

@@ -132,12 +132,13 @@ type Client struct {
 // Program returns the [Client] for a test of an external program, which is identified only by its name.
 func Program(name string) Client { return Client{Module: name, program: true} }
 
-// NoClient is for a test that speaks the broker's protocol itself, so a failed claim is blamed on the broker. That
-// excludes numbered messages that the test's consumer has received and has not reported as handled.
+// NoClient is for a test that speaks the broker's protocol itself, so a failed claim is blamed on the broker. The broker
+// is not blamed for numbered messages that the test's consumer has received but has not reported as handled.
 var NoClient = Client{none: true}
 
-// Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module
-// is replaced by a fork, "unversioned" if it is built from a directory or is not in the build, and "" for [NoClient] and a [Program].
+// Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module is replaced
+// by a fork, "unversioned" if it is built from a directory or is not in the build, and "" for [NoClient] and a
+// [Program].
 func (c Client) Version() string { return c.private().Version() }
 
 func (c Client) private() subject.Client {

@@ -34,7 +34,8 @@ type Env struct {
 	c        *subject.Case
 	settings settings.Settings
 
-	// Each of these fields owns a part of the test's state. None of them can end the test.
+	// Each of these components owns a part of the test's state. None of them can end the test: they return the reason,
+	// and Env passes it to endIf.
 	scope  *scope.Scope
 	leases *lease.Set
 	faults lifecycle.Faults
@@ -52,7 +53,8 @@ func New(t testing.TB, c Case) *Env {
 	e := newEnv(t, c)
 	e.record.ReportCase()
 	e.t.Cleanup(e.cleanup)
-	e.t.Cleanup(func() { // A failed check ends only this function.
+	// The final checks have a separate clean-up function, which runs first, so that a failed check does not skip e.cleanup.
+	e.t.Cleanup(func() {
 		e.t.Helper()
 		e.endIf(e.judge.RunFinalChecks())
 	})
@@ -68,10 +70,11 @@ func newEnv(t testing.TB, c Case) *Env {
 	}
 	owners := new(hooks.Owners)
 	labelled := panicking.LabelRun(e.t.Name(), e.t.Context())
-	e.scope = scope.New(hooks.With(labelled, owners), e.t.Helper, func(step string, took time.Duration, err error) {
+	noteCleanup := func(step string, took time.Duration, err error) {
 		e.t.Helper()
 		e.judge.NoteCleanup(step, took, err)
-	})
+	}
+	e.scope = scope.New(hooks.With(labelled, owners), e.t.Helper, noteCleanup)
 	if limited, is := e.t.(interface{ Deadline() (time.Time, bool) }); is { // A benchmark has no deadline.
 		if deadline, has := limited.Deadline(); has {
 			e.scope.SetDeadline(deadline)
@@ -81,8 +84,10 @@ func newEnv(t testing.TB, c Case) *Env {
 		e.t.Helper()
 		e.record.Progress(event)
 	}
-	options := lease.Options{Name: e.t.Name(), Case: e.c, Settings: &e.settings, Scope: e.scope, Progress: progress, Helper: e.t.Helper}
-	options.Tally = new(tally.Tally)
+	options := lease.Options{
+		Name: e.t.Name(), Case: e.c, Settings: &e.settings, Scope: e.scope,
+		Progress: progress, Helper: e.t.Helper, Tally: new(tally.Tally),
+	}
 	e.holder = newHolder(options, e.endIf)
 	e.holder.skip = e.Unsupported
 	e.holder.isVerbose = testing.Verbose
@@ -133,6 +138,7 @@ func (e *Env) begin() {
 	}
 }
 
+// endIf ends the test if reason is not nil. The judge decides whether the test fails or is skipped.
 func (e *Env) endIf(reason error) {
 	if reason == nil {
 		return
@@ -232,7 +238,7 @@ func (e *Env) cleanup() {
 	}()
 	e.scope.StopAlarm()
 	if e.judge.NotePanic() {
-		defer e.t.FailNow() // This ends the panic.
+		defer e.t.FailNow() // This stops the panic, which would otherwise abort the package's other tests.
 	}
 	e.judge.Finish()
 	e.leases.HealAll(&e.faults)

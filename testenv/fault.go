@@ -44,7 +44,8 @@ type Fault struct {
 	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
 	causesErrors bool
 	// effect, if it is not nil, returns the fault's own record of how it affected the client, or "".
-	effect   func() string
+	effect func() string
+	// duration is set by For. Zero means that Inject does not heal the fault.
 	duration time.Duration
 	// harms says that the broker no longer matches its spec, even after the fault is healed.
 	harms bool
@@ -59,15 +60,16 @@ type Fault struct {
 	followUps []func(ctx context.Context) error
 	// avoidable says that a new connection or a retry succeeds while the fault is active.
 	avoidable bool
-	lasting   bool
+	// lasting is set by Lasting.
+	lasting bool
 	// endsUnhealed says that the clean-up need not heal the fault: a killed broker would be started only to be stopped.
 	endsUnhealed bool
 }
 
 // Then returns a copy of the fault that calls start after Apply and before Bites. Use it to make the client call that a
 // fault of the network or of single requests should hit. start must not wait for anything that the fault blocks, so run
-// a blocking call with [Env.Go]. With such a fault, the case has no verdict if start takes longer than the budget of
-// the next [Env.Recovers], because start may have hidden a stall.
+// a blocking call with [Env.Go]. With a fault of the network or of single requests, the test ends as an environment
+// failure if start takes longer than the budget of the next [Env.Recovers], because start may have hidden a stall.
 func (f Fault) Then(start func(ctx context.Context) error) Fault {
 	apply := f.Apply
 	if apply == nil || start == nil {
@@ -122,21 +124,24 @@ func (f Fault) budget() time.Duration { return cmp.Or(f.BitesWithin, 30*time.Sec
 
 // stepsOf converts a fault for package lifecycle, leaving Read unset.
 func (h *holder) stepsOf(f Fault) lifecycle.Fault {
+	limit := h.Settings.Scaled(f.budget())
+	hitsNodes := f.hits != nil
+	sparesNodes := hitsNodes && f.hits.nodes != f.hits.nodes.Whole()
 	steps := lifecycle.Fault{
 		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
-		ApplyLimit: h.Settings.Scaled(f.budget()), ProofLimit: h.Settings.Scaled(f.budget()), HealLimit: h.Settings.Scaled(lease.HealLimit),
+		ApplyLimit: limit, ProofLimit: limit, HealLimit: h.Settings.Scaled(lease.HealLimit),
 		Traits: lifecycle.Traits{
 			OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient,
 			MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
-			HitsNodes: f.hits != nil, SparesNodes: f.hits != nil && f.hits.nodes != f.hits.nodes.Whole(),
+			HitsNodes: hitsNodes, SparesNodes: sparesNodes,
 			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,
 			StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 		},
 	}
 	if f.Met != nil {
 		steps.Met = func() bool {
-			limit := poll.Options{Budget: h.Settings.Scaled(5 * time.Second)}
-			_, err := poll.Until(context.WithoutCancel(h.Scope.Context()), limit, NoRetry(f.Met))
+			options := poll.Options{Budget: h.Settings.Scaled(5 * time.Second)}
+			_, err := poll.Until(context.WithoutCancel(h.Scope.Context()), options, NoRetry(f.Met))
 			return err == nil
 		}
 	}
@@ -164,7 +169,8 @@ func describeFrames(request string, responses bool, nth int) string {
 	return request + " requests"
 }
 
-// frameName returns the name of a frame fault. nth selects one frame, and zero selects all.
+// frameName returns the name of a frame fault. nth selects one frame, and zero selects all. become says what happens to
+// the frames, such as "held" or "dropped".
 func frameName(frames fmt.Stringer, nth int, become string) string {
 	if nth > 0 {
 		return frames.String() + " is " + become

@@ -21,14 +21,14 @@ func (b *Broker) takeDown(name string, apply Probe) Fault {
 // Kill returns the fault of a crash: all nodes get SIGKILL, open connections end, and new ones are
 // refused. Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Kill() Fault {
-	b.requireControl("Kill", true)
+	b.requireStoppable("Kill")
 	return b.takeDown(b.nodes.Name()+" is killed", b.nodes.Kill)
 }
 
 // PowerOff returns the fault of a host that disappears: [Broker.Kill] and [Broker.Unreachable]
 // together. The cluster fails over, but clients get no reset, and their dials time out.
 func (b *Broker) PowerOff() Fault {
-	b.requireControl("PowerOff", true)
+	b.requireStoppable("PowerOff")
 	network, process := b.Unreachable(), b.Kill()
 	f := process
 	f.Name = b.nodes.Name() + " is powered off"
@@ -42,7 +42,7 @@ func (b *Broker) PowerOff() Fault {
 // connections are refused. A node that takes longer than 20 s is killed, which the timeline records.
 // Healing restarts the nodes with their data, at the same client addresses.
 func (b *Broker) Stop() Fault {
-	b.requireControl("Stop", true)
+	b.requireStoppable("Stop")
 	f := b.takeDown(b.nodes.Name()+" is stopped", b.nodes.ShutDown)
 	f.BitesWithin = 2*lease.StopGrace + 30*time.Second
 	return f
@@ -51,14 +51,14 @@ func (b *Broker) Stop() Fault {
 // Restart returns a one-shot fault: the broker is stopped (SIGTERM), started again with
 // its data, and ready when Inject returns.
 func (b *Broker) Restart() Fault {
-	b.requireControl("Restart", true)
+	b.requireStoppable("Restart")
 	return Fault{Name: b.nodes.Name() + " is restarted", BitesWithin: changeLimit, ofBroker: true, hits: b}.with(b.nodes.Restart())
 }
 
 // Pause returns the fault of a broker that hangs: its nodes are frozen, and their connections stay open. Healing
 // resumes them.
 func (b *Broker) Pause() Fault {
-	b.requireControl("Pause", false)
+	b.requirePausable("Pause")
 	return Fault{Name: b.nodes.Name() + " is paused", ofBroker: true, hits: b, freezes: true}.with(b.nodes.Pause())
 }
 

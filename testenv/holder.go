@@ -17,8 +17,8 @@ type holder struct {
 
 	leases    *lease.Set
 	scheduler *scheduler.Scheduler
-	// end is called for a mistake in a call that has no error result, such as a fault that the broker cannot take. It
-	// does not return, and neither does skip.
+	// end reports a mistake in a call that has no error result, such as asking for a fault that the broker does not
+	// support. Neither end nor skip returns.
 	end  func(reason error)
 	skip func(format string, args ...any)
 	// isVerbose reports whether the user sees the notes.
@@ -38,7 +38,7 @@ func (h *holder) Init(o lease.Options) {
 	*h = *newHolder(o, func(reason error) { panic(rejectedCall{reason}) })
 }
 
-// rejectedCall unwinds the stack to Try, as t.Fatal does to the end of a test.
+// rejectedCall is the panic value that unwinds the stack to Try. It takes the place of t.Fatal if there is no test.
 type rejectedCall struct{ reason error }
 
 // Try runs call, and returns the error with which a method of a broker would have ended a test, or nil.

@@ -31,7 +31,8 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	}
 	words := wordsOf(t.Name())
 	c.Name = cmp.Or(c.Name, built.TestPackageName()+"/"+strings.Join(words, "-"))
-	c.Claim, c.Issue = cmp.Or(c.Claim, strings.Join(words, " ")), cmp.Or(c.Issue, issue)
+	c.Claim = cmp.Or(c.Claim, strings.Join(words, " "))
+	c.Issue = cmp.Or(c.Issue, issue)
 	c.Broker = cmp.Or(c.Broker, c.Client.private().Built().Broker())
 	e := New(t, c)
 	switch {

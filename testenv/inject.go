@@ -123,20 +123,24 @@ func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 // apply applies the fault, calls the functions of Then, and waits for Bites.
 func (i *Injected) apply(f Fault) error {
 	e := i.env
-	ctx, budget := e.Context(), e.settings.Scaled(f.budget())
+	ctx := e.Context()
+	budget := e.settings.Scaled(f.budget())
 	var timer followUpTimer
 	acted, err := e.leases.Together(i.life, "inject", func() error {
 		return i.life.Inject(context.WithValue(ctx, followUpTimerKey{}, &timer), ctx)
 	})
-	if err == nil && !acted { // Another test of the cohort has applied the fault, but each has its own follow-ups.
-		_, err = poll.Until(ctx, poll.Options{Budget: budget}, poll.NoRetry(poll.InOrder(f.followUps...)))
+	if err == nil && !acted {
+		// Another test of the cohort has applied the fault, but each test calls its own functions of Then.
+		followUps := poll.NoRetry(poll.InOrder(f.followUps...))
+		_, err = poll.Until(ctx, poll.Options{Budget: budget}, followUps)
 	}
 	e.faults.Clock.Hidden = 0
 	if !f.ofLinks { // Other faults often consist of slow steps, so their duration says nothing about the client.
 		return err
 	}
 	e.faults.Clock.Hidden = time.Duration(timer.total.Load())
-	if waitedForClient := timer.running.Load() > 0 || e.faults.Clock.Hidden > budget/2; err != nil && waitedForClient {
+	waitedForClient := timer.running.Load() > 0 || e.faults.Clock.Hidden > budget/2
+	if err != nil && waitedForClient {
 		return fmt.Errorf("%w; %s", err, judge.ThenAdvice)
 	}
 	return err

@@ -41,7 +41,8 @@ func (k *Kafka) Bootstrap() string {
 			if len(running) == 0 {
 				return "", errors.New("no broker is running")
 			}
-			return k.control.Link(running[int(turn.Add(1)-1)%len(running)]).Address(), nil
+			next := int(turn.Add(1)-1) % len(running)
+			return k.control.Link(running[next]).Address(), nil
 		})
 		k.other.bootstrap = l
 	}
@@ -91,7 +92,8 @@ func (k *Kafka) Redirect(address string, to *Broker) Fault {
 func (k *Kafka) linkAtAddress(address string) *link.Link {
 	k.other.mu.Lock()
 	defer k.other.mu.Unlock()
-	for _, l := range slices.Concat(slices.Collect(maps.Values(k.nodes.Links())), k.other.former, []*link.Link{k.other.bootstrap}) {
+	current := slices.Collect(maps.Values(k.nodes.Links()))
+	for _, l := range slices.Concat(current, k.other.former, []*link.Link{k.other.bootstrap}) {
 		if l != nil && (l.Address() == address || k.control.Topology.Advertised(l.Address()) == address) {
 			return l
 		}

@@ -101,6 +101,7 @@ func (k *Kafka) AddPartitions(topic string, n int) Fault {
 	return Fault{Name: fmt.Sprintf("partitions are added to %q%s", topic, k.nodes.Suffix())}.with(k.control.AddPartitions(topic, n))
 }
 
+// withErrors returns a fault whose effect on a client is an error response.
 func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
 	return Fault{Name: name + k.nodes.Suffix(), causesErrors: !k.control.Opaque()}.with(steps)
 }
@@ -134,7 +135,8 @@ func (k *Kafka) MoveCoordinator(group string) Fault {
 //
 // Share groups and the groups of Kafka Streams and Kafka Connect are rejected.
 func (k *Kafka) Rebalance(group string) Fault {
-	return k.withMember(fmt.Sprintf("another member joins group %q", group), group, false)
+	const restarts = false
+	return k.withMember(fmt.Sprintf("another member joins group %q", group), group, restarts)
 }
 
 // KeepRebalancing returns the fault of a member that keeps restarting: it starts the next rebalance of a consumer group
@@ -143,7 +145,8 @@ func (k *Kafka) Rebalance(group string) Fault {
 // In a group of KIP-848, no member can block a rebalance. There, the member repeatedly takes its partitions and leaves,
 // and the fault takes effect when it has taken them twice. The limits of [Kafka.Rebalance] apply.
 func (k *Kafka) KeepRebalancing(group string) Fault {
-	return k.withMember("the group keeps rebalancing", group, true)
+	const restarts = true
+	return k.withMember("the group keeps rebalancing", group, restarts)
 }
 
 // EvictMembers returns a one-shot fault: the coordinator removes every member of a consumer group, as it does after a
@@ -154,7 +157,8 @@ func (k *Kafka) EvictMembers(group string) Fault {
 }
 
 func (k *Kafka) withMember(name, group string, restarts bool) Fault {
-	// A member has looked the group up through the links, but they cannot always see that request.
+	// A client in the group has looked it up through the links. The links do not record that request if it is encrypted,
+	// or if the case has no client under test.
 	mayBeOfClient := func() bool {
 		return k.control.Opaque() || k.holder.Case.Client.IsNone || slices.Contains(k.holder.leases.Observed().Values("group"), group)
 	}

@@ -90,17 +90,18 @@ func (k *Kafka) openReference() {
 
 func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 	distribution, err := kafka.Jars(spec.Version)
-	topology := k.control.Topology
-	topology.Config = spec.Config
-	if err == nil {
-		err = cmp.Or(topology.Check(spec.Version), k.control.Security.Check(spec.Version, spec.Config))
-	}
 	if err != nil {
 		return lease.Plan{}, err
 	}
+	topology := k.control.Topology
+	topology.Config = spec.Config
+	if err := cmp.Or(topology.Check(spec.Version), k.control.Security.Check(spec.Version, spec.Config)); err != nil {
+		return lease.Plan{}, err
+	}
 	distribution.Image = kafka.Layout.In(spec.Image)
-	// Only the harness's own plaintext listener can be rewritten.
-	custom := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(slices.Collect(maps.Values(spec.BrokerConfig)), kafka.SetsListeners)
+	// Concurrent tests need rewritten addresses, which the links can provide only for the harness's own listener.
+	brokerConfigs := slices.Collect(maps.Values(spec.BrokerConfig))
+	setsListeners := kafka.SetsListeners(spec.Config) || slices.ContainsFunc(brokerConfigs, kafka.SetsListeners)
 	nodes, err := lease.LimitData(kafka.Nodes(distribution, topology, k.control.Security), spec.DataLimit, spec.Config,
 		"log.dir", "log.dirs", "metadata.log.dir")
 	if err != nil {
@@ -111,7 +112,7 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 		Version:    spec.Version,
 		Image:      spec.Image,
 		Secured:    k.control.Security.Any(),
-		Concurrent: !custom && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
+		Concurrent: !setsListeners && !spec.HostNames && !kafka.HasOneAddress(spec.Version),
 		Frames:     k.readableFrames,
 		NewLinks:   k.newLinks,
 		UsesLinks:  kafka.HasOneAddress(spec.Version),
@@ -156,9 +157,11 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 		Standstill: k.control.LacksMajority,
 		Rejection:  k.rejection,
 		Step: func() map[string]string {
-			set := kafka.ProtocolOf(spec.Version)
-			maps.DeleteFunc(set, func(key, _ string) bool { _, own := spec.Config[key]; return own })
-			return set
+			protocol := kafka.ProtocolOf(spec.Version)
+			for key := range spec.Config { // The case's own settings take precedence.
+				delete(protocol, key)
+			}
+			return protocol
 		},
 		VerifyChange: k.control.VerifyChange,
 		Handshakes:   map[string]lease.Handshake{kafka.ClientPort: kafka.HandshakeOver(k.control.Security.Protocol(spec.Config))},
@@ -169,12 +172,14 @@ func (k *Kafka) plan(spec KafkaSpec) (lease.Plan, error) {
 }
 
 // inspect installs the layers of a link. From the client to the broker, they count traffic, record request versions,
-// inject frame faults, cache lookups and rewrite addresses. Private links always terminate TLS, because they have to
-// rewrite.
+// inject frame faults, cache lookups and rewrite addresses. On a shared cluster, the test's private links always
+// terminate TLS, because they have to rewrite the addresses in responses.
 func (k *Kafka) inspect(_ string, l *link.Link) {
 	c, leases := k.control, k.holder.leases
-	layers := rewrite.Responses(k.nodes.Plan().Cache.Behind(c.Wire.At(l)), rewrite.Kafka(k.nodes.Routes()))
+	layers := k.nodes.Plan().Cache.Behind(c.Wire.At(l))
+	layers = rewrite.Responses(layers, rewrite.Kafka(k.nodes.Routes()))
 	layers = leases.Tap(l, frames.Tally, k.sent.at(l).Watch(layers))
+	configs := append(slices.Collect(maps.Values(c.Topology.BrokerConfig)), c.Topology.Config)
 	switch {
 	case !c.Protocol.TLS():
 	case k.nodes.IsShared():
@@ -182,7 +187,7 @@ func (k *Kafka) inspect(_ string, l *link.Link) {
 		asBroker, asClient := c.Security.LinkTLS()
 		layers = rewrite.TLS(layers, asBroker, asClient)
 	case k.holder.Case.NoFault: // The case may be about the TLS handshake, and has no recovery to judge.
-	case c.Security.Any() && leases.ReadsTLS(append(slices.Collect(maps.Values(c.Topology.BrokerConfig)), c.Topology.Config)...):
+	case c.Security.Any() && leases.ReadsTLS(configs...):
 		c.TerminatesTLS.Store(true)
 		layers = rewrite.TLSOfClients(layers, c.LinkTLS)
 	}
@@ -207,7 +212,8 @@ func (s *sentRequests) at(l *link.Link) *kafka.Requests {
 	return requests.(*kafka.Requests)
 }
 
-// versionsLimit is short, because a wait is in progress. A broker that does not respond has rejected nothing.
+// versionsLimit is the timeout for asking a broker which API versions it accepts. It is short because the request delays
+// a wait that is in progress. A broker that does not respond in time counts as having rejected nothing.
 const versionsLimit = 2 * time.Second
 
 // rejection describes a request that clients have sent at least the given number of times, in a version that the broker
@@ -237,8 +243,8 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 }
 
 // loggedRejection looks for a rejection in the broker's log, for links that see only encrypted bytes. Their cluster is
-// not shared, so the log is about this test's clients. A single entry may come from a client that has chosen another
-// version since.
+// not shared, so the log is about this test's clients. Several entries are required, because a single one may come from
+// a client that has chosen another version since.
 func (k *Kafka) loggedRejection(id, times int) string {
 	node := k.part(kafka.NodeName(id)).nodes.Processes()[0]
 	log, _ := logfile.ReadFrom(node.LogFile(), k.nodes.LogFrom(node)) // Without a log there is no evidence.

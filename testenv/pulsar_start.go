@@ -144,12 +144,14 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 	}, nil
 }
 
-// inspect makes a link count traffic, inject frame faults, cache lookups and rewrite addresses. Private links always
-// terminate TLS, because they have to rewrite.
+// inspect makes a link count traffic, inject frame faults, cache lookups and rewrite addresses. On a shared cluster, the
+// test's private links always terminate TLS, because they have to rewrite the addresses in responses.
 func (p *Pulsar) inspect(l *link.Link, config map[string]string) {
-	layers := rewrite.Responses(p.nodes.Plan().Cache.Behind(p.wire.Inspect), rewrite.Pulsar(p.nodes.Routes()))
+	layers := p.nodes.Plan().Cache.Behind(p.wire.Inspect)
+	layers = rewrite.Responses(layers, rewrite.Pulsar(p.nodes.Routes()))
 	layers = p.holder.leases.Tap(l, frames.Tally, layers)
-	p.terminatesTLS = p.security.TLS && (p.nodes.IsShared() || !p.holder.Case.NoFault && p.holder.leases.ReadsTLS(config))
+	readsRequests := !p.holder.Case.NoFault && p.holder.leases.ReadsTLS(config)
+	p.terminatesTLS = p.security.TLS && (p.nodes.IsShared() || readsRequests)
 	switch {
 	case !p.terminatesTLS:
 	case p.nodes.IsShared():

@@ -76,7 +76,7 @@ type RocketMQ struct {
 	wire *framing.Rules
 	// intercepted is the relay behind the link of the proxy, or nil.
 	intercepted *Relay
-	// topics and groups have the names in remoting requests as keys.
+	// topics and groups are sets of the names that clients have sent in remoting requests.
 	topics, groups *sync.Map
 	// changed holds the client's current credentials, or nil if no fault has changed them.
 	changed atomic.Pointer[rocketmq.Login]

@@ -35,8 +35,10 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 	if err := spec.pick(h); err != nil {
 		return nil, err
 	}
-	spec.Brokers, spec.Proxies = cmp.Or(spec.Brokers, 1), cmp.Or(spec.Proxies, 1)
-	r := &RocketMQ{Broker: &Broker{holder: h},
+	spec.Brokers = cmp.Or(spec.Brokers, 1)
+	spec.Proxies = cmp.Or(spec.Proxies, 1)
+	r := &RocketMQ{
+		Broker:  &Broker{holder: h},
 		brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated,
 		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(),
 	}
@@ -72,7 +74,7 @@ func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
 		if r.holder.isVerbose() {
 			continue
 		}
-		// The log of a passing test is not shown.
+		// Without -v, go test hides the log of a passing test, so the warning is also printed, once for each process.
 		if _, isPrinted := printedWarnings.LoadOrStore(text, true); !isPrinted {
 			fmt.Fprintln(os.Stderr, text)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
-// usualDowntime is long enough for the Feed of a numbered topic to append messages that no instance is there to get.
+// usualDowntime is long enough for the Feed of a numbered topic to append messages while no instance is running.
 const usualDowntime = time.Second
 
 // Service is the service under test, which runs in the test's process. [Env.RunService] returns one.
@@ -19,9 +19,9 @@ type Service struct{ runner *service.Runner }
 // the clients, works until its context is canceled, closes the clients and returns. The context is also canceled when
 // the test ends, and before the witness of [Env.WitnessAfterClose].
 //
-// If run panics, or returns before its context is canceled, the check service/keeps-running fails, in place of the next
-// wait that does not succeed. If a supervisor restarts your service after an error, put that loop into run. An error that
-// run returns after the cancellation is only noted in the timeline.
+// If run panics, or returns before its context is canceled, the check service/keeps-running fails. That failure is
+// reported in place of the next wait that does not succeed. If a supervisor restarts your service after an error, put
+// that loop into run. An error that run returns after the cancellation is only noted in the timeline.
 func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	e.t.Helper()
 	if run == nil {

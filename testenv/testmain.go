@@ -28,9 +28,9 @@ func schedulerLimits() scheduler.Limits {
 	limits.Exclusive = 3
 	limits.Dedicated = unlimited
 	if maxBrokers > 0 {
-		// All parallel tests have begun, so only a sequential one can still ask for an idle cluster.
 		limits.Exclusive = maxBrokers
 		limits.Dedicated = maxBrokers
+		// SetBrokers lets all parallel tests begin together, so only a sequential test can still ask for an idle cluster.
 		limits.IdleTime = 5 * time.Second
 	} else if f := flag.Lookup("test.parallel"); f != nil {
 		tests, _ := strconv.Atoi(f.Value.String())

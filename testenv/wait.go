@@ -146,6 +146,7 @@ func checkWait(claim string, budget time.Duration, probe Probe) error {
 	return nil
 }
 
+// passed returns the result of a wait, or ends the test if end is not nil.
 func (e *Env) passed(passed bool, end error) bool {
 	e.t.Helper()
 	e.endIf(end)
@@ -174,7 +175,7 @@ type NamedCheck struct {
 //
 // needs lists the other components and the check IDs that this check depends on. A [Stall] or [Violation] of this check
 // counts as a consequence, not a new failure, once its own or a needed component has stalled or panicked, or a needed
-// check has failed. So does the symptom with which a needed check has failed.
+// check has failed. Any other symptom counts as a consequence if a needed check has failed with the same symptom.
 func (e *Env) Named(id string, needs ...string) NamedCheck {
 	e.t.Helper()
 	c := judge.Check{ID: id, Needs: needs}
