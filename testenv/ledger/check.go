@@ -33,8 +33,7 @@ const (
 	// InPlace allows a duplicate only directly after the same message, among the messages of its key. A non-idempotent
 	// producer that sends one message at a time stores such duplicates when it retries.
 	InPlace
-	// Anywhere allows a message to arrive again at any time until it is [Reader.Committed]: at
-	// least once.
+	// Anywhere allows a message to arrive again at any time until it is [Reader.Committed]: at least once.
 	Anywhere
 )
 
@@ -50,8 +49,8 @@ func (r *Reader) Check(limits Limits) error {
 	}
 	type place struct{ latest, greatest int }
 	places := map[string]place{} // by key
-	came := map[Message]bool{}
-	reported := map[Message]bool{} // as repeated or as never sent
+	arrived := map[Message]bool{}
+	reported := map[Message]bool{} // These are already listed as repeated or as never sent.
 	for _, d := range r.reads {
 		m := d.Message
 		outcome := r.ledger.outcomes[m]
@@ -67,7 +66,7 @@ func (r *Reader) Check(limits Limits) error {
 		}
 		at, begun := places[m.Key]
 		switch {
-		case came[m]:
+		case arrived[m]:
 			allowed := limits.Repeats == Anywhere || limits.Repeats == InPlace && at.latest == m.Number
 			if (!allowed || d.committed) && !reported[m] {
 				e.Repeated = append(e.Repeated, m)
@@ -76,7 +75,7 @@ func (r *Reader) Check(limits Limits) error {
 		case begun && m.Number < at.greatest && !limits.AnyOrder:
 			e.Late = append(e.Late, Late{m, at.greatest})
 		}
-		came[m] = true
+		arrived[m] = true
 		if !begun {
 			at.greatest = m.Number
 		}
@@ -111,9 +110,12 @@ func (r *Reader) unread(missing []Message, anyOrder bool) int {
 			greatest[m.Key] = m.Number
 		}
 	}
-	count, behind := 0, map[string]bool{}
+	count := 0
+	behind := map[string]bool{}
 	for _, m := range slices.Backward(missing) {
-		if n, begun := greatest[m.Key]; !begun || m.Number > n || anyOrder && behind[m.Key] {
+		n, begun := greatest[m.Key]
+		isUnreached := !begun || m.Number > n
+		if isUnreached || anyOrder && behind[m.Key] {
 			count++
 			behind[m.Key] = true
 		}

@@ -80,7 +80,8 @@ type arrears struct {
 	owed map[unit]tally.Owed
 }
 
-// noteArrears precedes each fault, which may clear a debt by making the broker deliver the message again.
+// noteArrears records the arrears before each fault. The fault may make the broker redeliver these messages, which
+// would hide that their acknowledgements were overdue.
 func (t *Topic) noteArrears() {
 	owed := t.owed()
 	maps.DeleteFunc(owed, func(_ unit, m tally.Owed) bool { return !m.IsBehind })
@@ -89,8 +90,8 @@ func (t *Topic) noteArrears() {
 	}
 }
 
-// lapsed returns the units of the arrears that the consumer had handled by then, and that came again without an attempt to
-// acknowledge them. Each has the time for which its handler had been done.
+// lapsed returns the units of the arrears that the consumer had handled before the fault, and that were redelivered
+// before it tried to acknowledge them. It maps each unit to the time from its handling to the fault.
 func (t *Topic) lapsed(topic *check.Topic, a arrears) map[unit]time.Duration {
 	owed := maps.Clone(a.owed)
 	maps.DeleteFunc(owed, func(_ unit, m tally.Owed) bool { return !hooks.Of(t.env).Leases.Tally().HasLapsed(m) })
@@ -148,15 +149,16 @@ func (t *Topic) judgeAcknowledgements(topic *check.Topic, budget time.Duration) 
 	t.report.Conclude(c, t.describeGap(topic, left, limit))
 }
 
-// overdueAtFaults returns the messages that had been left out of the acknowledgements for longer than the limit when a fault
-// began. It counts those whose time the fault has cut short.
+// overdueAtFaults returns the messages that had been left out of the acknowledgements for longer than the limit when a
+// fault began. The other lapsed messages are counted as excused, because the fault cut their time short.
 func (t *Topic) overdueAtFaults(topic *check.Topic, limit time.Duration) []check.Placed {
 	t.report.T.Helper()
 	isOverdue := map[unit]bool{}
 	isCutShort := map[unit]bool{}
 	for _, a := range t.group.arrears {
 		for u, waited := range t.lapsed(topic, a) {
-			if m := a.owed[u]; waited > limit && (m.IsPassedOver || m.IsNeglected) {
+			isLeftOut := a.owed[u].IsPassedOver || a.owed[u].IsNeglected
+			if waited > limit && isLeftOut {
 				isOverdue[u] = true
 			} else {
 				isCutShort[u] = true

@@ -93,7 +93,8 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form clientcal
 		b.store = s
 		b.hidesDelivered = s.isShared
 		if !hooks.OfBroker(k).IsAttached() {
-			// Only a share group needs this, and a broker that rejects it has none.
+			// Only a share group needs this setting. A broker that rejects it has no share groups, so the error is
+			// ignored.
 			if kafka.ShareFromStart(env.Context(), slices.Collect(maps.Values(k.AdminAddresses()))[0], spec.Group) == nil {
 				env.Note("if %q is a share group, the harness has made it begin with the first record", spec.Group)
 			}
@@ -101,7 +102,8 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form clientcal
 	}
 	b.withholds = func(ctx context.Context) (string, error) {
 		g, err := client.Describe(ctx, spec.Group)
-		if g.ServerSide && slices.Contains(g.Topics, spec.Name) && g.Clients > 0 && g.Owned == 0 {
+		isSubscribed := slices.Contains(g.Topics, spec.Name) && g.Clients > 0
+		if g.ServerSide && isSubscribed && g.Owned == 0 {
 			return "the consumer is a member of its group, and the broker has assigned it no partition", nil
 		}
 		return "", err
@@ -125,7 +127,9 @@ func retentionOnKafka(ctx context.Context, k *testenv.Kafka, topic string) map[s
 		if config, err := kafka.DescribeTopicConfigs(ctx, address, k.Version(), topic); err == nil {
 			deletes := strings.Contains(config["cleanup.policy"], "delete")
 			maps.DeleteFunc(config, func(name, _ string) bool {
-				return name != "cleanup.policy" && (!deletes || name != "retention.ms" && name != "retention.bytes")
+				isLimit := name == "retention.ms" || name == "retention.bytes"
+				isRelevant := name == "cleanup.policy" || deletes && isLimit
+				return !isRelevant
 			})
 			return config
 		}
@@ -165,7 +169,7 @@ func (s kafkaStore) isShared() bool { return s.kind.Load() == "share" }
 
 func (s kafkaStore) Committed(ctx context.Context, partitions int) ([]int64, error) {
 	if s.kind != nil && s.kind.Load() == nil {
-		if kind, _ := s.Client.ProtocolType(ctx, s.Group); kind != "" { // The next call asks again.
+		if kind, _ := s.Client.ProtocolType(ctx, s.Group); kind != "" { // After an error, the next call retries.
 			s.kind.Store(kind)
 		}
 	}

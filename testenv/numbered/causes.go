@@ -8,8 +8,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// withEarlyCommit adds to the error of a loss on Kafka the commit that has caused it, if the client has committed past a
-// message that it had received, before its handler got that far.
+// withEarlyCommit adds the cause to the error of a loss on Kafka, if the client has committed past a message that it
+// had received but not yet handled.
 func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 	if f.kind != onKafka || f.hides || !p.isCommitted {
 		return err
@@ -30,7 +30,7 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 	return err
 }
 
-// ofDeparture returns the evidence about a Kafka consumer that has left its group for good.
+// ofDeparture returns the evidence about a Kafka consumer that has left its group and has not rejoined.
 func (f facts) ofDeparture() verdict.Signs {
 	if f.kind != onKafka || !f.isUndisturbed || f.members > 0 {
 		return verdict.Signs{}

@@ -86,12 +86,12 @@ func (t *Topic) noDuplicates() check.Check {
 	case slices.Contains(t.env.Observed("idempotence"), "off"):
 		return withHint(c, "make the producer idempotent, and leave retries to it")
 	}
-	return withHint(c, "") // The claims' hint names a field that a case does not have.
+	return withHint(c, "") // The default hint is for conformance suites, and names a field that a case does not have.
 }
 
-// awaitLateMessages rereads the topic while acknowledged messages are missing, since they may be in the producer's
-// buffer, and since a read that overlaps a compaction sees only a part of its work. It returns the latest read, and the
-// messages in it that the first read lacked. Messages acknowledged since the first read are not required.
+// awaitLateMessages rereads the topic while acknowledged messages are missing. They may still be in the producer's
+// buffer, or the read may have overlapped a compaction and seen only a part of its work. It returns the latest read,
+// and the messages in it that the first read lacked. Messages acknowledged since the first read are not required.
 func (t *Topic) awaitLateMessages(first *check.Topic) (*check.Topic, []check.Violation) {
 	t.report.T.Helper()
 	missing := first.Evaluate(check.TopicNoLoss).Violations
@@ -159,8 +159,6 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 	if complete {
 		limit := owners.Settings.Scaled(budget)
 		owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: time.Now(), Counted: took, Limit: limit})
-	}
-	if complete {
 		topic = t.watchConsumer(topic, budget)
 	}
 	if topic == nil {
@@ -244,6 +242,7 @@ func (t *Topic) noteUnwritten() {
 	}
 }
 
+// isReadOnly reports whether the fault that prevented the reference client's writes is still active.
 func (t *Topic) isReadOnly() bool { return t.preventsWrites != nil && t.preventsWrites.IsActive() }
 
 // awaitHandled checks that all messages of topic are handled within the budget. It returns false if topic is nil.
@@ -294,7 +293,8 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 	t.rejectUnseenMode(topic, unhandled)
 	latest := t.reread(topic)
 	gone := slices.DeleteFunc(slices.Clone(unhandled), func(m check.Violation) bool { return latest.Copies(m.ID) > 0 })
-	err := t.considerUndelivered(unhandled, fmt.Errorf("after %v, %w", limit, check.Listing(c.Heading, t.report.WithNames(unhandled))))
+	listed := check.Listing(c.Heading, t.report.WithNames(unhandled))
+	err := t.considerUndelivered(unhandled, fmt.Errorf("after %v, %w", limit, listed))
 	err = t.explainRemoved(latest, len(unhandled), gone, err)
 	if owed := t.stillOwed(latest, unhandled); len(owed) > 0 {
 		c, err = t.explainUnhandled(c, check.Result{Violations: slices.Concat(gone, owed)}, err)
@@ -507,8 +507,8 @@ func (t *Topic) withReference(step func(context.Context) error) {
 	}
 }
 
-// takeWitness makes the reference client the witness until restore is called. It can only show that the broker is at
-// fault. While a fault prevents writes, there is no witness.
+// takeWitness makes the reference client the witness until restore is called. Its failure blames the broker, but its
+// success says nothing about the client under test. While a fault prevents writes, there is no witness.
 func (t *Topic) takeWitness() (restore func()) {
 	if t.isReadOnly() {
 		return hooks.Of(t.env).Judge.WithWitness("", nil)

@@ -38,11 +38,13 @@ type group struct {
 	judgedRepeats int64
 	// watchedUntil is when the latest watch of [Spec.WatchFor] ended.
 	watchedUntil time.Time
-	// warnedSetbacks counts the small setbacks that have been reported. hasGap says that unacknowledged messages have, and
-	// hasSurplus that repeats without a delivery have.
-	warnedSetbacks     int
-	hasGap, hasSurplus bool
-	arrears            []arrears
+	// warnedSetbacks counts the small setbacks that have been reported.
+	warnedSetbacks int
+	// hasGap says that unacknowledged messages have been reported.
+	hasGap bool
+	// hasSurplus says that messages have been reported that were handled more often than they were delivered.
+	hasSurplus bool
+	arrears    []arrears
 	// excused has the numbers of the messages that the result counts as excused.
 	excused map[int]bool
 

@@ -17,8 +17,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Kafka's compaction explains a missing message only if its key says that the cleaner could remove it, and a missing
-// offset says that the cleaner has done so. It frees the consumer only if that has not received the offset before.
+// Kafka's compaction explains a missing message only if its key shows that the cleaner could remove it, and a missing
+// offset shows that the cleaner has done so. The consumer is excused only if it had not already received that offset.
 
 // keyed is what the rule of compaction knows of a message. Its times are the numbers of history events.
 type keyed struct {
@@ -61,7 +61,8 @@ func compacted(missing []keyed, stored iter.Seq[keyed]) (explained []history.ID)
 	}
 	for _, m := range missing {
 		for _, e := range remaining[m.key] {
-			if hasEarlier := e.acknowledged < m.sent || m.isQueued && e.queued < m.id; !hasEarlier {
+			hasEarlier := e.acknowledged < m.sent || m.isQueued && e.queued < m.id
+			if !hasEarlier {
 				explained = append(explained, m.id)
 				break
 			}
@@ -83,8 +84,8 @@ func superseded(unhandled []keyed, handled iter.Seq[keyed]) []keyed {
 // isCompactable reports whether the topic can be a compacted Kafka topic, which rejects messages without keys.
 func (t *Topic) isCompactable() bool { return t.backend.kind == onKafka && t.spec.Keys > 0 }
 
-// readPolicy asks the broker how it removes messages. An old or an attached broker may not tell, and the missing offsets are
-// then the only evidence of a compaction.
+// readPolicy asks the broker how it removes messages. An old or an attached broker may not report its policy. Both
+// results are then true, and the missing offsets are the only evidence of a compaction.
 func (t *Topic) readPolicy() (mayCompact, mayDelete bool) {
 	if !t.isCompactable() {
 		return false, true
@@ -120,7 +121,8 @@ func setOf(messages []history.ID) map[history.ID]bool {
 	return set
 }
 
-// remaining yields the records of a read. One that is no numbered message, such as a tombstone, replaces messages too.
+// remaining yields the records of a read. It includes those that are not numbered messages, such as tombstones, because
+// they replace messages too.
 func (t *Topic) remaining(v *check.View) iter.Seq[keyed] {
 	return func(yield func(keyed) bool) {
 		for partition, records := range v.Read.Partitions {
@@ -138,8 +140,8 @@ func (t *Topic) remaining(v *check.View) iter.Seq[keyed] {
 	}
 }
 
-// reached yields the messages that the consumer is done with. Handled cannot report a tombstone, so a record that is no
-// numbered message counts once the consumer has handled a later message of its partition.
+// reached yields the messages that the consumer is done with. Handled cannot report a tombstone, so a record that is
+// not a numbered message counts once the consumer has handled a later message of its partition.
 func (t *Topic) reached(v *check.View) iter.Seq[keyed] {
 	return func(yield func(keyed) bool) {
 		for id := range v.All().IDs() {
@@ -169,7 +171,7 @@ func (t *Topic) findReplaced(v *check.View, messages []history.ID) []history.ID 
 	return compacted(t.allKeyed(v.State, missing), t.remaining(v))
 }
 
-// findSuperseded returns those of the messages that the consumer has made up for with a later one of their key.
+// findSuperseded returns those of the messages for whose key the consumer has handled a message that may be later.
 func (t *Topic) findSuperseded(v *check.View, messages []history.ID) []history.ID {
 	found := superseded(t.allKeyed(v.State, messages), t.reached(v))
 	return seq.Map(found, func(m keyed) history.ID { return m.id })
@@ -227,12 +229,12 @@ func (t *Topic) demands() []tally.Demand {
 	return all
 }
 
-// earlierDemands has the group's fetches as the links knew them before each fault. A restarted service may bring a second
-// reader, whose fetches they cannot tell from the group's.
+// earlierDemands has the group's fetches as the links knew them before each fault. They are saved because a restarted
+// service may add a second reader, after which the links cannot tell which fetches are the group's.
 type earlierDemands [][]tally.Demand
 
-// hasConsumed reports whether the group had received and committed an offset before a fault. It may fetch an uncommitted
-// one again, and find it compacted.
+// hasConsumed reports whether the group had received and committed an offset before a fault. Receiving it is not
+// enough, because the group may fetch an uncommitted offset again, and find it compacted.
 func (e earlierDemands) hasConsumed(at location) bool {
 	return slices.ContainsFunc(e, func(demands []tally.Demand) bool {
 		d := demands[at.partition]
@@ -271,23 +273,25 @@ func (s *survey) reasonAt(at *location) reason {
 // selects those that the caller asks about.
 func (t *Topic) findAbsent(s *survey, choose func(*check.View, []history.ID) []history.ID) []absent {
 	return check.Query(s.Topic, func(v *check.View) []absent {
-		missing := idsOf(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) }))
+		isMissing := func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) }
+		missing := idsOf(v.WhereSent(isMissing))
 		isReplaced := setOf(t.findReplaced(v, choose(v, missing)))
-		homes := map[string][]int{}
+		partitionsOfKey := map[string][]int{}
 		for m := range t.remaining(v) {
-			if !slices.Contains(homes[m.key], m.partition) {
-				homes[m.key] = append(homes[m.key], m.partition)
+			if !slices.Contains(partitionsOfKey[m.key], m.partition) {
+				partitionsOfKey[m.key] = append(partitionsOfKey[m.key], m.partition)
 			}
 		}
 		return seq.Map(missing, func(id history.ID) absent {
-			return absent{id: id, at: t.pace.locationOf(id), partitions: homes[t.keyOfID(id)], isReplaced: isReplaced[id]}
+			return absent{id: id, at: t.pace.locationOf(id), partitions: partitionsOfKey[t.keyOfID(id)], isReplaced: isReplaced[id]}
 		})
 	})
 }
 
 func allMessages(_ *check.View, messages []history.ID) []history.ID { return messages }
 
-// explainUnstored returns the messages that compaction has removed, and the least number of those that only seem so.
+// explainUnstored returns the messages that compaction has removed. excess is the minimum number of messages whose keys
+// fit a compaction, but for which no offset is missing.
 func (t *Topic) explainUnstored(s *survey) (explained []history.ID, excess int) {
 	return s.gaps.explain(t.findAbsent(s, allMessages), anyOffset)
 }
@@ -327,8 +331,8 @@ func (t *Topic) markCompacted() {
 	}
 }
 
-// releaseCompacted frees the consumer from the messages that compaction has kept from it, if it has moved past one of the
-// unhandled messages. It reads the topic again, since the cleaner keeps working.
+// releaseCompacted excuses the consumer from the messages that compaction removed before it fetched them. It does so
+// only once the consumer has moved past an unhandled message. It rereads the topic, because the cleaner keeps working.
 func (t *Topic) releaseCompacted(topic *check.Topic, unhandled []check.Violation) {
 	if t.readsCompacted() {
 		t.release(check.ConsumerComplete, byView, t.findLeftOut(topic))
@@ -376,8 +380,8 @@ func (t *Topic) considerUndelivered(unhandled []check.Violation, err error) erro
 	return err
 }
 
-// rejectDeletedKeys ends the case without a verdict if tombstones would explain all missing messages. The cleaner removes a
-// tombstone too after delete.retention.ms, and only one more missing offset is then left of it.
+// rejectDeletedKeys ends the case without a verdict if tombstones would explain all missing messages. The cleaner also
+// removes a tombstone after delete.retention.ms, so its only trace is one more missing offset.
 func (t *Topic) rejectDeletedKeys(s *survey, missing []check.Violation, isUsable func(location) bool) {
 	t.report.T.Helper()
 	isMissing := setOf(idsOf(missing))

@@ -38,7 +38,7 @@ type excuses struct {
 	counted map[excusedMessage]bool
 	// earlierDemands is empty unless the topic may be compacted.
 	earlierDemands earlierDemands
-	// tombstones is the number of empty values that it counts.
+	// tombstones is the number of empty values that the result already counts.
 	tombstones int
 }
 
@@ -61,7 +61,7 @@ func (t *Topic) release(by check.Check, why reason, messages []history.ID) {
 	}
 }
 
-// countExcused adds messages to the result's line, unless it has them for that check.
+// countExcused adds messages to the result's count of excused messages. Each message is counted once for each check.
 func (t *Topic) countExcused(c check.Check, why reason, messages []history.ID) {
 	t.report.T.Helper()
 	if t.excuses.counted == nil {
@@ -127,13 +127,15 @@ func (t *Topic) countUnplaced(topic *check.Topic) {
 }
 
 // countAcknowledged counts each message that was acknowledged before a read or released, and for which reasonOf returns
-// a reason. It asks about all of them, so that no way of passing a check can stay out of the result.
+// a reason. It calls reasonOf for every such message, so that the result shows every message that the check did not
+// require.
 func (t *Topic) countAcknowledged(topic *check.Topic, c check.Check, reasonOf func(*check.View, history.ID) reason) {
 	t.report.T.Helper()
 	isOwed := make([]bool, t.history.Len()+1)
 	for e := range t.history.EventsOf(history.Acknowledged, history.Excused) {
-		isRelevant := e.Kind == history.Acknowledged && e.Seq <= topic.Read.AsOf ||
-			e.Kind == history.Excused && c.ID == check.ConsumerComplete.ID
+		precedesRead := e.Kind == history.Acknowledged && e.Seq <= topic.Read.AsOf
+		isReleased := e.Kind == history.Excused && c.ID == check.ConsumerComplete.ID
+		isRelevant := precedesRead || isReleased
 		for id := range e.IDs() {
 			if isRelevant && int(id) < len(isOwed) {
 				isOwed[id] = true

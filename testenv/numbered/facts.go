@@ -99,9 +99,10 @@ func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 	i := slices.IndexFunc(later, func(p check.Placed) bool { return p.ID == id })
 	overtaken := seq.Filter(later[:i], func(p check.Placed) bool { return p.Partition == later[i].Partition })
 	s := t.aboutMessage(t.facts(topic).ofOrder(later[i], overtaken), topic, id)
-	s.Handled = describeArrivals(placedWhere(topic, func(_ *check.View, p check.Placed) bool {
+	handled := placedWhere(topic, func(_ *check.View, p check.Placed) bool {
 		return p.Partition == later[i].Partition && p.Handled > 0
-	}), id)
+	})
+	s.Handled = describeArrivals(handled, id)
 	return s
 }
 
@@ -136,14 +137,15 @@ func (t *Topic) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs 
 
 func (t *Topic) signsOfLostSends(checked, missing int) verdict.Signs {
 	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
-		reported := t.sends.read().acknowledged // The links count a confirmation before the client receives it.
+		// The producer's count is read first, because the links count a confirmation before the client receives it.
+		reported := t.sends.read().acknowledged
 		return facts{requests: counted.Read(), onlyQueues: t.spec.OnlyQueues}.ofLostSends(reported, int64(checked), int64(missing))
 	})
 }
 
 func (t *Topic) signsOfRepeatedSends(*check.Topic, history.ID) verdict.Signs {
 	return t.awaitSigns(func(counted *tally.Tally) verdict.Signs {
-		sent := counted.SentTo(t.Name) // A message is given before it is sent.
+		sent := counted.SentTo(t.Name) // This count is read first, because a message is queued before it is sent.
 		return facts{requests: counted.Read()}.ofRepeatedSends(t.sends.read().queued, sent)
 	})
 }

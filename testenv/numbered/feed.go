@@ -141,7 +141,9 @@ func (l *appendLog) check(partition int, limit time.Duration) error {
 	cause := cmp.Or(l.latest[partition], errors.New("the broker has not responded"))
 	err := evidence.OfHarness(fmt.Errorf("the reference client has appended nothing to partition %d: %w", partition, cause))
 	rejection, isRejected := errors.AsType[*kerr.Error](cause)
-	if isRejected && !rejection.Retriable || l.latest[partition] != nil && time.Since(l.failingSince) > limit {
+	isFinal := isRejected && !rejection.Retriable
+	keepsFailing := l.latest[partition] != nil && time.Since(l.failingSince) > limit
+	if isFinal || keepsFailing {
 		return poll.Stop(err)
 	}
 	return err

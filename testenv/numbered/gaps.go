@@ -8,9 +8,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-// gaps has the offsets without a record in each partition of a Kafka topic, in ascending order. Offsets never change, so
-// each message that compaction has removed has left one. A message that was never stored has left none, and one that
-// retention has removed lies before the partition's start. Transaction markers and aborted records are records.
+// gaps has the offsets without a record in each partition of a Kafka topic, in ascending order. Offsets never change,
+// so each message that compaction has removed has left a missing offset. A message that was never stored leaves none,
+// and a message that retention has removed lies before the partition's start. Transaction markers and aborted records
+// count as records, so they are not gaps.
 type gaps [][]reference.Gap
 
 // location is an offset of a partition.

@@ -46,8 +46,8 @@ func (t *Topic) describeHandled(missing []history.ID) string {
 	return p.describeHandled(inTime) + describeMissing(missing)
 }
 
-// describeArrivals returns the line "handled" for a failure of order. messages has the handled ones of a partition, by
-// their offsets. The list begins shortly before the message first.
+// describeArrivals returns the line "handled" for a failure of order. messages has the handled messages of a partition,
+// sorted by offset. The list begins shortly before the message whose number is first.
 func describeArrivals(messages []check.Placed, first history.ID) string {
 	arrivals := make([]int, len(messages))
 	for i := range arrivals {

@@ -22,8 +22,9 @@ type senders struct {
 	isFed bool
 }
 
-// mayRejectReference reports whether the format of the reference client's messages can explain all that is unhandled. If
-// the case has not asked for them, a handled one proves nothing: a consumer that drops repeated IDs accepts the first.
+// mayRejectReference reports whether the format of the reference client's messages can explain all unhandled messages.
+// Unless the case has called Feed or Append, a handled message of the reference client does not rule that out: a
+// consumer that drops repeated IDs still accepts the first such message.
 func (s senders) mayRejectReference() bool {
 	return s.handledOwn && !s.lacksOwn && (!s.isFed || !s.handledReference)
 }
@@ -43,8 +44,9 @@ func (t *Topic) sendersOf(unhandled []check.Violation) senders {
 	})
 }
 
-// considerFormat ends the case without a verdict if the consumer has passed over only the reference client's messages, which
-// it may be right to reject. A consumer that has not passed them still stalls, and the returned check has the advice.
+// considerFormat ends the case without a verdict if the consumer has skipped only the reference client's messages,
+// because it may be right to reject their format. If the consumer has not moved past them, the failure remains a stall,
+// and the returned check may have advice about the format as its hint.
 func (t *Topic) considerFormat(c check.Check, topic *check.Topic, unhandled []check.Violation, err error) check.Check {
 	t.report.T.Helper()
 	from := t.sendersOf(unhandled)

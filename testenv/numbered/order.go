@@ -59,8 +59,8 @@ func (t *Topic) skipOrder(c check.Check, why string) {
 	hooks.Of(t.env).Judge.NotChecked(c.ID, why+"; set Ordered or AnyOrder")
 }
 
-// judgeOrder checks the order. Its hint is relax only if the order was already violated before the first fault.
-// Otherwise the fault has revealed a bug.
+// judgeOrder checks the order. relax says how to turn the check off. It becomes the hint only if the order was already
+// violated before the first fault, because otherwise the fault has revealed a bug.
 func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	t.report.T.Helper()
 	c.Hint = ""
@@ -136,8 +136,8 @@ func (t *Topic) readSubscriptionTypes() []string {
 	return slices.Concat(t.subscriptionTypes, seen)
 }
 
-// modesOf returns how the links have seen a subscription's consumers ask for this topic. Without a name, it returns
-// that for the topic's readers.
+// modesOf returns the modes in which a Pulsar subscription's consumers have asked for this topic, as the links have
+// seen them. For an empty name, it returns the modes of the topic's readers.
 func (t *Topic) modesOf(subscription string) (modes []tally.Mode) {
 	if t.backend.kind != onPulsar {
 		return nil

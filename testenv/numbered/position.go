@@ -35,8 +35,8 @@ func (t *Topic) judgePosition(topic *check.Topic) bool {
 	return true
 }
 
-// judgeSurplus accounts for the repeats that no commit forbids, and no redelivery explains. It warns if they have become the
-// consumer's habit.
+// judgeSurplus accounts for the repeats that no commit forbids, and no redelivery explains. It warns if the consumer
+// keeps repeating messages in this way, and otherwise counts them as excused.
 func (t *Topic) judgeSurplus(topic *check.Topic, o commits.Observation) {
 	t.report.T.Helper()
 	repeated := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 1 })
@@ -75,8 +75,8 @@ func (t *Topic) judgeSurplus(topic *check.Topic, o commits.Observation) {
 
 func numberOf(m commits.Message) int { return m.Number }
 
-// hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's proxy.
-// That of a share group waits for them.
+// hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's
+// proxy. The position of a Kafka share group does not, because it waits for the acknowledgements.
 func (t *Topic) hidesAcknowledgements() bool {
 	return t.backend.kind == onRocketMQ && t.backend.hidesDelivered()
 }
@@ -110,8 +110,9 @@ func (t *Topic) addMoves(o *commits.Observation, topic *check.Topic) {
 			got := dispatched[t.dispatchID(m)]
 			isUnasked := got.IsRepeatedUnasked && !got.Acknowledged.IsZero() && len(moves.Rewinds) == 0
 			messages[i].IsRedelivered = isUnasked && got.Deliveries >= len(m.Handled)
-			// A consumer that goes back while the position stays takes the position back with its next commit. That shows
-			// without the links, and for a consumer that is no member.
+			// If a consumer rereads messages below the group's position, its next commit moves the position back. This
+			// rewind is recorded here because it needs no evidence from the links, and also covers a consumer that is
+			// not a member of the group.
 			for _, r := range restarts[history.ID(m.Number)] {
 				if o.CommitsOffsets && m.Offset < r.position[p] {
 					moves.Rewinds = append(moves.Rewinds, tally.Move{Offset: m.Offset + 1, At: r.at})
@@ -132,7 +133,7 @@ func lacksHandled(v *check.View) bool {
 }
 
 // judgeSetbacks checks that the position has gone back only because of a fault. A small setback is a warning, as in the
-// claims.
+// conformance suites.
 func (t *Topic) judgeSetbacks(o commits.Observation) bool {
 	t.report.T.Helper()
 	j := hooks.Of(t.env).Judge
@@ -164,9 +165,10 @@ func (t *Topic) describeSetbacks(setbacks []commits.Setback) error {
 		return nil
 	}
 	position := t.history.Promises().Position
-	err := check.Listing("the group's committed position went back", seq.Map(setbacks, func(s commits.Setback) string {
+	descriptions := seq.Map(setbacks, func(s commits.Setback) string {
 		return fmt.Sprintf("partition %d from %s to %s", s.Partition, position(s.From), position(s.To))
-	}))
+	})
+	err := check.Listing("the group's committed position went back", descriptions)
 	return judge.WithSigns(t.withHandled(t.facts(nil).ofSetback(setbacks[0])), err)
 }
 
@@ -237,13 +239,15 @@ func (t *Topic) judgeReplays(topic *check.Topic, o commits.Observation) bool {
 	}
 	position := t.history.Promises().Position
 	const what = "messages came again although the broker had confirmed their commit"
-	err := check.Listing(what, seq.Map(replayed, func(r commits.Repeat) string {
+	descriptions := seq.Map(replayed, func(r commits.Repeat) string {
 		return fmt.Sprintf("#%d (partition %d, %s)", r.Number, r.Partition, position(r.Offset))
-	}))
+	})
+	err := check.Listing(what, descriptions)
 	return t.report.Conclude(c, judge.WithSigns(t.signsOfRepeat(topic, history.ID(replayed[0].Number)), err))
 }
 
-// excuseAll records the numbers of the messages that each excuse covers. Without evidence, the check is not checked.
+// excuseAll records the numbers of the messages that each excuse covers. If an excuse is [commits.Unseen], evidence is
+// lacking, so the result lists the check as not checked.
 func (t *Topic) excuseAll(c check.Check, excused map[commits.Excuse][]int) {
 	t.report.T.Helper()
 	for _, excuse := range slices.Sorted(maps.Keys(excused)) {

@@ -39,7 +39,7 @@ func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
 	isLeftOut := map[history.ID]bool{}
 	for p := range t.backend.partitions {
 		values, err := t.backend.pulsar.LeftOut(ctx, p)
-		if err != nil { // The wait asks again.
+		if err != nil { // The caller retries while it waits.
 			return nil
 		}
 		for _, value := range values {
@@ -55,7 +55,8 @@ func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
 		}
 	}
 	leftOut := seq.Filter(passed, func(p check.Placed) bool {
-		// The view keeps a batch as long as it has one of its messages.
+		// The view keeps a batch as long as it has one of its messages, so a delivered entry proves the receipt of a
+		// message only if the entry has no others.
 		isReceived := inEntry[p.Offset] == 1 && requests.TrailOf(dispatched[p.Offset]).IsHeld
 		return isLeftOut[p.ID] && !isReceived
 	})

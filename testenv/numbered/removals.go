@@ -42,8 +42,8 @@ func (r *removals) leftBeforeFault(v *check.View, id history.ID) bool {
 	return acknowledged <= r.beforeFaultAsOf && r.beforeFault.Copies(id) == 0
 }
 
-// wasStored reports whether the reference client has written or read an acknowledged message, or has found the offset
-// that its compaction has left. The word of the producer under test is no proof.
+// wasStored reports whether the reference client has written or read an acknowledged message, or has found the missing
+// offset that its compaction has left. An acknowledgement reported by the producer under test is not proof.
 func (t *Topic) wasStored(v *check.View, id history.ID) bool {
 	r := v.Record(id)
 	return r.Caller == history.Reference || r.Compacted || t.storedAtFault.Copies(id) > 0
@@ -59,11 +59,12 @@ func (t *Topic) watchReceived() func(history.ID) bool {
 	}
 }
 
-// reachesEnd reports whether a read has a message in each partition that was sent after it began. On Pulsar, an open
-// transaction hides the later messages.
+// reachesEnd reports whether each partition of a read has a message that was sent after the read began. A read may stop
+// early on Pulsar, where an open transaction hides the later messages.
 func reachesEnd(v *check.View) bool {
 	isNew := func(r history.Stored) bool { return r.ID != 0 && v.Record(r.ID).Call > v.Read.AsOf }
-	return !slices.ContainsFunc(v.Read.Partitions, func(records []history.Stored) bool { return !slices.ContainsFunc(records, isNew) })
+	hasNew := func(records []history.Stored) bool { return slices.ContainsFunc(records, isNew) }
+	return seq.All(v.Read.Partitions, hasNew)
 }
 
 // findRemoved returns the unhandled messages that are known to have been stored, and that a read lacks although the case

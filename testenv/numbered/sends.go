@@ -109,7 +109,8 @@ func (l *sendLog) finish(n int64, err error) {
 			s.err = err
 		} else {
 			s.acknowledged++
-			s.acknowledgedAt, s.lastAcknowledged = time.Now(), max(n, s.lastAcknowledged)
+			s.acknowledgedAt = time.Now()
+			s.lastAcknowledged = max(n, s.lastAcknowledged)
 		}
 	})
 }
@@ -170,7 +171,8 @@ func (t *Topic) requireNewAcknowledgement() {
 	t.report.T.Helper()
 	owners := hooks.Of(t.env)
 	atStart := t.sends.read()
-	before, since := atStart.queued, owners.Faults.Clock.Start
+	before := atStart.queued
+	since := owners.Faults.Clock.Start
 	// A case sees the failures of Send itself, and may have listed them under another check.
 	isReported := owners.Judge.HasFailures() && t.callers.wereUsed()
 	if before == 0 || isReported {

@@ -21,14 +21,14 @@ type facts struct {
 	group    string
 	requests tally.Reading
 	window   tally.Window
-	// partitions is indexed by their numbers.
+	// partitions is indexed by partition number.
 	partitions []partitionFacts
 	// dispatched has the messages that the broker has chosen to deliver, by their offset or, on RocketMQ, their number.
 	dispatched map[int64]tally.Message
 	// hides is [backend.hidesDelivered], and usesRetries says that a Pulsar consumer has sent to its retry topic.
 	hides, usesRetries bool
-	// isUndisturbed says that all faults are over, and that none can have told the client to stop in a way that the links
-	// do not read.
+	// isUndisturbed says that all faults are over, and that no fault can have stopped the client by a means that the
+	// links cannot see.
 	isUndisturbed bool
 	// awaitsReceipt says that a send on an open connection has no response, although later ones may have.
 	awaitsReceipt bool
@@ -85,7 +85,8 @@ func (f facts) idleSince(t time.Time) time.Duration { return f.window.Now.Sub(t)
 // ofLoss returns the evidence about the first missing message of each partition.
 func (f facts) ofLoss(missing []check.Placed) (s verdict.Signs) {
 	for _, messages := range seq.Group(missing, partitionOf) {
-		switch m, trail := messages[0], f.trail(messages[0]); {
+		m := messages[0]
+		switch trail := f.trail(m); {
 		case f.isDiscarded(messages):
 			s = s.Or(act("it has deleted its subscription, and subscribed again at the latest message"))
 		case trail.IsHeld && !f.usesRetries: // A consumer acknowledges a message that it has put into its retry topic.
@@ -116,7 +117,9 @@ func (f facts) isDiscarded(missing []check.Placed) bool {
 	for i, d := range f.requests.Deletions {
 		isLeftBehind := func(m check.Placed) bool {
 			got := f.dispatched[m.Offset]
-			return m.ID <= f.lastStored[i] && (m.Offset > d.Highest || got.IsOwed && got.Delivered.After(d.Subscribed))
+			isUnreached := m.Offset > d.Highest
+			isUnacknowledged := got.IsOwed && got.Delivered.After(d.Subscribed)
+			return m.ID <= f.lastStored[i] && (isUnreached || isUnacknowledged)
 		}
 		if d.IsAtEnd && d.Source == f.partitions[missing[0].Partition].source && slices.ContainsFunc(missing, isLeftBehind) {
 			return true
@@ -148,7 +151,8 @@ func (f facts) ofStall(missing []check.Placed) (s verdict.Signs) {
 		return omission("it has not asked for messages for %v", f.idleSince(r.Of(tally.Receive).Asked))
 	}
 	for _, messages := range partitions {
-		switch n, p := messages[0].Partition, f.partitions[messages[0].Partition]; {
+		n := messages[0].Partition
+		switch p := f.partitions[n]; {
 		case r.GrantsNoPermits(w, p.source):
 			return omission("it has subscribed, and has not asked for a message of partition %d since", n)
 		case r.HasAbandoned(w, p.demand):
@@ -220,15 +224,16 @@ func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 	return verdict.Signs{}
 }
 
-// ofLostSends returns the evidence about a producer that has reported that many messages as sent by now. The check has
-// covered the first of them, and found some missing.
+// ofLostSends returns the evidence about a producer that has lost messages. reported is how many messages it has
+// reported as sent by now, checked is how many of them the check has covered, and missing is how many the check did not
+// find.
 func (f facts) ofLostSends(reported, checked, missing int64) verdict.Signs {
 	r := f.requests
 	unconfirmed := reported - r.Confirmed
 	switch {
 	case r.Unreadable, r.MiscountsSends, r.Confirmed == 0, unconfirmed <= 0:
 		return verdict.Signs{}
-	case f.onlyQueues && unconfirmed < missing: // Its queue always has some messages.
+	case f.onlyQueues && unconfirmed < missing: // Such a producer always has some unconfirmed messages in its queue.
 		return verdict.Signs{}
 	case reported > checked: // The counts of a producer that is still sending would not agree with those of the check.
 		return act("it has reported more messages as sent than the broker has confirmed")

@@ -126,7 +126,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners := hooks.Of(env)
 	test := owners.Test
 	test.Helper()
-	spec.Name, spec.Group = cmp.Or(spec.Name, env.UniqueName("orders")), cmp.Or(spec.Group, env.UniqueName("billing"))
+	spec.Name = cmp.Or(spec.Name, env.UniqueName("orders"))
+	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
 	t.limit = newLimit()
 	switch {
@@ -189,7 +190,8 @@ func (t *Topic) Append(n int) {
 			n, t.Name, total, t.limit.messages)
 	}
 	if !t.appended {
-		t.appended, t.beforeBacklog = true, history.ID(t.history.Len())
+		t.appended = true
+		t.beforeBacklog = history.ID(t.history.Len())
 	}
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
 	t.withReference(func(ctx context.Context) error {

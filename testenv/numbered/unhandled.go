@@ -19,8 +19,8 @@ import (
 )
 
 // explainUnhandled classifies messages that were not handled in time: as a loss if the consumer has moved past them,
-// and otherwise as a stall. Unless the messages are handled in order, one may still wait
-// for another worker or member, so it is lost only if it is acknowledged. It adds what each side was seen to do.
+// and otherwise as a stall. Unless the messages are handled in order, a message may still be waiting for another worker
+// or member, so it counts as lost only if it is acknowledged. The error also says what each side was seen to do.
 func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) (_ check.Check, explained error) {
 	t.report.T.Helper()
 	missing := map[history.ID]bool{}
@@ -28,7 +28,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 		missing[v.ID] = true
 	}
 	passed := t.lookAhead(missing)
-	defer func() { // The questions to the broker take seconds, in which further messages are handled.
+	defer func() { // This runs last, because more messages may be handled during the requests to the broker.
 		required := slices.Sorted(maps.Keys(missing))
 		signs := t.aboutMessage(verdict.Signs{Handled: t.describeHandled(required)}, passed.topic, required[0])
 		explained = judge.WithSigns(signs, explained)
@@ -56,7 +56,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err error) error {
 	t.report.T.Helper()
 	owners := hooks.Of(t.env)
-	// A broker may have changed a value.
+	// An unknown value may mean that the broker has changed a message, so the broker is not cleared then.
 	if owners.Judge.JudgesClient() || p.topic == nil || history.Query(t.history, hasUnknownValues) {
 		return err
 	}
@@ -86,7 +86,9 @@ func (t *Topic) explainStall(p overtaking, err error) error {
 	if f.members > 1 {
 		err = fmt.Errorf("%w; the broker reports that %q has %d consumers", err, t.Group, f.members)
 	}
-	return judge.WithSigns(f.ofDeparture().Or(f.ofStall(p.messages)).Or(verdict.Signs{Unexplained: t.withholding()}), err)
+	signs := f.ofDeparture().Or(f.ofStall(p.messages))
+	signs = signs.Or(verdict.Signs{Unexplained: t.withholding()})
+	return judge.WithSigns(signs, err)
 }
 
 // countConsumers returns how many consumers the broker reports for the group, or zero. Unlike the links, the broker also

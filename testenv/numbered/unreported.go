@@ -20,7 +20,7 @@ import (
 // last messages of a producer that the case has closed are closer together.
 const overtakenAfter = time.Second
 
-// unreported has the messages of Next from before a read that it lacks, and for which done has not been called.
+// unreported has the messages of Next that were sent before a read, are missing from it, and have had no call of done.
 type unreported struct {
 	all []history.ID
 	// overtaken has those after which the producer has moved on.
@@ -53,8 +53,8 @@ func (t *Topic) findUnreported(topic *check.Topic) (u unreported) {
 	return u
 }
 
-// owesResults reports whether the producer has to finish the sends that it has left behind. An active fault may block a
-// partition, and a fault of the service or of the case's own may have ended the producer that had them.
+// owesResults reports whether the producer must still report results for its earlier sends. It need not if an active
+// fault may block a partition, or if a fault of the service or a custom fault may have ended the producer.
 func (t *Topic) owesResults() bool {
 	faults := hooks.Of(t.env).Faults
 	return faults.AreKnown() && !faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() || i.OfClient })
@@ -89,7 +89,8 @@ func (t *Topic) judgeUnreported(topic *check.Topic) {
 	t.report.Conclude(c, judge.Unexplained("the producer may have dropped them, or the case may have ignored their errors", err))
 }
 
-// limitOfResults returns how long to wait for results. A warning has to outlast the retries of a single partition.
+// limitOfResults returns how long to wait for results. Before a warning, the wait must outlast the retries for a single
+// partition.
 func (t *Topic) limitOfResults(u unreported) time.Duration {
 	if len(u.overtaken) > 0 && t.owesResults() {
 		return check.ProducerLimit
