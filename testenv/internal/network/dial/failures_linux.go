@@ -18,10 +18,15 @@ const (
 	// destroyedSockets selects the multicast groups for TCP over IPv4 and IPv6, which need no privileges.
 	destroyedSockets = 1<<0 | 1<<2
 
-	// The offsets in an inet_diag_msg.
-	portOffset, addressOffset, cookieOffset, attributesOffset = 6, 24, 44, 72
-	// tcpInfo is the attribute INET_DIAG_INFO, in which tcpi_bytes_acked has this offset.
-	tcpInfo, acknowledgedOffset = 2, 120
+	// These are offsets in an inet_diag_msg.
+	portOffset       = 6
+	addressOffset    = 24
+	cookieOffset     = 44
+	attributesOffset = 72
+
+	// tcpInfo is the attribute INET_DIAG_INFO, and acknowledgedOffset is the offset of tcpi_bytes_acked in it.
+	tcpInfo            = 2
+	acknowledgedOffset = 120
 )
 
 // WatchFailures counts clients' failed dials to the address, until stop is called. A listener never sees such a dial, but
@@ -64,7 +69,8 @@ func failedDial(report []byte) (target netip.AddrPort, cookie uint64) {
 	if len(report) < unix.NLMSG_HDRLEN+attributesOffset {
 		return target, 0
 	}
-	socket, order := report[unix.NLMSG_HDRLEN:], binary.NativeEndian
+	socket := report[unix.NLMSG_HDRLEN:]
+	order := binary.NativeEndian
 	info := attribute(socket[attributesOffset:], tcpInfo)
 	if len(info) < acknowledgedOffset+8 || order.Uint64(info[acknowledgedOffset:]) > 0 {
 		return target, 0

@@ -75,7 +75,8 @@ func TCP(ctx context.Context, address string) (net.Conn, error) {
 	if !isLink {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	l, done := found.(*Listener), make(chan struct{})
+	l := found.(*Listener)
+	done := make(chan struct{})
 	l.mu.Lock()
 	l.dialing[done] = true
 	l.mu.Unlock()

@@ -67,14 +67,14 @@ func (c *Cache) Behind(faults link.Inspector) link.Inspector {
 }
 
 // editor returns the editor of a connection's lookups. open counts its in-flight requests.
-func (c *Cache) editor(of *link.Inspector, open *atomic.Int64) Editor {
+func (c *Cache) editor(inspector *link.Inspector, open *atomic.Int64) Editor {
 	return func(request []byte, _ func() bool) *Outcome {
 		responses := c.responses.Load()
 		if responses == nil {
 			return nil
 		}
 		id, content := c.lookups.Request(request)
-		key := cacheKey{of, content}
+		key := cacheKey{inspector, content}
 		if c.lookups.Uniform {
 			key.link = nil
 		}
@@ -83,11 +83,11 @@ func (c *Cache) editor(of *link.Inspector, open *atomic.Int64) Editor {
 			return &Outcome{Reply: c.lookups.WithID(response.([]byte), id)}
 		}
 		return &Outcome{Forward: request, Opposite: func(frame []byte) ([]byte, bool) {
-			answers := c.lookups.Answers(frame, id)
-			if answers {
+			isResponse := c.lookups.Answers(frame, id)
+			if isResponse {
 				responses.Store(key, frame)
 			}
-			return frame, answers || c.responses.Load() != responses
+			return frame, isResponse || c.responses.Load() != responses
 		}}
 	}
 }

@@ -78,12 +78,15 @@ func (d *direction) edit(frameType int, frame []byte) {
 			}
 			return taken
 		}
-		if o := rule.action.editor(frame, take); o != nil && o.Undecided {
-			d.apply(&Outcome{Opposite: o.Opposite, Following: o.Following})
-		} else if o != nil {
+		o := rule.action.editor(frame, take)
+		if o == nil {
+			continue
+		}
+		if !o.Undecided {
 			d.apply(o)
 			return
 		}
+		d.apply(&Outcome{Opposite: o.Opposite, Following: o.Following})
 	}
 	d.emit(frame)
 }
@@ -114,7 +117,8 @@ func (d *direction) apply(o *Outcome) {
 		d.emit(o.Forward)
 	}
 	if len(o.Reply) > 0 {
-		go func() { // the other direction may be idle, or blocked by its receiver
+		// The reply needs its own goroutine, because the other direction may be idle, or blocked by its receiver.
+		go func() {
 			d.opposite.mu.Lock()
 			defer d.opposite.mu.Unlock()
 			if d.opposite.left == 0 {

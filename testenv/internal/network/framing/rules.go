@@ -53,7 +53,10 @@ func (r *Rules) inspects(f Frame, d link.Direction) bool {
 
 // admits reports whether a frame satisfies Link and Where. whole is nil if the frame began before the rule was added.
 func (m Match) admits(whole []byte, f Frame) bool {
-	return (m.Link == nil || m.Link == f.link) && (m.Where == nil || whole != nil && m.Where(whole, f))
+	if m.Link != nil && m.Link != f.link {
+		return false
+	}
+	return m.Where == nil || whole != nil && m.Where(whole, f)
 }
 
 // last returns the number of the last selected frame, or zero if there is no limit.

@@ -21,7 +21,8 @@ func (l *Link) swapPorts(former *Link) (_ *Link, err error) {
 	moved := false
 	if err = former.SetDown(true); err == nil {
 		err = l.changeHost(func(h *host) {
-			old, next := h.port.Load(), former.host.port.Load()
+			old := h.port.Load()
+			next := former.host.port.Load()
 			moved = old.state != accepting
 			if moved {
 				old.handle, next.handle = next.handle, old.handle

@@ -23,16 +23,27 @@ type Clients struct {
 // Plus returns the sum of each counter.
 func (c Clients) Plus(other Clients) Clients {
 	return Clients{
-		c.Connected + other.Connected, c.Lost + other.Lost, c.Sent + other.Sent,
-		c.Withheld + other.Withheld, c.Errors + other.Errors, c.FailedDials + other.FailedDials, c.Transfers + other.Transfers,
+		Connected:   c.Connected + other.Connected,
+		Lost:        c.Lost + other.Lost,
+		Sent:        c.Sent + other.Sent,
+		Withheld:    c.Withheld + other.Withheld,
+		Errors:      c.Errors + other.Errors,
+		FailedDials: c.FailedDials + other.FailedDials,
+		Transfers:   c.Transfers + other.Transfers,
 	}
 }
 
 // Since returns how much the counts have grown since an earlier reading.
 func (c Clients) Since(earlier Clients) Clients {
-	return c.Plus(Clients{
-		-earlier.Connected, -earlier.Lost, -earlier.Sent, -earlier.Withheld, -earlier.Errors, -earlier.FailedDials, -earlier.Transfers,
-	})
+	return Clients{
+		Connected:   c.Connected - earlier.Connected,
+		Lost:        c.Lost - earlier.Lost,
+		Sent:        c.Sent - earlier.Sent,
+		Withheld:    c.Withheld - earlier.Withheld,
+		Errors:      c.Errors - earlier.Errors,
+		FailedDials: c.FailedDials - earlier.FailedDials,
+		Transfers:   c.Transfers - earlier.Transfers,
+	}
 }
 
 type clientCounters struct {
@@ -50,7 +61,15 @@ func (c *clientCounters) harm(counter *atomic.Int64, n int) {
 func (l *Link) Clients() Clients {
 	c := &l.clients
 	failedDials := l.host.port.Load().harness.Failures()
-	return Clients{c.connected.Load(), c.lost.Load(), c.sent.Load(), c.withheld.Load(), c.errors.Load(), failedDials, c.transfers.Load()}
+	return Clients{
+		Connected:   c.connected.Load(),
+		Lost:        c.lost.Load(),
+		Sent:        c.sent.Load(),
+		Withheld:    c.withheld.Load(),
+		Errors:      c.errors.Load(),
+		FailedDials: failedDials,
+		Transfers:   c.transfers.Load(),
+	}
 }
 
 // countersFor returns the counters of a new connection. The harness's connections get throwaway counters.

@@ -18,23 +18,23 @@ func (l *Link) Echo(ctx context.Context, n int64) (time.Duration, error) {
 	if err != nil {
 		return 0, fmt.Errorf("listen for an echo through link %q: %w", l.name, err)
 	}
-	var far sync.WaitGroup
-	defer far.Wait()
+	var echoServer sync.WaitGroup
+	defer echoServer.Wait()
 	defer listener.Close()
-	conn, near, err := loop(ctx, listener)
+	conn, accepted, err := connectPair(ctx, listener)
 	if err != nil {
 		return 0, fmt.Errorf("connect for an echo through link %q: %w", l.name, err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	far.Go(func() {
+	echoServer.Go(func() {
 		if conn, err := listener.AcceptTCP(); err == nil {
 			_, _ = io.Copy(conn, conn)
 			_ = conn.Close()
 		}
 	})
 	target := func() (string, error) { return listener.Addr().String(), nil }
-	if s := l.admit(near, l.countersFor(true), target, nil); s != nil {
+	if s := l.admit(accepted, l.countersFor(true), target, nil); s != nil {
 		defer s.abort()
 	}
 	begin := time.Now()
@@ -55,16 +55,17 @@ func (l *Link) Echo(ctx context.Context, n int64) (time.Duration, error) {
 	return took, nil
 }
 
-func loop(ctx context.Context, listener *net.TCPListener) (conn net.Conn, near *net.TCPConn, err error) {
+// connectPair dials the listener, and returns both ends of the connection.
+func connectPair(ctx context.Context, listener *net.TCPListener) (conn net.Conn, accepted *net.TCPConn, err error) {
 	conn, err = new(net.Dialer).DialContext(ctx, "tcp", listener.Addr().String())
 	if err != nil {
 		return nil, nil, err
 	}
-	near, err = listener.AcceptTCP()
+	accepted, err = listener.AcceptTCP()
 	if err != nil {
 		return nil, nil, errors.Join(err, conn.Close())
 	}
-	return conn, near, nil
+	return conn, accepted, nil
 }
 
 type blank struct{}

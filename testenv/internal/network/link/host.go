@@ -93,7 +93,7 @@ func (l *Link) follow(ctx context.Context, refused int64) {
 			continue
 		}
 		listens := l.targetListens(ctx)
-		// SetDown reports an error that persists.
+		// The error is ignored, because the next SetDown reports it if it persists.
 		_ = l.changeHost(func(h *host) {
 			if ctx.Err() == nil {
 				h.down.Store(!listens)

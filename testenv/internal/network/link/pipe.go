@@ -25,7 +25,7 @@ type pipe struct {
 	session   *session
 	direction Direction
 	passed    *atomic.Int64
-	// lost is set once a part of the stream was dropped, ended once the source has ended.
+	// lost is set once a part of the stream was dropped. ended is set once the source has ended.
 	lost, ended atomic.Bool
 	// changedDelay and changedRate signal a new delay or throttle. With a buffer of one, a signal never blocks, and a
 	// change after the pipe last read the shape is never missed.
@@ -60,7 +60,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 	pooled := buffers.Get().(*[chunkSize]byte)
 	defer buffers.Put(pooled)
 	buffer := pooled[:]
-	silent := true
+	isEmpty := true
 	for {
 		n, err := source.Read(buffer)
 		if p.direction == Up {
@@ -75,7 +75,7 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 			return
 		}
 		if n > 0 {
-			silent = false
+			isEmpty = false
 			if p.direction == Up {
 				p.session.noteRequest(buffer[:n])
 			}
@@ -84,21 +84,21 @@ func (p *pipe) run(source, destination *net.TCPConn, first Filter, last *outlet)
 		if err == nil {
 			continue
 		}
-		if silent && p.refused() {
+		if isEmpty && p.refused() {
 			p.session.refuse()
 		}
 		p.ended.Store(true)
-		unheard := p.drops(0)
-		if !unheard {
+		isEndDropped := p.drops(0)
+		if !isEndDropped {
 			p.session.countLoss()
 		}
-		if !unheard && !errors.Is(err, io.EOF) {
+		if !isEndDropped && !errors.Is(err, io.EOF) {
 			p.session.abort()
 		}
 		first.End()
 		last.End()
-		if unheard {
-			return // the EOF or reset is dropped too
+		if isEndDropped {
+			return // The other side sees neither the EOF nor a reset.
 		}
 		if err := destination.CloseWrite(); err != nil && !p.session.ended.Load() {
 			p.session.abort()

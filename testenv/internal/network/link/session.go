@@ -49,7 +49,8 @@ func (s *session) serve(target func() (string, error), inspect Inspector) {
 		reset(upstream)
 		return
 	}
-	upOut, downOut := s.up.outlet(upstream), s.down.outlet(s.client)
+	upOut := s.up.outlet(upstream)
+	downOut := s.down.outlet(s.client)
 	up, down := Filter(upOut), Filter(downOut)
 	if inspect != nil {
 		up, down = inspect(s, upOut.Pass, downOut.Pass)
@@ -59,7 +60,7 @@ func (s *session) serve(target func() (string, error), inspect Inspector) {
 	both.Go(func() { s.down.run(upstream, s.client, down, downOut) })
 	both.Wait()
 	if s.up.lost.Load() || s.down.lost.Load() {
-		<-s.life.Done() // an EOF would hide that bytes were dropped
+		<-s.life.Done() // The connections stay open until a reset, because an EOF would hide that bytes were dropped.
 	}
 	s.finish()
 }

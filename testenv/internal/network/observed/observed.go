@@ -114,12 +114,14 @@ type Cause struct {
 // Explain returns the client setting, as seen in requests, that causes a failure.
 func (c *Clients) Explain(f Failure) Cause {
 	has := func(p Property, value string) bool { return slices.Contains(c.Values(p), value) }
-	// A client with several values has several producers, and the one that lost a record is unknown.
+	// Several values mean several producers. It is then unknown which one lost a record, so the joined text matches no
+	// case below.
 	acks := strings.Join(c.Values(Acks), " ")
 	component, _, _ := strings.Cut(f.Check, "/")
 	ofProducer := component == "topic" || component == "transaction"
 	// The acks setting cannot cause a loss in a consumer, but can in a service's output.
-	lost := f.Symptom == evidence.Loss && (ofProducer || component == "output") || f.Check == "producer/withholds-ack"
+	dependsOnAcks := ofProducer || component == "output"
+	lost := f.Symptom == evidence.Loss && dependsOnAcks || f.Check == "producer/withholds-ack"
 	switch {
 	case lost && acks == "0":
 		return Cause{"acks=0", "set acks=all: with acks=0 the producer does not learn whether a record was stored"}

@@ -95,8 +95,8 @@ func (c *Clients) readPulsar(frame []byte) {
 		c.Add(Topic, topic)
 		if command.Type == wire.Subscribe {
 			c.Add(Group, command.Text(wire.SubscribeName))
-			c.Add(SubscriptionType,
-				map[uint64]string{0: "Exclusive", 1: "Shared", 2: "Failover", 3: "Key_Shared"}[command.Uint(wire.SubscribeType)])
+			names := map[uint64]string{0: "Exclusive", 1: "Shared", 2: "Failover", 3: "Key_Shared"}
+			c.Add(SubscriptionType, names[command.Uint(wire.SubscribeType)])
 		}
 	}
 }

@@ -37,10 +37,12 @@ func Tap(rules *framing.Rules, decode Decoder) (w *Wire, stop func()) {
 	if rules == nil {
 		return w, func() {}
 	}
-	return w, rules.Add(framing.Match{Type: framing.Any}, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
+	observe := func(frame []byte, _ func() bool) *framing.Outcome {
 		decode(w, frame)
 		return nil
-	})).Remove
+	}
+	rule := rules.Add(framing.Match{Type: framing.Any}, framing.Edit(observe))
+	return w, rule.Remove
 }
 
 // SetPart names the kind of client that sends the following requests, for example "producer".
@@ -63,7 +65,9 @@ func (w *Wire) note(name string, rank int64, text string) {
 	if w.fields == nil {
 		w.fields = map[string]reading{}
 	}
-	if old, seen := w.fields[name]; !seen || rank > old.rank || rank == old.rank && text > old.text {
+	old, seen := w.fields[name]
+	isHigher := rank > old.rank || rank == old.rank && text > old.text
+	if !seen || isHigher {
 		w.fields[name] = reading{rank, text[:min(len(text), maxValueBytes)]}
 	}
 }

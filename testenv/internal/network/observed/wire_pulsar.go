@@ -29,9 +29,8 @@ var pulsarFields = map[int][]pulsarField{
 		{name: "PRODUCER schema type", path: path(7, 4)},
 		{name: "PRODUCER user_provided_producer_name", path: path(9), absent: 1, values: bools},
 		{
-			name: "PRODUCER producer_access_mode", path: path(10), values: []string{
-				"Shared", "Exclusive", "WaitForExclusive", "ExclusiveWithFencing",
-			},
+			name: "PRODUCER producer_access_mode", path: path(10),
+			values: []string{"Shared", "Exclusive", "WaitForExclusive", "ExclusiveWithFencing"},
 		},
 	},
 	wire.Subscribe: {

@@ -47,8 +47,11 @@ func (f Fields) values(field Field, kind protowire.Type) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for rest := f; len(rest) > 0; {
 			number, found, size := protowire.ConsumeField(rest)
-			_, _, tag := protowire.ConsumeTag(rest)
-			if size < 0 || number == field && found == kind && !yield(rest[tag:size]) {
+			if size < 0 {
+				return
+			}
+			_, _, tagSize := protowire.ConsumeTag(rest)
+			if number == field && found == kind && !yield(rest[tagSize:size]) {
 				return
 			}
 			rest = rest[size:]

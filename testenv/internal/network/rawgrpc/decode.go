@@ -60,7 +60,8 @@ type observedCall struct {
 // Decode returns the readers of a [tally.Decoder] for gRPC.
 func Decode(c *tally.Conn, s Service) (up, down tally.Reader) {
 	d := &decoder{Service: s, conn: c, streams: map[uint32]bool{}, calls: map[uint32]*observedCall{}}
-	requests, awaitsPreface := frames(d.noteRequest), true
+	requests := frames(d.noteRequest)
+	awaitsPreface := true
 	return func(data []byte) (int, error) {
 		if !awaitsPreface {
 			return requests(data)
@@ -140,7 +141,7 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 func (d *decoder) completeRequest(call *observedCall) {
 	if !call.isComplete {
 		call.isComplete = true
-		call.pending.About(d.SubjectOf(call.method, append(messagesOf(call.request), nil)[0]), requestlog.Position{})
+		call.pending.About(d.SubjectOf(call.method, firstMessageOf(call.request)), requestlog.Position{})
 	}
 }
 
@@ -184,14 +185,15 @@ func deadlineOf(headers *http2.MetaHeadersFrame) time.Time {
 }
 
 func (d *decoder) begin(id uint32, method string, deadline time.Time) {
-	call, kind := &observedCall{method: method}, d.KindOf(method)
+	call := &observedCall{method: method}
+	kind := d.KindOf(method)
 	d.calls[id] = call
 	call.pending = d.conn.Await(tally.ID{Number: uint64(id)}, kind, func(q *tally.Request, _ []byte) {
 		delete(d.calls, id)
 		status, err := strconv.ParseUint(call.status, 10, 32)
 		code := codes.Code(status)
 		timedOut := err != nil || code == codes.DeadlineExceeded || code == codes.Canceled
-		ended := Call{Method: method, Request: append(messagesOf(call.request), nil)[0]}
+		ended := Call{Method: method, Request: firstMessageOf(call.request)}
 		var failure string
 		switch {
 		case timedOut:
@@ -201,19 +203,24 @@ func (d *decoder) begin(id uint32, method string, deadline time.Time) {
 		default:
 			ended.Answers = messagesOf(call.response)
 		}
-		if mayCancel := timedOut && kind.Role == tally.Receive; failure != "" && !mayCancel { // A client may end a long poll at any time.
+		mayCancel := timedOut && kind.Role == tally.Receive // A client may end a long poll at any time.
+		if failure != "" && !mayCancel {
 			d.conn.Fail(kind, tally.Code{Name: failure})
 		}
 		d.completeRequest(call)
 		result := d.Ended(d.conn, kind, ended, deadline)
 		result.Error = cmp.Or(failure, result.Error)
-		// A client also resets a call at its deadline, which the link dates a little later.
+		// A client also resets a call at its deadline, which is not a cancellation. The link computes that deadline
+		// from the arrival of the request, so it may be up to maxTransit later than the client's.
 		if call.isReset && (deadline.IsZero() || time.Until(deadline) > maxTransit) {
 			result.Error = requestlog.Canceled
 		}
 		q.End(result)
 	})
 }
+
+// firstMessageOf returns the first of [messagesOf], or nil if there is none.
+func firstMessageOf(data []byte) []byte { return append(messagesOf(data), nil)[0] }
 
 // messagesOf returns the messages of one direction of a call, up to the first that is compressed or incomplete.
 func messagesOf(data []byte) (messages [][]byte) {

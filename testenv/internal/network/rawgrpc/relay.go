@@ -150,11 +150,11 @@ func (r *Relay) handle(_ any, client grpc.ServerStream) error {
 	if md, ok := metadata.FromIncomingContext(ctx); ok {
 		ctx = metadata.NewOutgoingContext(ctx, md)
 	}
-	proceed := func() error { return r.through(ctx, full, call, client) }
+	proceed := func() error { return r.forwardStream(ctx, full, call, client) }
 	if !slices.Contains(r.streams, call.Method) {
 		sent := r.rewrite(call)
 		proceed = func() error {
-			r.ended(call, r.forward(ctx, full, call, sent))
+			r.noteEnd(call, r.forward(ctx, full, call, sent))
 			if rule := r.rule(call, false); rule != nil {
 				return rule.apply(client, call, func() error { return call.answer(client) })
 			}
@@ -162,7 +162,7 @@ func (r *Relay) handle(_ any, client grpc.ServerStream) error {
 		}
 	}
 	if rule := r.rule(call, true); rule != nil {
-		r.ended(call, nil)
+		r.noteEnd(call, nil)
 		return rule.apply(client, call, proceed)
 	}
 	return proceed()
@@ -207,14 +207,14 @@ func (r *Relay) rulesOf(method string) []*Rule {
 	})
 }
 
-func (r *Relay) ended(call *Call, err error) {
+func (r *Relay) noteEnd(call *Call, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	call.Err = err
 	call.Ended = time.Now()
 }
 
-func (r *Relay) heard(call *Call, answer []byte) {
+func (r *Relay) noteResponse(call *Call, answer []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(call.Answers) < maxAnswers {
@@ -239,7 +239,7 @@ func (r *Relay) forward(ctx context.Context, method string, call *Call, sent []b
 		if answer, err = r.edit(call.Method, sent, answer); err != nil {
 			return status.Error(codes.FailedPrecondition, err.Error())
 		}
-		r.heard(call, answer)
+		r.noteResponse(call, answer)
 	}
 }
 
@@ -276,10 +276,11 @@ func (r *Rule) apply(client grpc.ServerStream, call *Call, proceed func() error)
 	return call.answer(client)
 }
 
-func (r *Relay) through(ctx context.Context, method string, call *Call, client grpc.ServerStream) (err error) {
+// forwardStream forwards the messages of a client-streaming call in both directions, as they arrive.
+func (r *Relay) forwardStream(ctx context.Context, method string, call *Call, client grpc.ServerStream) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // cancels the call to the server
-	defer func() { r.ended(call, err) }()
+	defer func() { r.noteEnd(call, err) }()
 	server, err := r.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
 	if err != nil {
 		return err
@@ -294,7 +295,7 @@ func (r *Relay) through(ctx context.Context, method string, call *Call, client g
 		if err := server.RecvMsg(&answer); err != nil {
 			return unlessEOF(err)
 		}
-		r.heard(call, answer)
+		r.noteResponse(call, answer)
 		if err := client.SendMsg(&answer); err != nil {
 			return err
 		}

@@ -16,7 +16,8 @@ import (
 const (
 	// maxStreams bounds the subjects of all nodes.
 	maxStreams = 20_000
-	// An entry covers at most shortestSpan, or the share 1/spanShare of the log's age, so a long test needs few more lines.
+	// An entry covers at most shortestSpan or 1/spanShare of the log's age, whichever is longer. A long test therefore
+	// needs only a few more lines than a short one.
 	shortestSpan, spanShare = 5 * time.Second, 10
 )
 
@@ -68,8 +69,9 @@ const (
 // entry is a series of requests with the same subject and outcome. It takes one line of the log.
 type entry struct {
 	key streamKey
-	// first and last are when requests were sent. conn is the connection of the last one. The connections from firstConn
-	// on have followed each other.
+	// first and last are when the first and the last request were sent. firstConn is the ID of the first one's
+	// connection, and conn is the last one's. An entry continues on another connection only after the previous one has
+	// closed.
 	first, last     time.Time
 	firstConn       int
 	conn            *Conn
@@ -113,7 +115,7 @@ type Conn struct {
 	node        string
 	isOfWitness bool
 	isClosed    bool
-	// recent spares a busy connection most lookups of its streams.
+	// recent caches the latest streams, which saves a busy connection most map lookups. next is the slot to replace.
 	recent [4]*stream
 	next   int
 }
@@ -174,7 +176,8 @@ func (c *Conn) streamOf(s Subject) *stream {
 		key.conn = c.id
 	}
 	found := c.log.stream(key)
-	c.recent[c.next], c.next = found, (c.next+1)%len(c.recent)
+	c.recent[c.next] = found
+	c.next = (c.next + 1) % len(c.recent)
 	return found
 }
 
@@ -191,7 +194,8 @@ func (p Pending) End(r Result) {
 	if p.stream == nil {
 		return
 	}
-	l, s := p.conn.log, p.stream
+	l := p.conn.log
+	s := p.stream
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r.Position = r.Position.or(p.position)
@@ -231,12 +235,14 @@ func (p Pending) currentInvolvement() involvement {
 
 // entryFor returns the entry to which a finished request belongs.
 func (l *Log) entryFor(p Pending, r Result) *entry {
-	s, involved := p.stream, p.currentInvolvement()
+	s := p.stream
+	involved := p.currentInvolvement()
 	span := max(shortestSpan, p.asked.Sub(l.began)/spanShare)
 	isOver := func(e *entry) bool { return e.isEnded || e.marks < p.marks || p.asked.Sub(e.first) > span }
 	for _, e := range s.open {
 		isSimilar := e.latest.Error == r.Error && e.involvement == involved && e.marks == p.marks
-		if !isSimilar || e.conn != p.conn && !e.conn.isClosed || isOver(e) {
+		isOfOtherConn := e.conn != p.conn && !e.conn.isClosed
+		if !isSimilar || isOfOtherConn || isOver(e) {
 			continue
 		}
 		if !e.goesBackTo(r.Position) {

@@ -85,17 +85,19 @@ type Result struct {
 	Values string
 }
 
-// Position is a place in a partition. The zero value is none.
+// Position is a place in a partition. The zero value means no position.
 type Position struct {
 	ledger, offset   int64
 	isSet, hasLedger bool
 }
 
-// Offset returns the position of an offset. A negative offset is none.
+// Offset returns the position of an offset. A negative offset means no position.
 func Offset(n int64) Position { return Position{offset: n, isSet: n >= 0} }
 
 // Entry returns the position of a Pulsar entry.
-func Entry(ledger, entry int64) Position { return Position{ledger, entry, true, true} }
+func Entry(ledger, entry int64) Position {
+	return Position{ledger: ledger, offset: entry, isSet: true, hasLedger: true}
+}
 
 func (p Position) String() string {
 	switch {
@@ -123,7 +125,7 @@ func (p Position) isBefore(other Position) bool {
 	return cmp.Or(cmp.Compare(p.ledger, other.ledger), cmp.Compare(p.offset, other.offset)) < 0
 }
 
-// or returns p, or other if p is none.
+// or returns p, or other if p is not set.
 func (p Position) or(other Position) Position {
 	if p.isSet {
 		return p

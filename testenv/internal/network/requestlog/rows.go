@@ -105,7 +105,8 @@ func (l *Log) rows(pending []Pending) (all []*row) {
 			fetchers[shared(key)]++
 		}
 	}
-	rows, ofStream := map[streamKey]*row{}, map[*stream]*row{}
+	rows := map[streamKey]*row{}
+	ofStream := map[*stream]*row{}
 	for key, s := range l.streams {
 		connection := ""
 		switch {
@@ -153,7 +154,7 @@ func (v view) rank(r *row) rank {
 		return v.rankStart(r)
 	case r.Role == Other && v.endedBeforeFault(r):
 		return background
-	case r.Role == Other: // No steady client sends these requests, so each one is news.
+	case r.Role == Other: // No steady client sends these requests, so each one is worth showing.
 		return isNew
 	}
 	return v.rankRepeated(r)
@@ -266,8 +267,13 @@ func (r *row) place() int {
 func choose(rows []*row) []*row {
 	slices.SortFunc(rows, func(a, b *row) int {
 		return cmp.Or(
-			cmp.Compare(a.place(), b.place()), cmp.Compare(a.rank, b.rank), cmp.Compare(b.Role, a.Role), cmp.Compare(a.Group, b.Group),
-			cmp.Compare(a.label(), b.label()), cmp.Compare(a.node, b.node), cmp.Compare(a.connection, b.connection),
+			cmp.Compare(a.place(), b.place()),
+			cmp.Compare(a.rank, b.rank),
+			cmp.Compare(b.Role, a.Role),
+			cmp.Compare(a.Group, b.Group),
+			cmp.Compare(a.label(), b.label()),
+			cmp.Compare(a.node, b.node),
+			cmp.Compare(a.connection, b.connection),
 		)
 	})
 	isChosen := map[*row]bool{}

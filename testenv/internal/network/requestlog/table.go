@@ -18,7 +18,8 @@ const (
 	tableWidth   = 89
 	gutter       = "  "
 	topicHeading = "topic"
-	// A request's cell has its options if it then has at most shortRequest columns. No real name exceeds longRequest.
+	// A request's cell includes its options only if the whole text fits into shortRequest columns. No real request name
+	// is longer than longRequest.
 	shortRequest, longRequest = 30, 33
 	// maxErrorsShown is how many errors a row names, the latest first.
 	maxErrorsShown = 2
@@ -49,7 +50,8 @@ func (v view) columns(all []*row) []column {
 	} {
 		values := append(seq.Map(all, c.cell), c.cell(ofFailure))
 		slices.Sort(values)
-		if len(seq.Filter(slices.Compact(values), func(value string) bool { return value != "" })) > 1 {
+		distinct := seq.Filter(slices.Compact(values), func(value string) bool { return value != "" })
+		if len(distinct) > 1 {
 			columns = append(columns, c)
 		}
 	}
@@ -120,13 +122,15 @@ func (v view) table(shown, all []*row) (lines []string) {
 	lines = append(lines, align(func(c column) string { return c.heading }))
 	for _, r := range shown {
 		cells := align(func(c column) string { return cmp.Or(c.cell(r), "-") })
-		remarks, below := v.remarks(r, spilled), v.outcomes(r)
+		remarks := v.remarks(r, spilled)
+		below := v.outcomes(r)
 		if whole := cells + gutter + strings.Join(remarks, "; "); widthOf(whole) <= tableWidth {
 			cells = whole
 		} else {
 			below = slices.Concat(below, remarks)
 		}
-		lines = append(append(lines, cells), indented(below)...)
+		lines = append(lines, cells)
+		lines = append(lines, indented(below)...)
 	}
 	return seq.Map(lines, func(line string) string { return strings.TrimRight(line, " ") })
 }
@@ -145,8 +149,8 @@ func indented(facts []string) (lines []string) {
 	return lines
 }
 
-// remarks returns what a row's cells have no room for, and the values of its latest success. The failure's topic
-// goes without saying.
+// remarks returns what a row's cells have no room for, and the values of its latest success. It leaves out the
+// failure's topic, which is implied.
 func (v view) remarks(r *row, spilled []column) (facts []string) {
 	if _, fits := r.withOptions(); !fits {
 		facts = append(facts, printable(r.Options))
@@ -182,7 +186,7 @@ func (v view) outcomes(r *row) (facts []string) {
 	if succeeded := v.recent(r.succeeded); len(errs) > 0 && succeeded > 0 {
 		add("%s", v.counted(succeeded, " got no error", r.succeeded.last))
 	}
-	if len(errs) > 0 && r.inFlight > 0 { // The outcomes include theirs.
+	if len(errs) > 0 && r.inFlight > 0 { // The counts above include the outcomes of these requests.
 		add("%d in flight at the fault", r.inFlight)
 	}
 	if r.waiting > 0 && v.now.Sub(r.waitingSince) > time.Second {

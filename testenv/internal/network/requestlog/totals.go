@@ -29,8 +29,8 @@ func (e *events) noteMany(n int64, at time.Time, isSinceFault bool) {
 }
 
 func (e *events) add(other events) {
-	e.before = e.before + other.before
-	e.since = e.since + other.since
+	e.before += other.before
+	e.since += other.since
 	if e.first.IsZero() || !other.first.IsZero() && other.first.Before(e.first) {
 		e.first = other.first
 	}
@@ -39,7 +39,7 @@ func (e *events) add(other events) {
 	}
 }
 
-// totals sums up the requests of a stream. Unlike the lines, it is complete.
+// totals sums up the requests of a stream. Unlike the log's lines, which may be trimmed, it covers every request.
 type totals struct {
 	asked, succeeded, delivered, redelivered events
 	errors                                   []errorTotal

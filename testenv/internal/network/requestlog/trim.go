@@ -9,7 +9,8 @@ import (
 const (
 	// maxLines bounds the lines. A log that reaches it keeps keptLines of them, so that it is rarely trimmed.
 	maxLines, keptLines = 2000, 1800
-	// errorWeight is how much further from a fault a line with an error may be than one without.
+	// errorWeight divides the distance of a line with an error, so such a line is kept that many times further from a
+	// fault.
 	errorWeight = 10
 )
 

@@ -150,7 +150,8 @@ func (w *walker) tags() {
 func (w *walker) address() {
 	id := w.Int32()
 	from := w.Src
-	host, port := w.text(), w.Int32()
+	host := w.text()
+	port := w.Int32()
 	if port <= 0 {
 		return
 	}

@@ -9,7 +9,8 @@ const (
 
 // kafkaLayout describes where a response contains broker addresses.
 type kafkaLayout struct {
-	// oldest is the first version that can have an address, flexible the first with tagged fields, and newest the last that is known.
+	// oldest is the first version that can have an address, flexible is the first with tagged fields, and newest is the
+	// last that is known.
 	oldest, flexible, newest int16
 	// walk reads the response up to its last address.
 	walk func(*walker)

@@ -100,7 +100,8 @@ func (f *filter) beginFrame(data []byte) bool {
 	if len(data) < header {
 		return false
 	}
-	f.left, f.rewrite = size, f.choose(data[:header])
+	f.left = size
+	f.rewrite = f.choose(data[:header])
 	return true
 }
 

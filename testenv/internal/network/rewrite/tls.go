@@ -16,10 +16,12 @@ import (
 // has succeeded, so network faults affect it as they would without the inspector.
 func TLS(inner link.Inspector, asBroker, asClient *tls.Config) link.Inspector {
 	return func(c link.Conn, nextUp, nextDown func([]byte)) (link.Filter, link.Filter) {
-		near, far := newStream(nextDown), newStream(nextUp)
-		near.peer, far.peer = far, near
-		broker := tls.Client(far, asClient)
-		client := tls.Server(near, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		clientSide := newStream(nextDown)
+		brokerSide := newStream(nextUp)
+		clientSide.peer = brokerSide
+		brokerSide.peer = clientSide
+		broker := tls.Client(brokerSide, asClient)
+		client := tls.Server(clientSide, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			return asBroker, broker.HandshakeContext(hello.Context())
 		}})
 		// A write fails only when the connection is ending, which the link detects by itself.
@@ -28,14 +30,14 @@ func TLS(inner link.Inspector, asBroker, asClient *tls.Config) link.Inspector {
 			// Both streams end with the connection, which bounds the handshakes.
 			if err := client.HandshakeContext(context.Background()); err != nil {
 				c.Reset()
-				near.finish(up)
-				far.finish(down)
+				clientSide.finish(up)
+				brokerSide.finish(down)
 				return
 			}
-			go far.decrypt(broker, down, client)
-			near.decrypt(client, up, broker)
+			go brokerSide.decrypt(broker, down, client)
+			clientSide.decrypt(client, up, broker)
 		}()
-		return near, far
+		return clientSide, brokerSide
 	}
 }
 

@@ -16,7 +16,7 @@ func (c *Conn) UseSession(id int32, added, removed []Partition) {
 	c.update(func(t *Tally, now time.Time) {
 		k := &t.kafka
 		if len(k.sessions) >= maxKeys {
-			k.runs = maxRuns
+			k.runs = maxRuns // This marks the tally as full, so it stops following fetches.
 		}
 		if id == 0 || k.runs >= maxRuns {
 			return

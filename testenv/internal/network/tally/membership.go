@@ -13,9 +13,10 @@ func (r Reading) HasStartedSince(t time.Time) bool {
 	return slices.ContainsFunc(starting, func(name string) bool { return r.named(name).Asked.After(t) })
 }
 
-// Departure returns when the member of a classic Kafka group has left it since the first fault, if it has not tried to join
-// again although nothing keeps it from that. Otherwise it returns zero. inRebalance says that the broker had just asked the
-// member to rejoin. The requests of several groups cannot be told apart.
+// Departure returns the time at which the member of a classic Kafka group left it, if that was after the first fault
+// began and the member has not tried to rejoin although nothing prevents it. Otherwise it returns zero, as it does for
+// several groups, whose requests cannot be told apart. inRebalance says that the broker had just asked the member to
+// rejoin.
 func (r Reading) Departure(w Window) (at time.Time, inRebalance bool) {
 	leave := r.named("LeaveGroup")
 	joined := r.named("JoinGroup").Asked

@@ -33,7 +33,7 @@ type Moves struct {
 	Resumptions []Resumption
 }
 
-// position is what a group has asked and been told about a Kafka partition.
+// position has a group's commits of a Kafka partition, and the committed offsets that the broker has returned to it.
 type position struct {
 	// confirmed is the latest successful commit, and highest is the highest one that the group has asked for.
 	confirmed, highest int64
@@ -71,8 +71,8 @@ func (p *position) noteSuccess(commit *Move) {
 	}
 }
 
-// noteFetch notes a fetch of a partition whose offsets were delivered up to end. A group without a position may begin
-// anywhere.
+// noteFetch records a [Resumption] if a fetch begins at the offset that OffsetFetch has returned, and that offset is
+// below end, up to which the partition was already delivered. A group without a committed offset may begin anywhere.
 func (p *position) noteFetch(offset, end int64) {
 	if p.returned == nil || p.returned.Offset >= 0 && p.returned.Offset != offset {
 		return

@@ -83,8 +83,9 @@ func (d *debts) closeAccount(c *Conn) {
 	}
 }
 
-// describe returns the state of a delivery. Time or a number of messages may trigger the acknowledgements of a connection,
-// so one that has acknowledged nothing later is late only if both are well beyond what the group has needed so far.
+// describe returns the state of a delivery. A consumer may send its acknowledgements after a time or after a number of
+// messages. If its connection has acknowledged nothing later, a delivery is therefore late only if both its age and the
+// number of later deliveries are well beyond what the group has needed so far.
 func (d *debts) describe(id int64, now time.Time) Owed {
 	got := d.owed[id]
 	m := Owed{ID: id, Delivered: got.at, delivery: got}
@@ -94,7 +95,8 @@ func (d *debts) describe(id int64, now time.Time) Owed {
 	for _, a := range d.accounts {
 		m.IsBehind = m.IsBehind || got.serial < a.paid
 	}
-	isLate := now.Sub(got.at) > 2*d.longestDelay+settleFor && got.followers() > 2*d.mostFollowers
+	isOld := now.Sub(got.at) > 2*d.longestDelay+settleFor
+	isLate := isOld && got.followers() > 2*d.mostFollowers
 	m.IsPassedOver = got.serial < got.account.paid
 	m.IsNeglected = m.IsBehind && isLate
 	return m
@@ -112,8 +114,8 @@ type Owed struct {
 	// Body is nil unless the decoder has read it.
 	Body      []byte
 	Delivered time.Time
-	// IsBehind says that the client has tried to acknowledge a later delivery of any open connection, and IsPassedOver one
-	// of the same connection.
+	// IsBehind says that the client has tried to acknowledge a later delivery of any open connection. IsPassedOver says
+	// that it has tried to acknowledge a later delivery of the same connection.
 	IsBehind, IsPassedOver bool
 	// IsNeglected says that it is behind, and has waited for more than twice the time and twice the further deliveries that
 	// any acknowledgement of the source has taken.

@@ -34,7 +34,7 @@ type partitionLog struct {
 	thinned []Run
 	// batches has the latest deliveries, each with its time.
 	batches []Run
-	// end follows the highest offset that was delivered.
+	// end is one more than the highest offset that was delivered.
 	end int64
 	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
 	asked   time.Time
@@ -120,7 +120,7 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 			at.noteFetch(offset, l.end)
 		}
 		if r := l.latest(); r == nil || r.To != offset {
-			l.runs = append(l.runs, Run{offset, offset, l.asked, true})
+			l.runs = append(l.runs, Run{From: offset, To: offset, Began: l.asked, IsAsked: true})
 		}
 	})
 }
@@ -155,7 +155,7 @@ func (c *Conn) DeliverRange(p Partition, first, last int64) {
 	}
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
 		if r := l.latest(); r == nil || first > r.To {
-			l.runs = append(l.runs, Run{first, first, time.Now(), false})
+			l.runs = append(l.runs, Run{From: first, To: first, Began: time.Now()})
 		}
 		l.latest().To = max(l.latest().To, last+1)
 		l.end = max(l.end, last+1)
@@ -174,11 +174,12 @@ func (c *Conn) NoteThinned(p Partition, first, last int64) {
 	})
 }
 
-// EndLog notes that the broker has told a consumer that its log ends at an offset, or with a negative one that the
+// EndLog notes that the broker has told a consumer that its log ends at an offset. A negative offset means that the
 // consumer's offset is out of range.
 func (c *Conn) EndLog(p Partition, offset int64) {
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
-		l.isMixed = l.isMixed || offset < 0 || l.latest() != nil && offset < l.latest().To
+		isTruncated := l.latest() != nil && offset < l.latest().To
+		l.isMixed = l.isMixed || offset < 0 || isTruncated
 	})
 }
 
@@ -264,8 +265,10 @@ func (d Demand) Omits(offset int64) bool {
 // TrailOf returns the trail of a message that the broker has dispatched. The client no longer holds a message from
 // before [Reading.Resumed], or one that the broker repeats after a time.
 func (r Reading) TrailOf(m Message) Trail {
+	mayBeAcknowledged := !m.Acknowledged.IsZero() || m.IsInDoubt
+	isStillDelivered := m.Due.IsZero() && m.Delivered.After(r.Resumed)
 	return Trail{
 		Deliveries: m.Deliveries, Received: m.Delivered, IsOwed: m.IsOwed, IsRepeatedUnasked: m.IsRepeatedUnasked,
-		IsHeld: !m.Acknowledged.IsZero() || m.IsInDoubt || m.Due.IsZero() && m.Delivered.After(r.Resumed),
+		IsHeld: mayBeAcknowledged || isStillDelivered,
 	}
 }

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// flow is the request with which a Pulsar consumer asks for messages. It is no [Receive], because it gets no response.
+// flow is the request with which a Pulsar consumer asks for messages. Its role is not [Receive], because it gets no
+// response.
 const flow = "FLOW"
 
 // usualBatch is how many messages a pull of RocketMQ returns at most by default.
@@ -37,7 +38,7 @@ func (r Reading) Polled(now time.Time) time.Time {
 }
 
 // mayHavePermits reports whether a Pulsar consumer is open and has granted permits. The tally does not follow readers,
-// so any reader may be.
+// so if it knows no consumer, it assumes that any FLOW came from a reader that is still open.
 func (r Reading) mayHavePermits() bool {
 	if len(r.Consumers) == 0 {
 		return !r.named(flow).Asked.IsZero()

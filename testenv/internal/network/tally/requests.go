@@ -27,10 +27,12 @@ type Request struct {
 	// isAwaited says that the request counts in [Entry.Unanswered].
 	isAwaited bool
 	hasEnded  bool
-	// parts has one element for each subject. It begins in first, because most requests have only one.
+	// parts has one element for each subject. first is its initial backing array, which avoids an allocation because
+	// most requests have only one subject.
 	parts []part
 	first [1]part
-	// alone is the queue of its ID until another request shares that, which spares most requests an allocation.
+	// alone is the backing array of the queue in Conn.open until another request has the same ID. It saves most
+	// requests an allocation.
 	alone [1]*Request
 }
 

@@ -29,7 +29,8 @@ type Window struct {
 func (r Reading) Of(role Role) (latest Entry) {
 	for _, e := range r.Entries {
 		if e.Role == role {
-			latest.Asked, latest.Succeeded = Later(latest.Asked, e.Asked), Later(latest.Succeeded, e.Succeeded)
+			latest.Asked = Later(latest.Asked, e.Asked)
+			latest.Succeeded = Later(latest.Succeeded, e.Succeeded)
 			latest.Worked = Later(latest.Worked, e.Worked)
 		}
 	}
@@ -87,7 +88,8 @@ func (r Reading) Progress(w Window, budget time.Duration) (worst Progress, broke
 		case consumesWithoutHeartbeats && w.Now.Sub(Later(w.Ended, joined)) > max(budget, heartbeatLimit):
 			return Overdue, e
 		case keepsFailing, consumesWithoutHeartbeats:
-			worst, broken = Failing, e
+			worst = Failing
+			broken = e
 		}
 	}
 	return worst, broken

@@ -19,7 +19,8 @@ type Mark struct {
 type Series []Mark
 
 func (s *Series) add(now time.Time, n int64) {
-	next, marks := Mark{now, s.Count() + n}, *s
+	next := Mark{now, s.Count() + n}
+	marks := *s
 	if last := len(marks) - 1; last > 0 && marks[last].At.Sub(marks[last-1].At) < resolution && now.Sub(marks[last].At) < resolution {
 		marks = marks[:last]
 	}

@@ -11,7 +11,8 @@ import (
 
 // stillOccurs reports whether the broker has kept responding with these errors since the latest fault.
 func (r Reading) stillOccurs(e Errors, w Window) bool {
-	recent, entry := e.Since(w.Ended), r.named(e.Kind.Name)
+	recent := e.Since(w.Ended)
+	entry := r.named(e.Kind.Name)
 	switch {
 	case entry.Succeeded.After(e.Latest().At):
 		return len(recent) >= manyErrors && recent.continuesAt(w.Now, time.Second)
@@ -39,8 +40,10 @@ func (r Reading) isNeglected(e Errors, w Window) bool {
 	if e.Code.Stale || e.Code.Remedy == "" {
 		return e.Code.Stale
 	}
-	first, remedy := e.Since(w.Ended)[0].At, r.named(e.Code.Remedy)
-	return remedy.Unanswered.IsZero() && remedy.Asked.Before(first.Add(e.Latest().At.Sub(first)/2))
+	first := e.Since(w.Ended)[0].At
+	halfway := first.Add(e.Latest().At.Sub(first) / 2)
+	remedy := r.named(e.Code.Remedy)
+	return remedy.Unanswered.IsZero() && remedy.Asked.Before(halfway)
 }
 
 // disabling returns a [Code.Disables] error that has left the client without service, because the client has not sent
@@ -98,7 +101,8 @@ func (r Reading) Rejection(w Window) string {
 func (r Reading) FinalRejection(w Window) (request, clause string) {
 	for _, e := range r.Errors {
 		at := e.Latest().At
-		if e.Code.Final && !e.isRoutine(w) && at.After(w.Ended) && r.named(e.Kind.Name).Succeeded.Before(at.Add(settleFor)) {
+		isLastAttempt := at.After(w.Ended) && r.named(e.Kind.Name).Succeeded.Before(at.Add(settleFor))
+		if e.Code.Final && !e.isRoutine(w) && isLastAttempt {
 			const format = "the broker has rejected the client's last %s with %s, and no fresh client has repeated that request"
 			return e.Kind.Name, fmt.Sprintf(format, e.Kind.Name, e.Code.Name)
 		}
@@ -175,15 +179,16 @@ func (r Reading) GrantsNoPermits(w Window, source Source) bool {
 	return r.hasStoppedAfter(Entry{Asked: r.WithoutPermits[source]}, w)
 }
 
-// HasAbandoned reports whether a Kafka consumer's fetches leave out a partition that is assigned to it, although nothing
-// keeps it from that partition. Errors do not name their partition, so any later error excuses it, except one of its group.
+// HasAbandoned reports whether a Kafka consumer's fetches leave out a partition that is assigned to it, although
+// nothing prevents it from fetching that partition. Errors do not name their partition, so any later error excuses the
+// consumer, except an error of a heartbeat, a commit or a join.
 func (r Reading) HasAbandoned(w Window, d Demand) bool {
-	mayKeepIt := func(e Errors) bool {
+	mayPreventFetch := func(e Errors) bool {
 		isOfGroup := e.Kind.Role == Heartbeat || e.Kind.Role == Acknowledge || e.Kind.Waits
 		return !isOfGroup && !e.Latest().At.Before(d.Asked)
 	}
 	fetchesOthers := r.Of(Receive).Asked.Sub(cmp.Or(d.Asked, d.Assigned)) >= Pause
-	return !d.Assigned.IsZero() && fetchesOthers && !slices.ContainsFunc(r.Errors, mayKeepIt) &&
+	return !d.Assigned.IsZero() && fetchesOthers && !slices.ContainsFunc(r.Errors, mayPreventFetch) &&
 		r.hasStoppedAfter(Entry{Asked: Later(d.Asked, d.Assigned)}, w)
 }
 
@@ -197,13 +202,15 @@ func (r Reading) StaysBefore(w Window, d Demand, start int64) bool {
 		r.named("ListOffsets").Asked.Before(w.Began) && slices.ContainsFunc(r.lasting(w), isIgnored)
 }
 
+// hasStoppedAfter reports whether the clients have been idle for at least Pause since the request last, and nothing
+// explains that: no error, throttle, empty assignment or pending request.
 func (r Reading) hasStoppedAfter(last Entry, w Window) bool {
 	idleSince := Later(Later(last.Asked, last.Succeeded), Later(w.Ended, r.Throttle.Ends))
 	isFinal := func(e Errors) bool {
 		return e.Code.Final && !e.isRoutine(w) && e.Latest().At.After(Later(w.Began, last.Worked))
 	}
-	mayBeTold := r.IsUnassigned || len(r.lasting(w)) > 0 || slices.ContainsFunc(r.Errors, isFinal)
-	if r.Unreadable || mayBeTold || last.Asked.IsZero() || w.Now.Sub(idleSince) < Pause {
+	mayBeToldToStop := r.IsUnassigned || len(r.lasting(w)) > 0 || slices.ContainsFunc(r.Errors, isFinal)
+	if r.Unreadable || mayBeToldToStop || last.Asked.IsZero() || w.Now.Sub(idleSince) < Pause {
 		return false
 	}
 	return !slices.ContainsFunc(r.Entries, func(e Entry) bool {

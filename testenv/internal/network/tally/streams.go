@@ -7,9 +7,12 @@ import (
 	"time"
 )
 
-// maxRemembered bounds the bytes of the messages that the streams keep. Each takes about messageBytes besides its body.
-// The counts still include all messages.
-const maxRemembered, messageBytes = 32 << 20, 200
+const (
+	// maxRemembered bounds the bytes of the messages that the streams keep. The counts still include all messages.
+	maxRemembered = 32 << 20
+	// messageBytes is about how much memory a message takes besides its body.
+	messageBytes = 200
+)
 
 // Source identifies a consumer group and the topic that it consumes.
 type Source struct {
@@ -145,8 +148,8 @@ func (c *Conn) DeliverBatch(source Source) {
 	})
 }
 
-// Push notes a message that the broker has sent unasked, and does not repeat after a time. If a fault drops it, the
-// client owes nothing.
+// Push notes a message that the broker has pushed to the client, and does not redeliver after a timeout. If a fault
+// drops the message, the client need not acknowledge it.
 func (c *Conn) Push(source Source, id int64) {
 	if c.link.Condition().DropsResponses {
 		c.countDelivered(1)

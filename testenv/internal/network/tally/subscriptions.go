@@ -108,7 +108,8 @@ func (t *Tally) countConsumers() map[string]int {
 
 // findWithoutPermits returns [Reading.WithoutPermits].
 func (t *Tally) findWithoutPermits() map[Source]time.Time {
-	found, hasPermits := map[Source]time.Time{}, map[Source]bool{}
+	found := map[Source]time.Time{}
+	hasPermits := map[Source]bool{}
 	for at, state := range t.consumers {
 		if at.conn.link.IsOfClient() {
 			source := state.source

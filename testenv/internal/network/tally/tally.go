@@ -169,7 +169,8 @@ func (t *Tally) Read() Reading {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	r := t.summary
-	r.Sends, r.Deletions = slices.Clone(r.Sends), slices.Clone(r.Deletions)
+	r.Sends = slices.Clone(r.Sends)
+	r.Deletions = slices.Clone(r.Deletions)
 	r.Deliveries = slices.Clone(r.Deliveries)
 	r.Consumers = t.countConsumers()
 	r.WithoutPermits = t.findWithoutPermits()
@@ -177,7 +178,10 @@ func (t *Tally) Read() Reading {
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), func(a, b Kind) int { return cmp.Compare(a.Name, b.Name) }) {
 		e := *t.entries[kind]
 		for q := range t.open {
-			if q.isAwaited && q.kind == kind && (e.Unanswered.IsZero() || q.asked.Before(e.Unanswered)) {
+			if !q.isAwaited || q.kind != kind {
+				continue
+			}
+			if e.Unanswered.IsZero() || q.asked.Before(e.Unanswered) {
 				e.Unanswered = q.asked
 			}
 		}
