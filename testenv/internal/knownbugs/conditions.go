@@ -103,13 +103,16 @@ func (c Conditions) Validate() error {
 }
 
 func (c Conditions) areMetBy(f Failure) bool {
-	// Any wait that expires is a stall, also one for wrong data. Without a fault, only a blocked call sets the bug apart.
+	// Every wait that expires counts as a stall, even if it kept seeing wrong data. If a bug needs no fault, only a
+	// blocked call distinguishes it from such a failure.
 	isMereExpiry := f.Symptom == evidence.Stall && f.NothingBlocked && len(c.Faults) == 0
 	hasSymptom := c.Symptom != "" && c.Symptom == f.Symptom && !isMereExpiry
 	hasCheck := slices.Contains(c.Checks, f.Check) || hasSymptom && isGeneric(f.Check)
-	hasFaults := (len(c.Faults) > 0 || len(f.Faults) == 0) && seq.All(c.Faults, func(kind string) bool {
+	wasInjected := func(kind string) bool {
 		return slices.ContainsFunc(f.Faults, func(name string) bool { return isOfKind(name, kind) })
-	})
+	}
+	hasUnwantedFault := len(c.Faults) == 0 && len(f.Faults) > 0
+	hasFaults := !hasUnwantedFault && seq.All(c.Faults, wasInjected)
 	hasClients := seq.All(c.Clients, func(kind string) bool { return clientKinds[kind](f.Traffic) })
 	return hasCheck && hasFaults && hasClients && (c.Versions == "" || contains(c.Versions, f.Version))
 }

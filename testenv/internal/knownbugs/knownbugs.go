@@ -49,8 +49,11 @@ func (b Bug) isAbout(claim string) bool {
 // trial.
 func Find(module, version, brokerVersion, claim string, f evidence.FailedCheck) (evidence.Combination, bool) {
 	for _, b := range openBugs() {
-		if b.Module == library.Current(module) && b.isAbout(claim) && (b.Broker == "" || b.Broker == brokerVersion) &&
-			b.Covers(version) && b.Describes(f) {
+		if b.Module != library.Current(module) || !b.isAbout(claim) {
+			continue
+		}
+		occursOnBroker := b.Broker == "" || b.Broker == brokerVersion
+		if occursOnBroker && b.Covers(version) && b.Describes(f) {
 			b.Evidence = fmt.Sprintf("an open bug of %s, seen with %s: %s", evidence.LibraryName(b.Module), b.Client, b.Evidence)
 			return b.Combination, true
 		}

@@ -96,7 +96,8 @@ var criteria = []struct {
 	{"the case's name", Finding.hasCase},
 }
 
-// MatchBy is [Match] that names what has matched, in addition to the version. The name is empty if nothing has.
+// MatchBy is like [Match], but also names the criterion that has matched besides the version. The name is empty if
+// Match would return false.
 func MatchBy(f Failure) (_ Finding, matched string) {
 	possible := seq.Filter(findings(), func(b Finding) bool { return b.affects(f) })
 	for _, c := range criteria {

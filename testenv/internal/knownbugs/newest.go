@@ -16,7 +16,8 @@ type Release struct {
 	Version string `json:"version"`
 }
 
-// IsNewest reports whether brokerfault knows the product, and no release of it that is newer than a version.
+// IsNewest reports whether a version is at least the newest release of the product that brokerfault knows. It returns
+// false for an unknown product.
 func IsNewest(product, version string) bool {
 	for _, r := range newest() {
 		if r.Product == library.Current(product) {

@@ -10,7 +10,7 @@ import (
 // A goroutine that waits for work is parked, however long the machine then keeps it waiting for a CPU.
 // Only one that has used up its time slice is seen in the middle of its code. So this check counts
 // goroutine profiles, not CPU time, and load does not change its verdict.
-//
+
 // busySamples is how many profiles, a second apart, must show a function running.
 const busySamples = 8
 
@@ -33,8 +33,8 @@ func (b *BusyLoops) Excuse() {
 	b.excused = true
 }
 
-// Sample scores one result of [Owner.RunningIn] or [Owner.RunningInstances]. Running functions gain a point, and the
-// others lose two. A loop may occasionally be parked.
+// Sample scores one result of [Owner.RunningIn] or [Owner.RunningInstances]. Running functions gain a point. The others
+// lose two points and not their whole score, because even a busy loop is occasionally parked.
 func (b *BusyLoops) Sample(running map[string]string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

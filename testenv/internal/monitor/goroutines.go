@@ -114,7 +114,8 @@ func (s Stack) Frames() (all []runtime.Frame) {
 	return all
 }
 
-// runs reports whether the goroutines were interrupted in Go code. Those that have not started have two frames.
+// runs reports whether the goroutines were interrupted in Go code. A stack of only two frames belongs to a goroutine
+// that has not started, so it does not count.
 func (s Stack) runs() bool {
 	address, _ := strconv.ParseUint(s.addresses[0], 0, 64)
 	top := runtime.FuncForPC(uintptr(address)).Name() // the text leaves out the runtime's frames
@@ -190,7 +191,9 @@ func (u Usage) Leaked(stacks []Stack) (found []string) {
 	leaks := map[string]bool{}
 	for _, s := range stacks {
 		other, seen := instance[s.Function]
-		if seen && other != s.instance || u.FirstUse > 0 && s.instance > u.FirstUse || u.Ends[s.origin] {
+		isOfSeveral := seen && other != s.instance
+		followsFirstUse := u.FirstUse > 0 && s.instance > u.FirstUse
+		if isOfSeveral || followsFirstUse || u.Ends[s.origin] {
 			leaks[s.Function] = true
 		}
 		instance[s.Function] = s.instance

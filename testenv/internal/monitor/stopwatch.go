@@ -35,7 +35,7 @@ func (s *Stopwatch) Elapsed(ctx context.Context) time.Duration {
 		sent := time.Now()
 		s.ping(ctx)
 		slowdown := min(max(1, float64(time.Since(sent))/float64(promptResponse)), maxSlowdown)
-		s.counted = s.counted + time.Duration(float64(time.Since(s.latest))/slowdown)
+		s.counted += time.Duration(float64(time.Since(s.latest)) / slowdown)
 		s.latest = time.Now()
 	}
 	return s.counted + time.Since(s.latest)

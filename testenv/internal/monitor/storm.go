@@ -12,8 +12,8 @@ const (
 	attemptsPerRecord = 5
 )
 
-// Load also slows down a loop that waits for the broker. While that could hide one, the fault is extended,
-// and the links respond to repeated lookups in the broker's place.
+// Load also slows down a retry loop that waits for the broker's responses. As long as that could hide such a loop, the
+// fault is extended, and the links respond to repeated lookups in the broker's place.
 const (
 	// Extension is how long each further window lasts.
 	Extension     = 2 * time.Second

@@ -24,8 +24,8 @@ type Suspect struct {
 }
 
 // RunningIn maps the client's outermost function to its innermost one, for each goroutine that was interrupted in the
-// client's code. own has the goroutines that the client has started, and the calls of the harness. called has the other
-// ones, whose stacks do not show whether the client loops or the case keeps calling it.
+// client's code. own has the goroutines that the client has started, and the harness's calls of the client. called has
+// all other goroutines, whose stacks do not show whether the client loops or the case keeps calling it.
 func (s Suspect) RunningIn(profile string) (own, called map[string]string) {
 	own = map[string]string{}
 	called = map[string]string{}

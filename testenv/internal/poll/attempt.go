@@ -83,9 +83,11 @@ func (w *wait) judge(out outcome) error {
 // cutShort reports whether a probe failed only because its context had ended. A connection whose
 // deadline comes from that context fails with os.ErrDeadlineExceeded.
 func (w *wait) cutShort(out outcome) bool {
-	return w.late(out) && (errors.Is(out.err, context.DeadlineExceeded) ||
-		errors.Is(out.err, context.Canceled) ||
-		errors.Is(out.err, os.ErrDeadlineExceeded))
+	if !w.late(out) {
+		return false
+	}
+	return errors.Is(out.err, context.DeadlineExceeded) || errors.Is(out.err, context.Canceled) ||
+		errors.Is(out.err, os.ErrDeadlineExceeded)
 }
 
 // late reports whether a probe's context ended before the probe did.

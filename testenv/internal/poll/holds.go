@@ -40,12 +40,12 @@ func Holds(ctx context.Context, o Options, p Probe) (Result, error) {
 			longest = max(longest, out.end.Sub(began))
 		case w.late(out) && succeeded:
 			took := out.end.Sub(began)
-			stopped := took > 2*longest+unusual
-			if w.cutShort(out) && !stopped {
+			seemsStalled := took > 2*longest+unusual
+			if w.cutShort(out) && !seemsStalled {
 				w.result.Last = nil
 				return w.result, nil
 			}
-			err := w.again(p, took, stopped)
+			err := w.probeAgain(p, took, seemsStalled)
 			return w.result, err
 		default:
 			return w.result, w.notHeld()
@@ -63,11 +63,11 @@ const (
 	ample = 10 * time.Second
 )
 
-// again decides Holds with one more probe, which gets more time than the last one took. If stopped is set, the client
-// seems to have stalled, and this probe must succeed.
-func (w *wait) again(p Probe, took time.Duration, stopped bool) error {
+// probeAgain decides Holds with one more probe, which gets more time than the last one took. seemsStalled says that the
+// last probe took unusually long. This probe must then succeed.
+func (w *wait) probeAgain(p Probe, took time.Duration, seemsStalled bool) error {
 	given := took
-	if stopped {
+	if seemsStalled {
 		given = max(took, ample)
 	}
 	w.deadline = time.Now().Add(given + w.options.Grace)
@@ -80,7 +80,7 @@ func (w *wait) again(p Probe, took time.Duration, stopped bool) error {
 		return w.notHeld()
 	case err != nil:
 		return err
-	case out.err != nil && stopped && w.late(out):
+	case out.err != nil && seemsStalled && w.late(out):
 		w.result.Last = fmt.Errorf("neither of the last two attempts was done after %s: %w", short(took), out.err)
 		return w.notHeld()
 	case out.err != nil && !w.late(out):

@@ -68,7 +68,9 @@ func complete(version string) bool {
 // ordered as by the go command. No range contains an invalid version.
 func (r Range) Contains(version string) bool {
 	return semver.IsValid(version) && slices.ContainsFunc(r, func(in Interval) bool {
-		return (in.Min == "" || before(in.Min, version, in.IncludesMin)) && (in.Max == "" || before(version, in.Max, in.IncludesMax))
+		meetsMin := in.Min == "" || before(in.Min, version, in.IncludesMin)
+		meetsMax := in.Max == "" || before(version, in.Max, in.IncludesMax)
+		return meetsMin && meetsMax
 	})
 }
 

@@ -65,6 +65,7 @@ func reason(err error) error {
 	return err
 }
 
+// existing returns the path of the directory, or of its nearest ancestor that exists.
 func (d Directory) existing() string {
 	path := d.Path
 	for {

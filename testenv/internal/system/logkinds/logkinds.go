@@ -65,19 +65,19 @@ func Count(logs ...string) []Kind {
 
 func kindOf(line string) Kind {
 	text := line
-	m := level.FindStringSubmatch(line)
+	levelMatch := level.FindStringSubmatch(line)
 	if msg := message.FindStringSubmatch(line); msg != nil {
 		text = msg[1] + msg[2]
-	} else if m != nil {
-		_, text, _ = strings.Cut(line, m[0])
+	} else if levelMatch != nil {
+		_, text, _ = strings.Cut(line, levelMatch[0])
 		text, _, _ = strings.Cut(text, ";") // franz-go's attributes follow
 	}
 	kind := Kind{Text: Words(text, maxWords)}
-	if m == nil {
+	if levelMatch == nil {
 		kind.Warns = trouble.MatchString(line)
 		return kind
 	}
-	switch strings.ToLower(m[1] + m[2]) {
+	switch strings.ToLower(levelMatch[1] + levelMatch[2]) {
 	case "trace", "debug":
 	case "info": // Its attributes do not count, since they may say "err: <nil>".
 		kind.Warns = trouble.MatchString(text)
