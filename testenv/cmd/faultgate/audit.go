@@ -110,7 +110,8 @@ func namesFinding(db findings.Database, text string) bool {
 	return err == nil || errors.As(err, new(*findings.AmbiguousError))
 }
 
-// brokerReleases returns the versions of --broker by the broker's name. A pair of RocketMQ's versions stands for its broker.
+// brokerReleases returns the versions of --broker by the broker's name. If RocketMQ has two versions, as in
+// A-broker-B, it returns B, the version of the broker process.
 func brokerReleases(c *cobra.Command, db findings.Database, flags []string) (map[string]string, error) {
 	releases := map[string]string{}
 	for _, flag := range flags {

@@ -149,8 +149,8 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	return p.refused(c, sc, at, err)
 }
 
-// limitGrace is how long tests get to exit once the time limit has passed. The brokers then have to stop, within 15 s
-// in all.
+// limitGrace is how long tests get to exit once the time limit has passed. It is short because the brokers still have
+// to stop afterwards, and both steps together may take only 15 s.
 const limitGrace = 5 * time.Second
 
 // checkWithin validates --within, and uses it as the episode budget unless one is given.
@@ -240,8 +240,8 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 		plan.GoTest = plan.GoTest.WithEnv(evidence.SameVersions + "=1")
 	}
 	if p.episodes.Budget == 0 {
-		plan.Cases, plan.Added = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration),
-			slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
+		plan.Cases = slices.DeleteFunc(slices.Clone(plan.Cases), results.Entry.IsExploration)
+		plan.Added = slices.DeleteFunc(slices.Clone(plan.Added), results.Entry.IsExploration)
 	} else if len(plan.Cases.Explorations())+len(plan.Added.Explorations()) > 0 {
 		at.note(c, fmt.Sprint("episodes use --seed ", p.episodes.Seed))
 	}
@@ -306,7 +306,8 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 	plan.Parallel = p.parallel
 	plan.InCore = p.isRequired
 	plan.Covers = true
-	plan.Base.Name, plan.Head.Name = cmp.Or(plan.Base.Label(), p.base), cmp.Or(plan.Head.Label(), p.head)
+	plan.Base.Name = cmp.Or(plan.Base.Label(), p.base)
+	plan.Head.Name = cmp.Or(plan.Head.Label(), p.head)
 	plan.Confirmed = func(ch gate.Change) {
 		_, _ = fmt.Fprint(plan.Stderr, render.ConfirmedText(ch))
 	}

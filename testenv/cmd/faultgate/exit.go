@@ -18,6 +18,8 @@ import (
 // exit is an exit code without an error message.
 type exit int
 
+func (e exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
+
 // exitUsage is the exit code for an invalid command line.
 const exitUsage = 2
 
@@ -43,7 +45,8 @@ func exitEnvironment(c *cobra.Command, err error) error {
 	return explained{exit(results.ExitEnvironment), err}
 }
 
-// requireGo ends a command that runs the go command, if that is missing. A released binary needs no Go to start.
+// requireGo returns an environment error if the go command is not in PATH. A released binary starts without Go, so each
+// command that needs Go has to check.
 func requireGo(c *cobra.Command) error {
 	if _, err := exec.LookPath("go"); err != nil {
 		return exitEnvironment(c, fmt.Errorf("%s needs Go, which is not in PATH: %s", c.Name(), doctor.InstallGo))

@@ -63,7 +63,7 @@ func fetchBrokers(c *cobra.Command, s suite.Suite, brokers ...suite.Broker) (ver
 // fetchUpgrades downloads both versions of each broker, and checks that a cluster can be upgraded from one to the other.
 func fetchUpgrades(c *cobra.Command, s suite.Suite, all upgrade.Upgrades) error {
 	for i, u := range all {
-		// The head is the more likely to be mistyped.
+		// Fetch the head's version first, because it is more likely to be mistyped.
 		versions, err := fetchBrokers(c, s, suite.Broker{Name: u.Broker, Version: u.To}, suite.Broker{Name: u.Broker, Version: u.From})
 		if err == nil {
 			err = all[i].CheckPath(versions[1], versions[0])

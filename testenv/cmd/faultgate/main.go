@@ -40,11 +40,9 @@ func main() {
 	os.Exit(Main(os.Args[1:], os.Stdout, os.Stderr))
 }
 
-func (e exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
-
 // Main runs the command and returns its exit code.
 func Main(args []string, stdout, stderr io.Writer) int {
-	ctx, stop := signal.NotifyContext(context.Background(), endings()...)
+	ctx, stop := signal.NotifyContext(context.Background(), stopSignals()...)
 	defer stop()
 	// When a terminal closes, the program that reads a piped output ends as well. A write to the
 	// broken pipe would then end this process before it has written its files.
@@ -75,9 +73,9 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return exitUsage
 }
 
-// endings returns the signals that end a run early, with the results so far. Under nohup, SIGHUP stays ignored, also in
+// stopSignals returns the signals that end a run early, with the results so far. Under nohup, SIGHUP stays ignored, also in
 // child processes.
-func endings() []os.Signal {
+func stopSignals() []os.Signal {
 	all := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
 		all = append(all, syscall.SIGHUP)

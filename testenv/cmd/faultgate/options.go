@@ -28,7 +28,7 @@ type options struct {
 	profile   string
 	artifacts string
 
-	named *regexp.Regexp // pattern, once suite has read it
+	named *regexp.Regexp // named is the compiled pattern. The method suite sets it.
 }
 
 func (o *options) add(c *cobra.Command) {

@@ -18,7 +18,8 @@ type goCall struct {
 	subcommand string
 }
 
-// goCallOf returns a call without a subcommand if a process is unknown, or is not the go command.
+// goCallOf parses the command line of a process. The subcommand is empty if the process is unknown, or is not the go
+// command.
 func goCallOf(p *process.Process) goCall {
 	args, _ := p.CmdlineSlice()
 	before, subcommand := splitGoCall(args)

@@ -114,7 +114,9 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 		return fmt.Errorf("%d of the arguments before -- are not flag values; a boolean flag such as --json takes no value",
 			c.ArgsLenAtDash())
 	}
-	if len(command) > 0 && c.ArgsLenAtDash() != 0 || len(command) == 0 && s.file == "" && s.service.Image == "" {
+	lacksDashes := len(command) > 0 && c.ArgsLenAtDash() != 0
+	lacksProgram := len(command) == 0 && s.file == "" && s.service.Image == ""
+	if lacksDashes || lacksProgram {
 		return errors.New("service takes flags, then --, then the program with its arguments; or --image, or -f and a file")
 	}
 	if s.file != "" {
@@ -126,12 +128,14 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 		command = s.fileCommand
 	}
 	v := &s.service
+	isComparison := s.base != "" || s.baseBroker != ""
+	hasOutput := len(s.out) > 0 || v.Verify != ""
 	switch {
 	case len(command) == 0 && v.Image == "":
 		return fmt.Errorf("%s has no command and no image, and no command follows --", s.file)
-	case s.strict && s.base == "" && s.baseBroker == "" && c.Flags().Changed("strict"):
+	case s.strict && !isComparison && c.Flags().Changed("strict"):
 		return errors.New("--strict is for a comparison: add --base or --base-broker")
-	case s.broker == "" || len(s.in) == 0 || len(s.out) == 0 && v.Verify == "":
+	case s.broker == "" || len(s.in) == 0 || !hasOutput:
 		return errors.New("--broker, --in and --out are needed, or --verify in place of --out; faultgate service --help has an example")
 	case s.parallel < 0 || s.parallel == 0 && c.Flags().Changed("parallel"):
 		return fmt.Errorf("--parallel %d: it must be at least 1", s.parallel)
@@ -150,13 +154,13 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.check(), s.spareFile()); err != nil {
+	if err := errors.Join(s.check(), s.checkFileIsKept()); err != nil {
 		return err
 	}
 	if s.onlyCheck {
 		return s.printReading(c, head.Service)
 	}
-	if s.base != "" || s.baseBroker != "" {
+	if isComparison {
 		return s.compare(c, head)
 	}
 	began := time.Now().Add(-ownBuildTime())
@@ -189,10 +193,10 @@ func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 	return err
 }
 
-// spareFile rejects a report path that would overwrite the configuration file of --file.
-func (s *serviceCommand) spareFile() error {
-	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit},
-		func(report string) bool { return same(report, s.file) }) {
+// checkFileIsKept rejects a report path that would overwrite the configuration file of --file.
+func (s *serviceCommand) checkFileIsKept() error {
+	overwritesFile := func(report string) bool { return same(report, s.file) }
+	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit}, overwritesFile) {
 		return fmt.Errorf("a report would overwrite %s; name another file", s.file)
 	}
 	return nil

@@ -23,28 +23,28 @@ import (
 
 // compare runs both sides, and repeats the claims that differ until the gate can decide.
 func (s *serviceCommand) compare(c *cobra.Command, head service.Run) error {
-	is := deployment{head.Service.Image, head.Service.Command}
-	was := s.baseOf(is)
+	after := deployment{head.Service.Image, head.Service.Command}
+	before := s.baseOf(after)
 	baseBroker := cmp.Or(s.baseBroker, s.broker)
 	if name, _, _ := strings.Cut(baseBroker, "="); name != head.Service.Broker {
 		return fmt.Errorf("--base-broker %q: it takes another version of %s", baseBroker, head.Service.Broker)
 	}
-	if baseBroker == s.broker && slices.Equal(was.words(), is.words()) {
+	if baseBroker == s.broker && slices.Equal(before.words(), after.words()) {
 		return errors.New("base and head have the same command and the same broker: nothing changes")
 	}
-	base, err := s.newRun(c, "--base-broker", baseBroker, was)
+	base, err := s.newRun(c, "--base-broker", baseBroker, before)
 	if err != nil {
 		return fmt.Errorf("the base: %w", err)
 	}
 	name := func(d deployment, broker string) string {
 		words := d.words()
 		if s.baseBroker == "" {
-			return shellescape.QuoteCommand(words[:differsUpTo(was.words(), is.words(), len(words))])
+			return shellescape.QuoteCommand(words[:differsUpTo(before.words(), after.words(), len(words))])
 		}
 		return words[0] + " on " + broker
 	}
-	baseName := s.service.Redact(name(was, baseBroker))
-	headName := s.service.Redact(name(is, s.broker))
+	baseName := s.service.Redact(name(before, baseBroker))
+	headName := s.service.Redact(name(after, s.broker))
 	// The gate pairs the cases by name.
 	head.Service.Name = head.Service.CaseName()
 	base.Service.Name = head.Service.Name

@@ -57,7 +57,9 @@ func (r *run) runExperiment(c *cobra.Command, runner suite.Runner, today suite.S
 		}
 		return runner.WithCount(n).Run(c.Context(), set)
 	})
-	canBisect := !r.trials.areWanted() && r.at == "" && len(r.dependencies) == 0 && len(r.clients) <= 1 && len(r.brokers) <= 1
+	// The command bisect has no --trial, --at or --dependency, and takes only one --client and one --broker.
+	needsOtherFlags := r.trials.areWanted() || r.at != "" || len(r.dependencies) > 0
+	canBisect := !needsOtherFlags && len(r.clients) <= 1 && len(r.brokers) <= 1
 	for _, u := range ending {
 		if canBisect && u.IsOfReleases() && (u.Side != experiment.Broker || e.About.Broker()) {
 			command := r.bisectCommand(c, e, u, runner.Suite.Flags, report.Experiment.Today)

@@ -204,7 +204,7 @@ func (u *upCommand) printStatus(out io.Writer, s up.Status) {
 	case len(u.command.Args) == 0 && u.spec.IsAttached():
 		_, _ = fmt.Fprintf(out, "%s is attached\n", s.Broker)
 		printValues(out, s.Values, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
-	case len(u.command.Args) == 0: // The log of a CI job should not have the credentials.
+	case len(u.command.Args) == 0: // With a command, no table is printed, which keeps the credentials out of a CI job's log.
 		_, _ = fmt.Fprintf(out, "%s %s is up\n", s.Broker, s.Version)
 		printValues(out, s.Values, [2]string{"logs", s.Logs}, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
 	}

@@ -31,7 +31,9 @@ type Search struct {
 
 // New parses --client and --broker. The flag without a version names the client or broker to bisect.
 func New(pattern, client, broker, good, bad string, versions []string) (Search, error) {
-	if pattern == "" || client == "" && broker == "" || good == "" || bad == "" {
+	hasSubject := client != "" || broker != ""
+	hasRange := good != "" && bad != ""
+	if pattern == "" || !hasSubject || !hasRange {
 		return Search{}, errors.New("--case, --good, --bad, and --client or --broker are all needed")
 	}
 	found := Search{good: good, bad: bad, given: versions}
@@ -165,7 +167,7 @@ func firstChange(ctx context.Context, releases []string, good string, recovers f
 			return 0, 0, fmt.Errorf("%s was given as %s", releases[end], given[want])
 		}
 	}
-	heals, untested := releases[high] == good, map[int]bool{}
+	newestRecovers, untested := releases[high] == good, map[int]bool{}
 	for {
 		var left []int
 		for i := low + 1; i < high; i++ {
@@ -182,7 +184,7 @@ func firstChange(ctx context.Context, releases []string, good string, recovers f
 			return 0, 0, fmt.Errorf("interrupted between %s and %s", releases[low], releases[high])
 		case err != nil:
 			untested[middle] = true // the run has already printed the error
-		case got == heals:
+		case got == newestRecovers:
 			high = middle
 		default:
 			low = middle

@@ -60,7 +60,7 @@ func (g *group) run(ctx context.Context, runner suite.Runner) *results.Report {
 	return expectingFailures(runner, mustFail).Run(ctx, g.set)
 }
 
-// expectingFailures returns a runner whose progress does not show it as a failure if one of some cases fails.
+// expectingFailures returns a runner whose progress display does not report the failures of the cases that must fail.
 func expectingFailures(runner suite.Runner, mustFail func(caseName string) bool) suite.Runner {
 	return runner.WithFinished(func(p results.Progress) {
 		p.MustFail = p.Cell != nil && mustFail(p.Cell.Case)

@@ -127,7 +127,7 @@ func (m *machine) choose() (string, error) {
 	return found.Choose()
 }
 
-// lacking returns the status of something that is missing: Warn if a run can do without it.
+// lacking returns the status of something that is absent: Missing if a run needs it, and otherwise Warn.
 func lacking(needed bool) Status {
 	if needed {
 		return Missing

@@ -39,9 +39,9 @@ func Run(db findings.Database, latest Latest, today suite.Set, run Runner) (all 
 		case Done:
 			e.Conclusion = d.Conclusion
 			e.Reason = d.Reason
-			e.WrapperEndsIt = d.Conclusion != results.CannotTell && e.Wrapper.Passed > 0 &&
-				effectOf(e.Wrapper, PassesNeeded(e.Today)) == ends
-			e.tell(all)
+			isConclusive := d.Conclusion != results.CannotTell
+			e.WrapperEndsIt = isConclusive && e.Wrapper.Passed > 0 && effectOf(e.Wrapper, PassesNeeded(e.Today)) == ends
+			e.noteConclusion(all)
 			return all, seq.Map(e.ending(), func(side Step) Upgrade { return e.upgrades[side] })
 		}
 		all.Add(r)
@@ -100,8 +100,8 @@ func (e *experiment) ending() []Step {
 	return ending
 }
 
-// tell adds the conclusion to each failure.
-func (e *experiment) tell(all *results.Report) {
+// noteConclusion adds the conclusion to each failure.
+func (e *experiment) noteConclusion(all *results.Report) {
 	var fixes []results.Fix
 	var remains []string
 	for _, side := range []Step{Broker, Client, Wrapper} {

@@ -135,7 +135,8 @@ func (f *Folder) useCase(c findings.Case, at results.Combination) error {
 	f.brokerVersion = at.Broker
 	f.client.Path = c.Client
 	f.client.Version = at.Client
-	at.Client, at.Broker = "", cmp.Or(at.Broker, f.brokerUnderTest())
+	at.Client = ""
+	at.Broker = cmp.Or(at.Broker, f.brokerUnderTest())
 	words := findings.CaseArguments(c.Name, "", strings.ToLower(f.broker), at)
 	run := caseRun{Command: words[0], Arguments: words[1:]}
 	if f.client.Version != "" {

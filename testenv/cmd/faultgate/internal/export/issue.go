@@ -65,7 +65,7 @@ func (f *Folder) command() string {
 
 func (f *Folder) describeVersions() string {
 	broker := f.brokerVersion
-	defaults, _ := settings.Parse(nil) // Only settings can be invalid.
+	defaults, _ := settings.Parse(nil) // The defaults are always valid.
 	for _, b := range defaults.Brokers() {
 		if strings.EqualFold(b.Broker, f.broker) {
 			broker = cmp.Or(broker, b.Version)

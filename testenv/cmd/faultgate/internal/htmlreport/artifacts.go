@@ -48,7 +48,7 @@ const evidenceBudget = 96 << 20
 
 // addEvidence reads the artifacts of the cells, the worst first, until the budget is spent.
 func addEvidence(cells []*cell, pageDir string, budget int) {
-	const markup = 400 // of a phase or a link, roughly
+	const markup = 400 // the approximate bytes of HTML for one phase or link
 	for _, c := range slices.SortedStableFunc(slices.Values(cells), func(a, b *cell) int { return a.rank - b.rank }) {
 		dir := c.Cell.Artifacts
 		if budget <= 0 {
@@ -59,7 +59,8 @@ func addEvidence(cells []*cell, pageDir string, budget int) {
 		if c.TestFailed() {
 			lines = 40
 		}
-		c.Artifacts, c.Chart = look(dir, pageDir, lines), chartOf(plotted{Cell: &c.Cell})
+		c.Artifacts = look(dir, pageDir, lines)
+		c.Chart = chartOf(plotted{Cell: &c.Cell})
 		c.Timeline, c.TimelineText = readTimeline(dir)
 		c.Requests = readRequests(dir)
 		budget -= len(c.TimelineText) + len(c.Requests) + 10*markup*len(c.Chart)

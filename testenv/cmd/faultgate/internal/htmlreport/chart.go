@@ -70,7 +70,7 @@ func chartOf(runs ...plotted) []panel {
 			Acknowledged: trace(s.Acknowledged), Consumed: trace(s.Consumed),
 		}
 		for _, f := range r.Details.Faults {
-			p.Faults = append(p.Faults, shade{f.Name, percent(x(f.FromMS)), percent(max(x(f.ToMS)-x(f.FromMS), least))})
+			p.Faults = append(p.Faults, shade{f.Name, percent(x(f.FromMS)), percent(max(x(f.ToMS)-x(f.FromMS), minBarWidth))})
 		}
 		panels = append(panels, p)
 	}

@@ -40,12 +40,13 @@ type span struct {
 }
 
 // X returns the start of the span as a percentage of the scale.
-func (s span) X() string { return percent(min(s.share(s.from), 100-least)) }
+func (s span) X() string { return percent(min(s.share(s.from), 100-minBarWidth)) }
 
 // Width returns the width as a percentage. Very short spans are widened to be visible.
-func (s span) Width() string { return percent(max(s.share(s.to-s.from), least)) }
+func (s span) Width() string { return percent(max(s.share(s.to-s.from), minBarWidth)) }
 
-const least = 0.6
+// minBarWidth is the smallest width of a bar, as a percentage of the scale.
+const minBarWidth = 0.6
 
 func (s span) share(ms int64) float64 { return 100 * float64(ms) / float64(s.of.end) }
 
@@ -72,17 +73,17 @@ func readTimeline(dir string) (*timeline, string) {
 		}
 		return nil, ""
 	}
-	var was evidence.Record
+	var record evidence.Record
 	if err == nil {
-		err = json.Unmarshal(text, &was)
+		err = json.Unmarshal(text, &record)
 	}
 	if err != nil {
 		return nil, "timeline.json cannot be read: " + err.Error()
 	}
-	if len(was.Entries) == 0 {
+	if len(record.Entries) == 0 {
 		return nil, "timeline.json has no entries"
 	}
-	return draw(was.Entries), strings.Join(seq.Map(was.Entries, evidence.Entry.String), "\n")
+	return draw(record.Entries), strings.Join(seq.Map(record.Entries, evidence.Entry.String), "\n")
 }
 
 const maxTimeline = 4 << 20
@@ -110,7 +111,9 @@ func draw(entries []evidence.Entry) *timeline {
 	injected := false
 	for _, e := range entries {
 		ends := e.Wait != nil && e.Wait.TookMS != nil
-		if e.Kind == "verdict" || e.Kind == "failed" || e.Kind == "warning" || e.Kind == "witness" && !ends {
+		isOutcome := e.Kind == "verdict" || e.Kind == "failed" || e.Kind == "warning"
+		beginsWitness := e.Kind == "witness" && !ends
+		if isOutcome || beginsWitness {
 			t.cut(e.AtMS)
 		}
 		switch {

@@ -121,8 +121,8 @@ func (l List) Bug(bug *findings.Finding) string {
 	})
 }
 
-// Validate returns an error for a value that can name neither a bug nor a module nor a broker. The name of a user's case
-// is among those, so compare does not validate its values.
+// Validate returns an error for a value that can name neither a bug nor a module nor a broker. It would also reject the
+// name of a user's case, which compare accepts, so compare does not call it.
 func (l List) Validate(db findings.Database) error {
 	for _, v := range l {
 		name, version, hasVersion := strings.Cut(v.Text, "@")

@@ -173,7 +173,9 @@ func seconds(ms int64) string {
 // encoder does not do that in CDATA sections.
 func legal(s string) string {
 	return strings.Map(func(r rune) rune {
-		if r == '\t' || r == '\n' || r == '\r' || r >= 0x20 && r <= 0xd7ff || r >= 0xe000 && r <= 0xfffd || r >= 0x10000 {
+		isSpace := r == '\t' || r == '\n' || r == '\r'
+		isText := r >= 0x20 && r <= 0xd7ff || r >= 0xe000 && r <= 0xfffd || r >= 0x10000
+		if isSpace || isText {
 			return r
 		}
 		return '\ufffd'
@@ -190,10 +192,9 @@ func ranAsOf(c results.Cell) ranAs {
 	}
 }
 
-// versionsApart returns the suffixes of test names for cases that ran with several versions: "
-// [franz-go v1.22.3, kafka 4.0.0]". GitLab and Jenkins identify a test by class and name only,
-// and would confuse such tests. The runtime and the requested versions are included if they
-// differ between runs.
+// versionsApart returns the suffixes of test names for cases that ran with several versions, such as
+// " [franz-go v1.22.3, kafka 4.0.0]". GitLab and Jenkins identify a test by class and name only, and would confuse such
+// tests. The runtime and the requested versions are included if they differ between runs.
 func versionsApart(cells []results.Cell) map[ranAs]string {
 	apart := map[ranAs]string{}
 	runs := seq.Distinct(seq.Map(cells, ranAsOf))

@@ -184,7 +184,8 @@ func moduleAt(remote string) string {
 		return ""
 	}
 	module := host + "/" + strings.TrimSuffix(strings.Trim(u.Path, "/"), ".git")
-	if host != "github.com" && host != "bitbucket.org" { // The suffix spares other servers the go-import meta tag.
+	// With the suffix .git, the go command needs no go-import meta tag from the server.
+	if host != "github.com" && host != "bitbucket.org" {
 		module += ".git"
 	}
 	if gomodule.CheckPath(module) != nil {

@@ -16,8 +16,9 @@ const (
 	Uncommitted = "+changes"
 )
 
-// Revision returns the release in dir, or the commit of its repository, with "+changes" if Go files or module files differ
-// from it, or else this command's version. It takes no context, because an interrupted run needs its revision too.
+// Revision names the source in dir. In the module cache, that is the release. In a git repository, it is the commit,
+// followed by "+changes" if Go files or module files differ from that commit. Anywhere else it is this command's version.
+// Revision takes no context, because an interrupted run needs its revision too.
 func Revision(dir string) string {
 	if release := Release(dir); release != "" { // A repository around the module cache is not the suite's.
 		return release

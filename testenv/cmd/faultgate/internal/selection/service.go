@@ -26,8 +26,8 @@ func (q Query) ShippedClients(ctx context.Context, set suite.Set) (changes.Shipp
 	return builds, Unresolved(ctx, err)
 }
 
-// Unresolved returns an error of a search for versions as a [results.EnvironmentError] after an interrupt, and if it is a
-// [buildlist.Unresolved], so that the change is not allowed. It returns other errors unchanged.
+// Unresolved classifies an error from resolving versions. After an interrupt, and for a [buildlist.Unresolved], it
+// returns a [results.EnvironmentError], so that the gate does not allow the change. It returns other errors unchanged.
 func Unresolved(ctx context.Context, err error) error {
 	switch {
 	case err != nil && ctx.Err() != nil:

@@ -134,7 +134,9 @@ func commandOf(n *yaml.Node) (words []string, err error) {
 		return textsOf(n)
 	}
 	words, err = splitCommand(n.Value)
-	if len(words) > 0 && n.Style == 0 && beginsWord(strings.TrimPrefix(n.LineComment, "#")) && strings.HasPrefix(words[len(words)-1], "-") {
+	// In an unquoted command that ends with --channel #orders, YAML reads the value of the flag as a comment.
+	endsWithFlag := len(words) > 0 && strings.HasPrefix(words[len(words)-1], "-")
+	if endsWithFlag && n.Style == 0 && beginsWord(strings.TrimPrefix(n.LineComment, "#")) {
 		err = errors.New(
 			"a # in the command begins a comment: write the command as a list with that word in quotes, or put a space after the #")
 	}
@@ -187,7 +189,8 @@ func acceptedOf(n *yaml.Node) (all []servicetest.Accepted, err error) {
 		var a servicetest.Accepted
 		fields := map[string]*string{"claim": &a.Claim, "check": &a.Check, "reason": &a.Reason}
 		if err := eachKey(item, []string{"claim", "check", "reason"}, func(key string, value *yaml.Node) error {
-			if key == "reason" && value.Kind == yaml.ScalarNode && !isBlank(value) { // It is prose, with any quotes.
+			// A reason is prose, so it may have typographic quotes.
+			if key == "reason" && value.Kind == yaml.ScalarNode && !isBlank(value) {
 				a.Reason = strings.TrimSpace(value.Value)
 				return nil
 			}

@@ -93,7 +93,7 @@ func (r Run) run(ctx context.Context, events *converter) error {
 		cmd.Args = append(cmd.Args, "-test.artifacts", "-test.outputdir="+dir)
 	}
 	cmd.Env = append(append(os.Environ(), r.Env...), evidence.ServiceCommand+"="+r.Command)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // An interrupt reaches it only through ctx.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // In its own process group, the child gets no Ctrl-C; ctx ends it.
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		return err

@@ -26,7 +26,7 @@ type Job struct {
 func Plan(cases results.Catalogue, sets []suite.Set, durations results.Durations, limit int, own bool) (jobs []Job) {
 	grid := Grid{Cases: seq.Map(cases, func(e results.Entry) string { return e.Case }), Axes: axes(sets)}
 	clients := len(sets[0].Clients)
-	// Without durations, each run takes zero, so that all weigh the same.
+	// Without durations, weigh returns zero for every run. Split counts that as 1, so all runs weigh the same.
 	weigh := func(name string, versions []string) int64 {
 		return durations.Of(name, setOf(grid.Axes, versions, clients).Label())
 	}

@@ -63,7 +63,8 @@ func (g Grid) Split(n int, takes Takes) []Grid {
 			k = min(k, n-1)
 		}
 		shards = append(shards, Grid{[]string{long}, g.Axes}.byVersions(k, takes)...)
-		n, sum = n-k, sum-weight[long]
+		n -= k
+		sum -= weight[long]
 	}
 	return append(shards, longestFirst(rest, g.Axes, n, weight)...)
 }

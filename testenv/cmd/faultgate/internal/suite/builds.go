@@ -64,7 +64,8 @@ func (b *buildCache) module(library string, write func() (string, func(), error)
 		if dir, done, err = write(); err != nil {
 			return "", nil, err
 		}
-		b.modules[library], b.removes = dir, append(b.removes, done)
+		b.modules[library] = dir
+		b.removes = append(b.removes, done)
 	}
 	return b.modules[library], func() {}, nil
 }
@@ -86,7 +87,8 @@ func (b *buildCache) env(ctx context.Context, m gobuild.Module, clients []Module
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.envs[key], b.removes = env, append(b.removes, done)
+	b.envs[key] = env
+	b.removes = append(b.removes, done)
 	return env, func() {}, nil
 }
 

@@ -93,7 +93,12 @@ func (s Suite) CheckFlags(ctx context.Context) error {
 	for i, arg := range s.Flags {
 		isFlag := strings.HasPrefix(arg, "-")
 		ends := arg == "--" || arg == "-args" || arg == "--args"
-		if isFlag && !ends || refused(ctx, s.Dir, append(slices.Clone(s.Flags[:i+1]), invalidFlag)...) != "" || ctx.Err() != nil {
+		if isFlag && !ends {
+			continue
+		}
+		// If the go command still parses a flag after this argument, the argument is the value of a flag.
+		probe := append(slices.Clone(s.Flags[:i+1]), invalidFlag)
+		if refused(ctx, s.Dir, probe...) != "" || ctx.Err() != nil {
 			continue
 		}
 		if ends {
@@ -123,7 +128,7 @@ func refused(ctx context.Context, dir string, flags ...string) (reason string) {
 	}
 	reason, _, is := strings.Cut(words.String(), "\nusage: ")
 	if !is {
-		return "" // it was asked for its usage
+		return "" // A flag such as -h has made the go command print only its usage.
 	}
 	return gocmd.LastLine(reason)
 }
@@ -141,7 +146,7 @@ func CheckDirectories(ctx context.Context, module gobuild.Module, in settings.Se
 			return err
 		}
 	}
-	// A test reports it if there is no runtime.
+	// The error is ignored, because the tests report a missing runtime themselves.
 	if chosen, _ := auto.Resolve(ctx, in.Runtime); chosen == auto.Container {
 		return nil
 	}

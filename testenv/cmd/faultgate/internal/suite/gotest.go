@@ -20,7 +20,8 @@ import (
 )
 
 // goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the
-// whole group, which then has grace to end, or 20 s for zero. Failed tests are not an error, because the output reports them.
+// whole group, which then has the duration grace to exit; zero means 20 s. Failed tests are not an error, because the
+// output reports them.
 func goTest(ctx context.Context, in gocmd.Runner, args, env []string, stdout io.Writer, grace time.Duration) (failed bool, err error) {
 	env = slices.Concat(env, []string{scheduler.RunVariable + "=" + strconv.Itoa(os.Getpid())})
 	cmd := gocmd.Command(ctx, in.Dir, env, args...)

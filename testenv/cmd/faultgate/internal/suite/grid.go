@@ -65,7 +65,7 @@ func (r Runner) withDefault(flag string, value int) Runner {
 func (r Runner) Grid(ctx context.Context, sets []Set, limit int) *results.Report {
 	if limit == 0 && len(sets) > 1 {
 		limit = MaxRuns(ctx, r.Suite.Env)
-		// Brokerfault's cases mostly wait, unlike its sweeps and episodes.
+		// Brokerfault's cases mostly wait, unlike its sweeps and episodes, so two runs of them can share two CPUs.
 		if limit == 1 && r.Suite.builtin && !r.Listing.search.SuitesOnly {
 			limit = MaxSides(ctx, r.Suite.Env)
 			if limit > 1 {

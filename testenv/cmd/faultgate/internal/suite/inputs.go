@@ -70,7 +70,9 @@ func (s Suite) Inputs(ctx context.Context, set Set, from Listing, cases results.
 			return false
 		}
 		for root := range modules {
-			if pins.Within(root, file) || pins.Within(file, root) && !strings.HasPrefix(file, root+"/.git") { // The first is a submodule.
+			// Git reports a changed submodule as one path, which may contain the module.
+			containsModule := pins.Within(root, file)
+			if containsModule || pins.Within(file, root) && !strings.HasPrefix(file, root+"/.git") {
 				return true
 			}
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// Search says where [Suite.List] looks for cases, and what it builds them with. The zero value finds all cases that the
-// suite may have under its Named.
+// Search says where [Suite.List] looks for cases, and what it builds them with. The zero value finds all cases in the
+// packages that [Suite.Named] selects.
 type Search struct {
 	// Libraries are the client modules whose cases are wanted: no other built-in cases are built. Empty means all.
 	Libraries []string
@@ -117,7 +117,7 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 		src = &source{} // The run reports what is wrong.
 	}
 	packages := r.Suite.Packages
-	if len(src.packages) > 0 { // else a case may record itself
+	if len(src.packages) > 0 { // Otherwise all packages are listed, because a test can be a case without testenv.
 		packages = src.packages
 	}
 	if len(packages) > 2 {

@@ -63,17 +63,21 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 	}
 	src := &source{declared: map[string]declarations{}, imported: map[string]gobuild.Package{}, built: map[string]string{}}
 	named := s.named(search)
-	linked := src.built // dependencies come first
-	mentions, recording := map[string]bool{}, map[string]bool{}
-	conforms := map[string]bool{} // packages whose cases our own suites name
+	// The go command lists dependencies first, so linked has a package's imports by the time the loop reaches it.
+	linked := src.built
+	mentions := map[string]bool{}  // packages that may have a case with the wanted name
+	recording := map[string]bool{} // packages whose tests call Attr
+	conforms := map[string]bool{}  // packages whose cases are named by a conformance suite
 	for _, p := range packages {
 		path, _, _ := strings.Cut(p.ImportPath, " ")
-		on := strings.HasSuffix(path, "/testenv") || slices.ContainsFunc(p.Imports, func(i string) bool { return linked[i] != "" })
-		if on {
+		isLinked := func(imported string) bool { return linked[imported] != "" }
+		dependsOnTestenv := strings.HasSuffix(path, "/testenv") || slices.ContainsFunc(p.Imports, isLinked)
+		if dependsOnTestenv {
 			linked[p.ImportPath] = p.Name
 		}
 		src.imported[p.ImportPath] = p
-		if p.ForTest == "" || path != p.ForTest && path != p.ForTest+"_test" {
+		hasTests := p.ForTest != "" && (path == p.ForTest || path == p.ForTest+"_test")
+		if !hasTests {
 			continue
 		}
 		// A package that is recompiled for a test is named "path [for.test]".
@@ -112,11 +116,11 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 				mentions[p.ForTest] = true
 			}
 		}
-		if on && !harnessPackage.MatchString(p.ForTest) && s.mayHaveWanted(search, p.ForTest) {
+		if dependsOnTestenv && !harnessPackage.MatchString(p.ForTest) && s.mayHaveWanted(search, p.ForTest) {
 			src.packages = append(src.packages, p.ForTest)
 		}
 	}
-	if len(src.packages) == 0 { // a case may record itself
+	if len(src.packages) == 0 { // A test can also declare itself a case with t.Attr, without testenv.
 		src.packages = slices.Collect(maps.Keys(recording))
 	}
 	src.packages = seq.Set(src.packages)

@@ -50,7 +50,8 @@ func (r Runner) RunCached(ctx context.Context, set Set, cache string) *results.R
 // keep stores a report for later runs, unless a case has no verdict in it, or lacks some of its checks.
 func keep(cache string, r Runner, set Set, report *results.Report) error {
 	code := report.ExitCode()
-	if report.Interrupted || len(report.Environment) > 0 || code != results.ExitOK && code != results.ExitFailed {
+	hasVerdict := code == results.ExitOK || code == results.ExitFailed
+	if report.Interrupted || len(report.Environment) > 0 || !hasVerdict {
 		return nil
 	}
 	if slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Outcome() == results.Environment || c.IsPartial() }) {
@@ -82,8 +83,8 @@ func cacheFile(cache string, r Runner, set Set) (string, error) {
 	}
 	var inForce []string
 	for _, variable := range slices.Concat(os.Environ(), s.Env) {
-		where := strings.HasPrefix(variable, "BROKERFAULT_CACHE=") // each machine may have its own
-		if strings.HasPrefix(variable, "BROKERFAULT_") && !where || strings.HasPrefix(variable, "GOFLAGS=") {
+		isCacheDir := strings.HasPrefix(variable, "BROKERFAULT_CACHE=") // It differs between machines, and affects no verdict.
+		if strings.HasPrefix(variable, "BROKERFAULT_") && !isCacheDir || strings.HasPrefix(variable, "GOFLAGS=") {
 			inForce = append(inForce, variable)
 		}
 	}

@@ -47,7 +47,8 @@ func (e Editor) Pin(ctx context.Context, dir, harness string) error {
 	if err := e.pinAndPrint(ctx, tests, services, before); err != nil {
 		return results.EnvironmentError{Err: errors.Join(err, before.restore())}
 	}
-	if harness != "" && (h.Dir != "" || previous.Dir != "") { // With a clone on neither side, the step is the same.
+	// The CI step changes only if the module took brokerfault from a clone before, or does so now.
+	if harness != "" && (h.Dir != "" || previous.Dir != "") {
 		return e.printCIStep(tests, h)
 	}
 	return nil

@@ -254,7 +254,7 @@ func (b *Broker) hold(s settings.Settings) {
 	b.leases.Relaunch(func(_ string, l *broker.Launch) { l.JVM = slices.Concat(l.JVM, stockMemory[b.spec.Broker]) })
 }
 
-// report adds an event to the timeline, and shows it if it explains a wait or a leftover.
+// report adds an event to the timeline, and shows it as progress unless it is routine or a note.
 func (b *Broker) report(e lease.Event) {
 	if e.Attr != "" {
 		return

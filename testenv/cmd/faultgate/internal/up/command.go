@@ -107,7 +107,8 @@ func (b *Broker) command(ctx context.Context, c Command) (*exec.Cmd, error) {
 }
 
 // uncached returns a variable that keeps go test from using cached results, as it would for tests with a fixed address.
-// GODEBUG is part of the cache's key, and ignores unknown settings. GOFLAGS would override the value from go env -w.
+// GODEBUG is part of the cache's key, and ignores unknown settings. Setting -count=1 in GOFLAGS instead would hide
+// the GOFLAGS that the user has stored with go env -w.
 func uncached(environment []string) string {
 	setting := "faultgaterun=" + rand.Text()
 	for _, variable := range environment {

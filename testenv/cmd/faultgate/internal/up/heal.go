@@ -29,7 +29,7 @@ func (b *Broker) Heal(ctx context.Context, r Request) (healed []string, err erro
 		active := cmp.Or(strings.Join(b.Status().Active, ", "), "none")
 		return nil, failure(Conflict, "heal %s: no such fault is active; the active faults are: %s", name, active)
 	}
-	// They heal concurrently, because a node may need others for its quorum before it is ready.
+	// Heal the faults concurrently, because a restarted node may become ready only once other nodes restore its quorum.
 	wasActive := make([]bool, len(selected))
 	errs := make([]error, len(selected))
 	var healing sync.WaitGroup

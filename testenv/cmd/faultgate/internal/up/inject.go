@@ -246,10 +246,11 @@ func (b *Broker) applyAndProve(ctx context.Context, f *injected, endTurn func())
 		}
 	}
 	steps, apply := ctx, life.Apply
-	if row.changesProcesses() { // Half of a restart would leave the broker down.
+	if row.changesProcesses() { // The caller cannot cancel such a fault, because half a restart would leave the broker down.
 		steps = b.Context()
 	}
-	life.Apply = func(applying context.Context) error { // Inject waits for it, so that it cannot finish after the undo.
+	// Inject waits for Apply even after a cancellation, so that Apply cannot finish after the undo.
+	life.Apply = func(applying context.Context) error {
 		applying, cancel := context.WithCancel(applying)
 		defer cancel()
 		defer context.AfterFunc(steps, cancel)()
@@ -263,11 +264,12 @@ func (b *Broker) applyAndProve(ctx context.Context, f *injected, endTurn func())
 	case !wasEnded || steps.Err() == nil:
 		return err
 	case errors.Is(context.Cause(ctx), errHealedEarly) && b.isActive(f) && f.proof(b.Context()) == nil:
-		return nil // A frame has come since the latest probe.
-	case ended.Last == nil || ended.Last == context.Canceled: //nolint:errorlint // A wrapped one has more to say.
+		return nil // A matching frame arrived between the last probe and the heal.
+	case ended.Last == nil || ended.Last == context.Canceled: //nolint:errorlint // A wrapped error has details worth reporting.
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("%w; last: %w", context.Cause(ctx), ended.Last) // The limit of the step itself has played no part.
+	// Report the cause of the cancellation in place of err, because the time limit of the step did not expire.
+	return fmt.Errorf("%w; last: %w", context.Cause(ctx), ended.Last)
 }
 
 // prepare puts a relay in front of RocketMQ's proxy before the first fault that needs one. It is not installed earlier,

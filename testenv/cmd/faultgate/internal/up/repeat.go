@@ -47,7 +47,7 @@ func (b *Broker) RunWithFaults(ctx context.Context, c Command, s Schedule) (code
 		for i := 0; running.Err() == nil && unhealed == nil; i++ {
 			unhealed = b.repeatOnce(running, s, &tallies[i%len(tallies)])
 		}
-		end() // A broker that stays broken would be taken for a failure of the command.
+		end() // Stop the command if a fault was not healed, so that it is not blamed for the broken broker.
 	})
 	code, err = b.Run(running, c)
 	end()

@@ -45,7 +45,8 @@ func (b *Broker) serve() error {
 		return fmt.Errorf("open the API: %w", err)
 	}
 	b.token = rand.Text()
-	b.status.API, b.status.TokenFile = "http://"+listener.Addr().String(), filepath.Join(b.dir, tokenFile)
+	b.status.API = "http://" + listener.Addr().String()
+	b.status.TokenFile = filepath.Join(b.dir, tokenFile)
 	server := &http.Server{Handler: b.handler(), ReadHeaderTimeout: 10 * time.Second}
 	go server.Serve(listener) //nolint:errcheck // It ends with Close.
 	b.closeAPI = func() { _ = server.Close() }

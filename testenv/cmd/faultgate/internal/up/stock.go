@@ -28,7 +28,7 @@ var stockMemory = map[string][]string{
 // config returns the broker's settings. It re-enables the default features that the cases disable, and then applies the
 // user's settings.
 func (s Spec) config() map[string]string {
-	const builtIn = "" // An empty value removes that of the harness.
+	const builtIn = "" // An empty value removes the harness's setting, so the broker's default applies.
 	all := map[string]string{}
 	switch {
 	case s.Broker == "kafka":
@@ -89,7 +89,11 @@ func (s Spec) Differences() (all []Difference) {
 		d.Name = name
 		d.Value = written[name]
 		stock := strings.Split(d.Stock, " / ")
-		if _, isChosen := s.Settings[name]; !isChosen && d.Value != stock[min(s.Nodes, len(stock))-1] && !wiring.MatchString(name) {
+		if _, isChosen := s.Settings[name]; isChosen {
+			continue
+		}
+		shipped := stock[min(s.Nodes, len(stock))-1]
+		if d.Value != shipped && !wiring.MatchString(name) {
 			all = append(all, d)
 		}
 	}

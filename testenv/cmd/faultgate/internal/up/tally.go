@@ -24,7 +24,7 @@ func (t *Tally) add(effects []string) {
 	t.misses = 0
 	t.Injected++
 	if len(effects) > 0 {
-		t.Hit = t.Hit + 1
+		t.Hit++
 		t.Effects = effects
 	}
 }
@@ -46,8 +46,8 @@ func Summary(code int, tallies []Tally, without, with Stored) (lines []string) {
 	injected, hit := 0, 0
 	var untested []string
 	for _, t := range tallies {
-		injected = injected + t.Injected
-		hit = hit + t.Hit
+		injected += t.Injected
+		hit += t.Hit
 		lines = append(lines, t.String())
 		if t.Hit == 0 {
 			untested = append(untested, t.Fault.String())

@@ -67,6 +67,6 @@ func line(version string) string {
 
 func major(version string) int {
 	first, _, _ := strings.Cut(version, ".")
-	n, _ := strconv.Atoi(first) // Zero lets the start of the broker decide.
+	n, _ := strconv.Atoi(first) // An invalid version counts as zero. Starting the broker reports it.
 	return n
 }
