@@ -13,7 +13,7 @@ import (
 // frameWait is how long a repeating fault waits for a matching frame, before the next fault has its turn.
 const frameWait = "10s"
 
-// retryPause is the pause after a fault without effect. It doubles with each further miss, to avoid flooding the log.
+// retryPause is the pause after a fault without effect. It doubles with each miss, up to four times, to avoid flooding the log.
 const retryPause = 100 * time.Millisecond
 
 // Schedule repeats faults, one at a time and in order.
