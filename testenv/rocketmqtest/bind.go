@@ -21,6 +21,7 @@ func (c Client) guarded() Client {
 	return c
 }
 
+// form returns the conversion between the client's values and the bytes that it stores.
 func (c Client) form() clientcall.Form { return clientcall.Form{Encode: c.Encode, Decode: c.Decode} }
 
 // bind creates the group, and returns the client under test for the driver's topic and group.

@@ -43,8 +43,8 @@ const (
 // many senders in many claims would overload a broker on a busy machine.
 var start = engine.Repeat(1, engine.Callers(2), engine.StartLight(1))
 
-// all has the claims in the order in which they start.
-var all = slices.Concat([]claim{{
+// allClaims has the claims in the order in which they start.
+var allClaims = slices.Concat([]claim{{
 	Claim: claims.Claim{Name: "proxy-killed", Cohort: "proxy killed", Text: "after the proxy is killed and restarted, " + afterwards},
 	Setup: setup{about: proxy},
 	Steps: outage(func(r *testenv.RocketMQ) testenv.Fault { return r.Proxy().Kill() }),
@@ -216,7 +216,7 @@ func (d *driver) noAcksFromProxy(r *engine.Run) {
 	r.Do(engine.NoAcks(2 * time.Second))
 }
 
-func test(t testing.TB, env *testenv.Env, row claim, c Client) {
+func testClaim(t testing.TB, env *testenv.Env, row claim, c Client) {
 	t.Helper()
 	row.Require(env, engine.Abilities{
 		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: c.Features.IsSet(),

@@ -21,7 +21,7 @@ func Expect(t *testing.T, library testenv.Client, all []claimstest.Expectation[C
 // CheckCoverage fails the test if a claim has no client that is expected to fail it.
 func CheckCoverage(t *testing.T, expected []claimstest.Expectation[Client]) {
 	t.Helper()
-	for _, c := range all {
+	for _, c := range allClaims {
 		if c.Name == "feature-situations" {
 			continue // This claim expects no result, so only a comparison can fail it.
 		}

@@ -28,11 +28,16 @@ func (d *driver) createGroup(ctx context.Context) error {
 }
 
 // Members returns the size of a remoting group. For gRPC, whose members do not divide the queues, it counts the running
-// calls of Consume.
+// calls of Consume. It also records a remoting group's members for Evict.
 func (d *driver) Members(ctx context.Context) (int, error) {
 	if !d.client.Remoting {
 		return int(d.consuming.Load()), nil
 	}
+	return d.recordMembers(ctx)
+}
+
+// recordMembers adds the current members of a remoting group to those whose locks Evict releases, and returns their number.
+func (d *driver) recordMembers(ctx context.Context) (int, error) {
 	ids, err := d.server().Members(ctx, d.group)
 	for _, id := range ids {
 		d.members.Store(id, true)
@@ -48,7 +53,8 @@ func (d *driver) Evict(ctx context.Context) (err error) {
 	return err
 }
 
-// Committed returns nil for a gRPC client whose acknowledgements are not watched.
+// Committed returns the group's committed offset for each queue. For a remoting client it reads them from the broker,
+// and for a gRPC client it derives them from the acknowledgements. It returns nil if those are not watched.
 func (d *driver) Committed(ctx context.Context, queues int) (offsets []int64, err error) {
 	committed := d.storedOffset
 	switch {
@@ -57,7 +63,7 @@ func (d *driver) Committed(ctx context.Context, queues int) (offsets []int64, er
 	case !d.client.Remoting:
 		return nil, nil
 	case d.client.Ordered:
-		if _, err := d.Members(ctx); err != nil { // This records the members for Evict.
+		if _, err := d.recordMembers(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -77,26 +83,43 @@ func (d *driver) storedOffset(ctx context.Context, queue int) (int64, error) {
 	if errors.Is(err, rocketmq.ErrNoOffset) {
 		return 0, nil
 	}
+	if err != nil {
+		return offset, err
+	}
+	failed := d.failedValues()
+	if len(failed) == 0 {
+		return offset, nil
+	}
+	messages, err := d.server().Read(ctx, d.topic, queue, 0)
+	for i, m := range messages {
+		if slices.Contains(failed, d.value(m)) {
+			return min(offset, int64(i)), err
+		}
+	}
+	return offset, err
+}
+
+// failedValues returns the delivered values whose handler has not succeeded yet.
+func (d *driver) failedValues() []string {
 	var failed []string
 	for value, succeeded := range d.handled.Range {
 		if !succeeded.(bool) {
 			failed = append(failed, value.(string))
 		}
 	}
-	if err != nil || len(failed) == 0 {
-		return offset, err
-	}
-	messages, err := d.server().Read(ctx, d.topic, queue, 0)
-	if i := slices.IndexFunc(messages, func(m rocketmq.Message) bool { return slices.Contains(failed, d.value(m)) }); i >= 0 {
-		offset = min(offset, int64(i))
-	}
-	return offset, err
+	return failed
+}
+
+// handlerFailed reports whether the value was delivered and its handler has not succeeded yet.
+func (d *driver) handlerFailed(value string) bool {
+	succeeded, found := d.handled.Load(value)
+	return found && !succeeded.(bool)
 }
 
 // acknowledgements records what a gRPC consumer has acknowledged. The broker's offset only shows what was delivered.
 type acknowledgements struct {
 	ids sync.Map
-	// offsets has the latest result of acknowledgedOffset for each queue.
+	// offsets has, for each queue, the offset of the first message that acknowledgedOffset last found unacknowledged.
 	offsets sync.Map
 }
 
@@ -106,33 +129,41 @@ func (d *driver) watchAcks() {
 		return
 	}
 	d.acks = &acknowledgements{}
-	d.broker.Intercept().Add(&testenv.RelayRule{Method: rocketmq.AckMessage, Matches: func(c testenv.RelayCall) bool {
-		for _, id := range rocketmq.Acknowledged(rawgrpc.Call(c)) {
-			d.acks.ids.Store(id, true)
-		}
+	// The rule only observes. The relay passes each call to Matches, and a rule that never matches changes no call.
+	observe := func(c testenv.RelayCall) bool {
+		d.acks.record(c)
 		return false
-	}})
+	}
+	d.broker.Intercept().Add(&testenv.RelayRule{Method: rocketmq.AckMessage, Matches: observe})
 }
 
-// acknowledgedOffset returns the offset of the first unacknowledged message. If a later message was acknowledged
-// although its handler failed, the result is past that message, so that the gap does not hide the error.
+// record stores the IDs of the messages that a call has acknowledged.
+func (a *acknowledgements) record(c testenv.RelayCall) {
+	for _, id := range rocketmq.Acknowledged(rawgrpc.Call(c)) {
+		a.ids.Store(id, true)
+	}
+}
+
+// acknowledgedOffset returns the offset of the first unacknowledged message. If the client has acknowledged a later
+// message although its handler failed, the result is past that message. Otherwise the earlier, unacknowledged message
+// would hide this bug from the checks, which see only the offset.
 func (d *driver) acknowledgedOffset(ctx context.Context, queue int) (int64, error) {
-	latest, _ := d.acks.offsets.Load(queue)
-	offset, _ := latest.(int64)
-	messages, err := d.server().Read(ctx, d.topic, queue, offset)
-	from, pastFailed := offset, int64(0)
+	stored, _ := d.acks.offsets.Load(queue)
+	start, _ := stored.(int64) // All messages before start are acknowledged.
+	messages, err := d.server().Read(ctx, d.topic, queue, start)
+	// Both counts are relative to start.
+	var acknowledgedInARow, throughLastFailed int
 	for i, m := range messages {
-		at := from + int64(i)
 		if _, acknowledged := d.acks.ids.Load(m.ID); !acknowledged {
 			continue
 		}
-		if at == offset {
-			offset++
+		if i == acknowledgedInARow { // No earlier message is unacknowledged.
+			acknowledgedInARow++
 		}
-		if succeeded, delivered := d.handled.Load(d.value(m)); delivered && !succeeded.(bool) {
-			pastFailed = at + 1
+		if d.handlerFailed(d.value(m)) {
+			throughLastFailed = i + 1
 		}
 	}
-	d.acks.offsets.Store(queue, offset)
-	return max(offset, pastFailed), err
+	d.acks.offsets.Store(queue, start+int64(acknowledgedInARow))
+	return start + int64(max(acknowledgedInARow, throughLastFailed)), err
 }

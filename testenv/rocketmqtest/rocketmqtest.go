@@ -34,9 +34,10 @@ import (
 // Client is a client library, or a wrapper around one, with the settings that a service gives it.
 //
 // Leave a function nil, or return [errors.ErrUnsupported] from it, if the client lacks that ability. Claims that need
-// only that ability then get the verdict "not run". In claims about both producer and consumer, the suite's own client
-// replaces a missing producer. To test only a producer in those claims, leave Consume nil. A Client without any
-// function fails the test.
+// only that ability then get the verdict "not run". A Client without any function fails the test.
+//
+// Claims about both a producer and a consumer also run for a client that has only one of them. If the producer is
+// missing, the suite's own client replaces it. To test only the producer, leave Consume nil.
 type Client struct {
 	// Client is the library whose version the verdicts name.
 	testenv.Client
@@ -52,9 +53,9 @@ type Client struct {
 	// does: it asks a name server for the brokers, and connects to them without the proxy. Claims about the
 	// proxy have the verdict "not run" then.
 	Remoting bool
-	// Instances matters only with Remoting. Set it if Produce and Consume pass [Cluster.Instance] to the library as the
-	// instance name, so that the producers and consumers of one process are independent of each other. Claims and trials
-	// then run concurrently.
+	// Instances says that each producer and consumer is a separate instance of the library. It is meant for a client
+	// with Remoting. Set it if Produce and Consume pass [Cluster.Instance] to the library as the instance name, so that
+	// the producers and consumers of one process are independent of each other. Claims and trials then run concurrently.
 	//
 	// Without it, the suite assumes that they share one instance, as those of rocketmq-client-go do by default. Claims
 	// and trials then run one at a time, a group has one member, and a slow claim runs only if Claims names it.
@@ -135,22 +136,32 @@ func Test(t *testing.T, c Client) {
 // the name of the topic, which has three queues. The fault stays active for the given duration, and is then healed. The
 // cluster must have one master. The name and the known failures come from env's [testenv.Case].
 //
-// Call [testenv.RocketMQ.Intercept] first for a fault of gRPC calls. The commits of a gRPC client are not checked. If a
-// response to a push consumer is lost, the proxy keeps its messages invisible for up to renewMaxTimeMillis.
+// For a fault that affects gRPC calls, call [testenv.RocketMQ.Intercept] before Withstand.
+//
+// Withstand does not check the commits of a gRPC client, because it does not watch the client's acknowledgements.
+//
+// A fault that drops a response to a push consumer can stall that consumer: the proxy keeps renewing the invisibility of
+// the messages in the response, for up to the time in its setting renewMaxTimeMillis.
 func Withstand(t testing.TB, env *testenv.Env, r *testenv.RocketMQ, c Client, lasts time.Duration, fault func(topic string) testenv.Fault) {
 	t.Helper()
 	c.check(t, env)
 	d := newDriver(env, r, c.guarded(), 3)
-	if masters, err := d.serverAt(r.NameServerAddress()).Route(env.Context(), rocketmq.ClusterName); err != nil {
+	nameServer := d.serverAt(r.NameServerAddress())
+	masters, err := nameServer.Route(env.Context(), rocketmq.ClusterName)
+	if err != nil {
 		t.Fatal(err)
-	} else if len(masters) != 1 {
+	}
+	if len(masters) != 1 {
 		t.Fatalf("Withstand needs a cluster with one master, not %d", len(masters))
 	}
-	conformance.Around(func() testenv.Fault { return fault(d.topic) }, lasts).Test(t, env, d, d.bind(t))
+	faultOnTopic := func() testenv.Fault { return fault(d.topic) }
+	scenario := conformance.Around(faultOnTopic, lasts)
+	client := d.bind(t)
+	scenario.Test(t, env, d, client)
 }
 
 func suite(c Client) claims.Suite[Client] {
-	s := conformance.Suite("rocketmq", all, test)
+	s := conformance.Suite("rocketmq", allClaims, testClaim)
 	s.InTurn = c.sharesInstance()
 	return s
 }
@@ -167,7 +178,13 @@ func (c Client) subject() claims.Subject {
 func (c Client) sharesInstance() bool { return c.Remoting && !c.Instances }
 
 // oneMember reports whether only one call of Consume may run at a time.
-func (c Client) oneMember() bool { return c.sharesInstance() || !c.Strict && !c.Instances }
+func (c Client) oneMember() bool {
+	if c.sharesInstance() {
+		return true
+	}
+	allowsConcurrentCalls := c.Strict || c.Instances
+	return !allowsConcurrentCalls
+}
 
 func (c Client) check(t testing.TB, env *testenv.Env) {
 	t.Helper()
