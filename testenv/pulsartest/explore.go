@@ -47,20 +47,20 @@ func (c Client) explorer() explore.Suite {
 func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) {
 	if c.Produce != nil {
 		api.Producer = func(at Cluster, s episode.Setup) (episode.Producer, error) {
-			kept := new(closers)
-			at.CloseAtEnd = kept.add
+			toClose := new(closers)
+			at.CloseAtEnd = toClose.add
 			at.tuning = tuning
 			send, stop, err := c.Produce(at, s.Topic)
 			if err == nil && send == nil {
 				err = clientcall.ErrNoSend
 			}
-			kept.add("the producer", stop)
+			toClose.add("the producer", stop)
 			if err != nil {
-				kept.closeAll()
+				toClose.closeAll()
 			}
 			return episode.Producer{
 				Send:       func(ctx context.Context, value string) error { return send(ctx, value) },
-				Close:      kept.closeAll,
+				Close:      toClose.closeAll,
 				Concurrent: c.Strict,
 				Once:       !c.Repeats,
 			}, err
@@ -68,12 +68,12 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 	}
 	if (c.Consume != nil || c.TryConsume != nil) && c.Subscription == "" {
 		api.Consumer = func(at Cluster, s episode.Setup, app episode.Application) (episode.Consumer, error) {
-			kept := new(closers)
-			at.CloseAtEnd = kept.add
+			toClose := new(closers)
+			at.CloseAtEnd = toClose.add
 			at.Shared = c.Shared
 			at.tuning = tuning
 			consumer := episode.Consumer{
-				Close:      kept.closeAll,
+				Close:      toClose.closeAll,
 				Redelivers: c.TryConsume != nil && !c.DeadLetters,
 				Ordered:    !c.AnyOrder && !c.Shared && c.Key == nil,
 				Exclusive:  !c.Shared,
@@ -82,7 +82,7 @@ func (c Client) basicAPI(tuning *conformance.Tuning) (api episode.API[Cluster]) 
 				if c.TryConsume != nil {
 					return c.TryConsume(ctx, at, s.Topic, s.Group, app.Handle)
 				}
-				// Handle fails only with Redelivers.
+				// Handle returns an error only if Redelivers is set, which requires TryConsume. Here its error is always nil.
 				return c.Consume(ctx, at, s.Topic, s.Group, func(value string) { _ = app.Handle(value) })
 			}
 			return consumer, nil
