@@ -16,8 +16,8 @@ const (
 	// tick is the pause between two pings.
 	tick = 50 * time.Millisecond
 	// lagsPerPatience divides the stall limit to give the tolerated ping time: 12.5 ms for short timers. A client's
-	// request passes through a proxy and queues behind its other requests, so it takes ten times as long as a ping, and
-	// a rebalance needs many.
+	// request passes through a proxy and queues behind its other requests, so it takes ten times as long as a ping. The
+	// stall limit thus leaves time for 80 requests in a row, because a rebalance needs many.
 	lagsPerPatience = 800
 	// maxLag keeps the steps of an episode near their times, however patient its client is.
 	maxLag = 25 * time.Millisecond
@@ -38,13 +38,16 @@ type Subject struct {
 	SmallRecords, SingleTransactions bool
 	// Strict turns most warnings into failures.
 	Strict bool
-	// Ledgers says that the offsets are Pulsar's positions.
+	// Ledgers says that each offset encodes a Pulsar ledger ID and entry ID (see [history.LedgerSize]).
 	Ledgers bool
 	// Patience is how long a client with short timers may make no progress. Zero means shortPatience.
 	Patience time.Duration
 }
 
 func (s Subject) warns(f failure) bool { return f.check.Warns(history.Promises{Strict: s.Strict}) }
+
+// hasTunedKind reports whether at least one kind of episode can set the client's timers.
+func (s Subject) hasTunedKind() bool { return len(s.Untuned) < len(schedule.Kinds) }
 
 // session runs episodes on one cluster.
 type session struct {
@@ -63,8 +66,8 @@ type session struct {
 	responsiveTime atomic.Int64
 	// hits counts the episodes in which a fault took effect.
 	hits atomic.Int64
-	// abandoned counts the episodes that ran out of real time before reaching the stall limit, except those with the
-	// library's default timers or a changed stall limit, as while shrinking.
+	// abandoned counts the episodes that ran out of real time before reaching the stall limit. Episodes with the
+	// library's default timers are not counted. Neither are episodes with a changed stall limit, as while shrinking.
 	abandoned atomic.Int64
 	work      sync.WaitGroup
 
@@ -83,27 +86,35 @@ func newSession(ctx context.Context, subject Subject, d Driver, requests []Reque
 	return s
 }
 
-// keepTime pings the broker. A prompt response advances responsiveTime by a tick, and a late one by less.
+// keepTime pings the broker after every tick, and advances responsiveTime for each response. A prompt response advances
+// it by the real time since the tick began, a late one by less than a tick, and a failed ping not at all.
 func (s *session) keepTime() {
 	patience := longPatience
-	if len(s.Untuned) < len(schedule.Kinds) {
+	if s.hasTunedKind() {
 		patience = max(shortPatience, s.Patience)
 	}
 	tolerated := patience / lagsPerPatience
-	for due := time.Now().Add(tick); poll.Sleep(s.ctx, tick); due = time.Now().Add(tick) {
-		if s.driver.Ping(s.ctx) != nil {
+	maxPromptLag := 2 * tolerated
+	for {
+		due := time.Now().Add(tick)
+		if !poll.Sleep(s.ctx, tick) {
+			return
+		}
+		if err := s.driver.Ping(s.ctx); err != nil {
 			continue
 		}
 		lag := time.Since(due)
 		running.observe(lag, min(tolerated, maxLag))
-		if lag <= 2*tolerated {
+		if lag <= maxPromptLag {
 			s.responsiveTime.Add(int64(tick + lag))
 		} else {
-			s.responsiveTime.Add(int64(tick) * 2 * int64(tolerated) / int64(lag))
+			// The tick counts in inverse proportion to the lag: at twice maxPromptLag, half of it counts.
+			s.responsiveTime.Add(int64(tick) * int64(maxPromptLag) / int64(lag))
 		}
 	}
 }
 
+// now returns the time on the responsiveTime clock, which is not wall time.
 func (s *session) now() time.Duration { return time.Duration(s.responsiveTime.Load()) }
 
 func (s *session) err() error { return context.Cause(s.ctx) }

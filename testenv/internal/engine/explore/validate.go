@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
+// find returns the fault that an action of the form "request.fault" names.
 func (g generator) find(action string) (Fault, bool) {
 	request, name, _ := strings.Cut(schedule.CurrentName(action), ".")
 	for _, q := range g.requests {
@@ -24,47 +25,76 @@ func (g generator) find(action string) (Fault, bool) {
 
 // validate returns an error unless every step names a known action, with the member, count and duration that it takes.
 func (g generator) validate(s schedule.Schedule) error {
-	ofCheck := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == s.Bound.Cost })
-	if names := g.costNames(s.Kind); s.Bound.Cost != "" && !ofCheck && !slices.Contains(names, s.Bound.Cost) {
-		return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s",
-			s.Kind, s.Bound.Cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
+	if err := g.validateCost(s.Kind, s.Bound.Cost); err != nil {
+		return err
 	}
 	for _, step := range s.Steps {
-		if step.Request != "" && !slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == step.Request }) {
-			return fmt.Errorf("the step %q waits for an unknown request: %s",
-				step, g.choices(s.Kind, schedule.Step{Action: step.Request + "."}))
-		}
-		var takesWho, takesTimes, takesFor bool
-		known := calls(s.Kind)
-		if strings.HasPrefix(step.Action, otherCall) && !step.IsFault() { // a replay reports one that the client lacks
-			known = calls(s.Kind, step.Action)
-		}
-		i := slices.IndexFunc(known, func(a action) bool { return a.name == step.Action })
-		switch f, isFault := g.find(step.Action); {
-		case isFault:
-			takesWho = s.Kind == schedule.Consumer
-			takesTimes = f.Counted
-			takesFor = f.Timed
-			if f.Counted && !f.Timed && step.Times == 0 && step.For > 0 {
-				takesTimes, takesFor = false, true
-			}
-		case i >= 0 && step.From != schedule.Start:
-			a := known[i]
-			takesWho = a.actors > 0
-			takesTimes = a.times > 0
-			takesFor = a.timed
-		case step.Action == rounds && step.From == schedule.Start:
-			takesTimes = true
-		case step.Action != warmUp || step.From != schedule.Start:
-			return fmt.Errorf("a %s episode cannot have the step %q: %s", s.Kind, step, g.choices(s.Kind, step))
-		}
-		if takesWho != (step.Who > 0) || takesTimes != (step.Times > 0) || takesFor != (step.For > 0) {
-			parts := map[bool]string{true: "needs", false: "takes no"}
-			return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms",
-				step, parts[takesWho], parts[takesTimes], parts[takesFor])
+		if err := g.validateStep(s.Kind, step); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// validateCost accepts no cost, the number of a check's failures, or a cost that this kind of episode measures.
+func (g generator) validateCost(kind schedule.Kind, cost string) error {
+	if cost == "" {
+		return nil
+	}
+	countsFailures := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == cost })
+	names := g.costNames(kind)
+	if countsFailures || slices.Contains(names, cost) {
+		return nil
+	}
+	return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s",
+		kind, cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
+}
+
+func (g generator) validateStep(kind schedule.Kind, step schedule.Step) error {
+	if step.Request != "" && !g.knowsRequest(step.Request) {
+		return fmt.Errorf("the step %q waits for an unknown request: %s", step, g.faultChoices(step.Request))
+	}
+	known := calls(kind)
+	// Any name is valid for one of the client's other calls. If the client lacks that call, the replay reports it.
+	if strings.HasPrefix(step.Action, otherCall) && !step.IsFault() {
+		known = calls(kind, step.Action)
+	}
+	i := slices.IndexFunc(known, func(a action) bool { return a.name == step.Action })
+	atStart := step.From == schedule.Start
+	var needsMember, needsCount, needsDuration bool
+	switch f, isFault := g.find(step.Action); {
+	case isFault:
+		needsMember = kind == schedule.Consumer
+		needsCount = f.Counted
+		needsDuration = f.Timed
+		// A fault that is only counted may have a duration in place of its count. It then applies for that long.
+		onlyCounted := f.Counted && !f.Timed
+		if onlyCounted && step.Times == 0 && step.For > 0 {
+			needsCount = false
+			needsDuration = true
+		}
+	case i >= 0 && !atStart:
+		a := known[i]
+		needsMember = a.actors > 0
+		needsCount = a.times > 0
+		needsDuration = a.timed
+	case step.Action == rounds && atStart:
+		needsCount = true
+	case step.Action == warmUp && atStart:
+		// The warm-up has no member, count or duration.
+	default:
+		return fmt.Errorf("a %s episode cannot have the step %q: %s", kind, step, g.choices(kind, step))
+	}
+	if needsMember != (step.Who > 0) || needsCount != (step.Times > 0) || needsDuration != (step.For > 0) {
+		verb := map[bool]string{true: "needs", false: "takes no"}
+		return fmt.Errorf("invalid step %q: it %s .a, .b or .c, %s .xTIMES, and %s .DURATIONms",
+			step, verb[needsMember], verb[needsCount], verb[needsDuration])
+	}
+	return nil
+}
+
+func (g generator) knowsRequest(name string) bool {
+	return slices.ContainsFunc(g.requests, func(q Request) bool { return q.Name == name })
 }
 
 // validateCauses returns an error for a cause that is neither a call nor a fault, which would never be drawn.
@@ -72,32 +102,42 @@ func (g generator) validateCauses() error {
 	known := slices.Concat(slices.Collect(maps.Values(actions))...)
 	for _, q := range g.requests {
 		for _, cause := range q.Causes {
-			if _, isFault := g.find(cause); !isFault && !slices.ContainsFunc(known, func(a action) bool { return a.name == cause }) {
-				return fmt.Errorf("the request %s has the unknown cause %q", q.Name, cause)
+			_, isFault := g.find(cause)
+			isCall := slices.ContainsFunc(known, func(a action) bool { return a.name == cause })
+			if isFault || isCall {
+				continue
 			}
+			return fmt.Errorf("the request %s has the unknown cause %q", q.Name, cause)
 		}
 	}
 	return nil
 }
 
+// choices lists the valid alternatives to a step, for an error message.
 func (g generator) choices(kind schedule.Kind, step schedule.Step) string {
-	var names, requests []string
-	for _, q := range g.requests {
-		requests = append(requests, q.Name)
-		if q.Name == step.Target() && step.IsFault() {
-			for _, f := range q.Faults {
-				names = append(names, f.Name)
-			}
-		}
-	}
-	if names != nil {
-		return fmt.Sprintf("the faults of %s are %s", step.Target(), strings.Join(names, ", "))
-	}
 	if step.IsFault() {
-		return "faults are those of " + strings.Join(slices.Compact(requests), ", ")
+		return g.faultChoices(step.Target())
 	}
+	var names []string
 	for _, a := range actions[kind] {
 		names = append(names, a.name)
 	}
 	return fmt.Sprintf("its calls are start.%s, start.%s and, at a time, %s", warmUp, rounds, strings.Join(names, ", "))
+}
+
+// faultChoices lists the faults of a request. If the request is unknown or has no faults, it lists the requests.
+func (g generator) faultChoices(request string) string {
+	var faults, requests []string
+	for _, q := range g.requests {
+		requests = append(requests, q.Name)
+		if q.Name == request {
+			for _, f := range q.Faults {
+				faults = append(faults, f.Name)
+			}
+		}
+	}
+	if faults != nil {
+		return fmt.Sprintf("the faults of %s are %s", request, strings.Join(faults, ", "))
+	}
+	return "faults are those of " + strings.Join(slices.Compact(requests), ", ")
 }
