@@ -14,8 +14,8 @@ const (
 	fewEpisodes = 48
 )
 
-// running admits the episodes of all tests of the process.
-var running = newAdmission()
+// globalAdmission admits the episodes of all tests of the process.
+var globalAdmission = newAdmission()
 
 // admission runs as many episodes concurrently as the process and the broker serve promptly. More would not finish
 // sooner: waiting clients keep sending heartbeats and fetches, until their timeouts expire and correct groups stall.

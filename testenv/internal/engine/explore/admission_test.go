@@ -43,7 +43,7 @@ func TestEpisodeThatLingersGivesUpItsPlace(t *testing.T) {
 	for _, c := range []struct {
 		passed time.Duration
 		want   int
-	}{{lingering, 0}, {tick, 1}} {
+	}{{maxSlotTime, 0}, {tick, 1}} {
 		r.responsiveTime.Add(int64(c.passed))
 		looks := 0
 		require.True(t, r.awaitFor(time.Minute, func() bool { looks++; return looks > 1 }))

@@ -35,7 +35,7 @@ type call struct {
 }
 
 func (r *run) begin(name string, who int, callback bool) *call {
-	c := &call{name: name, callback: callback, who: who, began: r.now()}
+	c := &call{name: name, callback: callback, who: who, began: r.responsiveNow()}
 	if callback {
 		name = "the callback of " + name
 	}
@@ -73,7 +73,7 @@ const cancelPatience = 500 * time.Millisecond
 // callWith is [run.call] for a function that takes a context. It also measures how long the call outlasts ctx.
 func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who int, f func(context.Context) error) error {
 	var ended atomic.Pointer[time.Duration]
-	defer context.AfterFunc(ctx, func() { ended.Store(new(r.now())) })()
+	defer context.AfterFunc(ctx, func() { ended.Store(new(r.responsiveNow())) })()
 	err := r.call(name, who, func() error { return f(ctx) })
 	at := ended.Load()
 	if at == nil {
@@ -90,7 +90,7 @@ func (r *run) callWith(ctx context.Context, p episode.Promises, name string, who
 
 // requirePrompt fails a call that has just completed if it is well past due, a time on the responsiveTime clock.
 func (r *run) requirePrompt(cause string, due time.Duration) {
-	if limit := time.Duration(float64(cancelPatience) * r.scale); r.now()-due > limit {
+	if limit := time.Duration(float64(cancelPatience) * r.scale); r.responsiveNow()-due > limit {
 		r.fail(failure{check: check.CallsCancel, cause: cause, detail: fmt.Sprint("by more than ", limit)})
 	}
 }
@@ -139,7 +139,7 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 	r.keepStacks(stacks)
 	f := failure{check: c, symptom: evidence.Stall, cause: cause, detail: fmt.Sprintf("no progress for %v on a responsive broker", limit)}
 	switch {
-	case suspect == nil || r.now()-suspect.began < r.limit()/2:
+	case suspect == nil || r.responsiveNow()-suspect.began < r.limit()/2:
 		// A recent call is not the cause, because a retry loop keeps making new calls.
 	case suspect.callback:
 		f.check = check.CallsComplete
@@ -189,7 +189,7 @@ func (r *run) surfaced(name string, err error) {
 // callOther makes the step's custom call, if the client offers it with the current settings.
 func (r *run) callOther(others episode.Calls, step schedule.Step) {
 	if call := others[step.Action]; call != nil {
-		defer r.countTime(otherTime, r.now())
+		defer r.countTime(otherTime, r.responsiveNow())
 		_ = r.call(step.Action, step.Who, noError(func() { call(r.ctx) })) // a panic is recorded
 	}
 }

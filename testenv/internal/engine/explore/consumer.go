@@ -98,7 +98,7 @@ func (r *run) consume() {
 }
 
 func (c *consumerRun) warmUp() bool {
-	defer c.countTime(recoveryTime, c.now())
+	defer c.countTime(recoveryTime, c.responsiveNow())
 	if !c.await(c.hasHandledAny) {
 		c.stalled(check.ConsumerResumes, c.withLastError("the consumer handles no record"))
 	}
@@ -422,7 +422,7 @@ func (c *consumerRun) handlesAll(cause string) *check.Topic {
 	if !c.append(1) {
 		return nil
 	}
-	defer c.countTime(recoveryTime, c.now())
+	defer c.countTime(recoveryTime, c.responsiveNow())
 	topic := c.read()
 	c.owed.Store(int64(c.history.Len()))
 	if c.await(func() bool { return topic.Evaluate(check.ConsumerComplete).Err() == nil }) {
@@ -457,7 +457,7 @@ func (c *consumerRun) takesOver() bool {
 // settle reports whether the group, with at least one member, handles and commits all records, and ends up
 // with one owner for each partition.
 func (c *consumerRun) settle() bool {
-	defer c.countTime(settleTime, c.now())
+	defer c.countTime(settleTime, c.responsiveNow())
 	topic := c.resume()
 	if topic == nil {
 		return false
@@ -466,8 +466,8 @@ func (c *consumerRun) settle() bool {
 	// since a slow consumer may take long to reach those records.
 	probe, unmet := topic, check.ConsumerCommitsAll
 	for pause, waited := tick/2, time.Duration(0); waited <= c.limit(); pause, waited = min(2*pause, c.limit()/10), waited+pause {
-		began := c.now()
-		if !poll.Sleep(c.ctx, pause) || !c.await(func() bool { return c.now()-began >= pause-2*tick }) {
+		began := c.responsiveNow()
+		if !poll.Sleep(c.ctx, pause) || !c.await(func() bool { return c.responsiveNow()-began >= pause-2*tick }) {
 			return false
 		}
 		unmet = check.ConsumerCommitsAll

@@ -97,14 +97,14 @@ func (q Request) signsOff(kind schedule.Kind) bool {
 func (r *run) countTime(cost string, began time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.costs[cost] = max(r.costs[cost], int((r.now() - began).Milliseconds()))
+	r.costs[cost] = max(r.costs[cost], int((r.responsiveNow() - began).Milliseconds()))
 }
 
 func (r *run) totalCosts(paths []*Path) costs.Costs {
 	r.mu.Lock()
 	total := maps.Clone(r.costs)
 	for _, f := range r.outcome.failures {
-		total[failuresOf(f.check)]++
+		total[failureCostName(f.check)]++
 	}
 	r.mu.Unlock()
 	for _, p := range paths {
@@ -161,7 +161,8 @@ func (p *producerRun) countStored(partitions [][]history.Stored) {
 	}
 }
 
-func failuresOf(c check.Check) string { return schedule.Word(c.ID) + costs.Failures }
+// failureCostName returns the name of the cost that counts the failures of a check.
+func failureCostName(c check.Check) string { return schedule.Word(c.ID) + costs.Failures }
 
 // applyBound fails an episode that exceeds its schedule's cost bound. If that cost counts a check's failures, the new
 // failure replaces them.
@@ -176,7 +177,7 @@ func (o *outcome) applyBound() {
 	if o.boundedError != nil {
 		excess.detail += fmt.Sprintf(", and the first is %.200q", o.boundedError)
 	}
-	counted := func(f failure) bool { return failuresOf(f.check) == b.Cost }
+	counted := func(f failure) bool { return failureCostName(f.check) == b.Cost }
 	if i := slices.IndexFunc(o.failures, counted); i >= 0 {
 		excess.detail = o.failures[i].cause
 		excess.result = o.failures[i].result

@@ -281,9 +281,9 @@ func TestStallIsNotReducedToASlowRecovery(t *testing.T) {
 	s := newSearch(t, newSession(t.Context(), Subject{Kinds: schedule.Kinds, Patience: 3 * time.Second}, b, fakeRequests, 1))
 	defer s.close()
 	b.newProducer = func(_ *Path, setup episode.Setup) (episode.Producer, error) {
-		stalls, recovery := episode.Pick(setup, "stalls", false, true), s.now()+s.Patience*2/3
+		stalls, recovery := episode.Pick(setup, "stalls", false, true), s.responsiveNow()+s.Patience*2/3
 		return episode.Producer{MayLose: true, Send: func(context.Context, string) error {
-			if stalls || s.now() < recovery {
+			if stalls || s.responsiveNow() < recovery {
 				return errLost
 			}
 			return nil
@@ -406,7 +406,7 @@ func TestSendsMayFailForTheCooldownOfTheProducer(t *testing.T) {
 	s, b := newFakeSession(t, "stays-broken")
 	b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
 		return episode.Producer{Cooldown: time.Minute, MayLose: true, Send: func(context.Context, string) error {
-			if s.now() < 2*s.Patience {
+			if s.responsiveNow() < 2*s.Patience {
 				return errLost
 			}
 			return nil

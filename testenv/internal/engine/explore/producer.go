@@ -156,7 +156,7 @@ func (p *producerRun) keepsFailing(what string) func() string {
 
 // resume reports whether a send eventually succeeds. After a fatal fault, the attempts only have to return.
 func (p *producerRun) resume() bool {
-	defer p.countTime(recoveryTime, p.now())
+	defer p.countTime(recoveryTime, p.responsiveNow())
 	p.spawn(func() {
 		attempts := 0
 		_ = retry(p.ctx, func() error { // finish reports it
@@ -294,7 +294,7 @@ func (p *producerRun) sendOne(who, padding int, wait bool) error {
 	if err := p.callWith(ctx, p.Promises, "SendAsync", who, sendAsync); err != nil {
 		return err
 	}
-	accepted.Store(new(p.now()))
+	accepted.Store(new(p.responsiveNow()))
 	p.flushedMu.Lock()
 	p.flushed = append(p.flushed, &flushed)
 	p.flushedMu.Unlock()

@@ -79,7 +79,7 @@ type run struct {
 	ctx  context.Context
 	end  context.CancelFunc
 	// releaseSlot lets another episode start. It is called once the client is closed, or the episode has run for longer
-	// than lingering.
+	// than maxSlotTime.
 	releaseSlot func()
 	// began is the start on the responsiveTime clock.
 	began           time.Duration
@@ -118,7 +118,7 @@ type run struct {
 
 func (s *session) newRun(plan schedule.Schedule, l limits, releaseSlot func()) *run {
 	r := &run{
-		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: releaseSlot, began: s.now(),
+		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: releaseSlot, began: s.responsiveNow(),
 		changed: make(chan struct{}, 1), chosen: map[string]string{}, costs: costs.Costs{},
 		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions, Ledgers: s.Ledgers}),
 	}

@@ -96,7 +96,7 @@ func TestEpisodeCountsWhatItCosts(t *testing.T) {
 	s.requests = append(slices.Clone(fakeRequests), Request{Name: "ping", Sent: func(*Path) int { return 7 }})
 	b.newProducer = func(*Path, episode.Setup) (episode.Producer, error) {
 		return episode.Producer{MayLose: true, Send: func(context.Context, string) error { return nil }, Close: func() {
-			for began := s.now(); s.now()-began < 200*time.Millisecond; {
+			for began := s.responsiveNow(); s.responsiveNow()-began < 200*time.Millisecond; {
 				time.Sleep(time.Millisecond)
 			}
 		}}, nil

@@ -104,8 +104,8 @@ func (s *search) explore(kinds []schedule.Kind, budget time.Duration, seed uint6
 	}
 	episodes.Wait()
 	go func() {
-		end := s.now() + time.Duration(float64(shrinkTime)*s.scale)
-		for s.now() < end {
+		end := s.responsiveNow() + time.Duration(float64(shrinkTime)*s.scale)
+		for s.responsiveNow() < end {
 			if !poll.Sleep(shrinking, tick) {
 				break
 			}
@@ -187,7 +187,7 @@ func (s *search) shrink(f *discovery) {
 	f.shrunk = true
 	// A warning is compared with the base version only as a cost. The reduced schedule is the likeliest to repeat it.
 	if s.keep != nil && s.warns(f.failure) {
-		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failuresOf(f.check): 1}})
+		s.keep(costs.Suspect{Schedule: plan.String(), Head: costs.Costs{failureCostName(f.check): 1}})
 	}
 }
 

@@ -21,9 +21,9 @@ const (
 	lagsPerPatience = 800
 	// maxLag keeps the steps of an episode near their times, however patient its client is.
 	maxLag = 25 * time.Millisecond
-	// lingering is the age at which an episode releases its admission slot. By then it is waiting for a timer or a
+	// maxSlotTime is the age at which an episode releases its admission slot. By then it is waiting for a timer or a
 	// stall.
-	lingering = 2500 * time.Millisecond
+	maxSlotTime = 2500 * time.Millisecond
 	// maxParked is how many paths stay open for clients that may still be running.
 	maxParked = 256
 )
@@ -104,7 +104,7 @@ func (s *session) keepTime() {
 			continue
 		}
 		lag := time.Since(due)
-		running.observe(lag, min(tolerated, maxLag))
+		globalAdmission.observe(lag, min(tolerated, maxLag))
 		if lag <= maxPromptLag {
 			s.responsiveTime.Add(int64(tick + lag))
 		} else {
@@ -114,8 +114,8 @@ func (s *session) keepTime() {
 	}
 }
 
-// now returns the time on the responsiveTime clock, which is not wall time.
-func (s *session) now() time.Duration { return time.Duration(s.responsiveTime.Load()) }
+// responsiveNow returns the time on the responsiveTime clock, which is not wall time.
+func (s *session) responsiveNow() time.Duration { return time.Duration(s.responsiveTime.Load()) }
 
 func (s *session) err() error { return context.Cause(s.ctx) }
 
@@ -149,7 +149,7 @@ func (s *session) park(p *Path) {
 func (s *session) start(
 	ctx context.Context, episodes *sync.WaitGroup, plan schedule.Schedule, l limits, done func(*outcome),
 ) (started bool) {
-	leave := running.enter(ctx)
+	leave := globalAdmission.enter(ctx)
 	if leave == nil {
 		return false
 	}

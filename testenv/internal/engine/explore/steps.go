@@ -46,9 +46,9 @@ func (t *triggers) backOff() time.Duration {
 func (r *run) markHit(step schedule.Step) {
 	r.history.Append(history.Event{Kind: history.Injected, Actor: step.Who, Name: step.Action})
 	if !r.triggers.fired.Swap(true) {
-		r.triggers.first.Store(int64(r.now()))
+		r.triggers.first.Store(int64(r.responsiveNow()))
 	}
-	r.triggers.latest.Store(int64(r.now()))
+	r.triggers.latest.Store(int64(r.responsiveNow()))
 	for _, request := range []string{"", step.Target()} {
 		t := r.triggers.of(request)
 		t.once.Do(func() { close(t.done) })

@@ -69,7 +69,7 @@ func TestPauseAfterALongSeriesOfHitsIsNoStall(t *testing.T) {
 				r.responsiveTime.Add(int64(gap))
 				r.markHit(schedule.Step{Action: "send.response-lost"})
 			}
-			retries := r.now() + 14*time.Second
+			retries := r.responsiveNow() + 14*time.Second
 			require.Equal(t, passes, r.await(func() bool { return r.responsiveTime.Add(int64(time.Second)) >= int64(retries) }), series)
 		}
 	})

@@ -41,13 +41,13 @@ func (g generator) validateCost(kind schedule.Kind, cost string) error {
 	if cost == "" {
 		return nil
 	}
-	countsFailures := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failuresOf(c) == cost })
+	countsFailures := slices.ContainsFunc(check.All(), func(c check.Check) bool { return failureCostName(c) == cost })
 	names := g.costNames(kind)
 	if countsFailures || slices.Contains(names, cost) {
 		return nil
 	}
 	return fmt.Errorf("a %s episode has no cost %q: there are %s, and those of checks, such as %s",
-		kind, cost, strings.Join(names, ", "), failuresOf(check.CallsComplete))
+		kind, cost, strings.Join(names, ", "), failureCostName(check.CallsComplete))
 }
 
 func (g generator) validateStep(kind schedule.Kind, step schedule.Step) error {

@@ -29,7 +29,7 @@ func (r *run) wake() {
 // advance records progress, which restarts the stall timer. Call it only for events that occur a bounded number of
 // times.
 func (r *run) advance() {
-	r.progress.Store(int64(r.now()))
+	r.progress.Store(int64(r.responsiveNow()))
 	advanced.Store(r.id, true)
 	r.wake()
 }
@@ -58,17 +58,17 @@ func (r *run) limit() time.Duration {
 func (r *run) await(done func() bool) bool { return r.awaitFor(r.limit(), done) }
 
 func (r *run) awaitFor(limit time.Duration, done func() bool) bool {
-	r.progress.Store(int64(r.now()))
+	r.progress.Store(int64(r.responsiveNow()))
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
 	for !r.broken() {
 		if done() {
 			return true
 		}
-		if r.now()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
+		if r.responsiveNow()-time.Duration(r.progress.Load()) > max(limit, r.triggers.backOff()) {
 			return false
 		}
-		if r.now()-r.began > lingering {
+		if r.responsiveNow()-r.began > maxSlotTime {
 			r.releaseSlot()
 		}
 		poll.Sleep(r.ctx, pollPause)
