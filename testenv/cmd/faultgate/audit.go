@@ -102,7 +102,7 @@ func (a *auditCommand) run(c *cobra.Command, args []string) error {
 	r.Module = module
 	r.Faultgate = repo.Version()
 	a.view.Width = terminalWidth(c.OutOrStdout())
-	return a.print(c, shown{result: r, text: r.Text(a.view)}, r.ExitCode)
+	return a.print(c, printable{result: r, text: r.Text(a.view)}, r.ExitCode)
 }
 
 func namesFinding(db findings.Database, text string) bool {

@@ -92,5 +92,5 @@ func (b *bisectCommand) run(c *cobra.Command, goTestFlags []string) error {
 	all := search.Releases
 	result := found{Case: name, Client: search.Client, Broker: search.Broker, First: all[first], Last: all[last], Heals: all[0] == b.bad,
 		Releases: all, Untested: all[last+1 : first]}
-	return b.print(c, shown{result: result, text: result.String()}, results.ExitOK)
+	return b.print(c, printable{result: result, text: result.String()}, results.ExitOK)
 }

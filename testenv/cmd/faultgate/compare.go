@@ -267,8 +267,8 @@ func (p *compare) printComparison(c *cobra.Command, at about, result *gate.Compa
 }
 
 // ofComparison returns a comparison in every output format. The report named both has the runs of base and head.
-func ofComparison(result *gate.Comparison, both *results.Report, at about) shown {
-	return shown{
+func ofComparison(result *gate.Comparison, both *results.Report, at about) printable {
+	return printable{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result),
 		junit:    func(w io.Writer) error { return junitxml.WriteComparison(w, result) },
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },

@@ -37,7 +37,7 @@ func newControls() *cobra.Command {
 					return err
 				}
 			}
-			if err := errors.Join(writable("--record", record, o.markdown, o.html, o.junit),
+			if err := errors.Join(checkWritable("--record", record, o.markdown, o.html, o.junit),
 				rejectRunFlag(goTestFlags, "controls, which selects the tests itself")); err != nil {
 				return err
 			}
@@ -64,7 +64,7 @@ func newControls() *cobra.Command {
 					n = cmp.Or(n, results.ExitEnvironment)
 				}
 			}
-			return o.print(c, shown{
+			return o.print(c, printable{
 				result: all, text: render.ControlsText(all), markdown: func() string { return render.ControlsMarkdown(all) },
 				page:  &htmlreport.Page{Title: all.Title(), Code: n, Report: report},
 				junit: func(w io.Writer) error { return junitxml.WriteControls(w, all) },

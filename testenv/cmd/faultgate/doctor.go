@@ -31,7 +31,7 @@ func newDoctor() *cobra.Command {
 			if !r.Fit {
 				n = results.ExitEnvironment
 			}
-			return o.print(c, shown{result: r, text: r.Text()}, n)
+			return o.print(c, printable{result: r, text: r.Text()}, n)
 		},
 	}
 	c.Flags().BoolVar(&o.json, "json", false, "print JSON instead of a table")

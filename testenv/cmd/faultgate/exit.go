@@ -23,8 +23,8 @@ func (e exit) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 // exitUsage is the exit code for an invalid command line.
 const exitUsage = 2
 
-// code returns an exit code as an error, or nil for 0.
-func code(n int) error {
+// exitUnlessOK returns an exit code as an error, or nil for 0.
+func exitUnlessOK(n int) error {
 	if n == results.ExitOK {
 		return nil
 	}

@@ -105,7 +105,7 @@ func fetchMeanwhile(ctx context.Context, s suite.Suite, set suite.Set) (stop fun
 	in, _ := settings.Parse(slices.Concat(os.Environ(), s.Env, set.Settings())) // The command has validated them.
 	for _, b := range in.Brokers() {
 		distribution, err := distributions.Jars(b.Broker, b.Version)
-		if err != nil || !strings.HasPrefix(s.Named, b.Broker) {
+		if err != nil || !strings.HasPrefix(s.NameFilter, b.Broker) {
 			continue
 		}
 		fetching.Go(func() {

@@ -34,9 +34,9 @@ func newList() *cobra.Command {
 			}
 			cases := found.Cases
 			if markdown {
-				return o.print(c, shown{result: cases, text: render.CatalogueMarkdown(cases)}, results.ExitOK)
+				return o.print(c, printable{result: cases, text: render.CatalogueMarkdown(cases)}, results.ExitOK)
 			}
-			return o.print(c, shown{result: cases, text: render.CatalogueText(cases, terminalWidth(c.OutOrStdout()))}, results.ExitOK)
+			return o.print(c, printable{result: cases, text: render.CatalogueText(cases, terminalWidth(c.OutOrStdout()))}, results.ExitOK)
 		},
 	}
 	o.addCases(c)

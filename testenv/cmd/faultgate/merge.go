@@ -36,7 +36,7 @@ func newMerge() *cobra.Command {
 					complain(c.ErrOrStderr(), errors.New(f.Output))
 				}
 			}
-			return o.print(c, withoutText(r), r.ExitCode())
+			return o.print(c, printableWithoutText(r), r.ExitCode())
 		},
 	}
 	o.addFiles(c)

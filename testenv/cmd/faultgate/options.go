@@ -76,7 +76,7 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, er
 		env = append(env, evidence.Selection+"="+o.pattern)
 	}
 	stderr := o.newDisplay(c)
-	s := suite.Suite{Packages: o.packages, Named: selection.PackageOf(o.pattern), Env: env, Flags: goTestFlags, Stderr: stderr}
+	s := suite.Suite{Packages: o.packages, NameFilter: selection.PackageOf(o.pattern), Env: env, Flags: goTestFlags, Stderr: stderr}
 	_, _ = fmt.Fprintln(stderr, "finding the cases and reading the module versions")
 	if o.own {
 		const missing = "there is no go.mod here or above: --own runs the cases of the module in the current directory"

@@ -10,34 +10,39 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 )
 
-// check verifies before a run that the reports can be written.
-func (o *output) check(read ...string) error {
-	return checkReports(o.json, read, [][2]string{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}})
+// reportFile is the path of a report, with the flag that names it.
+type reportFile struct{ flag, path string }
+
+// check verifies before a run that the reports can be written, and that none would overwrite an input of the command.
+func (o *output) check(inputs ...string) error {
+	return checkReports(o.json, inputs, []reportFile{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}})
 }
 
-// checkReports validates the report files, given as pairs of flag and path. It returns an error if one cannot be
-// written, if it would overwrite another or an input, or if two formats would go to stdout, where no program could
-// parse them.
-func checkReports(printsJSON bool, read []string, reports [][2]string) (err error) {
-	var printed []string
+// checkReports returns an error if a report cannot be written, if it would overwrite another report or an input, or if
+// two formats would go to stdout, where no program could parse them.
+func checkReports(printsJSON bool, inputs []string, reports []reportFile) (err error) {
+	var stdoutFlags []string
 	if printsJSON {
-		printed = []string{"--json"}
+		stdoutFlags = []string{"--json"}
 	}
+	pathsInUse := slices.Clone(inputs)
 	for _, r := range reports {
-		if r[1] == toStdout {
-			printed = append(printed, r[0])
+		if r.path == toStdout {
+			stdoutFlags = append(stdoutFlags, r.flag)
 		}
-		err = errors.Join(err, writable(r[0], r[1], read...))
-		read = append(slices.Clip(read), r[1])
+		pathErr := checkWritable(r.flag, r.path, pathsInUse...)
+		err = errors.Join(err, pathErr)
+		pathsInUse = append(pathsInUse, r.path)
 	}
-	if len(printed) > 1 {
-		return errors.Join(fmt.Errorf("%s and %s both print to stdout; name a file for one of them", printed[0], printed[1]), err)
+	if len(stdoutFlags) > 1 {
+		conflict := fmt.Errorf("%s and %s both print to stdout; name a file for one of them", stdoutFlags[0], stdoutFlags[1])
+		return errors.Join(conflict, err)
 	}
 	return err
 }
 
-// writable returns an error if a file cannot be written or is one of the others. It leaves no file behind.
-func writable(flag, path string, others ...string) error {
+// checkWritable returns an error if a file cannot be written or is one of the others. It leaves no file behind.
+func checkWritable(flag, path string, others ...string) error {
 	if path == "" || path == toStdout {
 		return nil
 	}
@@ -70,7 +75,8 @@ func isBelow(dir, path string) bool {
 	return errors.Join(errDir, errPath, err) == nil && filepath.IsLocal(below)
 }
 
-// realPath returns an absolute path without symbolic links, which the path of the current directory may have too.
+// realPath returns an absolute path without symbolic links. For a relative path, it also resolves the links in the path
+// of the current directory.
 func realPath(path string) (string, error) {
 	if !filepath.IsAbs(path) {
 		here, err := os.Getwd()

@@ -21,8 +21,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 )
 
-// shown has a result in each output format. A nil field means that the format is not available.
-type shown struct {
+// printable has a result in each output format. A nil field means that the format is not available.
+type printable struct {
 	result   any // for JSON
 	text     string
 	markdown func() string
@@ -30,57 +30,66 @@ type shown struct {
 	junit    func(io.Writer) error
 }
 
-func ofReport(r *results.Report) shown {
-	s := withoutText(r)
-	s.text = render.ReportText(r)
-	return s
+// printableReport returns a report in all output formats.
+func printableReport(r *results.Report) printable {
+	formats := printableWithoutText(r)
+	formats.text = render.ReportText(r)
+	return formats
 }
 
-// withoutText is like ofReport, but omits the terminal's table, which is costly for a large report.
-func withoutText(r *results.Report) shown {
-	return shown{
+// printableWithoutText is like printableReport, but omits the terminal's table, which is costly for a large report.
+func printableWithoutText(r *results.Report) printable {
+	return printable{
 		result: r, page: &htmlreport.Page{Report: r, Lead: strings.Join(render.Overview(r), "\n")},
 		markdown: func() string { return render.ReportMarkdown(r) },
 		junit:    func(w io.Writer) error { return junitxml.Write(w, r) },
 	}
 }
 
-// print writes the result and returns exit code n as an error. If a write fails, a nonzero n is kept, and zero becomes
-// [results.ExitEnvironment].
-func (o *output) print(c *cobra.Command, s shown, n int) error {
-	if err := o.write(c, s); err != nil {
+// print writes the result and returns exitCode as an error, or nil if it is zero. If a write fails, a nonzero exitCode
+// is kept, and zero becomes [results.ExitEnvironment].
+func (o *output) print(c *cobra.Command, formats printable, exitCode int) error {
+	if err := o.write(c, formats); err != nil {
 		complain(c.ErrOrStderr(), err)
-		return exit(cmp.Or(n, results.ExitEnvironment))
+		exitCode = cmp.Or(exitCode, results.ExitEnvironment)
 	}
-	return code(n)
+	return exitUnlessOK(exitCode)
 }
 
 // write prints the result as JSON or as text, then writes the files that were asked for, and the
 // summary of a GitHub Actions job. It continues after a failed write.
-func (o *output) write(c *cobra.Command, s shown) error {
+func (o *output) write(c *cobra.Command, formats printable) error {
 	var errs []error
 	if o.json {
-		if err := printJSON(c.OutOrStdout(), s.result); err != nil {
+		if err := printJSON(c.OutOrStdout(), formats.result); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	} else if !o.hasReportOnStdout() {
-		if _, err := io.WriteString(c.OutOrStdout(), escape.Terminal(render.Fit(s.text, textWidth(c.OutOrStdout())))); err != nil {
+		if err := printText(c.OutOrStdout(), formats.text); err != nil {
 			errs = append(errs, fmt.Errorf("print the result: %w", err))
 		}
 	}
-	if o.markdown != "" && s.markdown != nil {
-		errs = append(errs, written(c, "Markdown", o.markdown, outfile.Text(s.markdown())))
+	if o.markdown != "" && formats.markdown != nil {
+		errs = append(errs, writeReport(c, "Markdown", o.markdown, outfile.Text(formats.markdown())))
 	}
-	if o.html != "" && s.page != nil {
-		errs = append(errs, writePage(c, o.html, *s.page))
+	if o.html != "" && formats.page != nil {
+		errs = append(errs, writePage(c, o.html, *formats.page))
 	}
-	if o.junit != "" && s.junit != nil {
-		errs = append(errs, written(c, "JUnit XML", o.junit, s.junit))
+	if o.junit != "" && formats.junit != nil {
+		errs = append(errs, writeReport(c, "JUnit XML", o.junit, formats.junit))
 	}
-	if s.markdown != nil {
-		errs = append(errs, jobSummary(s.markdown))
+	if formats.markdown != nil {
+		errs = append(errs, appendJobSummary(formats.markdown))
 	}
 	return errors.Join(errs...)
+}
+
+// printText fits text to the width of w, escapes it for a terminal, and prints it.
+func printText(w io.Writer, text string) error {
+	fitted := render.Fit(text, textWidth(w))
+	escaped := escape.Terminal(fitted)
+	_, err := io.WriteString(w, escaped)
+	return err
 }
 
 func printJSON(w io.Writer, result any) error {
@@ -96,11 +105,11 @@ func printJSON(w io.Writer, result any) error {
 func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 	p.Dir = filepath.Dir(path)
 	p.Made = time.Now()
-	return written(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
+	return writeReport(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
 }
 
-// written writes one report. It never leaves a partial file, even if the disk is full.
-func written(c *cobra.Command, what, path string, write func(io.Writer) error) error {
+// writeReport writes one report. It never leaves a partial file, even if the disk is full.
+func writeReport(c *cobra.Command, what, path string, write func(io.Writer) error) error {
 	var err error
 	if path == toStdout {
 		err = outfile.Buffered(c.OutOrStdout(), write)
@@ -113,15 +122,17 @@ func written(c *cobra.Command, what, path string, write func(io.Writer) error) e
 	return nil
 }
 
-// jobSummary appends the table to the summary of a GitHub Actions job.
-func jobSummary(markdown func() string) error {
+// appendJobSummary appends the table to the summary of a GitHub Actions job.
+func appendJobSummary(markdown func() string) error {
 	path := os.Getenv("GITHUB_STEP_SUMMARY")
 	if path == "" {
 		return nil
 	}
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
-		err = errors.Join(outfile.Text(markdown())(f), f.Close())
+		_, writeErr := f.WriteString(markdown())
+		closeErr := f.Close()
+		err = errors.Join(writeErr, closeErr)
 	}
 	if err != nil {
 		return fmt.Errorf("write the job's summary: %w", err)

@@ -97,7 +97,7 @@ func (p *fetch) run(c *cobra.Command, goTestFlags []string) error {
 	if !result.Complete() {
 		n = results.ExitEnvironment
 	}
-	return p.print(c, shown{result: result, text: result.Text()}, n)
+	return p.print(c, printable{result: result, text: result.Text()}, n)
 }
 
 // addListed adds to want the brokers that the settings and the cases name, unless --broker is set. With --all, it adds

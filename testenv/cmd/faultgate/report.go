@@ -47,7 +47,8 @@ func newReport() *cobra.Command {
 }
 
 func (p *report) make(c *cobra.Command, from string) error {
-	if err := checkReports(false, []string{from}, [][2]string{{"--markdown", p.markdown}, {"--output", p.html}}); err != nil {
+	reports := []reportFile{{"--markdown", p.markdown}, {"--output", p.html}}
+	if err := checkReports(false, []string{from}, reports); err != nil {
 		return err
 	}
 	r, err := results.Read(from)
@@ -55,7 +56,7 @@ func (p *report) make(c *cobra.Command, from string) error {
 		return err
 	}
 	if p.markdown != "" {
-		if err := written(c, "page", p.markdown, outfile.Text(render.MarkdownPage(r))); err != nil {
+		if err := writeReport(c, "page", p.markdown, outfile.Text(render.MarkdownPage(r))); err != nil {
 			return err
 		}
 	}

@@ -266,7 +266,7 @@ func (r *run) report(c *cobra.Command, runner suite.Runner, report *results.Repo
 	}
 	report.Shard = r.shard
 	report.Origins = []results.Origin{originOf(c, s.Flags, began, repo.Revision(s.Dir))}
-	return r.print(c, ofReport(report), n)
+	return r.print(c, printableReport(report), n)
 }
 
 // onlyOutput lists the flags that do not affect which tests run.

@@ -167,7 +167,7 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	report := s.report(c.Context(), head)
 	report.Origins = []results.Origin{originOf(c, nil, began, repo.Version())}
 	report.Origins[0].Command = s.replayLine(c, s.broker, s.service.Claims, deployment{v.Image, command})
-	return s.print(c, s.withNotes(ofReport(report)), report.ExitCode())
+	return s.print(c, s.withNotes(printableReport(report)), report.ExitCode())
 }
 
 // readFile reads the service file, whose values the command line overrides. The service runs in that file's directory.
@@ -209,7 +209,7 @@ func (s *serviceCommand) note(format string, args ...any) {
 }
 
 // withNotes prepends the notes to the human-readable formats of a result.
-func (s *serviceCommand) withNotes(result shown) shown {
+func (s *serviceCommand) withNotes(result printable) printable {
 	if len(s.notes) == 0 {
 		return result
 	}

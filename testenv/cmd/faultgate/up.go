@@ -245,12 +245,12 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	}
 	switch {
 	case !hasFaults:
-		return code(exitCode)
+		return exitUnlessOK(exitCode)
 	case ctx.Err() != nil:
 		return exitEnvironment(c, errors.New("interrupted before the run with faults"))
 	case exitCode != 0:
 		tell(c, "the command fails anyway: it exited with %d in the run without faults, so the run with faults is skipped", exitCode)
-		return code(exitCode)
+		return exitUnlessOK(exitCode)
 	}
 	where := "a new broker"
 	if u.spec.IsAttached() {
@@ -273,7 +273,7 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	for _, line := range up.Summary(exitCode, tallies, without, with) {
 		tell(c, "%s", line)
 	}
-	return code(exitCode)
+	return exitUnlessOK(exitCode)
 }
 
 // startFlags configure a broker that up starts, so --attach rejects them.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
@@ -12,31 +13,38 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/directory"
 )
 
+// tempCheck is the name under which the report lists the temporary directory.
+const tempCheck = "temporary directory"
+
 // judgeTemp checks the directory that brokers run in. With containers it has only the logs.
 func (m *machine) judgeTemp(ctx context.Context, r *Report) {
-	const name = "temporary directory"
 	d := directory.Temp()
 	checks := []func() error{d.CheckName, d.CheckWrite}
 	if r.Runtime != auto.Container {
 		checks = append(checks, func() error { return d.CheckExecute(ctx) })
 	}
-	if refused(r, name, Missing, checks...) {
+	if err := firstError(checks...); err != nil {
+		r.addError(tempCheck, Missing, err)
 		return
 	}
-	judgeRoom(r, name, d)
+	judgeRoom(r, tempCheck, d)
 }
 
 // judgeBuild checks the directory in which go test runs the tests.
 func (m *machine) judgeBuild(ctx context.Context, r *Report) {
 	const name = "build directory"
 	d := directory.Build(m.goTmpDir)
-	if d.Path == os.TempDir() && r.Checks[len(r.Checks)-1].Status == Missing {
-		return // the same directory has just been rejected
+	isTemp := d.Path == os.TempDir()
+	tempUnusable := slices.ContainsFunc(r.Checks, func(c Check) bool { return c.Name == tempCheck && c.Status == Missing })
+	if isTemp && tempUnusable {
+		return // The report already has the problem of this directory.
 	}
-	if refused(r, name, Missing, d.CheckWrite, func() error { return d.CheckExecute(ctx) }) {
+	checkExecute := func() error { return d.CheckExecute(ctx) }
+	if err := firstError(d.CheckWrite, checkExecute); err != nil {
+		r.addError(name, Missing, err)
 		return
 	}
-	if d.Path == os.TempDir() {
+	if isTemp {
 		r.add(name, OK, d.Path+": go test can run test programs there", "")
 		return
 	}
@@ -48,11 +56,16 @@ func (m *machine) judgeCache(r *Report) {
 		return // the check of the settings reports the reason
 	}
 	d := directory.Cache(m.settings.Cache)
-	if r.Runtime != auto.Container && refused(r, "cache", Missing, d.CheckClassPath) {
-		return
+	if r.Runtime != auto.Container {
+		if err := d.CheckClassPath(); err != nil {
+			r.addError("cache", Missing, err)
+			return
+		}
 	}
-	// A cache that has all jars need not be writable.
-	if refused(r, "cache", lacking(!m.allCached()), d.CheckName, d.CheckWrite) {
+	// If the cache already has all jars, a problem with writing to it is just a warning.
+	needsDownloads := !m.allCached()
+	if err := firstError(d.CheckName, d.CheckWrite); err != nil {
+		r.addError("cache", statusIfLacking(needsDownloads), err)
 		return
 	}
 	var bytes int64
@@ -81,21 +94,23 @@ func (m *machine) judgeEngineDisk(r *Report) {
 	judgeRoom(r, "disk of the engine", directory.Directory{Path: m.engine.Root})
 }
 
-// refused reports whether a check fails, and adds the first problem to the report.
-func refused(r *Report, name string, s Status, checks ...func() error) bool {
+// firstError runs the checks in order until one fails, and returns its error.
+func firstError(checks ...func() error) error {
 	for _, check := range checks {
-		err := check()
-		if err == nil {
-			continue
+		if err := check(); err != nil {
+			return err
 		}
-		if p, is := errors.AsType[*directory.Problem](err); is {
-			r.add(name, s, p.Finding, p.Remedy)
-		} else {
-			r.add(name, s, err.Error(), "")
-		}
-		return true
 	}
-	return false
+	return nil
+}
+
+// addError adds a failed check to the report, with a remedy if err is a [directory.Problem].
+func (r *Report) addError(name string, s Status, err error) {
+	if p, is := errors.AsType[*directory.Problem](err); is {
+		r.add(name, s, p.Finding, p.Remedy)
+		return
+	}
+	r.add(name, s, err.Error(), "")
 }
 
 func judgeRoom(r *Report, name string, d directory.Directory) {

@@ -73,7 +73,7 @@ var goVersion = regexp.MustCompile(`go1\.[0-9a-z.]+`)
 func (m *machine) judgeGo(r *Report) {
 	const remedy = "install " + oldestGo + " or newer and put it in PATH"
 	if m.goTool.err != nil {
-		r.add("go", lacking(!r.WithoutGo), m.goTool.err.Error(), InstallGo)
+		r.add("go", statusIfLacking(!r.WithoutGo), m.goTool.err.Error(), InstallGo)
 		return
 	}
 	finding := m.goTool.version + ", " + m.goTool.path
@@ -127,8 +127,8 @@ func (m *machine) choose() (string, error) {
 	return found.Choose()
 }
 
-// lacking returns the status of something that is absent: Missing if a run needs it, and otherwise Warn.
-func lacking(needed bool) Status {
+// statusIfLacking returns the status of something that is absent: Missing if a run needs it, and otherwise Warn.
+func statusIfLacking(needed bool) Status {
 	if needed {
 		return Missing
 	}
@@ -137,7 +137,7 @@ func lacking(needed bool) Status {
 
 func (m *machine) judgeEngine(r *Report) {
 	if m.noEngine != nil {
-		r.add("engine", lacking(r.Runtime != auto.Process), m.noEngine.Error(), "")
+		r.add("engine", statusIfLacking(r.Runtime != auto.Process), m.noEngine.Error(), "")
 		return
 	}
 	r.add("engine", OK, fmt.Sprintf("%s at %s, found by %s", m.engine.Version, m.engine.Host, m.engine.FoundBy), "")
@@ -153,13 +153,13 @@ func (m *machine) judgeEngine(r *Report) {
 
 func (m *machine) judgeJava(r *Report) {
 	if m.noJava != nil {
-		r.add("java", lacking(r.Runtime != auto.Container), m.noJava.Error(), "")
+		r.add("java", statusIfLacking(r.Runtime != auto.Container), m.noJava.Error(), "")
 		return
 	}
 	for _, wanted := range m.settings.Brokers() {
 		distribution, _ := catalogue.Jars(wanted.Broker, wanted.Version) // An image has its own Java.
 		if err := m.java.Runs(distribution); err != nil {
-			r.add("java", lacking(r.Runtime != auto.Container), err.Error(), "")
+			r.add("java", statusIfLacking(r.Runtime != auto.Container), err.Error(), "")
 			return
 		}
 	}
@@ -183,7 +183,7 @@ func (m *machine) judgeMaven(r *Report) {
 	case r.Runtime == auto.Container:
 		r.add("maven", Warn, m.maven.err.Error()+"; if it fails, "+inContainer, "")
 	default:
-		r.add("maven", lacking(!m.allCached()), m.maven.err.Error()+"; only what is in the cache can run", remedy)
+		r.add("maven", statusIfLacking(!m.allCached()), m.maven.err.Error()+"; only what is in the cache can run", remedy)
 	}
 }
 

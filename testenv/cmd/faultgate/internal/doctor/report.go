@@ -10,7 +10,8 @@ import (
 // Status is the result of a check.
 type Status string
 
-// Missing means that a run cannot work; Warn means that it can.
+// Missing means that a run cannot work, because something that it needs is absent or unusable, such as a directory that
+// is full or not writable. Warn means that a run can work in spite of the finding.
 const (
 	OK      Status = "ok"
 	Warn    Status = "warn"

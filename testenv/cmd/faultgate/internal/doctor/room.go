@@ -35,7 +35,8 @@ func judgeMemory(r *Report, limit, engine uint64) {
 	}
 	switch {
 	case limit < enoughMemory:
-		r.add("memory", lacking(limit < leastMemory), finding, "raise the limit of this job to "+directory.Size(int64(enoughForComparison)))
+		remedy := "raise the limit of this job to " + directory.Size(int64(enoughForComparison))
+		r.add("memory", statusIfLacking(limit < leastMemory), finding, remedy)
 	case engine > 0 && engine < min(v.Available, enoughForComparison):
 		r.add("memory", Warn, finding+", but the container engine has only "+directory.Size(engine),
 			"give the engine's VM more than "+directory.Size(int64(enoughForComparison))+

@@ -23,9 +23,9 @@ type CheckCount struct {
 	// example is one of the failures. It comes from the head if possible, and is preferably not a consequence of
 	// another failure.
 	example evidence.FailedCheck
-	// baseAsBad counts the base runs that have this failure or a worse one in the same check. It also counts the base
+	// baseRunsAsBad counts the base runs that have this failure or a worse one in the same check. It also counts the base
 	// runs that ended with another failure after fewer replays of a schedule than the head needed to show this one.
-	baseAsBad int
+	baseRunsAsBad int
 	// baseUnchecked and headUnchecked count the partial runs that BaseRuns and HeadRuns leave out.
 	baseUnchecked, headUnchecked int
 	// sometimes reports whether the base is known to fail this check intermittently.
@@ -119,7 +119,7 @@ func countChecks(base, head []*results.Cell) []CheckCount {
 			Check: f.Check, Symptom: f.Symptom, example: f,
 			Base: seq.Count(base, same), BaseRuns: len(base) - baseUnchecked, baseUnchecked: baseUnchecked,
 			Head: seq.Count(head, same), HeadRuns: len(head) - headUnchecked, headUnchecked: headUnchecked,
-			baseAsBad:     seq.Count(base, asBad),
+			baseRunsAsBad: seq.Count(base, asBad),
 			followsShared: followsShared(f, base, head),
 			sometimes:     slices.ContainsFunc(base, func(c *results.Cell) bool { return listsSometimes(c, f) }),
 		})

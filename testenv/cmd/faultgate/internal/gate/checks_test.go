@@ -16,7 +16,7 @@ func TestCountCallsAWarningAWarningAndNothingAViolation(t *testing.T) {
 		"failure outside any check (after it-ends)": {Check: evidence.ScenarioCheck, Symptom: evidence.Violation, Follows: "it-ends"},
 		"loss in topic/no-loss":                     {Check: "topic/no-loss", Symptom: evidence.Loss},
 	} {
-		n := CheckCount{Base: 1, BaseRuns: 1, Head: 1, HeadRuns: 1, example: f, baseAsBad: 1}
+		n := CheckCount{Base: 1, BaseRuns: 1, Head: 1, HeadRuns: 1, example: f, baseRunsAsBad: 1}
 		assert.Equal(t, want+": base 1 of 1 runs, head 1 of 1", n.String())
 	}
 }

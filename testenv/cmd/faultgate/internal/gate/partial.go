@@ -26,7 +26,7 @@ func (ch *Change) awaitBase() {
 		return
 	}
 	head := ch.HeadRuns.verdicts()
-	isExplained := func(n CheckCount) bool { return n.Head == 0 || n.baseAsBad > 0 || n.followsShared }
+	isExplained := func(n CheckCount) bool { return n.Head == 0 || n.baseRunsAsBad > 0 || n.followsShared }
 	headFails := slices.ContainsFunc(head, (*results.Cell).Fails)
 	if !headFails || !seq.All(countChecks(base, head), isExplained) {
 		ch.BaseRuns.cells = seq.Filter(ch.BaseRuns.cells, isWhole)

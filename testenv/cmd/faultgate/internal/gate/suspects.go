@@ -36,7 +36,7 @@ func (c *Comparison) suspects() (all []Suspect) {
 			s.BaseTakes = ch.Base.ScenarioTime()
 			s.BaseHasRun = slices.ContainsFunc(ch.BaseRuns.verdicts(), isWhole)
 		}
-		onlyOnHead := ch.Kind == Unconfirmed && n.Head == n.HeadRuns && n.baseAsBad == 0
+		onlyOnHead := ch.Kind == Unconfirmed && n.Head == n.HeadRuns && n.baseRunsAsBad == 0
 		expected := ch.Base == nil && n.predicted
 		switch {
 		case !isDecided && (onlyOnHead || expected):

@@ -79,7 +79,7 @@ func (ch *Change) judgeTrial() {
 	ch.Base, ch.Head = cmp.Or(worstVerdict(base), ch.Base), cmp.Or(worstVerdict(head), ch.Head)
 	failures := slices.DeleteFunc(slices.Clone(ch.Checks), ch.isCost)
 	hasNoNewFailure := func(c *results.Cell) bool { return !c.Fails() || c.Accepted() }
-	switch n := ch.strongest(); {
+	switch n := ch.mostSignificant(); {
 	case len(head) == 0:
 		ch.Kind = Environment
 	case seq.All(head, (*results.Cell).IsNotRun):
@@ -122,8 +122,8 @@ func worstVerdict(cells []*results.Cell) *results.Cell {
 	return runs.summarize()
 }
 
-// strongest returns the failure of head that is least likely to be chance, or a zero count.
-func (ch Change) strongest() CheckCount {
+// mostSignificant returns the failure of head that is least likely to be chance, or a zero count.
+func (ch Change) mostSignificant() CheckCount {
 	var found CheckCount
 	for _, n := range ch.Checks {
 		if ch.Kind == Regressed && ch.isCost(n) {
@@ -142,7 +142,7 @@ func (n CheckCount) worthRepeating() bool {
 	// A conclusive failure is worth the first few repeats, however rare it is.
 	isEarlyProof := n.Head > 0 && n.Symptom.Conclusive() && n.HeadRuns < decisiveRuns
 	// The base's failure rate is at most a third of the head's.
-	rareOnBase := 3*n.baseAsBad*n.HeadRuns <= n.Head*n.BaseRuns
+	rareOnBase := 3*n.baseRunsAsBad*n.HeadRuns <= n.Head*n.BaseRuns
 	return (isFrequent || isEarlyProof) && rareOnBase && n.example.Follows == "" && n.HeadRuns < maxTrialRuns
 }
 
@@ -165,7 +165,9 @@ func (c *Comparison) trialRepeats(sweepCase string) (base, head []string) {
 			suspects = append(suspects, ch)
 		}
 	}
-	slices.SortStableFunc(suspects, func(a, b Change) int { return cmp.Compare(a.strongest().pValue(), b.strongest().pValue()) })
+	slices.SortStableFunc(suspects, func(a, b Change) int {
+		return cmp.Compare(a.mostSignificant().pValue(), b.mostSignificant().pValue())
+	})
 	var both []string
 	for _, ch := range suspects {
 		both = append(both, slices.Repeat([]string{ch.Trial()}, nextRuns(len(ch.HeadRuns.observed())))...)

@@ -22,7 +22,10 @@ const (
 // weight rates the failure as evidence of a regression. It treats all symptoms alike, because both versions may have a
 // rare bug that loses data.
 func (n CheckCount) weight() weight {
-	onlyHead := n.baseAsBad == 0
+	headFailures := n.Head
+	onlyHead := n.baseRunsAsBad == 0
+	alwaysOnHead := headFailures == n.HeadRuns
+	atMostHalfOnBase := 2*n.baseRunsAsBad <= n.BaseRuns
 	switch {
 	case !n.moreOnHead(), n.followsShared:
 		return tolerated
@@ -30,19 +33,21 @@ func (n CheckCount) weight() weight {
 		return confirmed
 	case n.varies():
 		return tolerated
-	case onlyHead && min(n.Head, n.BaseRuns) >= n.runsToConfirm():
+	case onlyHead && min(headFailures, n.BaseRuns) >= n.runsToConfirm():
 		return confirmed
-	case n.Head == 1 && n.HeadRuns > confirmations:
+	case headFailures == 1 && n.HeadRuns > confirmations:
 		return tolerated
-	case onlyHead, n.Head == n.HeadRuns && 2*n.baseAsBad <= n.BaseRuns:
+	case onlyHead:
+		return suspected
+	case alwaysOnHead && atMostHalfOnBase:
+		// The change may have made an intermittent failure permanent.
 		return suspected
 	}
 	return tolerated
 }
 
 // runsToConfirm returns how many failures of the head prove a regression if the base has none in as many runs. A
-// predicted failure needs one fewer, because the earlier run that made it known counts too. Failures of other cases do
-// not count, since one overloaded broker can cause them all.
+// predicted failure needs one fewer, because the earlier run that made it known counts too.
 func (n CheckCount) runsToConfirm() int {
 	if n.predicted {
 		return confirmations - 1
@@ -53,21 +58,29 @@ func (n CheckCount) runsToConfirm() int {
 // varies reports whether both sides are expected to have the failure in some runs. That includes a failure that follows
 // from another, since how far a stalled client gets differs from run to run.
 func (n CheckCount) varies() bool {
-	return n.example.Follows != "" || n.shared || n.sometimes && (n.example.Listed || !n.Symptom.Conclusive())
+	isConsequence := n.example.Follows != ""
+	if isConsequence || n.shared {
+		return true
+	}
+	if !n.sometimes {
+		return false
+	}
+	// An intermittent failure of the base excuses a conclusive symptom only if a KnownBad entry describes the failure.
+	return n.example.Listed || !n.Symptom.Conclusive()
 }
 
 // seenOnce reports whether a single run of head has a failure that a busy machine does not explain.
 func (n CheckCount) seenOnce() bool {
-	return n.Head == 1 && n.baseAsBad == 0 && n.Symptom != evidence.Stall && !n.example.Warning && !n.varies()
+	return n.Head == 1 && n.baseRunsAsBad == 0 && n.Symptom != evidence.Stall && !n.example.Warning && !n.varies()
 }
 
 // moreOnHead reports whether the head's failure rate is higher than the base's.
-func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseAsBad*n.HeadRuns }
+func (n CheckCount) moreOnHead() bool { return n.Head*n.BaseRuns > n.baseRunsAsBad*n.HeadRuns }
 
 // pValue returns the probability that head gets at least its share of the failures if both sides are
 // equally flaky (Fisher's exact test, one-sided).
 func (n CheckCount) pValue() float64 {
-	failures, ways := n.Head+n.baseAsBad, 0.0
+	failures, ways := n.Head+n.baseRunsAsBad, 0.0
 	for onHead := n.Head; onHead <= min(failures, n.HeadRuns); onHead++ {
 		ways += binomial(n.HeadRuns, onHead) * binomial(n.BaseRuns, failures-onHead)
 	}
@@ -92,15 +105,21 @@ func (n CheckCount) mayCount(left int) bool {
 	return n.moreOnHead() && worst.weight() > tolerated
 }
 
-// heaviest returns the failure with the strongest evidence of a regression, or a zero count if there is none.
+// heaviest returns the failure with the greatest [weight], or a zero count if there is none. For a trial, it ranks the
+// failures by p-value instead.
 func (ch Change) heaviest() CheckCount {
 	if ch.Trial() != "" {
-		return ch.strongest()
+		return ch.mostSignificant()
 	}
 	var found CheckCount
 	for i, n := range ch.Checks {
-		winsTie := ch.Kind == SeenOnce && n.seenOnce()
-		if i == 0 || n.weight() > found.weight() || winsTie && n.weight() == found.weight() {
+		switch {
+		case i == 0:
+			found = n
+		case n.weight() > found.weight():
+			found = n
+		case n.weight() == found.weight() && ch.Kind == SeenOnce && n.seenOnce():
+			// In a tie, prefer the failure that explains the kind of the change.
 			found = n
 		}
 	}

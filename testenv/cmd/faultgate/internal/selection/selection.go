@@ -96,7 +96,7 @@ func (q Query) matching(ctx context.Context, search suite.Search) (Found, error)
 	if err := listing.CompileError(); err != nil { // The case may be in such a package.
 		return none, results.EnvironmentError{Err: err}
 	}
-	named := q.Suite.Named
+	named := q.Suite.NameFilter
 	if named == "" || search.AnyName {
 		return none, nothing("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(listing.Cases), of, q.listCommand())
 	}

@@ -48,7 +48,7 @@ func TestIt(t *testing.T) { testenv.New(t, ` + name + `) }`
 }
 
 func queryOf(s suite.Suite, pattern string) Query {
-	s.Named = PackageOf(pattern)
+	s.NameFilter = PackageOf(pattern)
 	return Query{Suite: s, Pattern: regexp.MustCompile(pattern), Stderr: io.Discard}
 }
 

@@ -75,7 +75,7 @@ func checkPackages(root string, packages ...string) error {
 
 // checkPattern rejects an invalid regular expression in -run or -skip before the tests are built.
 func checkPattern(flags []string) error {
-	for _, flag := range picked(flags, "run", "skip") {
+	for _, flag := range extractFlags(flags, "run", "skip") {
 		name, value, _ := strings.Cut(flag, "=")
 		if _, err := regexp.Compile(value); err != nil {
 			return fmt.Errorf("%s %q after --: %w", name, value, err)

@@ -71,7 +71,7 @@ func (r moduleRun) skipping(tests []string) string {
 	for _, parent := range slices.Sorted(maps.Keys(siblings)) {
 		patterns = append(patterns, "^"+strings.ReplaceAll(parent, "/", "$/^")+"("+strings.Join(siblings[parent], "|")+")$")
 	}
-	if flags := picked(slices.Concat(strings.Fields(gocmd.Flags()), r.caseFlags, r.Suite.Flags), "skip"); len(flags) > 0 {
+	if flags := extractFlags(slices.Concat(strings.Fields(gocmd.Flags()), r.caseFlags, r.Suite.Flags), "skip"); len(flags) > 0 {
 		if _, own, _ := strings.Cut(flags[len(flags)-1], "="); own != "" {
 			patterns = append(patterns, own)
 		}
@@ -89,7 +89,7 @@ func (r moduleRun) keepCrash(cell *results.Cell) error {
 		Settings: slices.Concat(given, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
 		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, ModuleVersion.Flag),
 	}
-	for _, flag := range picked(s.Flags, "tags") {
+	for _, flag := range extractFlags(s.Flags, "tags") {
 		_, replay.Tags, _ = strings.Cut(flag, "=")
 	}
 	cell.Replay = cmp.Or(cell.Replay, replay.String())

@@ -75,7 +75,8 @@ func (s Suite) Compile(ctx context.Context, client string, cases results.Catalog
 			return err
 		}
 		defer done()
-		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, picked(s.Flags, "tags"), one.Packages)
+		tags := extractFlags(s.Flags, "tags")
+		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, tags, one.Packages)
 		var said strings.Builder
 		if _, err = (gocmd.Runner{Dir: one.Dir, Stderr: &said}).RunWith(ctx, env, args...); err != nil {
 			return fmt.Errorf("compile the tests: %s", gocmd.LastLine(said.String()))

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// picked returns those flags of go test that have one of these names, each in the form -NAME=VALUE.
-func picked(flags []string, names ...string) (some []string) {
+// extractFlags returns those flags of go test that have one of these names, each in the form -NAME=VALUE.
+func extractFlags(flags []string, names ...string) (some []string) {
 	for i, f := range flags {
 		name, value, whole := strings.Cut(strings.TrimLeft(f, "-"), "=")
 		if !whole && i+1 < len(flags) {
@@ -37,7 +37,7 @@ func withFlags(flags []string, more ...string) []string {
 // Runs returns how often go test runs each test with these flags.
 func Runs(flags []string) int {
 	n := 1
-	for _, f := range picked(flags, "count") {
+	for _, f := range extractFlags(flags, "count") {
 		if count, err := strconv.Atoi(f[strings.LastIndex(f, "=")+1:]); err == nil {
 			n = count
 		}

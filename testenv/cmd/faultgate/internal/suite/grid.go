@@ -54,7 +54,7 @@ func (r Runner) WithFewTrials() Runner {
 
 // withDefault returns the runner with a flag of go test, unless the user has set that.
 func (r Runner) withDefault(flag string, value int) Runner {
-	if len(picked(slices.Concat(r.Suite.Flags, strings.Fields(gocmd.Flags())), flag)) > 0 {
+	if len(extractFlags(slices.Concat(r.Suite.Flags, strings.Fields(gocmd.Flags())), flag)) > 0 {
 		return r
 	}
 	return r.withFlags("-" + flag + "=" + strconv.Itoa(value))

@@ -17,13 +17,13 @@ import (
 )
 
 // Search says where [Suite.List] looks for cases, and what it builds them with. The zero value finds all cases in the
-// packages that [Suite.Named] selects.
+// packages that [Suite.NameFilter] selects.
 type Search struct {
 	// Libraries are the client modules whose cases are wanted: no other built-in cases are built. Empty means all.
 	Libraries []string
 	// SuitesOnly limits the search, among brokerfault's packages, to the conformance suites.
 	SuitesOnly bool
-	// AnyName also builds the packages that seem to have no case with the suite's Named in its name.
+	// AnyName also builds the packages that seem to have no case with the suite's NameFilter in its name.
 	AnyName bool
 	// Clients are the versions to build with instead of those of go.mod, because a run will build them anyway.
 	Clients []ModuleVersion
@@ -31,12 +31,12 @@ type Search struct {
 	SkipsUncompiled bool
 }
 
-// named returns the substring of the wanted cases' names that applies to a search, or "".
-func (s Suite) named(search Search) string {
+// nameFilter returns the substring of the wanted cases' names that applies to a search, or "".
+func (s Suite) nameFilter(search Search) string {
 	if search.AnyName {
 		return ""
 	}
-	return s.Named
+	return s.NameFilter
 }
 
 // Listing is what a [Search] has found.
@@ -165,7 +165,7 @@ var allTests = []string{"-run=.", "-skip="}
 func (r Runner) forListing(packages []string, flags ...string) Runner {
 	r.Suite = r.Suite.WithEnv("BROKERFAULT_LIST=1", "BROKERFAULT_REQUIRE=0")
 	r.Suite.Packages = packages
-	r.Suite.Flags = slices.Concat(allTests, picked(r.Suite.Flags, "skip", "tags"), flags)
+	r.Suite.Flags = slices.Concat(allTests, extractFlags(r.Suite.Flags, "skip", "tags"), flags)
 	r.purpose = toList
 	began := time.Now()
 	seen := map[string]bool{}

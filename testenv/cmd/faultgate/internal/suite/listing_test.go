@@ -141,7 +141,7 @@ func TestListingBuildsOnlyPackagesThatCanNameTheWantedCases(t *testing.T) {
 		"bus/":  {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"},
 		"none/": {"example.com/suite/both", "example.com/suite/bus/v2", "example.com/suite/wrapped"}, // may name a claim
 	} {
-		s.Named = named
+		s.NameFilter = named
 		src, err := s.read(t.Context(), Search{})
 		require.NoError(t, err)
 		require.Equal(t, want, src.packages, named)

@@ -62,7 +62,7 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 		return nil, err
 	}
 	src := &source{declared: map[string]declarations{}, imported: map[string]gobuild.Package{}, built: map[string]string{}}
-	named := s.named(search)
+	named := s.nameFilter(search)
 	// The go command lists dependencies first, so linked has a package's imports by the time the loop reaches it.
 	linked := src.built
 	mentions := map[string]bool{}  // packages that may have a case with the wanted name

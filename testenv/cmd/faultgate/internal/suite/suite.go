@@ -22,9 +22,9 @@ type Suite struct {
 	Dir string
 	// Packages are the packages to test, as the go command takes them.
 	Packages []string
-	// Named is a substring of the wanted cases' names, if one is known. List then builds only the packages that may
+	// NameFilter is a substring of the wanted cases' names, if one is known. List then builds only the packages that may
 	// have such a case. Empty matches any name.
-	Named string
+	NameFilter string
 	// Pinned are the client versions to build with, unless a run's [Set] overrides them.
 	Pinned []ModuleVersion
 	// Untidy makes the go command work on a copy of go.mod, which it may update.
@@ -56,7 +56,7 @@ func (s Suite) Module() gobuild.Module {
 	return gobuild.Module{
 		Runner:   gocmd.Runner{Dir: s.Dir, Stderr: s.Stderr},
 		Packages: s.Packages,
-		Tags:     picked(s.Flags, "tags"),
+		Tags:     extractFlags(s.Flags, "tags"),
 		Untidy:   s.Untidy,
 		Shipped:  s.shipped,
 	}
@@ -102,13 +102,14 @@ func (s Suite) WithEnv(env ...string) Suite {
 	return s
 }
 
-// WithPinned returns the suite with clients added to Pinned, in place of their other versions.
+// WithPinned returns the suite that pins the given clients. It keeps the earlier pins that they do not override.
 func (s Suite) WithPinned(clients []ModuleVersion) Suite {
 	s.Pinned = gobuild.WithPinned(clients, s.Pinned)
 	return s
 }
 
-// WithRevision returns the suite that pins only the clients of a service's commit, and names that commit to the tests.
+// WithRevision returns the suite that pins only the clients of a service's commit. It passes the commit to the tests in
+// the environment variable [evidence.RevisionSetting].
 func (s Suite) WithRevision(commit string, clients []ModuleVersion) Suite {
 	s.Pinned = clients
 	return s.WithEnv(evidence.RevisionSetting + "=" + commit)
