@@ -23,8 +23,8 @@ import (
 const (
 	// lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
 	lingerLimit = 10 * time.Second
-	// lookLimit is the timeout of the reference client's best-effort reads and appends.
-	lookLimit = 5 * time.Second
+	// bestEffortLimit is the timeout of the reference client's best-effort reads and appends.
+	bestEffortLimit = 5 * time.Second
 	// settleFor is the wait for acknowledgements and duplicates that are in flight.
 	settleFor = 2 * time.Second
 )
@@ -120,14 +120,14 @@ func (t *Topic) judgeLoss(topic *check.Topic, acknowledged int) bool {
 	result := topic.Evaluate(check.TopicNoLoss)
 	if len(result.Violations) == 0 {
 		t.countUnstored(topic)
-		return t.report.ConcludeAt(check.TopicNoLoss, &result, nil)
+		return t.report.ConcludeWithResult(check.TopicNoLoss, &result, nil)
 	}
 	err := t.considerUnstored(result.Violations, t.report.Describe(result))
 	if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
 		err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
 	}
 	err = judge.WithSigns(t.signsOfLostSends(acknowledged, len(result.Violations)), err)
-	return t.report.ConcludeAt(check.TopicNoLoss, &result, err)
+	return t.report.ConcludeWithResult(check.TopicNoLoss, &result, err)
 }
 
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
@@ -207,7 +207,7 @@ func (t *Topic) readForConsumer() *check.Topic {
 	if i < 0 {
 		return t.appendAndRead(t.messages.Read)
 	}
-	limit := lookLimit
+	limit := bestEffortLimit
 	if t.backend.failsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
 		limit = check.ConsumerLimit
 	}
@@ -259,7 +259,7 @@ func (t *Topic) awaitHandled(topic *check.Topic, budget time.Duration) (took tim
 	result := topic.Evaluate(check.ConsumerComplete)
 	unhandled := append(t.unhandledOf(removed), result.Violations...)
 	if len(unhandled) == 0 {
-		return took, t.report.ConcludeAt(check.ConsumerComplete, &result, nil)
+		return took, t.report.ConcludeWithResult(check.ConsumerComplete, &result, nil)
 	}
 	if !history.Query(t.history, hasDeliveries) {
 		t.rejectUnknownHandled(topic)
@@ -304,7 +304,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, unhandl
 		err = judge.WithSigns(t.signsOfRemoval(gone), err)
 		defer hooks.Of(t.env).Judge.WithWitness("", nil)()
 	}
-	return t.report.ConcludeAt(t.considerFormat(c, latest, unhandled, err), &result, err)
+	return t.report.ConcludeWithResult(t.considerFormat(c, latest, unhandled, err), &result, err)
 }
 
 // prepareForFault ensures that the consumer is running, and records which messages must not be redelivered. It appends
@@ -343,14 +343,14 @@ func (t *Topic) prepareForFault() {
 func (t *Topic) noteFault() {
 	owners := hooks.Of(t.env)
 	if history.Query(t.history, hasDeliveries) {
-		t.countMembers(t.env.Context())
+		t.noteIfShared(t.env.Context())
 		if !t.backend.hidesDelivered() {
 			owners.Judge.SkipGroup(t.Group)
 		}
 	}
 	if t.appended && !owners.Faults.AnyActive() {
 		asOf := t.history.Now()
-		topic, err := t.readWithoutAppending(lookLimit)
+		topic, err := t.readWithoutAppending(bestEffortLimit)
 		if err == nil && len(owners.Faults.All()) == 0 {
 			t.removals.beforeFault = topic.Census
 			t.removals.beforeFaultAsOf = asOf
@@ -492,7 +492,7 @@ func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) 
 
 // reread returns a new read without appending, or the earlier one if that fails.
 func (t *Topic) reread(earlier *check.Topic) *check.Topic {
-	topic, _ := t.readWithoutAppending(lookLimit)
+	topic, _ := t.readWithoutAppending(bestEffortLimit)
 	return cmp.Or(topic, earlier)
 }
 

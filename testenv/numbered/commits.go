@@ -36,7 +36,7 @@ type group struct {
 	// judgedFaults and judgedRepeats count the faults and redeliveries that have been checked.
 	judgedFaults  int
 	judgedRepeats int64
-	// watchedUntil is when the latest watch of [Spec.WatchFor] ended.
+	// watchedUntil is when the latest [Spec.WatchFor] period ended.
 	watchedUntil time.Time
 	// warnedSetbacks counts the small setbacks that have been reported.
 	warnedSetbacks int
@@ -49,36 +49,37 @@ type group struct {
 	excused map[int]bool
 
 	mu sync.Mutex
-	// unconfirmed and unread are the fields of [commits.Observation].
+	// unconfirmed has the times at which redeliveries began while the client's latest commit had no successful response.
+	// unread has the times at which they began while the group's position could not be read.
 	unconfirmed, unread []time.Time
-	// restarted has the messages with which a run of redeliveries began.
-	restarted map[history.ID][]restart
+	// runs has the runs of redeliveries, by the message with which each began.
+	runs map[history.ID][]redeliveryRun
 }
 
-// restart has the group's position at the time when a run of redeliveries began.
-type restart struct {
+// redeliveryRun says when a run of redeliveries began, and what the group's position was at that time.
+type redeliveryRun struct {
 	at       time.Time
 	position []int64
 }
 
-// noteRestart records that a run of redeliveries begins with a message. isRead says that the position was just read.
-func (g *group) noteRestart(id history.ID, isRead bool) {
+// noteRedeliveryRun records that a run of redeliveries begins with a message. isRead says that the position was just read.
+func (g *group) noteRedeliveryRun(id history.ID, isRead bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if !isRead {
 		g.unread = append(g.unread, time.Now())
 		return
 	}
-	if g.restarted == nil {
-		g.restarted = map[history.ID][]restart{}
+	if g.runs == nil {
+		g.runs = map[history.ID][]redeliveryRun{}
 	}
-	g.restarted[id] = append(g.restarted[id], restart{at: time.Now(), position: g.Position()})
+	g.runs[id] = append(g.runs[id], redeliveryRun{at: time.Now(), position: g.Position()})
 }
 
-func (g *group) restarts() map[history.ID][]restart {
+func (g *group) redeliveryRuns() map[history.ID][]redeliveryRun {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return maps.Clone(g.restarted)
+	return maps.Clone(g.runs)
 }
 
 // noteRedeliveries records the time at which redeliveries begin, if the client's latest commit has no successful
@@ -106,7 +107,10 @@ func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
 
 func (t *Topic) watchPosition(ctx context.Context) {
 	for ; ctx.Err() == nil; poll.Sleep(ctx, commits.Interval) {
-		if t.used.Load() && t.group.Update(ctx) == nil { // The broker may be down.
+		if !t.used.Load() {
+			continue
+		}
+		if err := t.group.Update(ctx); err == nil { // The broker may be down.
 			t.group.unresponsive.Store(false)
 		}
 	}
@@ -121,7 +125,11 @@ func (t *Topic) beforeHandled(id history.ID) {
 	if earlier > 0 {
 		g.repeats.Add(1)
 	}
-	if t.spec.Repeats || g.earlier.Swap(earlier) == earlier {
+	if t.spec.Repeats {
+		return
+	}
+	previous := g.earlier.Swap(earlier)
+	if previous == earlier { // No run of redeliveries begins or ends with this message.
 		return
 	}
 	if earlier > 0 {
@@ -129,32 +137,41 @@ func (t *Topic) beforeHandled(id history.ID) {
 	}
 	ctx, cancel := context.WithTimeout(t.env.Context(), time.Second)
 	defer cancel()
-	isRead := !g.unresponsive.Load() && g.Update(ctx) == nil
+	isRead := false
+	if !g.unresponsive.Load() {
+		err := g.Update(ctx)
+		isRead = err == nil
+	}
 	g.unresponsive.Store(!isRead)
 	if earlier > 0 {
-		g.noteRestart(id, isRead)
+		g.noteRedeliveryRun(id, isRead)
 	}
 	if isRead {
-		t.countMembers(ctx)
+		t.noteIfShared(ctx)
 	}
 }
 
-func (t *Topic) countMembers(ctx context.Context) {
+// noteIfShared asks Kafka for the group's members, and marks the group as shared if it has more than one.
+func (t *Topic) noteIfShared(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if t.backend.kind == onKafka && t.backend.members(ctx) > 1 {
+	if t.backend.kind != onKafka {
+		return
+	}
+	if members := t.backend.members(ctx); members > 1 {
 		t.group.shared.Store(true)
 	}
 }
 
-// largeTopic is the number of messages above which a topic's memory exceeds that of the test binary.
+// largeTopic is the number of messages above which the test process uses more memory for the topic than for all the rest.
 const largeTopic = 100_000
 
 // observe returns the input for the commit checks, without the messages that are stored twice.
 func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	if t.history.Len() > largeTopic {
-		// The result is as large as the history. If a collection ran while it is in use, the heap could then grow to twice
-		// their sum. A collection now makes that unlikely.
+		// The observation needs as much memory as the history. The garbage collector lets the heap grow to twice the
+		// memory that was live at its last run, so a run while both are live would allow twice their sum. Collecting
+		// now makes it unlikely that the next run starts while the observation is in use.
 		debug.FreeOSMemory()
 	}
 	g := &t.group
@@ -164,8 +181,9 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	o.Unconfirmed = slices.Clone(g.unconfirmed)
 	o.Unread = slices.Clone(g.unread)
 	g.mu.Unlock()
-	isPool := t.spec.AnyOrder || t.spec.Keys > 0
-	o.Sequential = t.backend.kind == onKafka && !g.shared.Load() && !isPool && !t.backend.hidesDelivered()
+	mayBeWorkerPool := t.spec.AnyOrder || t.spec.Keys > 0
+	isSoleKafkaMember := t.backend.kind == onKafka && !g.shared.Load()
+	o.Sequential = isSoleKafkaMember && !mayBeWorkerPool && !t.backend.hidesDelivered()
 	byNumber := make([]*commits.Message, t.history.Len()+1)
 	for p, records := range topic.Read.Partitions {
 		o.Partitions[p] = make([]commits.Message, len(records))
@@ -178,12 +196,15 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	}
 	for e := range t.history.EventsOf(history.Sent, history.Handled) {
 		for id := range e.IDs() {
-			switch at := g.began.Add(e.At); {
-			case int(id) >= len(byNumber) || byNumber[id] == nil:
-			case e.Kind == history.Sent:
-				byNumber[id].Sent = at
-			default:
-				byNumber[id].Handled = append(byNumber[id].Handled, at)
+			if int(id) >= len(byNumber) || byNumber[id] == nil {
+				continue // The read did not find exactly one copy of the message.
+			}
+			message := byNumber[id]
+			at := g.began.Add(e.At)
+			if e.Kind == history.Sent {
+				message.Sent = at
+			} else {
+				message.Handled = append(message.Handled, at)
 			}
 		}
 	}
@@ -201,11 +222,12 @@ func (t *Topic) judgeAtEnd() {
 	hasNewFaults := len(g.Faults()) > g.judgedFaults
 	hasNewRepeats := len(g.Faults()) > 0 && g.repeats.Load() > g.judgedRepeats
 	if (hasNewFaults || hasNewRepeats) && history.Query(t.history, hasDeliveries) {
-		defer t.takeWitness()()
+		restoreWitness := t.takeWitness()
+		defer restoreWitness()
 		if hasNewFaults {
-			t.requireCommits(g.Of.Clock.Start, owners.Judge.Budget())
+			t.requireCommits(g.Injections.Clock.Start, owners.Judge.Budget())
 		}
-		if topic, err := t.readWithoutAppending(lookLimit); err != nil {
+		if topic, err := t.readWithoutAppending(bestEffortLimit); err != nil {
 			for _, c := range []check.Check{check.ConsumerNoStaleCommit, check.ConsumerNoRewind, check.ConsumerNoReplay} {
 				owners.Judge.NotChecked(c.ID, err.Error())
 			}
@@ -220,7 +242,8 @@ func (t *Topic) judgeAtEnd() {
 }
 
 // requireCommits waits until the group has committed a message that it handled after since, in each partition in which
-// it committed before the fault, and until the client's other requests work again. A commit during a watch is not enough.
+// it committed before the fault, and until the client's other requests work again. If a [Spec.WatchFor] period ended
+// after since, the group has to commit a message that it handled after that period.
 func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	t.report.T.Helper()
 	g, owners := &t.group, hooks.Of(t.env)
@@ -228,7 +251,7 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 	if g.judgedFaults == 0 || owners.Judge.HasFailures() {
 		return
 	}
-	if !commits.ArePossible(g.Of) || t.isReadOnly() {
+	if !commits.ArePossible(g.Injections) || t.isReadOnly() {
 		owners.Judge.NotChecked(commits.ID, "the lasting fault may stop the commits of any client")
 		return
 	}
@@ -236,14 +259,17 @@ func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
 		owners.Judge.NotChecked(commits.ID, err.Error())
 		return
 	}
-	defer t.feedUntilCommitted()()
+	stopFeeding := t.feedUntilCommitted()
+	defer stopFeeding()
 	afterWatch := tally.Later(since, g.watchedUntil)
 	if !t.backend.hidesDelivered() { // Otherwise only the links show the acknowledgements.
+		// AwaitCommits polls readDebts at least once, so afterwards latest is the observation that ended the wait.
 		var latest commits.Observation
-		debt, isOverdue := owners.Judge.AwaitCommits(afterWatch, budget, func() []commits.Debt {
+		readDebts := func() []commits.Debt {
 			latest = t.observeCommits()
 			return latest.Debts(afterWatch)
-		})
+		}
+		debt, isOverdue := owners.Judge.AwaitCommits(afterWatch, budget, readDebts)
 		if isOverdue {
 			c := check.ConsumerCommits.Saying(commits.Claim)
 			c.Symptom = evidence.Stall
@@ -296,29 +322,37 @@ func (t *Topic) observeCommits() commits.Observation {
 // hasReconnected reports whether the latest fault has closed the client's connections. The broker then redelivers every
 // message whose acknowledgement was lost, so a correct consumer leaves no gap.
 func (t *Topic) hasReconnected() bool {
-	i := t.group.Of.Recovering()
+	i := t.group.Injections.Recovering()
 	if i == nil || i.Read == nil {
 		return false
 	}
 	o := i.Observe()
-	return o.HitsNodes && !o.SparesNodes && o.Now.Hit.Lost > o.Start.Hit.Lost
+	hitsAllNodes := o.HitsNodes && !o.SparesNodes
+	hasLostConnections := o.Now.Hit.Lost > o.Start.Hit.Lost // Hit counts the connections to the fault's target nodes.
+	return hitsAllNodes && hasLostConnections
 }
 
 func (t *Topic) judgeDuplicates(topic *check.Topic) {
 	t.report.T.Helper()
 	t.group.judgedRepeats = t.group.repeats.Load()
 	t.env.RecordCount("handled again", countStored(topic, func(p check.Placed) bool { return len(p.Deliveries) > 1 }))
-	if !t.spec.Repeats && t.judgePosition(topic) && t.spec.ExactlyOnce {
-		once := check.ConsumerNoReplay.Saying("no message is handled twice")
-		once.Heading = "handled twice"
-		if err := t.awaitRedeliveries(func() bool { return len(topic.Evaluate(once).Violations) > 0 }); err != nil {
-			once = once.At(check.Advisory).Saying("the case outlasts the redeliveries that are due")
-			once.Symptom = evidence.Violation
-			t.report.Conclude(once, judge.Unexplained("the case has ended before their delivery", err))
-			return
-		}
-		t.judgeWith(topic, once, t.signsOfRepeat)
+	if t.spec.Repeats {
+		return
 	}
+	passed := t.judgePosition(topic)
+	if !passed || !t.spec.ExactlyOnce {
+		return
+	}
+	once := check.ConsumerNoReplay.Saying("no message is handled twice")
+	once.Heading = "handled twice"
+	hasDuplicate := func() bool { return len(topic.Evaluate(once).Violations) > 0 }
+	if err := t.awaitRedeliveries(hasDuplicate); err != nil {
+		once = once.At(check.Advisory).Saying("the case outlasts the redeliveries that are due")
+		once.Symptom = evidence.Violation
+		t.report.Conclude(once, judge.Unexplained("the case has ended before their delivery", err))
+		return
+	}
+	t.judgeWith(topic, once, t.signsOfRepeat)
 }
 
 // redeliveryDelay is how long a broker may take to redeliver a message whose invisible time has expired.

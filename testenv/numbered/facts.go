@@ -108,7 +108,7 @@ func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 
 func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
 	var uncommitted []check.Placed
-	topic, err := t.readWithoutAppending(lookLimit)
+	topic, err := t.readWithoutAppending(bestEffortLimit)
 	if err == nil {
 		position := t.group.Position()
 		uncommitted = placedWhere(topic, func(_ *check.View, p check.Placed) bool {
@@ -173,5 +173,5 @@ func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.T
 	if err != nil {
 		err = judge.WithSigns(signs(topic, result.Violations[0].ID), err)
 	}
-	t.report.ConcludeAt(c, &result, err)
+	t.report.ConcludeWithResult(c, &result, err)
 }

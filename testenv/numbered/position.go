@@ -95,7 +95,7 @@ func (t *Topic) addMoves(o *commits.Observation, topic *check.Topic) {
 	if t.backend.kind != onKafka {
 		dispatched = t.dispatched()
 	}
-	restarts := t.group.restarts()
+	runs := t.group.redeliveryRuns()
 	o.Moves = make([]tally.Moves, len(o.Partitions))
 	for p, messages := range o.Partitions {
 		moves := &o.Moves[p]
@@ -113,7 +113,7 @@ func (t *Topic) addMoves(o *commits.Observation, topic *check.Topic) {
 			// If a consumer rereads messages below the group's position, its next commit moves the position back. This
 			// rewind is recorded here because it needs no evidence from the links, and also covers a consumer that is
 			// not a member of the group.
-			for _, r := range restarts[history.ID(m.Number)] {
+			for _, r := range runs[history.ID(m.Number)] {
 				if o.CommitsOffsets && m.Offset < r.position[p] {
 					moves.Rewinds = append(moves.Rewinds, tally.Move{Offset: m.Offset + 1, At: r.at})
 				}
@@ -211,7 +211,7 @@ func (t *Topic) judgeRewind(topic *check.Topic, o commits.Observation) bool {
 	if err != nil {
 		err = judge.WithSigns(t.signsOfRepeat(topic, result.Violations[0].ID), err)
 	}
-	return t.report.ConcludeAt(c, &result, err)
+	return t.report.ConcludeWithResult(c, &result, err)
 }
 
 // judgeReplays checks that no message came again after the broker had confirmed its commit.

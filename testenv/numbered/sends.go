@@ -146,7 +146,7 @@ func (t *Topic) awaitFirstStored() {
 	hasOwn := func(records []history.Stored) bool { return slices.ContainsFunc(records, isOwn) }
 	limit := owners.Settings.Scaled(t.lingerLimit())
 	for began := time.Now(); time.Since(began) < limit; {
-		topic, err := t.readWithoutAppending(lookLimit)
+		topic, err := t.readWithoutAppending(bestEffortLimit)
 		if err != nil || slices.ContainsFunc(topic.Read.Partitions, hasOwn) || !poll.Sleep(t.env.Context(), time.Second) {
 			return // RequireStored reports a broker that cannot be read.
 		}

@@ -162,7 +162,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
-	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Of: owners.Faults}, began: time.Now()}
+	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Injections: owners.Faults}, began: time.Now()}
 	owners.Record.KeepHistory(t.history)
 	owners.Faults.MakeStrict()
 	owners.Judge.BeforeEachFault(t.rejectExcess)

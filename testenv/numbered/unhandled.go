@@ -94,7 +94,7 @@ func (t *Topic) explainStall(p overtaking, err error) error {
 // countConsumers returns how many consumers the broker reports for the group, or zero. Unlike the links, the broker also
 // knows those that are not the case's.
 func (t *Topic) countConsumers() (n int) {
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(lookLimit))
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(bestEffortLimit))
 	defer cancel()
 	switch t.backend.kind {
 	case onKafka:
@@ -141,11 +141,11 @@ type overtaking struct {
 // the consumer a moment to handle it.
 func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	t.report.T.Helper()
-	limit := lookLimit
+	limit := bestEffortLimit
 	if !t.isReadOnly() {
 		limit = check.UsualLimit
 		t.noteWrite("appends a message to each partition of %q, to see whether the consumer has skipped the earlier ones")
-		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(lookLimit))
+		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(bestEffortLimit))
 		if _, err := t.messages.AppendToAll(ctx, 1); err != nil { // The broker may be the reason that messages are missing.
 			t.env.Note("the reference client: %v", err)
 		}

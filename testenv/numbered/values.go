@@ -123,7 +123,7 @@ func (t *Topic) checkSentValues() {
 	if t.history.AcknowledgedSends() == 0 {
 		return
 	}
-	if topic, err := t.readWithoutAppending(lookLimit); err == nil { // RequireStored looks again.
+	if topic, err := t.readWithoutAppending(bestEffortLimit); err == nil { // RequireStored looks again.
 		t.rejectUnknownStored(topic)
 		t.storedAtFault = topic.Census
 	}

@@ -131,7 +131,7 @@ func (r *run) checkOutput() {
 			err = signs.explain(err, lost, input)
 			r.excerpt = r.instances[0].log.around(signs.firstLost(lost), r.prefix, logEnd)
 		}
-		if !r.report.ConcludeAt(c, &result, err) || c.ID != check.OutputNoLoss.ID {
+		if !r.report.ConcludeWithResult(c, &result, err) || c.ID != check.OutputNoLoss.ID {
 			continue
 		}
 		if late := r.report.Describe(r.gaps(beforeRestart, asOf)); late != nil {

@@ -66,14 +66,15 @@ type Fault struct {
 
 // Timeline has the times of a test's faults. It is for the test's goroutine.
 type Timeline struct {
-	Of     *lifecycle.Faults
-	faults []Fault
+	// Injections is the test's record of the faults that it has injected.
+	Injections *lifecycle.Faults
+	faults     []Fault
 }
 
 // NoteFault records a fault's start. Call it immediately before the injection.
 func (t *Timeline) NoteFault() {
 	faults := t.Faults()
-	if len(faults) > 0 && !t.Of.Waited() {
+	if len(faults) > 0 && !t.Injections.Waited() {
 		faults[len(faults)-1].Ended = time.Time{}
 	}
 	t.faults = append(t.faults, Fault{Began: time.Now()})
@@ -81,13 +82,13 @@ func (t *Timeline) NoteFault() {
 
 // Faults returns the recorded faults.
 func (t *Timeline) Faults() []Fault {
-	i := t.Of.Latest()
+	i := t.Injections.Latest()
 	if len(t.faults) == 0 || i == nil {
 		return nil
 	}
 	latest := &t.faults[len(t.faults)-1]
-	if !t.Of.AwaitsHealing() {
-		latest.Ended = t.Of.Clock.Start
+	if !t.Injections.AwaitsHealing() {
+		latest.Ended = t.Injections.Clock.Start
 	}
 	latest.MayReset = i.IsOpaque()
 	latest.MayTruncate = i.IsOpaque() && i.OfBroker

@@ -18,7 +18,9 @@ type Details struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// EndMS is when the last wait ended.
 	EndMS int64 `json:"end_ms,omitempty"`
-	// FaultsEnded is how often the client of a case has had to recover. It is zero if the case ends during a fault.
+	// FaultsEnded counts the times that a fault ended and the client of a case had to recover. A control run locks the
+	// client out at the last of them. If the case ends during a fault, no such control is possible, so the count is
+	// reported as zero even if earlier faults have ended.
 	FaultsEnded int `json:"faults_ended,omitempty"`
 	// FaultsAtCrash names the faults injected before the test process crashed. Reports show it if Faults is empty.
 	FaultsAtCrash string `json:"faults_at_crash,omitempty"`
@@ -38,7 +40,7 @@ func (d Details) FaultNames() string {
 	const maxEntries = 8
 	names := seq.Map(d.Faults, func(f Span) string { return f.Name })
 	var entries []string
-	var faults []int // in each entry
+	var faultCounts []int // faultCounts[i] is the number of faults that entries[i] stands for.
 	for len(names) > 0 {
 		length, times := repetition(names)
 		entry := strings.Join(names[:length], ", then ")
@@ -49,12 +51,12 @@ func (d Details) FaultNames() string {
 			entry += fmt.Sprintf(" (%d times)", times)
 		}
 		entries = append(entries, entry)
-		faults = append(faults, length*times)
+		faultCounts = append(faultCounts, length*times)
 		names = names[length*times:]
 	}
 	if cut := len(entries) - maxEntries; cut > 1 {
 		earlier := 0
-		for _, n := range faults[:cut] {
+		for _, n := range faultCounts[:cut] {
 			earlier += n
 		}
 		entries = append([]string{fmt.Sprintf("%d earlier faults", earlier)}, entries[cut:]...)
@@ -110,7 +112,8 @@ func (t *Timeline) Details() Details {
 			d.EndMS = e.AtMS
 		}
 		if e.Kind == "fault" && e.endsWait() {
-			d.Faults = append(d.Faults, Span{e.Wait.Name, e.AtMS - *e.Wait.TookMS, e.AtMS})
+			beganMS := e.AtMS - *e.Wait.TookMS
+			d.Faults = append(d.Faults, Span{Name: e.Wait.Name, FromMS: beganMS, ToMS: e.AtMS})
 		}
 		for i, f := range slices.Backward(d.Faults) {
 			if e.Heals(f.Name) {

@@ -39,8 +39,8 @@ type cluster struct {
 	// freeMemory ends the cluster's reservation of memory. It is nil if there is none.
 	freeMemory func()
 
-	// linking guards parked and cohortLinks.
-	linking sync.Mutex
+	// linksMu guards parked and cohortLinks.
+	linksMu sync.Mutex
 	parked  []*link.Link
 	// cohortLinks holds the private links of all tests that share process faults (a cohort), because such a fault
 	// affects them all.
@@ -117,8 +117,8 @@ func (c *cluster) forward(l *link.Link, to string) {
 func (c *cluster) park(l *link.Link) {
 	l.Cut()
 	l.Inspect(nil)
-	c.linking.Lock()
-	defer c.linking.Unlock()
+	c.linksMu.Lock()
+	defer c.linksMu.Unlock()
 	c.parked = append(c.parked, l)
 }
 

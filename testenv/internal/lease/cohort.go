@@ -41,27 +41,28 @@ func (s *Set) Together(f *lifecycle.Injection, verb string, act func() error) (a
 // enrolLinks registers the lease's private links, so that a process fault injected by another test of its cohort
 // affects them too.
 func (l *Lease) enrolLinks() {
-	l.linking.Lock()
-	defer l.linking.Unlock()
+	l.linksMu.Lock()
+	defer l.linksMu.Unlock()
 	if l.inCohort {
 		l.cohortLinks[l] = l.whole.links
 	}
 }
 
 func (l *Lease) withdrawLinks() {
-	l.linking.Lock()
-	defer l.linking.Unlock()
+	l.linksMu.Lock()
+	defer l.linksMu.Unlock()
 	delete(l.cohortLinks, l)
 }
 
-// eachCohortLink calls apply for the cohort's other links to a port, given as node/port: the advertised link, and those
-// of the other tests. Without a cohort, it does nothing.
+// eachCohortLink calls apply for each link to a port, except this lease's private link. The name has the form node/port.
+// Those links are the one that the cluster advertises, and the private links of the cohort's other tests. If the lease
+// is not in a cohort, eachCohortLink does nothing.
 func (l *Lease) eachCohortLink(name string, apply func(*link.Link) error) error {
 	if !l.inCohort {
 		return nil
 	}
-	l.linking.Lock()
-	defer l.linking.Unlock()
+	l.linksMu.Lock()
+	defer l.linksMu.Unlock()
 	errs := apply(l.advertised[name]) // Some nodes reach each other through this link.
 	for other, links := range l.cohortLinks {
 		if other != l {

@@ -166,7 +166,8 @@ type Lease struct {
 	inCohort bool
 	// active means that the cluster has become ready. It is false for an attached cluster.
 	active bool
-	whole  *Selection
+	// whole selects all nodes of the cluster, and holds the links through which the test reaches them.
+	whole *Selection
 	// logFrom holds the length of each node's log at the start of the lease, and logReady when its cluster was ready.
 	logFrom, logReady map[string]int64
 	// clientsAtStart holds the counts that earlier tests have left on each link.

@@ -142,7 +142,7 @@ func (l *Lease) reuse(c *cluster) (usable bool, err error) {
 		s.Say("broker", "%s %s is reused from an earlier test", name, release)
 	default:
 		l.discard()
-		l.grant.Discard()
+		l.grant.ReplaceCluster()
 		return false, nil
 	}
 	return true, nil

@@ -34,12 +34,12 @@ type Protocol struct {
 	alpn []string
 	// hasIDs means that the brokers list each other by ID. Otherwise, nodes are identified by address.
 	hasIDs bool
-	// survey authenticates on a new connection, and lists the nodes.
-	survey func(net.Conn) (listing, error)
-	// diagnose, if it is not nil, may return a better error when survey fails.
+	// listNodes authenticates on a new connection, and lists the nodes.
+	listNodes func(net.Conn) (listing, error)
+	// diagnose, if it is not nil, may return a better error when listNodes fails.
 	diagnose func(ctx context.Context, address string) error
-	// equip sets up inspection and address rewriting on a new node's links.
-	equip func(*Node) error
+	// setUpLinks sets up inspection and address rewriting on a new node's links.
+	setUpLinks func(*Node) error
 }
 
 // Options are the harness's settings for an attached cluster.
@@ -145,7 +145,7 @@ func (c *Cluster) route(id int, advertised string) *Node {
 	}
 	c.options.Report("%s has appeared at %s, and has the link %s", n.Name(), advertised, n.Link.Address())
 	c.checks.Go(func() {
-		if _, err := c.survey(c.life, n.target()); err != nil && c.life.Err() == nil {
+		if _, err := c.listNodes(c.life, n.target()); err != nil && c.life.Err() == nil {
 			c.options.Report("clients cannot use %s: %v", n.Name(), err)
 		}
 	})

@@ -67,7 +67,7 @@ func inspection(status api.ContainerState, ports ...int) api.InspectResponse {
 // Any port that accepts connections counts as its broker.
 func newCluster(t *testing.T, afterStart ...api.InspectResponse) *Cluster {
 	c := &Cluster{options: Options{Limit: time.Minute}, container: &container{secrets: []string{"s3cret", ""}}}
-	c.Protocol.survey = func(net.Conn) (listing, error) { return listing{}, nil }
+	c.Protocol.listNodes = func(net.Conn) (listing, error) { return listing{}, nil }
 	c.container.engine = &scriptedEngine{inspections: append([]api.InspectResponse{inspection(api.StateRunning, 1)}, afterStart...)}
 	require.NoError(t, c.container.refresh(t.Context()))
 	n := &Node{cluster: c}

@@ -36,7 +36,7 @@ type listing struct {
 
 // discover returns the nodes that the cluster has now, each of which has responded.
 func (c *Cluster) discover(ctx context.Context) (found []endpoint, err error) {
-	listings, errs := c.surveyAll(ctx, c.Addresses)
+	listings, errs := c.listNodesAtEach(ctx, c.Addresses)
 	for i, address := range c.Addresses {
 		isNew := !slices.ContainsFunc(found, func(e endpoint) bool { return isSame(e.address, address) })
 		switch {
@@ -51,7 +51,7 @@ func (c *Cluster) discover(ctx context.Context) (found []endpoint, err error) {
 		}
 	}
 	c.first = listings[0]
-	listings, errs = c.surveyAll(ctx, seq.Map(c.first.nodes, func(e endpoint) string { return e.advertised }))
+	listings, errs = c.listNodesAtEach(ctx, seq.Map(c.first.nodes, func(e endpoint) string { return e.advertised }))
 	for i, e := range c.first.nodes {
 		if errs[i] == nil && listings[i].clusterID != c.first.clusterID {
 			errs[i] = fmt.Errorf("%s belongs to another cluster", e.advertised)
@@ -89,7 +89,7 @@ func (c *Cluster) isBehindMappedPort(e endpoint) bool {
 // left.
 func (c *Cluster) Ready(ctx context.Context) error {
 	nodes := slices.DeleteFunc(c.Nodes(), (*Node).isDown)
-	listings, errs := c.surveyAll(ctx, seq.Map(nodes, (*Node).target))
+	listings, errs := c.listNodesAtEach(ctx, seq.Map(nodes, (*Node).target))
 	anyResponds := slices.Contains(errs, nil)
 	isListed := map[*Node]bool{}
 	for _, l := range listings {
@@ -115,18 +115,18 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	return err
 }
 
-func (c *Cluster) surveyAll(ctx context.Context, addresses []string) ([]listing, []error) {
+func (c *Cluster) listNodesAtEach(ctx context.Context, addresses []string) ([]listing, []error) {
 	listings := make([]listing, len(addresses))
 	errs := make([]error, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {
-		all.Go(func() { listings[i], errs[i] = c.survey(ctx, address) })
+		all.Go(func() { listings[i], errs[i] = c.listNodes(ctx, address) })
 	}
 	all.Wait()
 	return listings, errs
 }
 
-func (c *Cluster) survey(ctx context.Context, address string) (listing, error) {
+func (c *Cluster) listNodes(ctx context.Context, address string) (listing, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Limit)
 	defer cancel()
 	conn, err := c.dial(ctx, address)
@@ -135,7 +135,7 @@ func (c *Cluster) survey(ctx context.Context, address string) (listing, error) {
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	l, err := c.Protocol.survey(conn)
+	l, err := c.Protocol.listNodes(conn)
 	switch {
 	case err == nil:
 		return l, nil

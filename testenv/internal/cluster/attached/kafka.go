@@ -31,14 +31,14 @@ func Kafka(s Spec, security *kafka.Security, faults func(*link.Link) link.Inspec
 		asBroker, asClient = security.LinkTLS()
 	}
 	mechanism := kafka.Mechanism(s.SASL, s.User, s.Password, s.Token)
-	p.survey = func(conn net.Conn) (listing, error) { return surveyKafka(conn, mechanism) }
+	p.listNodes = func(conn net.Conn) (listing, error) { return listKafkaNodes(conn, mechanism) }
 	authenticate := func(_ context.Context, conn net.Conn) (net.Conn, error) {
 		if asClient != nil {
 			conn = tls.Client(conn, asClient)
 		}
 		return conn, kafka.Authenticate(conn, mechanism)
 	}
-	p.equip = func(n *Node) error {
+	p.setUpLinks = func(n *Node) error {
 		n.inspect(n.Link, rewrite.AttachedKafka(faults(n.Link), n.cluster.linkOf), asBroker)
 		n.inspect(n.Bypass, rewrite.AttachedKafka(frames.New().Inspect, n.cluster.bypassOf), asBroker)
 		n.closers = append(n.closers, dial.RequireAuthentication(n.Bypass.Address(), authenticate))
@@ -57,7 +57,7 @@ var releases = []struct {
 	name     string
 }{{5, "1.0"}, {7, "2.1"}, {9, "2.4"}, {10, "2.8"}, {12, "3.1"}, {13, "4.0"}}
 
-func surveyKafka(conn net.Conn, mechanism sasl.Mechanism) (l listing, err error) {
+func listKafkaNodes(conn net.Conn, mechanism sasl.Mechanism) (l listing, err error) {
 	response, err := kafka.Exchange(conn, kmsg.NewPtrApiVersionsRequest())
 	if err != nil {
 		return l, err

@@ -77,7 +77,7 @@ func (n *Node) openLinks(port int) (err error) {
 	}
 	target := func() (string, error) { return n.target(), nil }
 	n.Bypass.Forward(target)
-	if err := n.cluster.Protocol.equip(n); err != nil {
+	if err := n.cluster.Protocol.setUpLinks(n); err != nil {
 		return err
 	}
 	// A client may be waiting at a fixed port, so the link gets its target only once it rewrites addresses.

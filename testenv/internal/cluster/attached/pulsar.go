@@ -27,9 +27,9 @@ func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
 		p.Handshake = tlsHandshake
 		asBroker = security.ServerTLS()
 	}
-	p.survey = func(conn net.Conn) (listing, error) { return surveyPulsar(conn, s) }
+	p.listNodes = func(conn net.Conn) (listing, error) { return listPulsarNodes(conn, s) }
 	var toLinks, toBypasses rewrite.Func
-	p.equip = func(n *Node) error {
+	p.setUpLinks = func(n *Node) error {
 		if toLinks == nil {
 			toLinks = rewrite.AttachedPulsar(usesTLS, func(address string) string { return n.cluster.linkOf(0, address) })
 			toBypasses = rewrite.AttachedPulsar(usesTLS, func(address string) string { return n.cluster.bypassOf(0, address) })
@@ -44,7 +44,7 @@ func Pulsar(s Spec, security *pulsar.Security, faults link.Inspector) Protocol {
 	return p
 }
 
-func surveyPulsar(conn net.Conn, s Spec) (listing, error) {
+func listPulsarNodes(conn net.Conn, s Spec) (listing, error) {
 	err := new(pulsar.Security).Login(s.Token)(conn)
 	if errors.Is(err, pulsar.ErrLogin) {
 		err = fmt.Errorf("%w: it requires a valid token, or has not finished its start", errRejected)

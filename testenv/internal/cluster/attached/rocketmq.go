@@ -23,16 +23,17 @@ const (
 )
 
 // RocketMQ returns the protocol of RocketMQ's gRPC proxies. Their routes are inside HTTP/2, so a relay rewrites them.
+// Its listNodes only makes the handshake, and returns an empty listing.
 func RocketMQ() Protocol {
 	return Protocol{
-		Port:      rocketmq.GRPCPort,
-		Handshake: rocketmq.ProxyHandshake,
-		title:     "RocketMQ's gRPC proxy",
-		nodeName:  rocketmq.ProxyName,
-		alpn:      []string{"h2"},
-		survey:    func(conn net.Conn) (listing, error) { return listing{}, rocketmq.ProxyHandshake(conn) },
-		diagnose:  rejectRemoting,
-		equip:     openRelay,
+		Port:       rocketmq.GRPCPort,
+		Handshake:  rocketmq.ProxyHandshake,
+		title:      "RocketMQ's gRPC proxy",
+		nodeName:   rocketmq.ProxyName,
+		alpn:       []string{"h2"},
+		listNodes:  func(conn net.Conn) (listing, error) { return listing{}, rocketmq.ProxyHandshake(conn) },
+		diagnose:   rejectRemoting,
+		setUpLinks: openRelay,
 	}
 }
 

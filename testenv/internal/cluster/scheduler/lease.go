@@ -32,9 +32,9 @@ func (l *Lease) Cluster() Cluster {
 	return l.slot.cluster
 }
 
-// Discard replaces a cluster that failed verification with another idle one, or with nil. The
-// holder stops the old cluster.
-func (l *Lease) Discard() {
+// ReplaceCluster replaces a cluster that failed verification with another idle one, or with nil. The holder stops the
+// old cluster.
+func (l *Lease) ReplaceCluster() {
 	l.scheduler.update(func() { l.slot.cluster = l.scheduler.takeIdle(l.request) })
 }
 
@@ -81,24 +81,26 @@ func (l *Lease) Wanted() bool {
 // Release ends the lease. A cluster that is not reusable gets no further leases. Release returns the
 // clusters that the caller has to stop: this one after its last lease, or surplus idle ones.
 func (l *Lease) Release(reusable bool) (stop []Cluster) {
-	s, b := l.scheduler, l.slot
+	s := l.scheduler
+	slot := l.slot
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if b.Cohort != "" {
+	if slot.Cohort != "" {
 		l.leave()
 	}
-	i := slices.Index(b.tests, l.request.Test)
-	b.tests = slices.Delete(b.tests, i, i+1)
-	b.changed = time.Now()
-	b.retired = b.retired || !reusable || !b.cluster.Alive()
-	if len(b.tests) == 0 {
-		s.busy = without(s.busy, b)
-		if b.retired {
-			stop = append(stop, b.cluster)
+	i := slices.Index(slot.tests, l.request.Test)
+	slot.tests = slices.Delete(slot.tests, i, i+1)
+	slot.changed = time.Now()
+	slot.retired = slot.retired || !reusable || !slot.cluster.Alive()
+	if len(slot.tests) == 0 {
+		s.busy = without(s.busy, slot)
+		if slot.retired {
+			stop = append(stop, slot.cluster)
 		} else {
-			s.addIdle(b)
+			s.addIdle(slot)
 		}
 	}
 	s.dispatch()
-	return append(stop, s.evict(s.limits().IdleNodes)...)
+	evicted := s.evict(s.limits().IdleNodes)
+	return append(stop, evicted...)
 }

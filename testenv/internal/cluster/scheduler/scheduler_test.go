@@ -160,7 +160,7 @@ func TestClusterThatIsReleasedMeanwhileIsNotStartedTwice(t *testing.T) {
 			<-ctx.Done()
 		})
 		require.Same(t, c, second.Cluster())
-		second.Discard()
+		second.ReplaceCluster()
 		require.Nil(t, second.Cluster())
 	})
 }

@@ -61,35 +61,38 @@ func removeAbandoned(root string) {
 		}
 		removeTempDirs(dir)
 		engine := engineOf(dir)
-		if !unreachable[engine] {
-			unreachable[engine] = !removeSession(dir, engine, abandonedPingLimit)
+		if unreachable[engine] {
+			removeAllButRetryFiles(dir)
 		} else {
-			keepContainerFiles(dir)
+			engineWorks := removeSession(dir, engine, abandonedPingLimit)
+			unreachable[engine] = !engineWorks
 		}
 		lock.Close()
 	}
 }
 
-// removeSession removes the containers and the directory of a session. If the container engine
-// does not respond, it keeps the file that names the engine, so that a later run can retry, and
-// returns false.
-func removeSession(dir string, engine Engine, pingLimit time.Duration) bool {
+// removeSession resumes the containers that a session has left paused, and removes the session's own containers and its
+// directory. If resuming or removing a container fails, it keeps the files that a later run needs to retry.
+// engineWorks is false only if the removal of the containers failed, as it does when the engine is unreachable.
+func removeSession(dir string, engine Engine, pingLimit time.Duration) (engineWorks bool) {
 	resumeErr := resumeContainers(dir)
-	if engine.Host != "" && removeContainers(engine, filepath.Base(dir), pingLimit) != nil {
-		keepContainerFiles(dir)
-		return false
+	if engine.Host != "" {
+		if err := removeContainers(engine, filepath.Base(dir), pingLimit); err != nil {
+			removeAllButRetryFiles(dir)
+			return false
+		}
 	}
 	if resumeErr != nil {
-		keepContainerFiles(dir)
+		removeAllButRetryFiles(dir)
 		return true
 	}
 	_ = os.RemoveAll(dir)
 	return true
 }
 
-// keepContainerFiles removes everything in a session directory except the files that a later run needs
+// removeAllButRetryFiles removes everything in a session directory except the files that a later run needs
 // to remove or resume the containers.
-func keepContainerFiles(dir string) {
+func removeAllButRetryFiles(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, entry := range entries {
 		if name := entry.Name(); name != lockFile && name != engineFile && !strings.HasPrefix(name, pausedPrefix) {

@@ -24,9 +24,9 @@ func Marked(marker string) (pids []int) {
 	return pids
 }
 
-// OwnsMarked makes the supervisor kill the marked processes when this process ends. It is for a command that has to share
-// this process's terminal, and that the supervisor therefore cannot start.
-func (s *Session) OwnsMarked(marker string) error {
+// KillMarkedAtExit makes the supervisor kill the marked processes when this process ends. It is for a command that has
+// to share this process's terminal, and that the supervisor therefore cannot start.
+func (s *Session) KillMarkedAtExit(marker string) error {
 	return s.send(request{Op: opMark, Command: Command{Marker: marker}})
 }
 
@@ -35,7 +35,8 @@ func KillMarked(marker string) {
 	killed := map[int]bool{}
 	for more := true; more; {
 		more = false
-		for _, pid := range platform.WithDescendants(Marked(marker)) { // They may have cleared their environment.
+		// A descendant may have cleared its environment, so the marker alone would not find it.
+		for _, pid := range platform.WithDescendants(Marked(marker)) {
 			if p, err := os.FindProcess(pid); err == nil && !killed[pid] {
 				killed[pid] = true
 				more = true

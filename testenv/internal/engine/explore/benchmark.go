@@ -36,6 +36,6 @@ func (s Suite) Benchmark(b *testing.B) {
 	episodes.Wait()
 	b.ReportMetric(0, "ns/op")
 	r.requireHarness(session)
-	r.Faults("random calls and faults", nil)
+	r.RecordFaults("random calls and faults", nil)
 	r.requireBroker(session.driver)
 }

@@ -57,7 +57,7 @@ func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
 	as.Hint = ""
 	// No other check has used this client, so the failure cannot depend on one.
 	as.Needs = nil
-	of.ConcludeAt(as, f.result, judge.SeparateError{Err: errors.New(observed)})
+	of.ConcludeWithResult(as, f.result, judge.SeparateError{Err: errors.New(observed)})
 }
 
 func (r reporter) keep(o *outcome) *history.History {

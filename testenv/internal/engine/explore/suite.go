@@ -268,7 +268,7 @@ func (e *explorer) search(t testing.TB, name string) []*discovery {
 	if s.hits.Load() == 0 {
 		proof = errors.New("no fault of any episode took effect: raise the budget")
 	}
-	r.Faults("random calls and faults", proof)
+	r.RecordFaults("random calls and faults", proof)
 	r.requireBroker(s.driver)
 	return s.discoveries
 }
@@ -286,7 +286,7 @@ func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) 
 	r.Env.RecordCount("compared episodes", compared)
 	r.Env.RecordCount("uncompared episodes", len(suspects)-compared)
 	r.requireHarness(s.session)
-	r.Faults("the calls and faults of earlier episodes", nil)
+	r.RecordFaults("the calls and faults of earlier episodes", nil)
 	r.requireBroker(s.driver)
 }
 
@@ -363,7 +363,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 	}
 	env.RecordCount("replays", len(outcomes))
 	words := strings.Fields(strings.Join(plan.Lines(), "; "))
-	r.Faults(strings.Join(words, " "), nil)
+	r.RecordFaults(strings.Join(words, " "), nil)
 	e.report(r, plan, seen, len(outcomes))
 	if undecided > 0 {
 		r.failHarness("every replay has a verdict", fmt.Errorf(

@@ -2,12 +2,12 @@
 // test each have their own workload and clock, and then give their results to a [Reporter].
 //
 // The reporter appends a result to the history and passes it to the test's Env, so a saved history has a failed check
-// only if its test has reported that failure. An exemption from a check is a promise or an event in the history, never a
-// result that is dropped afterwards.
+// only if its test has reported that failure. Callers must therefore not drop a result that they want to excuse. To
+// allow duplicates, for example, a workload says so in the history, in its promises or with an event, so that the check
+// itself passes.
 package report
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -23,8 +23,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// Reporter reports checks on the test's goroutine. Each method reports whether its check has passed. A failure
-// ends the test, unless it is a warning or the scenario continues, as it does after a known bug.
+// Reporter reports checks on the test's goroutine. Each method that takes a check reports whether it has passed. A
+// failure ends the test, unless it is a warning or the scenario continues, as it does after a known bug.
 //
 // A check's Level, Symptom, Hint and Needs apply to its failure. An error of the harness ([evidence.OfHarness]) blames
 // nobody, and so stays out of the history.
@@ -42,12 +42,12 @@ type Reporter struct {
 // Conclude reports a result that is already known. A nil error means that the check passed.
 func (r Reporter) Conclude(c check.Check, err error) bool {
 	r.T.Helper()
-	return r.ConcludeAt(c, nil, err)
+	return r.ConcludeWithResult(c, nil, err)
 }
 
-// ConcludeAt is [Reporter.Conclude] for an error that follows from the result of a rule, which may be nil. The
-// failure then has the trace of the first violating record.
-func (r Reporter) ConcludeAt(c check.Check, result *check.Result, err error) bool {
+// ConcludeWithResult is [Reporter.Conclude] for an error that follows from the result of a rule. The failure then has
+// the trace of the first violating record. The result may be nil.
+func (r Reporter) ConcludeWithResult(c check.Check, result *check.Result, err error) bool {
 	r.T.Helper()
 	r.record(c, result, err)
 	judged := judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
@@ -62,7 +62,7 @@ func (r Reporter) ConcludeAt(c check.Check, result *check.Result, err error) boo
 func (r Reporter) Judge(topic *check.Topic, c check.Check) bool {
 	r.T.Helper()
 	result := topic.Evaluate(c)
-	return r.ConcludeAt(c, &result, r.Describe(result))
+	return r.ConcludeWithResult(c, &result, r.Describe(result))
 }
 
 // Verify checks that a probe succeeds now.
@@ -89,9 +89,9 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 	return r.named(c).Within(r.claim(c), limit, watched)
 }
 
-// Faults records, under one name, the faults that a workload has injected and healed itself. Later checks count as
-// after a fault. If the faults had no effect, noEffect says why, and the test ends with the verdict environment.
-func (r Reporter) Faults(name string, noEffect error) {
+// RecordFaults records, under one name, the faults that a workload has injected and healed itself. Later checks count
+// as after a fault. If the faults had no effect, noEffect says why, and the test ends with the verdict environment.
+func (r Reporter) RecordFaults(name string, noEffect error) {
 	r.T.Helper()
 	hooks.Of(r.Env).RecordFaults(name, noEffect)
 }
@@ -129,20 +129,27 @@ func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	}
 	// The event refers to the rule's result only if the two agree, because a check can also end for another reason,
 	// such as a panic.
-	if result != nil && result.Check.ID == c.ID && (err == nil) == (len(result.Violations) == 0) {
-		e.Ref = result.Read
-		e.AsOf = result.AsOf
+	if result != nil && result.Check.ID == c.ID {
+		checkPassed := err == nil
+		rulePassed := len(result.Violations) == 0
+		if checkPassed == rulePassed {
+			e.Ref = result.Read
+			e.AsOf = result.AsOf
+		}
 	}
 	r.History.Append(e)
 }
 
-// explain adds the check's hint, act and symptom to a failure of the client.
+// explain adds the check's hint and symptom to a failure of the client. If the failure proves a wrong action of the
+// client, such as a seek to acknowledged messages, explain adds that action too.
 func (r Reporter) explain(c check.Check, err error) error {
 	if err == nil || evidence.IsOfHarness(err) {
 		return err
 	}
-	if c.Hint == check.ConsumerOrder.Hint && r.History != nil && r.History.Promises().Keyed {
-		c.Hint = "" // The client has the setting that the hint names.
+	// The hints are compared instead of the IDs, because a caller may have replaced the check's hint with its own.
+	suggestsKeys := c.Hint == check.ConsumerOrder.Hint
+	if suggestsKeys && r.History != nil && r.History.Promises().Keyed {
+		c.Hint = "" // The client already has keys.
 	}
 	if c.Hint != "" {
 		err = &evidence.HintedError{Err: err, Hint: c.Hint}
@@ -172,7 +179,10 @@ func (r Reporter) watch(c check.Check, ruling *Ruling, probe testenv.Probe) (wat
 	return watched, func(passed bool) {
 		var err error
 		if !passed {
-			err = *cmp.Or(lastError.Load(), &errNoResult)
+			err = errNoResult
+			if last := lastError.Load(); last != nil {
+				err = *last
+			}
 		}
 		r.record(c, ruling.latest(), err)
 	}

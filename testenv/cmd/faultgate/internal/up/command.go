@@ -58,7 +58,7 @@ func (b *Broker) Run(ctx context.Context, c Command) (code int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := session.OwnsMarked(marker); err != nil {
+	if err := session.KillMarkedAtExit(marker); err != nil {
 		return 0, err
 	}
 	defer supervisor.KillMarked(marker)
