@@ -146,7 +146,7 @@ func (r Reporter) explain(c check.Check, err error) error {
 	if err == nil || evidence.IsOfHarness(err) {
 		return err
 	}
-	// The hints are compared instead of the IDs, because a caller may have replaced the check's hint with its own.
+	// The hint of ConsumerOrder suggests keys. A check whose caller has set another hint keeps that hint.
 	suggestsKeys := c.Hint == check.ConsumerOrder.Hint
 	if suggestsKeys && r.History != nil && r.History.Promises().Keyed {
 		c.Hint = "" // The client already has keys.
