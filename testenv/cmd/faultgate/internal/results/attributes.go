@@ -1,0 +1,145 @@
+package results
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+)
+
+const (
+	// evidencePrefix begins the attributes that carry counts.
+	evidencePrefix = "evidence."
+	spentPrefix    = "spent_ms."
+)
+
+// cell returns the cell of a test with a case, and a failure for each invalid attribute.
+func (c *Collector) cell(t *test) (Cell, []Failure) {
+	cell := Cell{
+		Case:          t.attrs["case"],
+		Kind:          evidence.Kind(t.attrs[evidence.KindAttr]),
+		Issue:         t.attrs["issue"],
+		Package:       t.pkg,
+		Test:          t.name,
+		Client:        t.attrs["client"],
+		ClientVersion: t.attrs["client_version"],
+		BuiltOn:       t.attrs["built_on"],
+		Broker:        t.attrs["broker"],
+		BrokerVersion: t.attrs["broker_version"],
+		Runtime:       t.attrs["runtime"],
+		Verdict:       evidence.Verdict(t.attrs["verdict"]),
+		AtFault:       evidence.Blame(t.attrs["at_fault"]),
+		KnownBad:      t.attrs["known_bad"],
+		Reason:        t.attrs["reason"],
+		NoFault:       t.attrs["no_fault"] == "true",
+		ReasonKind:    cmp.Or(evidence.ReasonKind(t.attrs["reason_kind"]), oldReasonKind(t.attrs["reason"])),
+		FailedWait:    t.attrs["failed_wait"],
+		Evidence:      map[string]int64{},
+		SpentMS:       map[string]int64{},
+		Artifacts:     t.artifacts,
+		ElapsedMS:     int64(math.Round(t.elapsed * 1000)),
+		Result:        cmp.Or(t.result, cutOff),
+		Claim:         t.attrs["claim"],
+		ClaimID:       t.attrs["claim_id"],
+		Subject:       t.attrs["subject"],
+		FixedIn:       t.attrs["fixed_in"],
+		Helps:         t.attrs["helps"],
+		Reported:      t.attrs["reported"],
+		Sometimes:     t.attrs["sometimes"],
+		listing: listing{
+			knownBad:    t.attrs["known_bad_at"],
+			knownGood:   t.attrs["known_good_at"],
+			knownTrials: t.attrs["known_trials"],
+			about:       evidence.About(t.attrs["about"]),
+		},
+		BrokerUpgradedTo: t.attrs["broker_upgraded_to"],
+		ProxyVersion:     t.attrs["proxy_version"],
+	}
+	if t.attrs[evidence.ShortenedAttr] == "true" {
+		cell.Partial = Shortened
+	}
+	var bad []Failure
+	decode := func(name string, into any) {
+		if v := t.attrs[name]; v != "" {
+			if err := json.Unmarshal([]byte(v), into); err != nil {
+				bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", name, err)})
+			}
+		}
+	}
+	decode("failed_checks", &cell.FailedChecks)
+	decode("warnings", &cell.Warnings)
+	decode(evidence.OmissionsAttr, &cell.Omissions)
+	decode("recoveries", &cell.Recoveries)
+	decode("details", &cell.Details)
+	cell.updateCheckIDs()
+	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
+	}
+	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // An empty list becomes nil, as in a stored report.
+	if t.result == failed || len(cell.Warnings) > 0 {
+		cell.Replay = t.attrs["replay"]
+	}
+	if t.result == failed && (cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.EndedEarly()) {
+		cell.Output = assertion(t.race.before(t.output))
+	}
+	number := func(name, value string) *int64 {
+		n, err := strconv.ParseInt(value, 10, 64)
+		if err != nil {
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute %s is %q, which is not an integer", name, value)})
+			return nil
+		}
+		return &n
+	}
+	if v := t.attrs["recovery_ms"]; v != "" {
+		cell.RecoveryMS = number("recovery_ms", v)
+	}
+	if v := t.attrs["budget_ms"]; v != "" {
+		cell.BudgetMS = number("budget_ms", v)
+	}
+	for k, v := range t.attrs {
+		if name, is := strings.CutPrefix(k, evidencePrefix); is {
+			if n := number(k, v); n != nil {
+				cell.Evidence[name] = *n
+			}
+		}
+		if name, is := strings.CutPrefix(k, spentPrefix); is {
+			if n := number(k, v); n != nil {
+				cell.SpentMS[name] = *n
+			}
+		}
+	}
+	switch cell.Verdict {
+	case evidence.Recovered, evidence.NotRecovered, evidence.Environment, evidence.NotRun:
+	case "":
+		c.inferVerdict(&cell, t)
+	default:
+		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
+		cell.Verdict = evidence.Environment
+		cell.ReasonKind = evidence.NoVerdict
+		cell.Reason = bad[len(bad)-1].Output
+	}
+	if race := c.raceOf(t); race != nil {
+		race.judge(&cell)
+	}
+	if t.crash != nil {
+		cell.Details.FaultsAtCrash = t.attrs["faults"]
+		t.crash.judge(&cell, t.tail())
+	}
+	return cell, bad
+}
+
+// oldReasonKind recognizes the reasons that the first release of testenv reports without a kind. A tests module may
+// still require that release, whose words cannot change.
+func oldReasonKind(reason string) evidence.ReasonKind {
+	switch {
+	case reason == "an assertion of the test failed", reason == "an assertion failed before any fault was injected":
+		return evidence.Asserted
+	case strings.HasPrefix(reason, "the test panicked at "):
+		return evidence.Panicked
+	}
+	return ""
+}
