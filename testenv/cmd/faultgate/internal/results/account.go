@@ -125,7 +125,7 @@ func (r *Report) RequireListed(listed Catalogue) {
 
 // whyMissing returns the reason why a test has no cell: its own failure, that of its package, or an interrupt.
 func (r *Report) whyMissing(pkg, test string) string {
-	failures := slices.Concat(r.Environment, r.Failures, r.Unlisted)
+	failures := slices.Concat(r.Environment, r.Failures, r.SkippedWithoutCase)
 	for _, f := range failures {
 		if f.Package == pkg && f.Test == test {
 			return "the test ended before it named its case: " + FirstLine(f.Output)

@@ -21,12 +21,12 @@ func (c *Collector) Report(interrupted bool) *Report {
 			r.Environment = append(r.Environment, bad...)
 		case t.name == "":
 			c.packageEnd(r, t)
-		case t.crash != nil, t.result == failed && !c.failedBelow(t.key):
+		case c.failedItself(t):
 			r.Failures = append(r.Failures, Failure{t.pkg, t.name, t.tail()})
-		case t.result == "" && !c.unfinishedBelow(t.key) && !c.below(t.key, func(sub *test) bool { return sub.crash != nil }):
+		case c.wasCutOffItself(t):
 			r.Environment = append(r.Environment, Failure{t.pkg, t.name, t.tail()})
 		case t.result == skipped:
-			r.Unlisted = append(r.Unlisted, Failure{t.pkg, t.name, t.tail()})
+			r.SkippedWithoutCase = append(r.SkippedWithoutCase, Failure{t.pkg, t.name, t.tail()})
 		}
 	}
 	r.Failures = append(r.Failures, c.unattributed()...)
@@ -37,26 +37,50 @@ func (c *Collector) Report(interrupted bool) *Report {
 	return r
 }
 
+// failedItself reports whether a test crashed its process, or failed although none of its subtests did.
+func (c *Collector) failedItself(t *test) bool {
+	if t.crash != nil {
+		return true
+	}
+	return t.result == failed && !c.hasFailedSubtest(t.key)
+}
+
+// wasCutOffItself reports whether a test is unfinished, and no unfinished or crashed subtest explains that.
+func (c *Collector) wasCutOffItself(t *test) bool {
+	if !t.isUnfinished() {
+		return false
+	}
+	subtestExplains := c.hasUnfinishedSubtest(t.key) || c.hasCrashedSubtest(t.key)
+	return !subtestExplains
+}
+
 // packageEnd adds to the report any failure of a package that none of its tests explains.
 func (c *Collector) packageEnd(r *Report, p *test) {
-	if p.result == failed && p.failedBuild == "" && !p.ended {
+	if p.result == failed && p.failedBuild == "" && !p.printedSummary {
 		r.CutShort = append(r.CutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
 	}
-	explainsFailure := func(t *test) bool { return t.pkg == p.pkg && t != p && (t.result == failed || t.result == "") }
+	explainsFailure := func(t *test) bool { return t.pkg == p.pkg && t != p && (t.result == failed || t.isUnfinished()) }
+	// If a test exits the process with code 0, go test assigns the package's result to that test.
+	lostResult := p.isUnfinished() && !r.Interrupted
+	exitedWithZero := p.result == passed || lostResult
+	// A test binary that rejects its flags prints no summary either, but the environment is not to blame for that.
+	exitedUnexpectedly := !p.printedSummary && p.refused == ""
+	wasKilled := strings.HasPrefix(p.exitLine, "signal: ")
 	switch {
 	case p.failedBuild != "":
-		words := strings.Join(c.builds[p.failedBuild], "\n")
-		f := Failure{Package: p.pkg, Output: cmp.Or(words, p.tail())}
+		compilerOutput := strings.Join(c.builds[p.failedBuild], "\n")
+		f := Failure{Package: p.pkg, Output: cmp.Or(compilerOutput, p.tail())}
 		r.Environment = append(r.Environment, f)
 		r.Uncompiled = append(r.Uncompiled, f)
-	// If a test exits the process with code 0, go test assigns the package's result to that test.
-	case (p.result == passed || p.result == "" && !r.Interrupted) && !p.ended:
+	case exitedWithZero && !p.printedSummary:
 		f := Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)}
 		r.CutShort = append(r.CutShort, f)
 		r.Environment = append(r.Environment, f)
 	case p.result != failed:
+		// The package passed, was skipped or has no result, so there is no failure to explain.
 	case slices.ContainsFunc(c.order, explainsFailure):
-	case !p.ended && p.refused == "" || strings.HasPrefix(p.died, "signal: ") || r.Interrupted:
+		// The report shows the failed or unfinished test instead of its package.
+	case exitedUnexpectedly || wasKilled || r.Interrupted:
 		r.Environment = append(r.Environment, Failure{Package: p.pkg, Output: p.tail()})
 	default:
 		r.Failures = append(r.Failures, Failure{Package: p.pkg, Output: p.tail()})
@@ -66,23 +90,28 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 // finalOutput returns the final output of a package's process, which go test may have assigned to the test that ended it.
 func (c *Collector) finalOutput(p *test) string {
 	for _, t := range c.order {
-		if t.pkg == p.pkg && t != p && (t.died != "" || t.result == "") && t.tail() != "" {
+		if t.pkg == p.pkg && t != p && (t.exitLine != "" || t.isUnfinished()) && t.tail() != "" {
 			return t.tail()
 		}
 	}
 	return p.tail()
 }
 
-func (c *Collector) failedBelow(k key) bool {
-	return c.below(k, func(t *test) bool { return t.result == failed })
+func (c *Collector) hasFailedSubtest(k key) bool {
+	return c.anySubtest(k, func(t *test) bool { return t.result == failed })
 }
 
-func (c *Collector) unfinishedBelow(k key) bool {
-	return c.below(k, func(t *test) bool { return t.result == "" })
+func (c *Collector) hasUnfinishedSubtest(k key) bool {
+	return c.anySubtest(k, func(t *test) bool { return t.isUnfinished() })
 }
 
-func (c *Collector) below(k key, is func(*test) bool) bool {
+func (c *Collector) hasCrashedSubtest(k key) bool {
+	return c.anySubtest(k, func(t *test) bool { return t.crash != nil })
+}
+
+// anySubtest reports whether any subtest of a test, at any depth, matches.
+func (c *Collector) anySubtest(k key, matches func(*test) bool) bool {
 	return slices.ContainsFunc(c.order, func(t *test) bool {
-		return t.pkg == k.pkg && strings.HasPrefix(t.name, k.name+"/") && is(t)
+		return t.pkg == k.pkg && strings.HasPrefix(t.name, k.name+"/") && matches(t)
 	})
 }

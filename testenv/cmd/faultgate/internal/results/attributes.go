@@ -63,11 +63,14 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		cell.Partial = Shortened
 	}
 	var bad []Failure
+	decodeValue := func(name, value string, into any) {
+		if err := json.Unmarshal([]byte(value), into); err != nil {
+			bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", name, err)})
+		}
+	}
 	decode := func(name string, into any) {
 		if v := t.attrs[name]; v != "" {
-			if err := json.Unmarshal([]byte(v), into); err != nil {
-				bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", name, err)})
-			}
+			decodeValue(name, v, into)
 		}
 	}
 	decode("failed_checks", &cell.FailedChecks)
@@ -76,15 +79,15 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
 	cell.updateCheckIDs()
-	if err := json.Unmarshal([]byte("["+strings.Join(t.traits, ",")+"]"), &cell.Traits); err != nil {
-		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("read the attribute %s: %v", evidence.TraitsAttr, err)})
-	}
+	// The traits attribute may repeat, so its values are decoded together as one JSON array.
+	traitsJSON := "[" + strings.Join(t.traits, ",") + "]"
+	decodeValue(evidence.TraitsAttr, traitsJSON, &cell.Traits)
 	cell.Traits = append([]evidence.Trait(nil), cell.Traits...) // An empty list becomes nil, as in a stored report.
 	if t.result == failed || len(cell.Warnings) > 0 {
 		cell.Replay = t.attrs["replay"]
 	}
-	if t.result == failed && (cell.ReasonKind == evidence.Asserted || len(cell.FailedChecks) > 0 && cell.EndedEarly()) {
-		cell.Output = assertion(t.race.before(t.output))
+	if t.result == failed && cell.needsOwnOutput() {
+		cell.Output = ownOutput(t.race.before(t.output))
 	}
 	number := func(name, value string) *int64 {
 		n, err := strconv.ParseInt(value, 10, 64)
@@ -117,10 +120,11 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	case "":
 		c.inferVerdict(&cell, t)
 	default:
-		bad = append(bad, Failure{t.pkg, t.name, fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)})
+		reason := fmt.Sprintf("attribute verdict is %q, which is not a verdict", cell.Verdict)
+		bad = append(bad, Failure{t.pkg, t.name, reason})
 		cell.Verdict = evidence.Environment
 		cell.ReasonKind = evidence.NoVerdict
-		cell.Reason = bad[len(bad)-1].Output
+		cell.Reason = reason
 	}
 	if race := c.raceOf(t); race != nil {
 		race.judge(&cell)

@@ -29,24 +29,27 @@ type key struct{ pkg, name string }
 // test is a test, or a package if the name in its key is empty.
 type test struct {
 	key
-	result      string
-	elapsed     float64
-	attrs       map[string]string
-	traits      []string // the values of the traits attribute, the only one that may repeat
-	artifacts   string
-	output      []string
-	died        string // the first line that says why the process exited early
-	refused     string // the line before the usage that package flag prints
-	ended       bool   // the package's test binary printed PASS or FAIL
-	failedBuild string
-	paused      bool
-	announced   bool // Finished was already called
-	race        firstRace
+	result         string
+	elapsed        float64
+	attrs          map[string]string
+	traits         []string // the values of the traits attribute, the only one that may repeat
+	artifacts      string
+	output         []string
+	exitLine       string // the first line that says why the process exited early, such as a panic or a signal
+	refused        string // the line before the usage that package flag prints
+	printedSummary bool   // the package's test binary printed its final PASS or FAIL
+	failedBuild    string
+	paused         bool
+	announced      bool // Finished was already called
+	race           firstRace
 	// crash is the crash that a test caused. For a package, it holds output that may be a crash report.
 	crash *crash
 	// lastFailed is a package's latest test to fail, not counting its parents.
 	lastFailed *test
 }
+
+// isUnfinished reports whether go test has not reported a result for the test or package.
+func (t *test) isUnfinished() bool { return t.result == "" }
 
 // Collector parses a go test -json stream. The zero value is ready to use. Write and Report must not be called
 // concurrently.
@@ -187,7 +190,7 @@ func (c *Collector) event(t *test, e Event) {
 			return
 		}
 		if p := c.tests[key{pkg: t.pkg}]; p != nil && t.result == failed {
-			isOwnFailure := t.attrs["case"] != "" || !c.failedBelow(t.key)
+			isOwnFailure := t.attrs["case"] != "" || !c.hasFailedSubtest(t.key)
 			if isOwnFailure {
 				p.lastFailed = t
 			}
@@ -240,8 +243,8 @@ func (c *Collector) finish(t *test) {
 
 // isOnlyParent reports whether a test is only the parent of cases, and either did not fail or has a failed subtest.
 func (c *Collector) isOnlyParent(t *test) bool {
-	return t.attrs["case"] == "" && c.below(t.key, func(sub *test) bool { return sub.attrs["case"] != "" }) &&
-		(t.result != failed || c.failedBelow(t.key))
+	return t.attrs["case"] == "" && c.anySubtest(t.key, func(sub *test) bool { return sub.attrs["case"] != "" }) &&
+		(t.result != failed || c.hasFailedSubtest(t.key))
 }
 
 // addOutput keeps a line among the last lines of the test, and notes what the line says about the process.
@@ -251,11 +254,11 @@ func (t *test) addOutput(line string) {
 	}
 	t.race.read(line)
 	// The first line about the process's end is the cause; a stack follows.
-	if t.died == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
-		t.died = line
+	if t.exitLine == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
+		t.exitLine = line
 	}
 	if t.name == "" && (line == "PASS" || line == "FAIL") {
-		t.ended = true
+		t.printedSummary = true
 	}
 	if t.name == "" && strings.HasPrefix(line, "Usage of ") && len(t.output) > 0 {
 		t.refused = t.output[len(t.output)-1]
@@ -269,8 +272,8 @@ func (t *test) addOutput(line string) {
 // tail returns the test's first data race, its last lines of output, and the line that explains why its process died.
 func (t *test) tail() string {
 	lines := t.output
-	if t.died != "" && !slices.Contains(lines, t.died) {
-		lines = append([]string{t.died, "..."}, lines...)
+	if t.exitLine != "" && !slices.Contains(lines, t.exitLine) {
+		lines = append([]string{t.exitLine, "..."}, lines...)
 	}
 	return strings.TrimSpace(strings.Join(t.race.before(lines), "\n"))
 }

@@ -53,7 +53,7 @@ func (c *Collector) watch(t *test, line string, complete bool) {
 // attribute looks for the test that crashed a package's process, and fails it.
 func (c *Collector) attribute(p *test) {
 	cr := p.crash
-	if cr == nil || p.ended || p.result != failed || outsideCause.MatchString(cr.lines[0]) {
+	if cr == nil || p.printedSummary || p.result != failed || outsideCause.MatchString(cr.lines[0]) {
 		return
 	}
 	cr.traceback = parseTraceback(cr.lines)
@@ -64,12 +64,12 @@ func (c *Collector) attribute(p *test) {
 	c.crashes = append(c.crashes, cr)
 	if len(cr.suspects) == 1 {
 		cr.printedUnder.output = cr.before
-		cr.printedUnder.died = ""
+		cr.printedUnder.exitLine = ""
 		t := c.episodeOf(cr.suspects[0], cr.schedule)
 		cr.suspects[0] = t
 		reported := t.result == failed
 		t.crash = cr
-		t.died = cr.lines[0]
+		t.exitLine = cr.lines[0]
 		t.result = failed
 		t.output = slices.Concat(t.output, cr.lines)
 		if !reported {
@@ -92,7 +92,7 @@ func (c *Collector) suspects(p *test) []*test {
 			return true
 		}
 		// A parent that is not a case only waits for its subtests.
-		return t.attrs["case"] == "" && c.unfinishedBelow(t.key)
+		return t.attrs["case"] == "" && c.hasUnfinishedSubtest(t.key)
 	})
 }
 
@@ -190,7 +190,7 @@ func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []stri
 		if t.pkg != pkg {
 			continue
 		}
-		t.died = ""
+		t.exitLine = ""
 		switch {
 		case t.name != "" && t.crash != nil:
 			results[t.name] += runs

@@ -30,8 +30,9 @@ type Report struct {
 	// Experiment is the result of -try-upgrades, or nil without that flag.
 	Experiment *Experiment `json:"experiment,omitempty"`
 
-	// Unlisted are the tests that were skipped without naming a case.
-	Unlisted []Failure `json:"-"`
+	// SkippedWithoutCase are the tests that were skipped without naming a case. They have not failed: Failure only holds
+	// their names and output.
+	SkippedWithoutCase []Failure `json:"-"`
 	// CutShort are the packages whose process exited before their tests finished, with its output.
 	CutShort []Failure `json:"-"`
 	// Uncompiled are the packages that do not compile, with the compiler's errors. Environment has them too.

@@ -7,6 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
+// inferVerdict derives the verdict of a test that reported none from its go test result.
 func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	cell.ReasonKind = evidence.NoVerdict
 	switch {
@@ -17,12 +18,12 @@ func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	case t.result == passed:
 		cell.Verdict = evidence.Environment
 		cell.Reason = "the test passed without a verdict"
-	case t.result == "":
+	case t.isUnfinished():
 		cell.Verdict = evidence.Environment
 		cell.Reason = "the run was cut off: " + cmp.Or(c.exitCause(t), "the stream ended")
-	case t.result == failed && strings.HasPrefix(t.died, "panic: test timed out"):
+	case t.result == failed && strings.HasPrefix(t.exitLine, "panic: test timed out"):
 		cell.Verdict = evidence.Environment
-		cell.Reason = "the run was cut off: " + t.died
+		cell.Reason = "the run was cut off: " + t.exitLine
 	default:
 		cell.Verdict = evidence.NotRecovered
 		cell.AtFault = evidence.Unknown
@@ -33,12 +34,12 @@ func (c *Collector) inferVerdict(cell *Cell, t *test) {
 // exitCause returns the line that explains why the test's process exited early. go test may assign a panic to any test of
 // the package.
 func (c *Collector) exitCause(t *test) string {
-	if t.died != "" {
-		return t.died
+	if t.exitLine != "" {
+		return t.exitLine
 	}
 	for _, other := range c.order {
-		if other.pkg == t.pkg && other.died != "" {
-			return other.died
+		if other.pkg == t.pkg && other.exitLine != "" {
+			return other.exitLine
 		}
 	}
 	return ""

@@ -130,7 +130,7 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 	}
 	// With -short, a test may end before it reaches all of its cases.
 	later, tests := src.shortened()
-	for _, t := range report.Unlisted {
+	for _, t := range report.SkippedWithoutCase {
 		if src.mayBeCase(t.Package, t.Test) {
 			name, _, _ := strings.Cut(t.Test, "/")
 			later = append(later, t.Package)
