@@ -29,8 +29,8 @@ type round struct {
 
 // owes reports whether a job of the round has yet to report a run of a case or trial. Until then, a flaky failure could
 // block the change only because the base has run less often than the head.
-func (o *round) owes(name string) bool {
-	return slices.ContainsFunc(o.jobs, func(j *job) bool { return j.owes(name) })
+func (rd *round) owes(name string) bool {
+	return slices.ContainsFunc(rd.jobs, func(j *job) bool { return j.owes(name) })
 }
 
 // needed returns the cases that need more runs for a decision, unless such runs are already running or queued.
@@ -45,27 +45,33 @@ func (r *runner) needed(result *gate.Comparison) results.Catalogue {
 
 // isPending reports whether a case has a pending follow-up, or a first run on the base that is worth waiting for.
 func (r *runner) isPending(result *gate.Comparison, e results.Entry) bool {
-	isListed := !slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
+	return slices.ContainsFunc(slices.Concat(r.running, r.waiting), func(j *job) bool {
+		if !j.cases.Named(e.Case) {
+			return false
+		}
+		if j.isFollowUp() {
+			return e.IsSweep() || j.owes(e.Case)
+		}
+		return j.side == &r.plan.Base && r.awaitsFirstRun(result, j, e)
+	})
+}
+
+// awaitsFirstRun reports whether the follow-ups of a case wait for j, a running or queued first run on the base.
+func (r *runner) awaitsFirstRun(result *gate.Comparison, j *job, e results.Entry) bool {
+	if slices.Contains(r.running, j) {
+		return j.owes(e.Case) && !r.requestedOnBase[e.Case]
+	}
+	// With FailFast, a possible regression does not wait for a queued job. A failure that is accepted as a known bug does.
+	mayBeRegression := slices.ContainsFunc(result.Changes, func(ch gate.Change) bool {
 		return ch.Case == e.Case && ch.Head != nil && !ch.Head.Accepted()
 	})
-	return slices.ContainsFunc(slices.Concat(r.running, r.waiting), func(j *job) bool {
-		switch {
-		case !j.cases.Named(e.Case):
-			return false
-		case j.isFollowUp():
-			return e.IsSweep() || j.owes(e.Case)
-		case j.side != &r.plan.Base:
-			return false
-		case slices.Contains(r.running, j):
-			return j.owes(e.Case) && !r.ranOnBase[e.Case]
-		}
-		return !r.plan.FailFast || isListed
-	})
+	skipsQueue := r.plan.FailFast && mayBeRegression
+	return !skipsQueue
 }
 
 func (r *runner) needsBase(result *gate.Comparison, e results.Entry) bool {
 	isFirstRunOnBase := func(j *job) bool { return j.side == &r.plan.Base && !j.isFollowUp() && j.cases.Named(e.Case) }
-	return slices.Contains(result.Needs.Base, e.Case) && !r.ranOnBase[e.Case] && !slices.ContainsFunc(r.started, isFirstRunOnBase)
+	return slices.Contains(result.Needs.Base, e.Case) && !r.requestedOnBase[e.Case] && !slices.ContainsFunc(r.started, isFirstRunOnBase)
 }
 
 func (r *runner) needsRepeat(n gate.Needs, e results.Entry) bool {
@@ -78,70 +84,94 @@ func (r *runner) needsSweep(n gate.Needs, e results.Entry) bool {
 	return slices.Contains(n.Sweeps, e.Case) && r.repeats[e.Case] > 0 && r.sweepsAgain[e.Case] < 2
 }
 
-// newRound returns the follow-up jobs for cases that need more runs. g is the cases' group if it runs alone, and
-// otherwise nil.
-func (r *runner) newRound(result *gate.Comparison, cases results.Catalogue, g *group) []*job {
-	jobs := slices.Concat([]job{r.firstOnBase(result, cases)}, r.caseRepeats(result, cases), r.trialRuns(result.Needs, cases))
-	return r.begin(new(round), g, jobs...)
+// planFollowUps returns a round of jobs for cases that need more runs, and records in the runner that these runs were
+// requested. If the cases belong to a group that runs alone, g is that group. Otherwise g is nil.
+func (r *runner) planFollowUps(result *gate.Comparison, cases results.Catalogue, g *group) []*job {
+	jobs := []job{r.planFirstOnBase(result, cases)}
+	jobs = append(jobs, r.planRepeats(result, cases)...)
+	// This step comes last, because needsSweep reads the counts that planRepeats has updated.
+	jobs = append(jobs, r.planTrialRuns(result.Needs, cases)...)
+	return r.fillRound(new(round), g, jobs...)
 }
 
-func (r *runner) firstOnBase(result *gate.Comparison, cases results.Catalogue) job {
+// planFirstOnBase returns the job for the cases that need a first run on the base, and marks them in r.requestedOnBase.
+func (r *runner) planFirstOnBase(result *gate.Comparison, cases results.Catalogue) job {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsBase(result, e) })
 	for _, e := range cases {
-		r.ranOnBase[e.Case] = true
+		r.requestedOnBase[e.Case] = true
 	}
 	return job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, urgent: true, firstOnBase: true}
 }
 
-func (r *runner) begin(o *round, g *group, jobs ...job) []*job {
-	o.jobs = r.separateRaces(jobs...)
-	for _, j := range o.jobs {
-		j.round = o
+// fillRound assigns jobs to a round and a group, and returns them for the caller to queue. It prints a progress line if
+// any of them runs on the head.
+func (r *runner) fillRound(rd *round, g *group, jobs ...job) []*job {
+	rd.jobs = r.separateRaces(jobs...)
+	for _, j := range rd.jobs {
+		j.round = rd
 		j.group = g
 	}
-	if slices.ContainsFunc(o.jobs, func(j *job) bool { return j.side == &r.plan.Head }) {
+	if slices.ContainsFunc(rd.jobs, func(j *job) bool { return j.side == &r.plan.Head }) {
 		_, _ = fmt.Fprintln(r.plan.Stderr, "repeating the cases and trials whose results differ")
 	}
-	return slices.Clone(o.jobs)
+	return slices.Clone(rd.jobs)
 }
 
-func (r *runner) caseRepeats(result *gate.Comparison, cases results.Catalogue) []job {
+// planRepeats returns the jobs that repeat cases on both sides, and counts the round in r.repeats.
+func (r *runner) planRepeats(result *gate.Comparison, cases results.Catalogue) []job {
 	cases = seq.Filter(cases, func(e results.Entry) bool { return r.needsRepeat(result.Needs, e) })
+	wasRepeated := func(e results.Entry) bool { return r.repeats[e.Case] > 0 }
 	// A confirmation takes three runs, so the second and third share a build and a cluster.
 	times := max(1, 3-r.plan.runs())
-	// The base catches up with the head's spare runs, so that a failure of both sides has an equal chance to show.
+	// The cases share their jobs, so all of them run only once if any was repeated before.
+	if slices.ContainsFunc(cases, wasRepeated) {
+		times = 1
+	}
+	// The head may have repeated a passing case in spare time (see [runner.queueSpareRuns]). In the case's first round, the
+	// base catches up with these runs, so that a failure of both sides has an equal chance to show.
 	behind := map[string]int{}
 	for _, e := range cases {
-		if r.repeats[e.Case] > 0 {
-			times = 1
-		} else {
+		if !wasRepeated(e) {
 			behind[e.Case] = r.spareRuns(e)
 		}
+	}
+	for _, e := range cases {
 		r.repeats[e.Case]++
 	}
 	failures := seq.Filter(result.Changes, func(ch gate.Change) bool { return cases.Named(ch.Case) && ch.Kind == gate.Unconfirmed })
-	overlaps := slices.ContainsFunc(failures, func(ch gate.Change) bool {
-		return r.plan.FailFast || r.plan.Within > 0 && ch.Head.ScenarioTime() >= longWait
-	})
 	base := job{side: &r.plan.Base, cases: cases, sweep: suite.Sweep{FaultFree: true}, times: times, urgent: len(failures) > 0}
 	head := base
 	head.side = &r.plan.Head
 	copies := 1
-	if overlaps && r.plan.Parallel > 1 && len(cases) <= maxOverlapped {
+	if r.prefersOverlap(failures) && r.plan.Parallel > 1 && len(cases) <= maxOverlapped {
 		// The machine is idle while a stall uses up its time budget, so extra clusters are worth the earlier decision.
 		head.times = 1
 		copies = times
 	}
-	onBase := seq.Map(seq.Group(cases, func(e results.Entry) int { return behind[e.Case] }), func(equal []results.Entry) job {
+	// A job runs all its cases equally often, so only cases that are equally far behind share a job on the base.
+	equallyBehind := seq.Group(cases, func(e results.Entry) int { return behind[e.Case] })
+	onBase := seq.Map(equallyBehind, func(batch []results.Entry) job {
 		j := base
-		j.cases = equal
-		j.times = times + behind[equal[0].Case]
+		j.cases = batch
+		j.times = times + behind[batch[0].Case]
 		return j
 	})
-	return append(onBase, slices.Repeat([]job{head}, copies)...)
+	onHead := slices.Repeat([]job{head}, copies)
+	return append(onBase, onHead...)
 }
 
-func (r *runner) trialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {
+// prefersOverlap reports whether unconfirmed failures are worth concurrent repeats on the head. With FailFast, any
+// failure is. Otherwise only a slow failure under a time limit is.
+func (r *runner) prefersOverlap(failures []gate.Change) bool {
+	if r.plan.FailFast {
+		return len(failures) > 0
+	}
+	isSlow := func(ch gate.Change) bool { return ch.Head.ScenarioTime() >= longWait }
+	return r.plan.Within > 0 && slices.ContainsFunc(failures, isSlow)
+}
+
+// planTrialRuns returns the jobs that rerun sweeps or single trials, and counts the reruns of sweeps in r.sweepsAgain.
+func (r *runner) planTrialRuns(n gate.Needs, cases results.Catalogue) (jobs []job) {
 	for _, e := range cases.Sweeps() {
 		if r.needsSweep(n, e) {
 			r.sweepsAgain[e.Case]++

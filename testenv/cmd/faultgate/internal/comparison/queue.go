@@ -123,7 +123,7 @@ func (r *runner) startNext(ctx context.Context, result *gate.Comparison) bool {
 	}
 	if !slices.ContainsFunc(r.waiting, (*job).isFollowUp) {
 		cases, g := r.due(r.needed(result))
-		r.waiting = append(r.newRound(result, cases, g), r.waiting...)
+		r.waiting = append(r.planFollowUps(result, cases, g), r.waiting...)
 	}
 	if len(r.waiting) == 0 {
 		return false

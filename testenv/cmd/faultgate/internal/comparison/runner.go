@@ -33,8 +33,9 @@ type runner struct {
 
 	// repeats counts the rounds of repeats of each case, and sweepsAgain the reruns of each sweep.
 	repeats, sweepsAgain map[string]int
-	// ranOnBase holds the cases that have had a follow-up as their first run on the base.
-	ranOnBase map[string]bool
+	// requestedOnBase holds the cases for which a follow-up on the base was planned as their first run there. It may not
+	// have started yet.
+	requestedOnBase map[string]bool
 	// fruitless holds the cases whose follow-up gave no result. They are not retried.
 	fruitless map[string]bool
 	// announced holds the cases whose regression is confirmed.
@@ -54,7 +55,7 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	r := &runner{
 		plan: p, execute: p.runJob, cpus: newCPUGauge(ctx), events: make(chan func()),
 		repeats: map[string]int{}, sweepsAgain: map[string]int{},
-		ranOnBase: map[string]bool{}, fruitless: map[string]bool{}, announced: map[string]bool{},
+		requestedOnBase: map[string]bool{}, fruitless: map[string]bool{}, announced: map[string]bool{},
 	}
 	p.Parallel = min(p.Parallel, 2)
 	p.Quick = p.Quick || p.Within > 0

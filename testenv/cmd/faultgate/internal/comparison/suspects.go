@@ -47,7 +47,7 @@ func (r *runner) immediateRound(result *gate.Comparison) []*job {
 	}
 	// The packages of one job may run one after another.
 	onBase = seq.Filter(onBase, func(e results.Entry) bool { return e.Package == onBase[0].Package })
-	return r.begin(&round{immediate: true}, r.aloneGroupOf(onBase[0]), r.firstOnBase(result, onBase))
+	return r.fillRound(&round{immediate: true}, r.aloneGroupOf(onBase[0]), r.planFirstOnBase(result, onBase))
 }
 
 // isCheapest reports whether a suspect takes less than half as long as each suspect that is already being confirmed.
@@ -61,7 +61,7 @@ func (r *runner) isCheapest(s gate.Suspect) bool {
 // suspect's failure, unless one of them is the first run of the base.
 func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
 	r.repeats[s.Case]++
-	r.ranOnBase[s.Case] = true
+	r.requestedOnBase[s.Case] = true
 	runs := func(side *Side, n int, takes time.Duration) []job {
 		j := job{side: side, cases: one, sweep: suite.Sweep{FaultFree: true}, times: max(1, n), urgent: true}
 		if side == &r.plan.Head || s.BaseHasRun {
@@ -76,7 +76,7 @@ func (r *runner) confirmingRound(s gate.Suspect, one results.Catalogue) []*job {
 		return slices.Repeat([]job{j}, max(1, n))
 	}
 	jobs := slices.Concat(runs(&r.plan.Head, s.HeadRuns, s.HeadTakes), runs(&r.plan.Base, s.BaseRuns, s.BaseTakes))
-	return r.begin(&round{immediate: true, suspect: &s}, r.aloneGroupOf(one[0]), jobs...)
+	return r.fillRound(&round{immediate: true, suspect: &s}, r.aloneGroupOf(one[0]), jobs...)
 }
 
 // wouldDisturb reports whether another group is running a required job that must run alone.
