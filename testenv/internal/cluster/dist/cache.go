@@ -107,7 +107,7 @@ func (c *Cache) Jars(ctx context.Context, d Distribution) (Jars, error) {
 		return Jars{Dir: final, Names: m.names(), Key: key}, nil
 	}
 	if err := os.MkdirAll(c.jarsDir(), 0o755); err != nil {
-		return Jars{}, c.writing(err)
+		return Jars{}, c.writeError(err)
 	}
 	unlock, err := c.lock(ctx, filepath.Join(c.jarsDir(), key+".lock"), fmt.Sprintf("another process to get the jars of %s", d))
 	if err != nil {
@@ -142,16 +142,16 @@ func (c *Cache) Jars(ctx context.Context, d Distribution) (Jars, error) {
 // holds the key's lock.
 func (c *Cache) remake(ctx context.Context, d Distribution, final string) (manifest, error) {
 	if err := c.removeAbandoned(d.Key()); err != nil {
-		return manifest{}, c.writing(err)
+		return manifest{}, c.writeError(err)
 	}
 	part, err := os.MkdirTemp(c.jarsDir(), "."+d.Key()+"-*"+partSuffix)
 	if err != nil {
-		return manifest{}, c.writing(err)
+		return manifest{}, c.writeError(err)
 	}
 	defer os.RemoveAll(part)
 	// Containers' users and other accounts read the jars too.
 	if err := os.Chmod(part, 0o755); err != nil {
-		return manifest{}, c.writing(err)
+		return manifest{}, c.writeError(err)
 	}
 	if err := c.maven(ctx, d, part); err != nil {
 		return manifest{}, err
@@ -164,7 +164,7 @@ func (c *Cache) remake(ctx context.Context, d Distribution, final string) (manif
 		return manifest{}, fmt.Errorf("get the jars of %s: Maven ended well but copied no jar; log: %s", d, c.logFile(d))
 	}
 	if err := m.write(part); err != nil {
-		return manifest{}, c.writing(err)
+		return manifest{}, c.writeError(err)
 	}
 	return m, c.replace(part, final)
 }
@@ -192,12 +192,12 @@ func (c *Cache) replace(part, final string) error {
 	if _, err := os.Lstat(final); err == nil {
 		aside := part + ".old" + partSuffix
 		if err := os.Rename(final, aside); err != nil {
-			return c.writing(err)
+			return c.writeError(err)
 		}
 		defer os.RemoveAll(aside)
 	}
 	if err := os.Rename(part, final); err != nil {
-		return c.writing(err)
+		return c.writeError(err)
 	}
 	return nil
 }
@@ -214,12 +214,13 @@ func (c *Cache) lock(ctx context.Context, path, waitsFor string) (unlock func(),
 		}
 	}
 	if err != nil {
-		return nil, c.writing(err)
+		return nil, c.writeError(err)
 	}
 	return func() { _ = l.Close() }, nil
 }
 
-func (c *Cache) writing(err error) error {
+// writeError wraps an error from writing the cache directory, and adds what the user can do about it.
+func (c *Cache) writeError(err error) error {
 	advice := "name another directory with BROKERFAULT_CACHE"
 	if directory.IsFull(err) {
 		advice = "make room there, or " + advice

@@ -31,7 +31,7 @@ func (c *Cache) maven(ctx context.Context, d Distribution, dir string) error {
 		return fmt.Errorf("get the jars of %s: %w", d, err)
 	}
 	if err := writeProject(dir, d); err != nil {
-		return c.writing(err)
+		return c.writeError(err)
 	}
 	defer func() { _ = os.Remove(filepath.Join(dir, settingsFile)) }()
 	err = c.download(ctx, d, mvn, dir)

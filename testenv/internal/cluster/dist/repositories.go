@@ -100,7 +100,7 @@ func (c *Cache) restrictRepositories(ctx context.Context, d Distribution, mvn, d
 		return found, fmt.Errorf("get the jars of %s: read Maven's settings in %q: %w", d, found.installationSettings, err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, settingsFile), restricted, 0o600); err != nil {
-		return found, c.writing(err)
+		return found, c.writeError(err)
 	}
 	if strings.HasSuffix(found.installationSettings, "/conf/settings.xml") {
 		return found, nil
@@ -164,7 +164,7 @@ func (c *Cache) readSettings(ctx context.Context, path, dir string) (text []byte
 func (c *Cache) output(ctx context.Context, args []string, dir string) ([]byte, error) {
 	log := filepath.Join(dir, inspectionLog)
 	if err := os.WriteFile(log, nil, 0o600); err != nil {
-		return nil, c.writing(err)
+		return nil, c.writeError(err)
 	}
 	defer func() { _ = os.Remove(log) }()
 	limited, cancel := context.WithTimeout(ctx, cmp.Or(c.Limit, defaultLimit))

@@ -22,7 +22,7 @@ func (c *Cache) runMaven(ctx context.Context, d Distribution, args []string, dir
 	log, limit := c.logFile(d), cmp.Or(c.Limit, defaultLimit)
 	// Truncate the log, because a Runner may append.
 	if err := os.WriteFile(log, nil, 0o644); err != nil {
-		return nil, c.writing(err)
+		return nil, c.writeError(err)
 	}
 	c.progress("Maven gets the jars of %s", d)
 	start := time.Now()
@@ -47,9 +47,10 @@ func (c *Cache) runMaven(ctx context.Context, d Distribution, args []string, dir
 
 func (c *Cache) mavenError(d Distribution, out []byte, err error, log string) error {
 	summary := cmp.Or(errorLines(out), lastLines(out), "it printed nothing")
-	// The status may be in a warning, and Maven may then call the file or its checksum missing.
+	// Check for HTTP 429 (Too Many Requests) before missing files. Maven may show that status only in a warning, and then
+	// report the file or its checksum as missing.
 	if tooManyRequests.Match(out) {
-		return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", d, err, summary, errThrottled, log)
+		return adviceError(d, err, summary, errThrottled, log)
 	}
 	missing := missingError(d, out)
 	if errors.Is(missing, ErrNotThere) {
@@ -58,8 +59,15 @@ func (c *Cache) mavenError(d Distribution, out []byte, err error, log string) er
 	if missing != nil {
 		return fmt.Errorf("get the jars of %s: %w;\n%smaven: %w: %s;\nlog: %s", d, missing, nearestTested(d), err, summary, log)
 	}
-	// summary may have been cut before the cause, which Maven gives last.
-	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", d, err, summary, c.advice(summary+errorText(out)), log)
+	// summary may have been cut before the cause, which Maven gives last, so the advice also considers the full error text.
+	advice := c.advice(summary + errorText(out))
+	return adviceError(d, err, summary, advice, log)
+}
+
+// adviceError describes a failed run of Maven and what to do about it. It wraps both err and advice, so that [errors.Is]
+// matches either.
+func adviceError(d Distribution, err error, summary string, advice error, log string) error {
+	return fmt.Errorf("get the jars of %s: maven: %w: %s; %w; log: %s", d, err, summary, advice, log)
 }
 
 // watch reports Maven's progress until stop is called. stop waits for the last report to end, so

@@ -40,13 +40,14 @@ func (m *Module) PinDependencies(all []Dependency) error {
 }
 
 // staleDependencies returns the service's current versions of the dependencies that changed after they were pinned, and
-// a description of each difference.
-func (m *Module) staleDependencies(s *Module) (current []Dependency, differences []string) {
+// a description of each difference. m is the tests module, which holds the pins.
+func (m *Module) staleDependencies(service *Module) (current []Dependency, differences []string) {
 	for _, r := range m.file.Replace {
 		module := r.Old.Path
-		got, want := m.replacement(module, ""), s.Source(module)
+		got := m.replacement(module, "")
+		want := service.Source(module)
 		// An incomplete go.mod may list a lower version than the service is built with.
-		isKnown := want != (Source{}) && s.listsAll()
+		isKnown := want != (Source{}) && service.listsAll()
 		if isDependencyPin(r) && isKnown && !want.Same(got) {
 			current = append(current, Dependency{module, want})
 			differences = append(differences, difference(module, got, want))
