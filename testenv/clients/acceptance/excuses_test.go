@@ -34,7 +34,7 @@ type delivery struct {
 	acknowledge func()
 }
 
-// bug is what a consumer does with the n-th message after the fault.
+// bug is what a consumer does with the n-th new message after the fault.
 type bug struct {
 	// checks are those that notice the bug. A correct consumer has none.
 	checks []string
@@ -89,6 +89,8 @@ type plantedConsumer struct {
 	sinceArmed  atomic.Int64
 	// armed is when the first message has reached its bug.
 	armed time.Time
+	// beforeArmed has the values that it has handled correctly.
+	beforeArmed []string
 }
 
 func (c *plantedConsumer) finish(d delivery) {
@@ -100,7 +102,9 @@ func (c *plantedConsumer) finish(d delivery) {
 }
 
 func (c *plantedConsumer) receive(d delivery) {
-	if !c.isArmed.Load() {
+	// Dropping or delaying the redelivery of a handled message would be no bug.
+	if value := string(d.value); !c.isArmed.Load() || slices.Contains(c.beforeArmed, value) {
+		c.beforeArmed = append(c.beforeArmed, value)
 		c.finish(d)
 		return
 	}
