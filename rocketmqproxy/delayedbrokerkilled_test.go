@@ -63,8 +63,11 @@ func TestDelayedMessagesSurviveKilledBroker(t *testing.T) {
 		return nil
 	})
 
-	// Fault: the broker is killed, and restarts after 3 s.
-	env.Inject(broker.BrokerNode().Kill().For(3 * time.Second))
+	// Fault: the broker is killed, and restarts after 3 s. The proxy stays up, so the producer notices only if it sends.
+	killed := env.Inject(broker.BrokerNode().Kill())
+	require.Error(t, schedule(env.Context(), 3*hour))
+	killed.Last(3 * time.Second)
+	killed.Heal()
 
 	// Expectation: the producer sends again, each message that is due arrives, and none arrives early.
 	env.Recovers("the same producer sends again", time.Minute, func(ctx context.Context) error { return schedule(ctx, 2*hour) })
