@@ -2,13 +2,14 @@ package buildlist
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/hermetic"
 )
 
 const client = "example.com/client"
@@ -33,11 +34,7 @@ func proxy(t *testing.T) {
 // put writes files below a directory.
 func put(t *testing.T, dir string, files map[string]string) {
 	t.Helper()
-	for name, text := range files {
-		path := filepath.Join(dir, name)
-		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
-		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-	}
+	hermetic.Files(files).Write(t, dir)
 }
 
 // gomod returns a go.mod that requires the client, unless the version is empty, and has more

@@ -2,14 +2,13 @@ package selection
 
 import (
 	"io"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -27,7 +26,7 @@ func suiteOf(t *testing.T, cases map[string]string) suite.Suite {
 	t.Helper()
 	t.Setenv("GOFLAGS", "")
 	s := suite.Suite{Dir: t.TempDir(), Stderr: io.Discard}
-	files := map[string]string{
+	files := hermetic.Files{
 		"go.mod": "module example.com/suite\n\ngo 1.26\n",
 		"testenv/testenv.go": `package testenv
 import "testing"
@@ -39,11 +38,7 @@ func New(t *testing.T, name string) { t.Attr("case", name); t.Skip("only lists")
 import ("testing"; "example.com/suite/testenv")
 func TestIt(t *testing.T) { testenv.New(t, ` + name + `) }`
 	}
-	for name, text := range files {
-		file := filepath.Join(s.Dir, name)
-		require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
-		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	}
+	files.Write(t, s.Dir)
 	return s
 }
 
