@@ -16,7 +16,7 @@ import (
 )
 
 // MaxWidth is the maximum width of a table or a help text, so that it fits a CI log.
-const MaxWidth = 120
+const MaxWidth = evidence.Columns
 
 const minWidth = 60
 
