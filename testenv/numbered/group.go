@@ -14,6 +14,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
+// readLimit is how long a handler waits for the group's position and members. The broker may be down.
+const readLimit = time.Second
+
 // group is what a topic has observed of its consumer group.
 type group struct {
 	*commits.Log
@@ -46,6 +49,8 @@ type group struct {
 	// unconfirmed has the times at which redeliveries began while the client's latest commit had no successful response.
 	// unread has the times at which they began while the group's position could not be read.
 	unconfirmed, unread []time.Time
+	// reads has the periods in which a handler waited for the group's state to be read.
+	reads []commits.Read
 	// runs has the runs of redeliveries, by the message with which each began.
 	runs map[history.ID][]redeliveryRun
 }
@@ -68,6 +73,13 @@ func (g *group) noteRedeliveryRun(id history.ID, isRead bool) {
 		g.runs = map[history.ID][]redeliveryRun{}
 	}
 	g.runs[id] = append(g.runs[id], redeliveryRun{at: time.Now(), position: g.Position()})
+}
+
+// noteRead records that a handler has waited for a read since began.
+func (g *group) noteRead(began time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.reads = append(g.reads, commits.Read{Began: began, Ended: time.Now()})
 }
 
 func (g *group) redeliveryRuns() map[history.ID][]redeliveryRun {
@@ -126,10 +138,12 @@ func (t *Topic) beforeHandled(id history.ID) {
 	if previous == earlier { // No run of redeliveries begins or ends with this message.
 		return
 	}
+	defer g.noteRead(time.Now())
+	owners := hooks.Of(t.env)
 	if earlier > 0 {
-		g.noteRedeliveries(hooks.Of(t.env).Leases.Tally().Read())
+		g.noteRedeliveries(owners.Leases.Tally().Read())
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(t.env.Context(), owners.Settings.Scaled(readLimit))
 	defer cancel()
 	isRead := false
 	if !g.unresponsive.Load() {
@@ -147,7 +161,7 @@ func (t *Topic) beforeHandled(id history.ID) {
 
 // noteIfShared asks Kafka for the group's members, and marks the group as shared if it has more than one.
 func (t *Topic) noteIfShared(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	ctx, cancel := context.WithTimeout(ctx, hooks.Of(t.env).Settings.Scaled(readLimit))
 	defer cancel()
 	if t.backend.kind != onKafka {
 		return

@@ -26,6 +26,7 @@ func (t *Topic) observe(topic *check.Topic) commits.Observation {
 	g.mu.Lock()
 	o.Unconfirmed = slices.Clone(g.unconfirmed)
 	o.Unread = slices.Clone(g.unread)
+	o.Reads = slices.Clone(g.reads)
 	g.mu.Unlock()
 	mayBeWorkerPool := t.spec.AnyOrder || t.spec.Keys > 0
 	isSoleKafkaMember := t.backend.kind == onKafka && !g.shared.Load()

@@ -21,6 +21,8 @@ type Observation struct {
 	Unconfirmed []time.Time
 	// Unread has the times at which redeliveries began while the position could not be read.
 	Unread []time.Time
+	// Reads has the periods in which a handler waited for the harness to read the group's state.
+	Reads []Read
 	// Moves has what the client was seen to do with the position of each partition. It may be nil.
 	Moves []tally.Moves
 	// IsUnreadable says that the links cannot read every connection, so that Moves may be incomplete.
@@ -39,6 +41,9 @@ func (o Observation) movesOf(partition int) tally.Moves {
 	}
 	return tally.Moves{}
 }
+
+// Read is a period in which a handler waited for the harness.
+type Read struct{ Began, Ended time.Time }
 
 // Message is a stored message that was handled at least once.
 type Message struct {

@@ -111,10 +111,21 @@ func (o repeatRules) judge(messages []Message, i, k int) (Excuse, commitEvidence
 		return InFlight, ofCommit
 	case slices.ContainsFunc(o.Unconfirmed, isBetween): // The client cannot know that the broker has stored the commit.
 		return Unconfirmed, ofCommit
-	case position > m.Offset+1 || again.Sub(confirmed) > ownCommit:
+	case position > m.Offset+1 || o.clientTime(confirmed, again) > ownCommit:
 		return None, ofCommit
 	}
 	return InFlight, ofTimer
+}
+
+// clientTime returns the time between from and to, without the time that a sequential handler waited for the harness.
+func (o Observation) clientTime(from, to time.Time) time.Duration {
+	left := to.Sub(from)
+	for _, r := range o.Reads {
+		if r.Ended.After(from) && !r.Ended.After(to) {
+			left -= r.Ended.Sub(tally.Later(r.Began, from))
+		}
+	}
+	return left
 }
 
 // undoing returns how a fault has undone the commit of a message before m.Handled[k], or [None]. A reset explains one

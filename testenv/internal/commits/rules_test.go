@@ -23,6 +23,7 @@ var epoch = time.Unix(0, 0)
 //   - "a3" says that the broker has delivered offset 3 again after its acknowledgement.
 //   - "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful response, "unread" that a
 //     handler could not read the position, and "tls" that the links cannot read the client.
+//   - "read" is a read of the harness, for which the handler waits five seconds.
 //   - "fault", "reset", "truncation", "kill" and "delay" are faults that end immediately.
 func observe(script string) Observation {
 	o := Observation{Began: epoch, Partitions: make([][]Message, 1), Moves: make([]tally.Moves, 1), CommitsOffsets: true}
@@ -56,6 +57,9 @@ func observe(script string) Observation {
 			o.Unread = append(o.Unread, now)
 		case "tls":
 			o.IsUnreadable = true
+		case "read":
+			o.Reads = append(o.Reads, Read{Began: now, Ended: now.Add(5 * time.Second)})
+			now = now.Add(5 * time.Second)
 		case "wait":
 			now = now.Add(5 * time.Second)
 		default:
@@ -92,6 +96,11 @@ func TestMessageBelowAConfirmedCommitMustNotArriveAgain(t *testing.T) {
 		"the commit's response was lost":  {"fault h0 h1 c2 unconfirmed h0 h1", false, false},
 		"an earlier response was lost":    {"fault h0 unconfirmed h0 h1 c2 h0 h1", true, false},
 		"confirmed before a lost one":     {"h0 h1 c2 fault h2 c3 unconfirmed h0", true, true},
+		"a timer during a slow read":      {"h0 h1 fault c1 read h0 h1", false, false},
+		"a replay and a slow read":        {"fault h0 c1 wait read h0", true, false},
+		"a slow read before the commit":   {"fault h0 read c1 wait h0", true, false},
+		"a slow read after the replay":    {"fault h0 c1 wait h0 read h1", true, false},
+		"replays and slow reads":          {"fault h0 c1 read h0 h1 c2 read h1", true, false},
 		"before any fault":                {"h0 h1 c2 h0 fault", false, false},
 	} {
 		o := observe(tt.script)
