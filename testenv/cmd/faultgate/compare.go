@@ -140,7 +140,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 			query.Search = search
 			query.Search.SkipsUncompiled = true
 			found, err := query.Matching(c.Context(), preferred...)
-			return found.Cases, found.Listing, exitFor(c, err)
+			return found.Cases, found.Listing, err
 		},
 		Announce: func(k gate.Known) { _, _ = fmt.Fprint(s.Stderr, render.KnownText(k)) },
 		Note:     func(text string) { at.note(c, text) },
@@ -215,9 +215,7 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 	sc.Suite = sc.Suite.WithEnv(sc.Brokers.Settings()...)
 	defer sc.Base.Close()
 	defer sc.Head.Close()
-	if err := sc.Find(c.Context()); errors.As(err, new(explained)) {
-		return err
-	} else if err != nil {
+	if err := sc.Find(c.Context()); err != nil {
 		return unresolved(c, err)
 	}
 	if sc.IsBlocked() {

@@ -170,14 +170,29 @@ func TestRemovedCaseIsInEveryFormat(t *testing.T) {
 	out, _ := says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD", "-within", "10m",
 		"-markdown", dir+"/out.md", "-html", dir+"/out.html", "-junit", dir+"/out.xml")
 	assert.Regexp(t, `removed +│ b/orders`, out)
-	assert.Regexp(t, `tested within 10m: .*; left out: b/orders\n`, out)
+	assert.Regexp(t, `\ntested within 10m: [^;]*\nremoved: b/orders: `, out)
 	assert.True(t, strings.HasSuffix(out, "\nundecided: 2 holds; left out: 1 removed (b/orders)\n"), out)
 	assert.Contains(t, out, "-ignore b/orders")
 	for _, file := range []string{"out.md", "out.html", "out.xml"} {
 		text, err := os.ReadFile(dir + "/" + file)
 		require.NoError(t, err)
-		assert.Contains(t, string(text), "left out: b/orders: the head has deleted it", file)
+		assert.Contains(t, string(text), "removed: b/orders: the head has deleted it", file)
 	}
+}
+
+func TestRemovalOfEverySelectedCaseIsNotReportedAsATypo(t *testing.T) {
+	s := newOwnService(t, ".")
+	s.git("rm", "-qr", "b")
+	_, words := says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD", "-case", "b/orders")
+	assert.Contains(t, words, "removed: b/orders: the head has deleted it")
+	assert.NotContains(t, words, "matches none")
+
+	_, words = says(t, results.ExitNothingRan, "compare", "-own", "-base", "HEAD", "-case", "b/odrers")
+	assert.Contains(t, words, "matches none")
+
+	s.git("rm", "-qr", "a")
+	_, words = says(t, results.ExitEnvironment, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, words, "removed: a/orders, b/orders: ")
 }
 
 func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {

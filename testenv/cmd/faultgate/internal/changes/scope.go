@@ -5,6 +5,7 @@ package changes
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -42,7 +43,7 @@ type Scope struct {
 	Quick, FailFast bool
 	Within          time.Duration
 	// List returns the selected cases of a search, and the listing that has them. It may keep only the cases of the
-	// preferred clients, if they have any.
+	// preferred clients, if they have any. If nothing is selected, the error is a [results.NothingError].
 	List func(s suite.Suite, search suite.Search, preferred []string) (results.Catalogue, suite.Listing, error)
 	// Pattern is the value of --case.
 	Pattern *regexp.Regexp
@@ -102,6 +103,9 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 	sc.tested, parts = sc.Suite.ClientsInSource(ctx)
 	if sc.Own || sc.tested == nil {
 		sc.cases, sc.listing, err = sc.List(sc.Suite, suite.Search{}, nil)
+		if errors.As(err, new(results.NothingError)) && sc.OwnCode {
+			return cmp.Or(sc.removedCasesError(ctx), err)
+		}
 		if err != nil {
 			return err
 		}

@@ -3,10 +3,12 @@ package changes
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/comparison"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -105,6 +107,25 @@ func (sc *Scope) listBase(ctx context.Context, base *comparison.Side) (results.C
 	base.Unlisted = onBase.Uncompiled
 	sc.listing = sc.listing.WithCasesOf(onBase)
 	return onBase.Cases, nil
+}
+
+// removedCasesError explains why the head has no selected case. It returns an error that names the selected cases of the
+// base, or nil if the base has none either.
+func (sc *Scope) removedCasesError(ctx context.Context) error {
+	if sc.Base.Commit == "" && (!sc.Base.InPlace() || sc.Base.Dir() == sc.Head.Dir()) {
+		return nil // The base has no source of its own.
+	}
+	onBase, err := sc.casesInSourceOfBase(ctx, &comparison.Side{})
+	if err != nil {
+		return results.EnvironmentError{Err: fmt.Errorf("the head has no selected case, and those of the base are unknown: %w", err)}
+	}
+	removed := seq.Map(onBase.Matching(sc.Pattern), func(e results.Entry) string { return e.Case })
+	if len(removed) == 0 {
+		return nil
+	}
+	slices.Sort(removed)
+	const advice = "No selected case is left to compare. Undo that edit, or select a case that the head has."
+	return results.EnvironmentError{Err: fmt.Errorf("%s\n%s", gate.DescribeRemoved(removed), advice)}
 }
 
 // sideClients is like [build.clients], but replaces each directory with its version on side (see

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
@@ -315,6 +316,20 @@ func TestOnlyAChangeOfTestsAloneOrIgnoreGivesUpACase(t *testing.T) {
 			assert.NotEmpty(t, ignored.Ignored[0].Hidden, what)
 		}
 	}
+}
+
+func TestEachReasonForLeavingOutCasesHasOneLine(t *testing.T) {
+	pr := edited(refundsCase, deletes)
+	pr.head[ordersCase].takes = time.Hour
+	pr.head[paymentsCase].takes = time.Hour
+	pr.flags = func(p *Plan) {
+		p.InCore = func(e results.Entry) bool { return e.Case == ordersCase }
+	}
+	lines := pr.compare(t).Remarks()
+	require.Len(t, lines, 3, strings.Join(lines, "\n"))
+	assert.Equal(t, "tested within 5m: nothing; left out: core, other cases", lines[0])
+	assert.Regexp(t, "^removed: own/refunds: ", lines[1])
+	assert.Regexp(t, "^not finished: own/orders, own/payments: ", lines[2])
 }
 
 func TestIgnoreDoesNotAcceptAFailureThatIsNotListed(t *testing.T) {

@@ -109,6 +109,7 @@ func Decide(r Results, p Policy) *Comparison {
 	if p.Limit != nil {
 		c.Limit = c.account(r, *p.Limit)
 		c.Limit.AlsoLeftOut = c.leftOutBesidesStages(p.IsPartial)
+		c.Limit.hasLeftOutCases = len(c.LeftOut) > 0
 	}
 	return c
 }

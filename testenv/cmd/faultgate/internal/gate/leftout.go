@@ -69,14 +69,22 @@ func (o LeftOut) Name() string { return o.Case + seq.When(o.Test != "", " ("+o.T
 // maxNamed limits the cases that a line names.
 const maxNamed = 12
 
-// DescribeLeftOut returns a sentence about cases that are left out for the same reason, with the same consequence.
+// DescribeRemoved returns a sentence about cases that the head has removed.
+func DescribeRemoved(cases []string) string { return Removed.describe(cases) }
+
+func (o Gap) describe(names []string) string {
+	return fmt.Sprintf("%s: %s: %s", o, strings.Join(names, ", "), gapReasons[o])
+}
+
+// DescribeLeftOut returns a sentence about cases that are left out for the same reason. If the head has given them up,
+// they must also have the same consequence.
 func DescribeLeftOut(group ...LeftOut) string {
 	names := seq.Map(group, LeftOut.Name)
 	if more := len(names) - maxNamed; more > 1 {
 		names = append(names[:maxNamed], fmt.Sprintf("and %d more, which --json names", more))
 	}
 	first := group[0]
-	text := fmt.Sprintf("left out: %s: %s", strings.Join(names, ", "), first.Reason)
+	text := first.Why.describe(names)
 	switch {
 	case !first.Why.isByHead():
 		return text
@@ -92,7 +100,12 @@ func DescribeLeftOut(group ...LeftOut) string {
 
 // leftOutLines returns the remarks on the cases that are left out.
 func (c *Comparison) leftOutLines() []string {
-	groups := seq.Group(c.LeftOut, func(o LeftOut) LeftOut { return LeftOut{Why: o.Why, Required: o.Required, Ignored: o.Ignored} })
+	groups := seq.Group(c.LeftOut, func(o LeftOut) LeftOut {
+		if !o.Why.isByHead() {
+			return LeftOut{Why: o.Why}
+		}
+		return LeftOut{Why: o.Why, Required: o.Required, Ignored: o.Ignored}
+	})
 	return seq.Map(groups, func(group []LeftOut) string { return DescribeLeftOut(group...) })
 }
 
@@ -134,15 +147,12 @@ func (c *Comparison) lacksRequiredCase() bool {
 	return slices.ContainsFunc(c.LeftOut, func(o LeftOut) bool { return o.Required })
 }
 
-// leftOutBesidesStages names what the stages of a time limit do not count as left out. isPartial means that the notes
-// name something as not tested.
-func (c *Comparison) leftOutBesidesStages(isPartial bool) (parts []string) {
-	if others := seq.Filter(c.LeftOut, func(o LeftOut) bool { return o.Why != NotFinished }); len(others) > 0 {
-		parts = append(parts, briefNames(others))
-	}
+// leftOutBesidesStages names what is left out, although neither the stages of a time limit nor c.LeftOut count it.
+// isPartial means that the notes name something as not tested.
+func (c *Comparison) leftOutBesidesStages(isPartial bool) []string {
 	hasUntested := len(c.Untested)+len(c.Uncompiled) > 0 || c.has(NotTested) || slices.ContainsFunc(c.Changes, Change.missedFault)
 	if isPartial || hasUntested || c.has(NotRun) && len(c.LeftOut) == 0 {
-		parts = append(parts, "what is reported as not run or not tested")
+		return []string{"what is reported as not run or not tested"}
 	}
-	return parts
+	return nil
 }

@@ -18,8 +18,11 @@ type TimeLimit struct {
 	Stages   []Stage `json:"stages"`
 	// NeedsMS estimates the limit that a decision needs. It is zero if the time was enough.
 	NeedsMS int64 `json:"needs_ms,omitempty"`
-	// AlsoLeftOut names the omissions that the counts of the stages do not show.
+	// AlsoLeftOut names the omissions that neither the counts of the stages nor [Comparison.LeftOut] show.
 	AlsoLeftOut []string `json:"also_left_out,omitempty"`
+
+	// hasLeftOutCases reports whether other lines of the result name cases that are left out.
+	hasLeftOutCases bool
 }
 
 // Stage is a group of cases with the same priority.
@@ -44,7 +47,7 @@ func (l *TimeLimit) Advice() string {
 	return fmt.Sprintf("%s was too short: a decision needs about --within %s", shortDuration(l.WithinMS), shortDuration(l.NeedsMS))
 }
 
-// String says in one line what ran and what did not.
+// String says in one line which stages ran and which did not.
 func (l *TimeLimit) String() string {
 	var ran, left []string
 	for _, s := range l.Stages {
@@ -63,8 +66,11 @@ func (l *TimeLimit) String() string {
 		}
 	}
 	left = append(left, l.AlsoLeftOut...)
-	return fmt.Sprintf("tested within %s: %s; left out: %s", shortDuration(l.WithinMS),
-		cmp.Or(strings.Join(ran, ", "), "nothing"), cmp.Or(strings.Join(left, ", "), "nothing"))
+	tested := fmt.Sprintf("tested within %s: %s", shortDuration(l.WithinMS), cmp.Or(strings.Join(ran, ", "), "nothing"))
+	if len(left) == 0 && l.hasLeftOutCases {
+		return tested
+	}
+	return tested + "; left out: " + cmp.Or(strings.Join(left, ", "), "nothing")
 }
 
 // shortDuration returns "5m" in place of "5m0s".
