@@ -2,6 +2,7 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/broker"
@@ -160,19 +162,38 @@ const freezeLimit = 5 * time.Second
 func awaitFrozen(ctx context.Context, pid int) error {
 	ctx, cancel := context.WithTimeout(ctx, freezeLimit)
 	defer cancel()
-	for !frozen(pid) || !platform.Linux && !stopped(ctx, pid) {
-		if !poll.Sleep(ctx, time.Millisecond) {
-			return fmt.Errorf("wait until process %d is stopped: %w", pid, context.Cause(ctx))
+	for {
+		isFrozen, err := frozen(ctx, pid)
+		if isFrozen {
+			return nil
+		}
+		if err != nil || !poll.Sleep(ctx, time.Millisecond) {
+			return fmt.Errorf("wait until process %d is stopped: %w", pid, cmp.Or(context.Cause(ctx), err))
 		}
 	}
-	return nil
 }
 
-// frozen reports whether all threads are stopped. It also returns true without /proc, and after the process has exited.
-func frozen(pid int) bool { return strings.Trim(platform.ThreadStates(pid), "T") == "" }
-
-// stopped uses ps to report whether a process is frozen or has exited, for systems without /proc.
-func stopped(ctx context.Context, pid int) bool {
+// frozen reports whether all threads of a process are stopped, or the process has exited. Without /proc, it runs ps.
+func frozen(ctx context.Context, pid int) (bool, error) {
+	if platform.Linux {
+		return strings.Trim(platform.ThreadStates(pid), "T") == "", nil
+	}
 	state, err := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output()
-	return err != nil || bytes.ContainsAny(state, "TZ")
+	switch {
+	case err == nil:
+		return bytes.ContainsAny(state, "TZ"), nil
+	case hasExited(pid): // ps exits with 1 for an unknown process, but also for other errors.
+		return true, nil
+	}
+	return false, fmt.Errorf("run ps: %w", err)
+}
+
+// hasExited reports whether no process has this ID.
+func hasExited(pid int) bool {
+	p, err := os.FindProcess(pid)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = p.Release() }()
+	return errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
 }
