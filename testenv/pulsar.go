@@ -186,7 +186,8 @@ type PulsarTopicStats struct {
 // TopicStats returns a topic's statistics, with the precise backlog.
 func (p *Pulsar) TopicStats(ctx context.Context, topic string) (PulsarTopicStats, error) {
 	var s PulsarTopicStats
-	return s, p.Admin(ctx, http.MethodGet, pulsar.TopicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
+	err := p.Admin(ctx, http.MethodGet, pulsar.TopicPath(topic)+"/stats?getPreciseBacklog=true", nil, &s)
+	return s, err
 }
 
 // Node returns one broker, with faults that hit it alone. IDs count from 1.

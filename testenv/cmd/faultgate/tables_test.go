@@ -101,7 +101,8 @@ var listed = sync.OnceValues(func() (cases results.Catalogue, err error) {
 	if code := Main([]string{"list", "-json", "-packages", "github.com/brokerfault/brokerfault/..."}, &out, &words); code != 0 {
 		return nil, errors.New(words.String())
 	}
-	return cases, json.Unmarshal(out.Bytes(), &cases)
+	err = json.Unmarshal(out.Bytes(), &cases)
+	return cases, err
 })
 
 // upToDate compares the text between two markers of a file with the expected text, or writes it
