@@ -228,9 +228,7 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 		if k.control.Opaque() {
 			found = k.loggedRejection(id, times)
 		} else {
-			limited, cancel := context.WithTimeout(ctx, k.nodes.Scaled(versionsLimit))
-			accepted, err := kafka.AcceptedVersions(limited, k.control.Admin(id), cmp.Or(upgraded.Release, k.control.Version))
-			cancel()
+			accepted, err := k.acceptedVersions(ctx, id)
 			if err == nil {
 				found = k.sent.at(k.control.Link(id)).Unsupported(accepted, upgraded.At, times)
 			}
@@ -240,6 +238,15 @@ func (k *Kafka) rejection(ctx context.Context, times int) string {
 		}
 	}
 	return ""
+}
+
+func (k *Kafka) acceptedVersions(ctx context.Context, id int) (kafka.Versions, error) {
+	ctx, cancel := context.WithTimeout(ctx, k.nodes.Scaled(versionsLimit))
+	defer cancel()
+	if k.nodes.IsAttached() {
+		return k.nodes.Attached().KafkaVersions(ctx, id)
+	}
+	return kafka.AcceptedVersions(ctx, k.control.Admin(id), cmp.Or(k.nodes.Upgraded().Release, k.control.Version))
 }
 
 // loggedRejection looks for a rejection in the broker's log, for links that see only encrypted bytes. Their cluster is

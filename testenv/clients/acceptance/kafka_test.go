@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
@@ -153,6 +154,39 @@ func TestFailureOnAnAttachedBrokerMatchesNoBugOfARelease(t *testing.T) {
 	assert.Equal(t, "attached", o.attrs["broker_version"])
 	assert.Empty(t, o.attrs["known_bad"])
 	assert.NotRegexp(t, `BROKERFAULT_BACKEND|(^| )=|''`, o.attrs["replay"])
+}
+
+// The client sends a version above the highest that the links offer, so only the broker's own list shows whether it is supported.
+func TestUnsupportedRequestToAnAttachedBrokerIsAnIncompatibility(t *testing.T) {
+	t.Parallel()
+	const sent = 50
+	run := func(newest int16) *outcome {
+		fake, a := newFake(t, kfake.NumBrokers(1))
+		fake.ControlKey(kmsg.ApiVersions.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+			fake.KeepControl()
+			keys := []kmsg.ApiVersionsResponseApiKey{
+				{ApiKey: kmsg.Metadata.Int16(), MaxVersion: 12},
+				{ApiKey: kmsg.FindCoordinator.Int16(), MaxVersion: newest},
+			}
+			return &kmsg.ApiVersionsResponse{Version: r.GetVersion(), ApiKeys: keys}, nil, true
+		})
+		return runCase(t, kgo.NewClient, func(env *testenv.Env) {
+			k := env.AttachKafka(a)
+			env.Check("the client finds its coordinator", func(ctx context.Context) error {
+				// In both runs, kfake closes the connection.
+				_, err := kafka.RoundTrip(ctx, k.Addresses()[0], &kmsg.FindCoordinatorRequest{Version: sent})
+				return err
+			})
+		})
+	}
+
+	unsupported := run(4)
+	unsupported.requireVerdict("not recovered", "the broker rejects FindCoordinator v50 and accepts v0 to v4")
+	assert.Contains(t, unsupported.attrs["failed_checks"], `"symptom":"incompatible"`)
+
+	supported := run(sent)
+	supported.requireVerdict("environment", "")
+	assert.NotContains(t, supported.text.String(), "the broker rejects")
 }
 
 func TestFaultsFollowNodesThatJoinAndLeave(t *testing.T) {

@@ -32,6 +32,11 @@ func AcceptedVersions(ctx context.Context, address, version string) (Versions, e
 	if err := explained(listed.ErrorCode, nil); err != nil {
 		return nil, err
 	}
+	return VersionsIn(listed, version), nil
+}
+
+// VersionsIn returns the Versions that a broker of the given release accepts, according to its response.
+func VersionsIn(listed *kmsg.ApiVersionsResponse, version string) Versions {
 	all := Versions{}
 	for _, api := range listed.ApiKeys {
 		if api.ApiKey == kmsg.Produce.Int16() && !dist.Before(version, 4) {
@@ -40,7 +45,7 @@ func AcceptedVersions(ctx context.Context, address, version string) (Versions, e
 		}
 		all[api.ApiKey] = [2]int16{api.MinVersion, api.MaxVersion}
 	}
-	return all, nil
+	return all
 }
 
 // Requests records the version of the latest request of each API that clients send to one broker. The zero value

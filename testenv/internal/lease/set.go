@@ -221,7 +221,8 @@ const RejectionRepeats = 3
 // Rejection describes a request that the broker does not support, and that clients have sent at least the given number of
 // times. It returns "" if there is none.
 func (l *Lease) Rejection(ctx context.Context, times int) string {
-	if l.plan.Rejection == nil || !l.active {
+	isRunning := l.active || l.IsAttached()
+	if l.plan.Rejection == nil || !isRunning {
 		return ""
 	}
 	return l.plan.Rejection(ctx, times)

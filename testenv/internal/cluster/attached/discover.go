@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -32,6 +33,8 @@ type listing struct {
 	serves bool
 	// release is set only for Kafka: see [Cluster.KafkaRelease].
 	release string
+	// versions is set only for Kafka: see [Cluster.KafkaVersions].
+	versions kafka.Versions
 }
 
 // discover returns the nodes that the cluster has now, each of which has responded.

@@ -51,6 +51,18 @@ func Kafka(s Spec, security *kafka.Security, faults func(*link.Link) link.Inspec
 // requests, and does not identify the broker.
 func (c *Cluster) KafkaRelease() string { return c.first.release }
 
+// KafkaVersions asks a broker which API versions it accepts. It connects directly, because the links cap the versions
+// that a broker lists, but still forward requests of newer versions.
+func (c *Cluster) KafkaVersions(ctx context.Context, id int) (kafka.Versions, error) {
+	for _, n := range c.Nodes() {
+		if n.ID == id {
+			l, err := c.listNodes(ctx, n.target())
+			return l.versions, err
+		}
+	}
+	return nil, fmt.Errorf("the cluster has no broker %d", id)
+}
+
 // releases maps versions of Metadata to the first release that has them, oldest first.
 var releases = []struct {
 	metadata int16
@@ -62,7 +74,8 @@ func listKafkaNodes(conn net.Conn, mechanism sasl.Mechanism) (l listing, err err
 	if err != nil {
 		return l, err
 	}
-	for _, api := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
+	listed := response.(*kmsg.ApiVersionsResponse)
+	for _, api := range listed.ApiKeys {
 		for _, r := range releases {
 			if api.ApiKey == kmsg.Metadata.Int16() && api.MaxVersion >= r.metadata {
 				l.release = r.name
@@ -72,6 +85,7 @@ func listKafkaNodes(conn net.Conn, mechanism sasl.Mechanism) (l listing, err err
 	if l.release == "" {
 		return l, fmt.Errorf("%w: it is a controller, or older than Kafka 1.0", errRejected)
 	}
+	l.versions = kafka.VersionsIn(listed, l.release)
 	if err := kafka.Authenticate(conn, mechanism); err != nil {
 		return l, fmt.Errorf("%w: %w", errRejected, err)
 	}
