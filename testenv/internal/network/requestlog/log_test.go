@@ -215,6 +215,17 @@ func TestRowsShowWhatHasChangedSinceTheFault(t *testing.T) {
 	}
 }
 
+func TestOnlyAnErrorOfTheBrokerMakesALookupFail(t *testing.T) {
+	for outcome, isShown := range map[string]bool{
+		"NOT_LEADER": true, ConnectionEnded: false, ProducerClosed: false, Canceled: false, ResponseDropped: false, UnknownOutcome: false,
+	} {
+		l := new(Log)
+		l.BeginFault("a kill")
+		l.Open("", new(connection)).Ask(lookup, Position{}).End(Result{Error: outcome})
+		assert.Equal(t, isShown, l.Rows(nil, Failure{}) != "", outcome)
+	}
+}
+
 func TestRowsOfACaseWithoutAFaultHaveTheSendsBeforeItsWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := new(Log)

@@ -62,9 +62,10 @@ const (
 	UnknownOutcome  = "an unknown outcome"
 )
 
-// isRejection reports whether a [Result.Error] says that a request has failed, and not just that its response is missing.
+// isRejection reports whether a [Result.Error] says that a request has failed, and not just that its response is missing
+// or unread.
 func isRejection(outcome string) bool {
-	return !slices.Contains([]string{"", ConnectionEnded, ProducerClosed, Canceled, ResponseDropped}, outcome)
+	return !slices.Contains([]string{"", ConnectionEnded, ProducerClosed, Canceled, ResponseDropped, UnknownOutcome}, outcome)
 }
 
 // Result is what a response has carried. The zero value is a success.
