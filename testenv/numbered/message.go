@@ -61,7 +61,7 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 
 // stepsOf returns what the links have seen of a message. It is empty if they cannot attribute that to the group.
 func (f facts) stepsOf(m check.Placed) (steps []step) {
-	trail := f.trail(m)
+	trail := f.ownTrail(m)
 	if f.kind == onKafka && !f.hides {
 		if trail.Deliveries == 0 && trail.To == 0 {
 			return nil

@@ -65,6 +65,14 @@ func (f facts) trail(m check.Placed) tally.Trail {
 	return f.partitions[m.Partition].demand.Trail(m.Offset)
 }
 
+// ownTrail is like [facts.trail], but is zero if another reader may have fetched the message in place of the group.
+func (f facts) ownTrail(m check.Placed) tally.Trail {
+	if f.partitions[m.Partition].demand.HasStranger {
+		return tally.Trail{}
+	}
+	return f.trail(m)
+}
+
 func act(format string, args ...any) verdict.Signs {
 	return verdict.Signs{ClientAct: fmt.Sprintf(format, args...)}
 }
@@ -86,7 +94,7 @@ func (f facts) idleSince(t time.Time) time.Duration { return f.window.Now.Sub(t)
 func (f facts) ofLoss(missing []check.Placed) (s verdict.Signs) {
 	for _, messages := range seq.Group(missing, partitionOf) {
 		m := messages[0]
-		switch trail := f.trail(m); {
+		switch trail := f.ownTrail(m); {
 		case f.isDiscarded(messages):
 			s = s.Or(act("it has deleted its subscription, and subscribed again at the latest message"))
 		case trail.IsHeld && !f.usesRetries: // A consumer acknowledges a message that it has put into its retry topic.
@@ -136,7 +144,7 @@ func (f facts) ofStall(missing []check.Placed) (s verdict.Signs) {
 	for _, messages := range partitions {
 		// A consumer may wait for the rest of a batch. On Pulsar, withholding shows whether it has asked for that.
 		hasAll := f.kind == onPulsar || f.trail(messages[len(messages)-1]).IsHeld
-		if !f.hides && !f.usesRetries && hasAll && f.trail(messages[0]).IsHeld {
+		if !f.hides && !f.usesRetries && hasAll && f.ownTrail(messages[0]).IsHeld {
 			return unhandled(messages[0])
 		}
 	}

@@ -89,6 +89,7 @@ func unreadable(f *facts)  { f.requests.Unreadable = true }
 func usesRetries(f *facts) { f.usesRetries = true }
 func disturbed(f *facts)   { f.isUndisturbed = false }
 func hasRival(f *facts)    { f.members = 2 }
+func hasStranger(f *facts) { f.partitions[0].demand.HasStranger = true }
 
 // accusations maps a name to facts, and to the sentence about the client that a rule must find in them, if any.
 type accusations map[string]struct {
@@ -120,6 +121,7 @@ func TestLossIsTheClientsIfItHasReceivedOrSkippedTheMessage(t *testing.T) {
 		"it is asked for again":      {factsOf(onKafka, fetched(0, 9), fetched(3, 3)), ""},
 		"its offset may be reused":   {factsOf(onKafka, fetched(0, 9), func(f *facts) { f.firstGone = 1 }), ""},
 		"a connection is unreadable": {factsOf(onKafka, fetched(0, 9), unreadable), ""},
+		"another reader may have it": {factsOf(onKafka, fetched(0, 9), hasStranger), ""},
 		"a fetch has skipped it": {
 			factsOf(onKafka, fetched(0, 3), fetched(8, 9)), "it has fetched offset 8 of partition 0 instead of 3",
 		},
@@ -200,6 +202,12 @@ func TestStallIsTheClientsIfNothingKeepsItFromAsking(t *testing.T) {
 		"another subscription grants none": {factsOf(onPulsar, lacksPermits(tally.Source{Group: "audit", Topic: "orders"})), ""},
 		"RocketMQ has delivered it once":   {factsOf(onRocketMQ, polls, got(5, tally.Message{Deliveries: 1, Due: at(15)})), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofStall(placed(5, 6)) })
+}
+
+func TestMessageThatAnotherReaderMayHaveFetchedIsNotTheGroups(t *testing.T) {
+	f := factsOf(onKafka, fetched(0, 3), fetched(4, 9), hasStranger)
+	assert.Zero(t, f.ofStall(placed(5)))
+	assert.Empty(t, f.stepsOf(placed(3)[0]))
 }
 
 func TestRepeatIsTheClientsIfItHasCausedIt(t *testing.T) {

@@ -144,6 +144,9 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 			}
 		}
 	}
+	if key == ConsumerGroupHeartbeat && decoded != nil {
+		c.NoteMemberEpoch(asked.number)
+	}
 	isStale := asked.number > 0 && c.UseGeneration(asked.String(), kind)
 	parts := partsOfRequest(c, decoded)
 	q := c.Await(correlationID(frame[requestBytes-4:]), kind, func(q *tally.Request, frame []byte) {

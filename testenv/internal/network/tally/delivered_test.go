@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
@@ -38,6 +40,42 @@ func TestOnlyAWholeBatchProvesTheDeliveryOfAnOffset(t *testing.T) {
 	} {
 		d := exchange(t, kafkaframes.Tally, tt.frames...).Demand("g", tally.Partition{Topic: "t"})
 		assert.Equal(t, []bool{tt.holds, tt.hasMet, tt.omits}, []bool{d.Holds(7), d.HasMet(7), d.Omits(7)}, name)
+	}
+}
+
+func TestFetchAfterTheMemberHasLeftIsNotItsGroups(t *testing.T) {
+	beat := func(epoch int32) kmsg.Request {
+		return &kmsg.ConsumerGroupHeartbeatRequest{Group: "billing", MemberEpoch: epoch}
+	}
+	join := &kmsg.JoinGroupRequest{Group: "billing"}
+	leave := &kmsg.LeaveGroupRequest{Group: "billing"}
+	for name, tt := range map[string]struct {
+		membership []kmsg.Request
+		isOfGroup  bool
+	}{
+		"the member reconnects":          {[]kmsg.Request{join}, true},
+		"it has left":                    {[]kmsg.Request{leave}, false},
+		"it has left and rejoined":       {[]kmsg.Request{leave, join}, true},
+		"a member of KIP-848 reconnects": {[]kmsg.Request{beat(3)}, true},
+		"that member has left":           {[]kmsg.Request{beat(3), beat(-1)}, false},
+		"a static one has left":          {[]kmsg.Request{beat(3), beat(-2)}, false},
+		"that member has rejoined":       {[]kmsg.Request{beat(-1), beat(0)}, true},
+	} {
+		counted := new(tally.Tally)
+		connect := func(frames [][]byte) {
+			w := framingtest.Through(t, counted.Tap(kafkaframes.Tally, link.Unchanged))
+			for i, frame := range frames {
+				[]link.Filter{w.Up, w.Down}[i%2].Pass(frame)
+			}
+			w.Up.End()
+		}
+		connect(groupFrames("p-1 f0"))
+		for _, request := range tt.membership {
+			connect([][]byte{kafkaRequest(request)})
+		}
+		connect(groupFrames("f5"))
+		d := counted.Demand("billing", orders)
+		assert.Equal(t, tt.isOfGroup, d.Trail(7).IsHeld && !d.HasStranger, name)
 	}
 }
 

@@ -66,6 +66,9 @@ type Demand struct {
 	Batches []Run
 	// Thinned has the parts of the runs whose batches may lack offsets.
 	Thinned []Run
+	// HasStranger says that a new connection has fetched after a member had left its group of KIP-848, so a run may be
+	// another reader's. The runs are kept, because a partition without any has more excuses for missing messages.
+	HasStranger bool
 	// HasGroup says that the group has sent a request about the partition. Confirmed is then its latest successful commit,
 	// and Highest is the highest one that it has asked for.
 	HasGroup           bool
@@ -81,7 +84,7 @@ func (t *Tally) Demand(group string, p Partition) Demand {
 	if l == nil || k.runs >= maxRuns || t.summary.Unreadable {
 		return Demand{}
 	}
-	d := Demand{Asked: l.asked}
+	d := Demand{Asked: l.asked, HasStranger: l.hasStranger}
 	if r := l.latest(); r != nil {
 		d.Offset = r.To
 	}

@@ -26,6 +26,8 @@ type partitions struct {
 	// assignment is the latest one of any classic group, and assigned is its time.
 	assignment []Partition
 	assigned   time.Time
+	// hasLeft says that the latest heartbeat of KIP-848 has left its group.
+	hasLeft bool
 }
 
 type partitionLog struct {
@@ -42,7 +44,9 @@ type partitionLog struct {
 	// isMixed says that the runs are not the choices of one consumer: two connections have fetched concurrently, a
 	// new one has fetched after the member had left its group, or a response has told a consumer to leave its offset.
 	isMixed bool
-	groups  map[string]*position
+	// hasStranger is [Demand.HasStranger].
+	hasStranger bool
+	groups      map[string]*position
 }
 
 // Run is a range of offsets that was delivered without a gap.
@@ -111,8 +115,9 @@ func (c *Conn) TopicName(id [16]byte) (name string) {
 func (c *Conn) Fetch(p Partition, offset int64) {
 	c.updateLog(p, func(t *Tally, l *partitionLog) {
 		hasRival := l.fetcher != c && t.kafka.fetchers[l.fetcher] && l.fetcher.node == c.node
-		isOfStranger := l.fetcher != c && len(l.groups) > 0 && t.hasLeftGroup()
-		l.isMixed = l.isMixed || hasRival || isOfStranger
+		succeedsMember := l.fetcher != c && len(l.groups) > 0
+		l.isMixed = l.isMixed || hasRival || succeedsMember && t.hasLeftGroup()
+		l.hasStranger = l.hasStranger || succeedsMember && t.kafka.hasLeft
 		l.asked = time.Now()
 		l.fetcher = c
 		t.kafka.fetchers[c] = true
@@ -145,6 +150,11 @@ func (t *Tally) hasLeftGroup() bool {
 		asked[kind.Name] = e.Asked
 	}
 	return asked["LeaveGroup"].After(asked["JoinGroup"])
+}
+
+// NoteMemberEpoch notes the epoch in a heartbeat of KIP-848. A member leaves its group with a negative one.
+func (c *Conn) NoteMemberEpoch(epoch int64) {
+	c.update(func(t *Tally, _ time.Time) { t.kafka.hasLeft = epoch < 0 })
 }
 
 // DeliverRange notes a batch with the offsets first to last, unless a fault drops the response.

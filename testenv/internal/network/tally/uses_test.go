@@ -94,3 +94,14 @@ func TestWhatAFaultDropsIsNoSuccessInTheLog(t *testing.T) {
 		assert.Contains(t, counted.Rows(requestlog.Failure{}), "1 got a command that the fault dropped")
 	})
 }
+
+func TestBatchThatAFaultDropsIsNotDelivered(t *testing.T) {
+	orders := Partition{Topic: "orders"}
+	for drops, deliveries := range map[bool]int{false: 1, true: 0} {
+		counted := new(Tally)
+		c := counted.connect(link.Condition{DropsResponses: drops})
+		c.Fetch(orders, 5)
+		c.DeliverRange(orders, 5, 9)
+		assert.Equal(t, deliveries, counted.Demand("billing", orders).Trail(7).Deliveries, "the fault drops responses: %v", drops)
+	}
+}
