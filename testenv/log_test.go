@@ -75,6 +75,19 @@ func TestFailureSaysWhenAFunctionOfGoHasReturned(t *testing.T) {
 	assert.Equal(t, 1, strings.Count(d.text(), "returned at"))
 }
 
+func TestNoRecordOfAStallCallsUnreadMessagesLost(t *testing.T) {
+	var timeline strings.Builder
+	d, labels := afterFault(t, Case{}, func(e *Env) {
+		defer func() { _, _ = e.record.Timeline().WriteTo(&timeline) }()
+		e.Named("consumer/complete").Within("it reads all records", time.Minute, hasRead(1))
+	})
+	require.Equal(t, []string{"stall in consumer/complete"}, labels)
+	for _, text := range []string{timeline.String(), d.attrs["reason"]} {
+		assert.Contains(t, text, "acknowledged but not consumed")
+		assert.NotContains(t, text, "lost")
+	}
+}
+
 func waitInHelper(done chan struct{}) { <-done }
 
 func TestFailureNamesOnlyTheCallsOfItsOwnRun(t *testing.T) {

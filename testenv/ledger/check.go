@@ -157,19 +157,24 @@ func (e *Error) Behind() string { return e.text("acknowledged but not consumed")
 
 func (e *Error) text(missing string) string {
 	var kinds []string
-	kinds = describe(kinds, missing, e.Lost)
-	kinds = describe(kinds, "repeated", e.Repeated)
-	kinds = describe(kinds, "out of order", e.Late)
-	kinds = describe(kinds, "never sent", e.NeverSent)
+	kinds = describe(kinds, missing, e.Lost, Message.marked)
+	kinds = describe(kinds, "repeated", e.Repeated, Message.marked)
+	kinds = describe(kinds, "out of order", e.Late, Late.marked)
+	kinds = describe(kinds, "never sent", e.NeverSent, Message.marked)
 	return "messages " + strings.Join(kinds, "; ")
 }
 
-func describe[M fmt.Stringer](kinds []string, kind string, messages []M) []string {
+// marked is like String, but puts a # before each number, so that it does not look like a count or an offset.
+func (m Message) marked() string { return "#" + m.String() }
+
+func (l Late) marked() string { return fmt.Sprintf("%s after #%d", l.Message.marked(), l.After) }
+
+func describe[M any](kinds []string, kind string, messages []M, name func(M) string) []string {
 	const shown = 5
 	if len(messages) == 0 {
 		return kinds
 	}
-	names := seq.Map(messages[:min(shown, len(messages))], M.String)
+	names := seq.Map(messages[:min(shown, len(messages))], name)
 	if len(messages) > shown {
 		names = append(names, "...")
 	}

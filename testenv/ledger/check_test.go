@@ -34,21 +34,21 @@ func TestCheckFindsWhatBreaksAPromise(t *testing.T) {
 	}{
 		{"all that was acknowledged", []int{1, 2, 3, 4, 5}, Limits{}, ""},
 		{"failed and pending ones too", []int{1, 2, 3, 4, 5, 6, 7}, Limits{}, ""},
-		{"one is missing", []int{1, 2, 4, 5}, Limits{}, "messages acknowledged but lost: 1 (3)"},
+		{"one is missing", []int{1, 2, 4, 5}, Limits{}, "messages acknowledged but lost: 1 (#3)"},
 		{"one is missing where it may", []int{1, 2, 4, 5}, Limits{MayLose: true}, ""},
-		{"nothing came", nil, Limits{}, "messages acknowledged but lost: 5 (1, 2, 3, 4, 5)"},
-		{"one came twice", []int{1, 2, 2, 3, 4, 5}, Limits{}, "messages repeated: 1 (2)"},
+		{"nothing came", nil, Limits{}, "messages acknowledged but lost: 5 (#1, #2, #3, #4, #5)"},
+		{"one came twice", []int{1, 2, 2, 3, 4, 5}, Limits{}, "messages repeated: 1 (#2)"},
 		{"one came twice in place", []int{1, 2, 2, 3, 4, 5}, Limits{Repeats: InPlace}, ""},
-		{"one came twice out of place", []int{1, 2, 3, 2, 4, 5}, Limits{Repeats: InPlace}, "messages repeated: 1 (2)"},
+		{"one came twice out of place", []int{1, 2, 3, 2, 4, 5}, Limits{Repeats: InPlace}, "messages repeated: 1 (#2)"},
 		{"one came twice anywhere", []int{1, 2, 3, 4, 5, 2}, Limits{Repeats: Anywhere}, ""},
-		{"two changed places", []int{1, 3, 2, 4, 5}, Limits{}, "messages out of order: 1 (2 after 3)"},
+		{"two changed places", []int{1, 3, 2, 4, 5}, Limits{}, "messages out of order: 1 (#2 after #3)"},
 		{"two changed places where they may", []int{1, 3, 2, 4, 5}, Limits{AnyOrder: true}, ""},
-		{"repeats excuse no order", []int{1, 3, 2, 4, 5}, Limits{Repeats: Anywhere}, "messages out of order: 1 (2 after 3)"},
-		{"a failed one came twice", []int{1, 2, 3, 4, 5, 6, 6}, Limits{}, "messages repeated: 1 (6)"},
+		{"repeats excuse no order", []int{1, 3, 2, 4, 5}, Limits{Repeats: Anywhere}, "messages out of order: 1 (#2 after #3)"},
+		{"a failed one came twice", []int{1, 2, 3, 4, 5, 6, 6}, Limits{}, "messages repeated: 1 (#6)"},
 		{"a failed one came early", []int{6, 1, 2, 3, 4, 5}, Limits{AnyFailed: true}, ""},
-		{"one was never sent", []int{1, 2, 3, 4, 5, 8, 8}, Limits{AnyFailed: true}, "messages never sent: 1 (8)"},
+		{"one was never sent", []int{1, 2, 3, 4, 5, 8, 8}, Limits{AnyFailed: true}, "messages never sent: 1 (#8)"},
 		{"all at once", []int{9, 2, 1, 1, 4}, Limits{},
-			"messages acknowledged but lost: 2 (3, 5); repeated: 1 (1); out of order: 1 (1 after 2); never sent: 1 (9)"},
+			"messages acknowledged but lost: 2 (#3, #5); repeated: 1 (#1); out of order: 1 (#1 after #2); never sent: 1 (#9)"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			err := readOf(c.read...).Check(c.limits)
@@ -68,7 +68,7 @@ func TestCommittedMessageMustNotComeAgain(t *testing.T) {
 	r.Read("", 3)
 	require.NoError(t, r.Check(Limits{Repeats: Anywhere}), "another came again")
 	r.Read("", 2)
-	require.EqualError(t, r.Check(Limits{Repeats: Anywhere}), "messages repeated: 1 (2)")
+	require.EqualError(t, r.Check(Limits{Repeats: Anywhere}), "messages repeated: 1 (#2)")
 }
 
 func TestKeysAndReadersAreIndependent(t *testing.T) {
@@ -83,7 +83,7 @@ func TestKeysAndReadersAreIndependent(t *testing.T) {
 	}
 	first.Read("b", 1)
 	require.NoError(t, first.Check(Limits{}))
-	require.EqualError(t, second.Check(Limits{}), `messages acknowledged but lost: 1 (1 of "b")`)
+	require.EqualError(t, second.Check(Limits{}), `messages acknowledged but lost: 1 (#1 of "b")`)
 	require.Equal(t, 3, first.Distinct())
 	require.Equal(t, 2, second.Distinct())
 }
@@ -94,7 +94,7 @@ func TestErrorNamesTheFirstFewAndHasAll(t *testing.T) {
 		l.Acknowledged("", n)
 	}
 	err := l.Reader().Check(Limits{})
-	require.EqualError(t, err, "messages acknowledged but lost: 100 (0, 1, 2, 3, 4, ...)")
+	require.EqualError(t, err, "messages acknowledged but lost: 100 (#0, #1, #2, #3, #4, ...)")
 	var all *Error
 	require.ErrorAs(t, err, &all)
 	require.Len(t, all.Lost, 100)

@@ -40,6 +40,6 @@ func Example() {
 	fmt.Println(read.Check(ledger.Limits{}))
 	fmt.Println(read.Check(ledger.Limits{Repeats: ledger.Anywhere}))
 	// Output:
-	// messages acknowledged but lost: 1 (3 of "orders"); repeated: 1 (4 of "orders")
-	// messages acknowledged but lost: 1 (3 of "orders")
+	// messages acknowledged but lost: 1 (#3 of "orders"); repeated: 1 (#4 of "orders")
+	// messages acknowledged but lost: 1 (#3 of "orders")
 }

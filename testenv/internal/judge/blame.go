@@ -21,6 +21,9 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 	j.t.Helper()
 	claim, err := f.Claim, f.err
 	reason = fmt.Sprintf("%s: %v", claim, err)
+	if f.Symptom == evidence.Stall {
+		reason = asBehind(reason, err)
+	}
 	requests, window := j.Requests()
 	facts := verdict.FailedWait{
 		Suspect:        j.suspect(),

@@ -67,8 +67,8 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	case *poll.Ended:
 		f.Observed = wait.Why.Error()
 	}
-	if records := new(ledger.Error); errors.As(err, &records) && f.Symptom == evidence.Stall {
-		f.Observed = strings.Replace(f.Observed, records.Error(), records.Behind(), 1)
+	if f.Symptom == evidence.Stall {
+		f.Observed = asBehind(f.Observed, err)
 	}
 	if traced, ok := errors.AsType[*evidence.TracedError](err); ok {
 		f.Trace = traced.Trace()
@@ -84,6 +84,15 @@ func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	if why := j.leases.Standstill(); why != "" {
 		f.Observed += "; " + why
 	}
+}
+
+// asBehind rewords a text that quotes err, so that it does not call the missing messages of a ledger lost. Their reader
+// may still get them.
+func asBehind(text string, err error) string {
+	if records, is := errors.AsType[*ledger.Error](err); is {
+		return strings.Replace(text, records.Error(), records.Behind(), 1)
+	}
+	return text
 }
 
 // nextStep returns the fix from a listed failure's finding. For an unlisted failure, it returns the command that looks

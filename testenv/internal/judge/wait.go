@@ -227,7 +227,7 @@ func (j *Judge) observed(probe poll.Probe) poll.Probe {
 		lastKind = kind
 		noted++
 		if err != nil {
-			j.record.Timeline().Add("probe", "fails: %v", evidence.OneLine(err.Error()))
+			j.record.Timeline().Add("probe", "fails: %v", evidence.OneLine(asBehind(err.Error(), err)))
 		} else {
 			j.record.Timeline().Add("probe", "succeeds")
 		}
