@@ -231,6 +231,23 @@ func TestCandidateNeedsItsOwnSymptom(t *testing.T) {
 	}
 }
 
+func TestMatchNamesItsCriterion(t *testing.T) {
+	stall := failed("the-reader-ends", evidence.Stall, "timeout")
+	for want, f := range map[string]Failure{
+		"the case's report": {Issue: "https://github.com/apache/pulsar/pull/22572"},
+		"the failed check and the kinds of fault and client": {
+			Traffic: Traffic{Requests: []string{"NEW_TXN"}, Groups: []string{"reader-1"}},
+		},
+		"": {},
+	} {
+		f.FailedCheck = stall
+		f.Broker = "pulsar"
+		f.BrokerVersion = "3.0.2"
+		_, matched := MatchBy(f)
+		assert.Equal(t, want, matched)
+	}
+}
+
 func TestCommitThatDoesNotReturnIdentifiesItsBug(t *testing.T) {
 	for call, want := range map[string]string{"CommitRecords": "kafkatest/long-rebalance/franz-go", "PollFetches": ""} {
 		stall := failed("consumer/complete", evidence.Stall, "not handled; it waits in kgo.(*Client)."+call)
