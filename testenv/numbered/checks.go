@@ -515,7 +515,7 @@ func (t *Topic) takeWitness() (restore func()) {
 	}
 	return hooks.Of(t.env).Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
 		hooks.Of(t.env).Record.Timeline().Add("note",
-			"the reference client appends a message to each partition of %q, as a witness", t.Name)
+			"the reference client appends a message to each partition of %q, to see whether the broker works", t.Name)
 		if _, err := t.messages.Peek(ctx); err != nil {
 			return err
 		}
