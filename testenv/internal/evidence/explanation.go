@@ -117,7 +117,7 @@ func (r Result) Explain() Explanation {
 	first, found := r.Decisive()
 	next := r.Next
 	if found {
-		x = r.explainCheck(first)
+		x = r.explainCheck(first.withoutPattern())
 		next = first.Next
 	} else {
 		x.Headline = strings.TrimSuffix(r.What()+": "+r.Reason, ": ")

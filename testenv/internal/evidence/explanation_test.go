@@ -40,3 +40,15 @@ func TestFactsComeBeforeTheSideAndTheCommands(t *testing.T) {
 		[]string{"observed", "handled", "call", "broker", "traffic", "broker log", "responsible", "candidate", "hint", "next"},
 		seq.Map(x.Lines, func(l Line) string { return l.Label }))
 }
+
+func TestListedFailureOfAnEpisodeShowsNoPattern(t *testing.T) {
+	claim := EpisodeClaim("the producer closes", `^Close hangs.*_\d+ms\.close`)
+	for symptom, want := range map[Symptom]string{
+		Stall: `stalled (known): "the producer closes" did not come true in time [check c]`,
+		Panic: "expected:    the producer closes",
+	} {
+		text := explained(FailedCheck{Check: "c", Symptom: symptom, Claim: claim, Expected: claim, Observed: "x", Listed: true}).String()
+		assert.Contains(t, text, want)
+		assert.NotContains(t, text, "Close hangs")
+	}
+}

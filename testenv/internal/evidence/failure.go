@@ -128,3 +128,21 @@ func (f FailedCheck) Label() string {
 	}
 	return f.String()
 }
+
+// episodeClause comes between the text of a check and the pattern of an episode's KnownBad entry.
+const episodeClause = ", also in episodes that match "
+
+// EpisodeClaim returns the [FailedCheck.Claim] of an episode's listed failure. The pattern of its KnownBad entry tells the
+// entries of one check apart.
+func EpisodeClaim(text, pattern string) string {
+	return fmt.Sprintf("%s%s%#q", text, episodeClause, pattern)
+}
+
+// withoutPattern returns the failure without the pattern of an [EpisodeClaim], which is of no use to a reader.
+func (f FailedCheck) withoutPattern() FailedCheck {
+	text, _, _ := strings.Cut(f.Claim, episodeClause)
+	f.Expected = strings.Replace(f.Expected, f.Claim, text, 1)
+	f.Reason = strings.Replace(f.Reason, f.Claim, text, 1)
+	f.Claim = text
+	return f
+}
