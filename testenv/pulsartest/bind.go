@@ -45,6 +45,7 @@ func (d *driver) cluster() Cluster {
 }
 
 func (d *driver) bind(uses conformance.Feature) conformance.Client {
+	d.handlerFails = uses == conformance.HandlerErrors
 	c := d.client
 	at := d.cluster()
 	kept := new(closers)
@@ -71,7 +72,7 @@ func (d *driver) bind(uses conformance.Feature) conformance.Client {
 			switch {
 			case d.reads:
 				return c.Read(ctx, at, d.topic, accept)
-			case uses == conformance.HandlerErrors:
+			case d.handlerFails:
 				return c.TryConsume(ctx, at, d.topic, d.subscription, handle)
 			}
 			return c.Consume(ctx, at, d.topic, d.subscription, accept)

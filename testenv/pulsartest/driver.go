@@ -57,6 +57,8 @@ type driver struct {
 	hung atomic.Value
 	// consuming says that the client's consumer has been started.
 	consuming atomic.Bool
+	// handlerFails says that the claim's handler returns errors, so the consumer may use a retry topic.
+	handlerFails bool
 	// earlier are the topics that the test had used before this driver, as in the fault-free run of a sweep.
 	earlier []string
 }

@@ -10,16 +10,20 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )
 
+// isGiven reports whether a name is that of the claim's topic, or of one of its partitions.
+func (d *driver) isGiven(topic string) bool {
+	return topic == d.topic || strings.HasPrefix(topic, d.topic+"-partition-")
+}
+
 // WrongTopic tolerates additional topics, such as one for dead letters.
 func (d *driver) WrongTopic() error {
-	isGiven := func(topic string) bool { return topic == d.topic || strings.HasPrefix(topic, d.topic+"-partition-") }
 	used := slices.Concat(d.broker.Topics("PARTITIONED_METADATA"), d.broker.Topics("LOOKUP"))
 	// Perhaps only the producer has looked up the given topic, so a consumer is judged by what it subscribes to.
-	if d.consuming.Load() && slices.ContainsFunc(used, isGiven) {
+	if d.consuming.Load() && slices.ContainsFunc(used, d.isGiven) {
 		used = d.broker.Topics("SUBSCRIBE")
 	}
 	used = slices.DeleteFunc(slices.Clone(used), func(topic string) bool { return slices.Contains(d.earlier, topic) })
-	if len(used) == 0 || slices.ContainsFunc(used, isGiven) {
+	if len(used) == 0 || slices.ContainsFunc(used, d.isGiven) {
 		return nil
 	}
 	return fmt.Errorf("the client uses the topic %q, but was given %q: pass that full name to the wrapper", used[0], d.topic)

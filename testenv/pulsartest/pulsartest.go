@@ -47,9 +47,10 @@ type Client struct {
 	// message, sequentially, or concurrently with AnyOrder. It acknowledges a message once handle has returned. It
 	// returns when ctx ends, or with an error after which a service has to call it again.
 	Consume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string)) error
-	// TryConsume is like Consume with a handler that can fail. After an error the message must not be acknowledged, and
-	// has to be delivered again within a minute. TryConsume may return; it is restarted then. If Consume is nil,
-	// TryConsume replaces it.
+	// TryConsume is like Consume with a handler that can fail. After an error the message has to be delivered again
+	// within a minute. It must not be acknowledged, unless it is first copied to a retry topic in the topic's namespace
+	// that the same subscription reads, as ReconsumeLater does. TryConsume may return; it is restarted then. If Consume
+	// is nil, TryConsume replaces it.
 	TryConsume func(ctx context.Context, at Cluster, topic, subscription string, handle func(value string) error) error
 	// DeadLetters says that TryConsume may give up on a message after several errors, as for a dead-letter queue. The
 	// claim "handler-keeps-failing" is not run then.
