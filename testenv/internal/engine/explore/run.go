@@ -94,6 +94,8 @@ type run struct {
 	triggers triggers
 	// denials counts the hits of faults with [Fault.Denies].
 	denials atomic.Int64
+	// hasForgotten says that a fault with [Fault.Forgets] has hit.
+	hasForgotten atomic.Bool
 	// steps counts the unfinished steps.
 	steps atomic.Int64
 	// closesInOutage is set to [episode.Promises.ClosesInOutage] when a client begins to close.
@@ -139,10 +141,6 @@ func (r *run) play() *outcome {
 		r.setup.Failover = r.setup.Failover || f.Failover
 		r.setup.Silent = r.setup.Silent || f.Silent
 		r.setup.Fatal = r.setup.Fatal || f.Fatal
-	}
-	if r.forgets {
-		r.waive("a fault makes the broker forget a sequence or a position",
-			check.TopicNoDuplicates, check.TopicOrder, check.ConsumerNoReplay)
 	}
 	use := Use{Kind: r.plan.Kind, Failover: r.setup.Failover, Dedicated: dedicated}
 	// The topic outlives this episode, so it is not created with its context.
@@ -278,12 +276,6 @@ func (r *run) applyRules(topic *check.Topic, stage check.Stage) {
 	for _, result := range topic.Judge(stage) {
 		cause := "records violate " + result.Check.ID
 		r.fail(failure{check: result.Check, cause: cause, detail: result.Err().Error(), result: &result})
-	}
-}
-
-func (r *run) waive(reason string, checks ...check.Check) {
-	for _, c := range checks {
-		r.history.Append(history.Event{Kind: history.Waived, Name: c.ID, Text: reason})
 	}
 }
 

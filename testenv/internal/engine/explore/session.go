@@ -66,6 +66,8 @@ type session struct {
 	responsiveTime atomic.Int64
 	// hits counts the episodes in which a fault took effect.
 	hits atomic.Int64
+	// forgetful has as its keys the kinds of the episodes in which a fault with [Fault.Forgets] has hit.
+	forgetful sync.Map
 	// abandoned counts the episodes that ran out of real time before reaching the stall limit. Episodes with the
 	// library's default timers are not counted. Neither are episodes with a changed stall limit, as while shrinking.
 	abandoned atomic.Int64

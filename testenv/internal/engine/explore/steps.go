@@ -77,6 +77,9 @@ func (r *run) inject(step schedule.Step) {
 		ctx, hit = r.persist(step, hit)
 	}
 	r.must(f.Inject(ctx, Injection{Path: p, Topic: r.topic.Topic, Group: r.setup.Group, Times: step.Times, For: step.For, Hit: func() {
+		if f.Forgets {
+			r.noteForgetting()
+		}
 		hit()
 		if f.Denies {
 			r.denials.Add(1)

@@ -268,6 +268,7 @@ func (e *explorer) search(t testing.TB, name string) []*discovery {
 	if s.hits.Load() == 0 {
 		proof = errors.New("no fault of any episode took effect: raise the budget")
 	}
+	r.nameWaivers(s.session)
 	r.RecordFaults("random calls and faults", proof)
 	r.requireBroker(s.driver)
 	return s.discoveries
@@ -362,6 +363,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 		env.Note("%s", line)
 	}
 	env.RecordCount("replays", len(outcomes))
+	r.nameWaivers(s)
 	words := strings.Fields(strings.Join(plan.Lines(), "; "))
 	r.RecordFaults(strings.Join(words, " "), nil)
 	e.report(r, plan, seen, len(outcomes))
