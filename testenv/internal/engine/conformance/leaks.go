@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
@@ -107,7 +108,8 @@ func (r *Run) resources() map[string]int {
 func withoutPileUp(n int, steps ...Step) Step {
 	return func(r *Run) {
 		if !platform.Linux {
-			r.env.Note("sockets that stay open after their connection has ended are not checked, since only Linux can count them")
+			const why = "only Linux can count the sockets that stay open after their connection has ended"
+			hooks.Of(r.env).Judge.NotChecked(check.ResourcesBounded.ID, why)
 		}
 		r.Do(steps...)
 		base := r.resources()

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -65,7 +66,11 @@ func (r *Run) awaitConsumer(topic *check.Topic) bool {
 	r.noteDiscarded(r.env.Context()) // a record that was handled may have been given up too
 	offsets, err := r.committed(r.env.Context())
 	commitsAreHidden := offsets == nil && err == nil
-	if settled && !commitsAreHidden {
+	if commitsAreHidden {
+		for _, c := range []check.Check{check.ConsumerCommitsAll, check.ConsumerNoEarlyCommit} {
+			hooks.Of(r.env).Judge.NotChecked(c.ID, "the claim cannot observe the group's commits")
+		}
+	} else if settled {
 		settled = r.awaitRule(topic, check.ConsumerCommitsAll, r.trickle())
 	}
 	return settled
@@ -85,6 +90,7 @@ func (r *Run) noteDiscarded(ctx context.Context) {
 		if id != 0 && !history.Query(r.history, func(s *history.State) bool { return s.Record(id).Discarded }) {
 			r.env.Note("the broker has given up record %v, although no handler has rejected it", id)
 			r.history.Append(history.Event{Kind: history.Discarded, Span: history.One(id)})
+			hooks.Of(r.env).Judge.Excused(check.ConsumerComplete.ID, 1, "the broker has given them up, although no handler has rejected them")
 		}
 	}
 }
