@@ -90,7 +90,8 @@ func (r *Run) noteDiscarded(ctx context.Context) {
 		if id != 0 && !history.Query(r.history, func(s *history.State) bool { return s.Record(id).Discarded }) {
 			r.env.Note("the broker has given up record %v, although no handler has rejected it", id)
 			r.history.Append(history.Event{Kind: history.Discarded, Span: history.One(id)})
-			hooks.Of(r.env).Judge.Excused(check.ConsumerComplete.ID, 1, "the broker has given them up, although no handler has rejected them")
+			const why = "the broker has given them up, although no handler has rejected them"
+			hooks.Of(r.env).Judge.Excused(check.ConsumerComplete.ID, 1, why)
 		}
 	}
 }
