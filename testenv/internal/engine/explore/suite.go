@@ -315,7 +315,7 @@ func (e *explorer) isKnown(f failure, plan schedule.Schedule) bool {
 // its failures, and matches them by this text.
 func listedClaim(bad testenv.Combination) string {
 	c, _ := check.Find(bad.Check)
-	return fmt.Sprintf("%s, also in episodes that match %#q", c.Text, bad.Fails)
+	return evidence.EpisodeClaim(c.Text, bad.Fails)
 }
 
 // replay replays a schedule as a test case. found has the search's discoveries for that schedule, if any.
