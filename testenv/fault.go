@@ -55,6 +55,8 @@ type Fault struct {
 	ofLinks bool
 	// ofClient says that the fault hits only the service or its handler, and leaves the broker and the network alone.
 	ofClient bool
+	// restartsClient says that a new instance of the service replaces the running one.
+	restartsClient bool
 	// followUps are the functions passed to Then. If tests share a fault that only one of them applies, the others
 	// still call theirs.
 	followUps []func(ctx context.Context) error
@@ -131,7 +133,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		Name: f.Name, Apply: f.Apply, Proof: f.Bites, Heal: f.Heal, Effect: f.effect,
 		ApplyLimit: limit, ProofLimit: limit, HealLimit: h.Settings.Scaled(lease.HealLimit),
 		Traits: lifecycle.Traits{
-			OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient,
+			OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient, RestartsClient: f.restartsClient,
 			MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
 			HitsNodes: hitsNodes, SparesNodes: sparesNodes,
 			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,

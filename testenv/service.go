@@ -44,8 +44,10 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 //
 // The client has met the fault once it opens a connection, joins its group or subscribes after the restart. The fault
 // leaves the broker alone, so it excuses no loss, replay or reordering, and a [Case.Concurrent] case can inject it.
+//
+// A restart also repairs a service that an earlier fault has broken, so check the recovery from that fault first.
 func (s *Service) Redeploy() Fault {
-	return Fault{Name: "the service is redeployed", ofClient: true, duration: usualDowntime}.with(s.runner.Redeploy())
+	return Fault{Name: "the service is redeployed", ofClient: true, restartsClient: true, duration: usualDowntime}.with(s.runner.Redeploy())
 }
 
 // Dependency stands for something that a handler needs, such as a database. [Env.Dependency] returns one.

@@ -2,7 +2,10 @@ package numbered
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
@@ -16,6 +19,8 @@ import (
 type coverage struct {
 	// handled and stored are the ends of the latest calls of RequireHandled and RequireStored, or nil.
 	handled, stored *milestone
+	// handledAt and storedAt have the times at which all calls of those methods ended.
+	handledAt, storedAt []time.Time
 	// unjudged has what the producer's checks would have found in the read of the latest RequireHandled.
 	unjudged []finding
 }
@@ -48,12 +53,16 @@ func (t *Topic) whyUncovered(method string, latest *milestone) string {
 }
 
 // coverProducer records the end of RequireStored.
-func (t *Topic) coverProducer() { t.coverage.stored = t.milestone() }
+func (t *Topic) coverProducer() {
+	t.coverage.stored = t.milestone()
+	t.coverage.storedAt = append(t.coverage.storedAt, time.Now())
+}
 
 // coverConsumer records the end of RequireHandled, whose last read is topic. It applies the producer's rules to that read
 // without a verdict, because the producer may only be the case's way to fill the topic.
 func (t *Topic) coverConsumer(topic *check.Topic) {
 	t.coverage.handled = t.milestone()
+	t.coverage.handledAt = append(t.coverage.handledAt, time.Now())
 	t.coverage.unjudged = nil
 	if t.sends.read().queued == 0 || t.whyUncovered("RequireStored", t.coverage.stored) == "" {
 		return
@@ -88,10 +97,12 @@ func (t *Topic) checksOfStored() (checks []check.Check) {
 }
 
 // noteUncovered names in the result the checks of a consumer or a producer that the case has used, and has not checked
-// after its last fault.
+// after its last fault or before a restart.
 func (t *Topic) noteUncovered() {
 	t.report.T.Helper()
 	owners := hooks.Of(t.env)
+	t.noteRestart("RequireHandled", t.coverage.handledAt, check.ConsumerResumes.ID, commits.ID)
+	t.noteRestart("RequireStored", t.coverage.storedAt, check.ProducerResumes.ID)
 	ofConsumer := t.whyUncovered("RequireHandled", t.coverage.handled)
 	if ofConsumer != "" && history.Query(t.history, hasDeliveries) {
 		owners.Judge.NotChecked(check.ConsumerComplete.ID, ofConsumer)
@@ -110,6 +121,40 @@ func (t *Topic) noteUncovered() {
 			owners.Judge.NotChecked(c.ID, ofProducer)
 		}
 	}
+}
+
+// noteRestart names the checks of a method if a restart of the service may have repaired what an earlier fault had broken.
+// calls has the times at which the method's calls ended.
+func (t *Topic) noteRestart(method string, calls []time.Time, checks ...string) {
+	t.report.T.Helper()
+	owners := hooks.Of(t.env)
+	faults := owners.Faults.All()
+	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return isHiddenByRestart(f, faults, calls) })
+	if i < 0 || len(calls) == 0 {
+		return
+	}
+	why := fmt.Sprintf("the service was redeployed before %s had seen it recover from %q", method, faults[i].Name)
+	for _, id := range checks {
+		owners.Judge.NotChecked(id, why)
+	}
+}
+
+// isHiddenByRestart reports whether one of faults restarted the service when it had to recover from f, and no call had
+// checked that yet.
+func isHiddenByRestart(f *lifecycle.Injection, faults []*lifecycle.Injection, calls []time.Time) bool {
+	due := f.Ended
+	if f.Lasting {
+		due = f.Began
+	}
+	if due.IsZero() || f.RestartsClient {
+		return false
+	}
+	i := slices.IndexFunc(faults, func(r *lifecycle.Injection) bool { return r.RestartsClient && !r.Began.Before(due) })
+	if i < 0 {
+		return false
+	}
+	isBetween := func(call time.Time) bool { return !call.Before(due) && !call.After(faults[i].Began) }
+	return !slices.ContainsFunc(calls, isBetween)
 }
 
 // noteUnjudged names the producer's checks that might fail, in a case that ends with RequireHandled. consumer/complete has

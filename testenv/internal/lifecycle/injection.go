@@ -33,6 +33,8 @@ type Traits struct {
 	OfBroker, OfLinks bool
 	// OfClient says that it affects only the service or its handler, and leaves the broker and the network alone.
 	OfClient bool
+	// RestartsClient says that a new instance of the service replaces the running one.
+	RestartsClient bool
 	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
 	HitsNodes, SparesNodes bool
 	// Freezes says that those nodes stop responding, and Slows that they respond slowly.
