@@ -125,7 +125,7 @@ func TestRedeployDoesNotReviveAServiceThatHasExited(t *testing.T) {
 		e.Check("it works", func(context.Context) error { return nil })
 	})
 	d.requireVerdict(t, "not recovered")
-	assert.Contains(t, d.attrs["reason"], "returned before its context was canceled: the database is down")
+	assert.Regexp(t, `at [\d.]+s, the function of RunService returned before its context was canceled: the database is down`, d.attrs["reason"])
 }
 
 func TestExitOfTheServiceIsReportedInPlaceOfAProofThatNeedsIt(t *testing.T) {

@@ -139,7 +139,7 @@ func describeMissing(missing []history.ID) string {
 	for _, id := range missing {
 		all.add(id, "")
 	}
-	return fmt.Sprintf("; %s missing: %v", evidence.Plural(len(missing), "message"), all)
+	return fmt.Sprintf("; %s missing: %v", evidence.Plural(len(missing), "required message"), all)
 }
 
 // ranges lists rising numbers. It has the first maxRanges ranges, and counts the messages of all.

@@ -43,7 +43,7 @@ func TestHandledMessagesAreListedAsRangesWithTheirRepeats(t *testing.T) {
 func TestMissingMessagesAreCountedInFull(t *testing.T) {
 	assert.Empty(t, describeMissing(nil))
 	missing := []history.ID{1, 2, 4, 6, 8, 10, 12, 14, 15}
-	assert.Equal(t, "; 9 messages missing: #1 to #2, #4, #6, #8, #10, #12 and 2 more", describeMissing(missing))
+	assert.Equal(t, "; 9 required messages missing: #1 to #2, #4, #6, #8, #10, #12 and 2 more", describeMissing(missing))
 }
 
 func TestFailureOfOrderListsTheMessagesAsTheyArrived(t *testing.T) {

@@ -3,6 +3,7 @@ package judge
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
@@ -23,7 +24,12 @@ var ErrServiceHangs = errors.New("the function of RunService has not returned")
 func RunService(ctx context.Context, run func(context.Context) error) error { return run(ctx) }
 
 // NoteServiceExit records that a service has panicked, or has returned by itself. Any goroutine may call it.
-func (j *Judge) NoteServiceExit(err error) { j.serviceExit.CompareAndSwap(nil, &err) }
+func (j *Judge) NoteServiceExit(err error) {
+	if !isClientPanic(err) {
+		err = fmt.Errorf("at %s, %w", j.now(), err)
+	}
+	j.serviceExit.CompareAndSwap(nil, &err)
+}
 
 // TakeServicePanic returns the panic of a service that no check has reported, or nil. Any goroutine may call it.
 func (j *Judge) TakeServicePanic() error {

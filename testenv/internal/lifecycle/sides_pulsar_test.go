@@ -91,13 +91,13 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			name:    "a consumer begins at the latest message",
 			run:     subscribesAfterBacklog,
 			atFault: "unknown",
-			says:    patterns("handled: .*5 messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`),
+			says:    patterns("handled: .*5 required messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`),
 		},
 		row{
 			name:    "a consumer seeks ahead",
 			run:     seeksToNow,
 			atFault: "unknown",
-			says:    patterns("lost: ", `handled: .*\d+ messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`),
+			says:    patterns("lost: ", `handled: .*\d+ required messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`),
 		},
 		row{
 			name:    "the broker loses the topic",
