@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -120,6 +121,50 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), namesExcuse(commits.Undone))
 	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
 	setBack.run(t, "the consumer replays", kgo.NewClient, concurrent, restart(keep, fromStart))
+}
+
+func TestSetbackBetweenTwoReadingsIsFound(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	// After the fault, the consumer precedes some of its commits with a stale one, so each setback lasts for one request.
+	commitsStale := func(staleCommits int, isFromBeforeFault bool) func(*testenv.Env) {
+		return func(env *testenv.Env) {
+			kafka := env.StartKafka(testenv.KafkaSpec{})
+			orders := numbered.NewTopic(env, kafka, numbered.Spec{})
+			client, err := newMember(kafka, orders.Group, orders.Name)
+			require.NoError(t, err)
+			env.CloseAtEnd("the consumer", client.Close)
+			var afterFault atomic.Bool
+			env.Go(func(ctx context.Context) {
+				var stale *kgo.Record
+				for ctx.Err() == nil {
+					client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+						orders.Handled(r.Value)
+						if stale == nil && (isFromBeforeFault || afterFault.Load()) {
+							stale = r
+						}
+						if stale != nil && afterFault.Load() && staleCommits > 0 && r.Offset > stale.Offset+1 {
+							staleCommits--
+							_ = client.CommitRecords(ctx, stale) // The case passes if this fails.
+						}
+						_ = client.CommitRecords(ctx, r) // The next commit makes up for a failure.
+					})
+				}
+			})
+			orders.Append(10)
+			orders.Feed()
+			env.Inject(ownFault(func(context.Context) error { return nil }))
+			afterFault.Store(true)
+			orders.Append(10)
+			orders.RequireHandled(30 * time.Second)
+		}
+	}
+	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
+	setBack.run(t, "to before the fault", kgo.NewClient, concurrent, commitsStale(1, true))
+	setBack.run(t, "to one offset again and again", kgo.NewClient, concurrent, commitsStale(5, false))
+	passes(t, "a small one", kgo.NewClient, commitsStale(1, false), func(t *testing.T, reported map[string]string) {
+		assert.Contains(t, reported["warnings"], "consumer/no-stale-commit")
+	})
 }
 
 func TestOwnFaultThatResetsACursorExcusesTheReplay(t *testing.T) {

@@ -19,6 +19,7 @@ var epoch = time.Unix(0, 0)
 //   - "h3" handles offset 3, and "n3" handles a new message that has replaced those from offset 3 on.
 //   - "c4" reads committed offset 4, and "b4" is the client's commit of offset 4 below an earlier one.
 //   - "o4" is a commit of offset 4 that a later one overtakes, and "x4" one below an earlier one that names no member.
+//   - "s9>4" is a member's successful commit of offset 4 after one of offset 9, and "y9>4" one that names no member.
 //   - "p4" tells the consumer that its position is 4, from which it fetches again all that it has handled.
 //   - "a3" says that the broker has delivered offset 3 again after its acknowledgement.
 //   - "wait" takes five seconds, "unconfirmed" means that the latest commit has no successful response, "unread" that a
@@ -31,6 +32,7 @@ func observe(script string) Observation {
 	now := epoch
 	for step := range strings.FieldsSeq(script) {
 		now = now.Add(10 * time.Millisecond)
+		step, lower, _ := strings.Cut(step, ">")
 		kind := strings.TrimRight(step, "-0123456789")
 		n, _ := strconv.Atoi(step[len(kind):])
 		switch kind {
@@ -47,6 +49,13 @@ func observe(script string) Observation {
 			moves.Anonymous = append(moves.Anonymous, tally.Move{Offset: int64(n), At: now})
 		case "o":
 			moves.Overtaken = append(moves.Overtaken, tally.Move{Offset: int64(n), At: now})
+		case "s", "y":
+			to, _ := strconv.ParseInt(lower, 10, 64)
+			seen := tally.Setback{From: int64(n), To: to, After: now.Add(-time.Millisecond), At: now, IsOfMember: kind == "s"}
+			if i := slices.IndexFunc(o.Readings, func(r Reading) bool { return r.Offsets[0] == seen.From }); i >= 0 {
+				seen.After = o.Readings[i].After
+			}
+			moves.Setbacks = append(moves.Setbacks, seen)
 		case "p":
 			moves.Resumptions = append(moves.Resumptions, tally.Resumption{From: int64(n), To: int64(len(o.Partitions[0])), At: now})
 		case "a":
@@ -188,6 +197,49 @@ func TestSetbackIsTheClientsUnlessAFaultExplainsIt(t *testing.T) {
 			got[i].After, got[i].At = time.Time{}, time.Time{}
 		}
 		assert.Equal(t, want, got, script)
+	}
+}
+
+func TestCommitThatTheLinksSawGoBackIsASetback(t *testing.T) {
+	small := func(from, to int64) Setback { return Setback{From: from, To: to, IsSmall: true} }
+	const thrice = "c5 fault s7>6 s8>6 s9>6 "
+	for name, tt := range map[string]struct {
+		script string
+		want   []Setback
+	}{
+		"between two readings":          {"c5 fault s9>6 c10", []Setback{small(9, 6)}},
+		"below the fault's position":    {"c5 fault s9>4 c10", []Setback{{From: 9, To: 4}}},
+		"before the fault":              {"c5 s9>6 c10 fault", []Setback{{From: 9, To: 6}}},
+		"a reading shows it too":        {"c5 fault c9 s9>6 c6", []Setback{small(9, 6)}},
+		"a reading shows a part":        {"c5 fault c8 s9>4 c6", []Setback{{From: 9, To: 4}}},
+		"a reading shows another":       {"c5 fault s7>6 c9 wait c8", []Setback{small(7, 6), {From: 9, To: 8}}},
+		"a rejected commit":             {"c5 fault b4 c9", nil},
+		"a delayed commit":              {"c5 delay o6 c9 c6", []Setback{{From: 9, To: 6, Excuse: Overwritten}}},
+		"a member during a delay":       {"c5 delay o4 s9>4 c10", []Setback{{From: 9, To: 4}}},
+		"a member during a reset":       {"c5 reset s9>3 c10", []Setback{{From: 9, To: 3}}},
+		"an operator during a reset":    {"c5 reset y9>3 c10", []Setback{{From: 9, To: 3, Excuse: Anonymous}}},
+		"no member and no reset":        {"c5 fault y9>6 c10", []Setback{{From: 9, To: 6}}},
+		"after the position was gone":   {"c5 reset c-1 s5>1 c1", []Setback{{From: 5, To: -1, Excuse: Undone}}},
+		"after a truncation":            {"h0 c5 truncation n1 s5>2 c6", []Setback{{From: 5, To: 2, Excuse: Truncated}}},
+		"a batch from the former owner": {"h0 h1 h2 c1 p1 s7>3 c8 fault", []Setback{small(7, 3)}},
+		"that batch after a fault":      {"h0 h1 h2 c1 p1 c7 fault s7>3", []Setback{{From: 7, To: 3}}},
+		"a later message than those":    {"h0 h1 h2 c1 p1 s7>4 c8 fault", []Setback{{From: 7, To: 4}}},
+		"a former owner catches up": {
+			"c5 fault s9>6 s10>7 s11>8 s12>9", []Setback{small(9, 6), small(10, 7), small(11, 8), small(12, 9)},
+		},
+		"one offset again and again": {thrice + "s10>6", []Setback{small(7, 6), small(8, 6), small(9, 6), {From: 10, To: 6}}},
+		"one offset, delivered again": {
+			"h0 h1 h2 h3 h4 h5 " + thrice + "p5 s10>6", []Setback{small(7, 6), small(8, 6), small(9, 6), small(10, 6)},
+		},
+		"one offset under TLS": {
+			"tls c5 fault c7 c6 c8 c6 c9 c6 c10 c6", []Setback{small(7, 6), small(8, 6), small(9, 6), {From: 10, To: 6}},
+		},
+	} {
+		got := observe(tt.script).Setbacks()
+		for i := range got {
+			got[i].After, got[i].At = time.Time{}, time.Time{}
+		}
+		assert.Equal(t, tt.want, got, name)
 	}
 }
 

@@ -21,6 +21,15 @@ type Resumption struct {
 	At       time.Time
 }
 
+// Setback is a successful commit of the offset To, which the broker has stored after it had the higher offset From.
+type Setback struct {
+	From, To int64
+	// After is when the broker confirmed From, and At is when it confirmed To.
+	After, At time.Time
+	// IsOfMember says that the commit names a generation of the group.
+	IsOfMember bool
+}
+
 // Moves has what the links have seen of a group's position in one partition, apart from its steady advance.
 type Moves struct {
 	// Rewinds has the requests with which the client has taken the position back: a member's commits below the position
@@ -31,6 +40,8 @@ type Moves struct {
 	// Overtaken has the commits that had not succeeded when the next one was sent.
 	Overtaken   []Move
 	Resumptions []Resumption
+	// Setbacks has the commits that are known to have taken the position back. Those in a transaction are left out.
+	Setbacks []Setback
 }
 
 // position has a group's commits of a Kafka partition, and the committed offsets that the broker has returned to it.
@@ -39,35 +50,72 @@ type position struct {
 	confirmed, highest int64
 	// latest is the offset of the latest commit or OffsetFetch response.
 	latest int64
-	// pending is the latest commit until it succeeds, and returned is the latest OffsetFetch response until a fetch uses it.
-	pending, returned *Move
+	// pending is the latest commit until it succeeds.
+	pending *commit
+	// returned is the latest OffsetFetch response until a fetch uses it.
+	returned *Move
+	// peak is the highest offset that the broker has confirmed since the latest setback or OffsetFetch response.
+	peak *peak
 	Moves
+}
+
+// commit is a request to commit an offset.
+type commit struct {
+	Move
+	conn       *Conn
+	isOfMember bool
+	// follows is the peak at the time of the request, or nil.
+	follows *peak
+}
+
+// peak is an offset that the broker has stored, and the time of its response.
+type peak struct {
+	Move
+	// conn has sent the commit. It is nil for an OffsetFetch response.
+	conn *Conn
+	// isUndone says that a [Setback] from this peak has been recorded.
+	isUndone bool
 }
 
 func appendBounded[T any](list []T, item T) []T {
 	return append(list[max(0, len(list)-maxMoves+1):], item)
 }
 
-func (p *position) noteCommit(commit *Move, isOfMember bool) {
+func (p *position) noteCommit(c *commit) {
+	c.follows = p.peak
 	if p.pending != nil {
-		p.Overtaken = appendBounded(p.Overtaken, *p.pending)
+		p.Overtaken = appendBounded(p.Overtaken, p.pending.Move)
 	}
 	switch {
-	case commit.Offset >= p.latest:
-	case isOfMember:
-		p.Rewinds = appendBounded(p.Rewinds, *commit)
+	case c.Offset >= p.latest:
+	case c.isOfMember:
+		p.Rewinds = appendBounded(p.Rewinds, c.Move)
 	default:
-		p.Anonymous = appendBounded(p.Anonymous, *commit)
+		p.Anonymous = appendBounded(p.Anonymous, c.Move)
 	}
-	p.pending = commit
-	p.latest = commit.Offset
-	p.highest = max(p.highest, commit.Offset)
+	p.pending = c
+	p.latest = c.Offset
+	p.highest = max(p.highest, c.Offset)
 }
 
-func (p *position) noteSuccess(commit *Move) {
-	p.confirmed = commit.Offset
-	if p.pending == commit {
+func (p *position) noteSuccess(c *commit, now time.Time) {
+	p.confirmed = c.Offset
+	if p.pending == c {
 		p.pending = nil
+	}
+	// The broker stores the commits of one connection in order. Commits of two connections have a known order only if one
+	// had succeeded before the other was sent, so a commit that a fault has delayed is no setback here.
+	earlier := c.follows
+	if p.peak != nil && p.peak.conn == c.conn {
+		earlier = p.peak
+	}
+	if earlier != nil && !earlier.isUndone && c.Offset < earlier.Offset {
+		earlier.isUndone = true
+		s := Setback{From: earlier.Offset, To: c.Offset, After: earlier.At, At: now, IsOfMember: c.isOfMember}
+		p.Setbacks = appendBounded(p.Setbacks, s)
+	}
+	if p.peak == nil || p.peak.isUndone || p.peak.Offset < c.Offset {
+		p.peak = &peak{Move: Move{Offset: c.Offset, At: now}, conn: c.conn}
 	}
 }
 
@@ -95,6 +143,7 @@ func (t *Tally) Moves(group string, p Partition) Moves {
 	return Moves{
 		Rewinds: slices.Clone(m.Rewinds), Anonymous: slices.Clone(m.Anonymous),
 		Overtaken: slices.Clone(m.Overtaken), Resumptions: slices.Clone(m.Resumptions),
+		Setbacks: slices.Clone(m.Setbacks),
 	}
 }
 

@@ -1,6 +1,7 @@
 package tally_test
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -79,6 +82,51 @@ func TestMovesShowWhoHasTakenAPositionBack(t *testing.T) {
 		assert.Equal(t, want.anonymous, seq.Map(got.Anonymous, offsetOf), script)
 		assert.Equal(t, want.overtaken, seq.Map(got.Overtaken, offsetOf), script)
 		assert.Equal(t, want.resumptions, got.Resumptions, script)
+	}
+}
+
+func TestSetbackIsASuccessfulCommitThatFollowsAHigherOne(t *testing.T) {
+	// Each step begins with its connection. The response to a request that ends with "?" comes at that connection's next "!".
+	for script, want := range map[string][]string{
+		"am3 am9 bm9":                    nil,
+		"am9 bm3 bm4 am10 bm5":           {"9>3", "10>5"},
+		"am9 bx3 am10":                   nil,
+		"am9 bx3 bm3":                    {"9>3"},
+		"am9 bo3":                        {"9>3 without a member"},
+		"am9 bp2 bm3":                    nil,
+		"ap9 am3":                        {"9>3"},
+		"am5 am6? bm9 a! bm10":           nil,
+		"am9? bm6 a!":                    nil,
+		"am9? am6? a! a!":                {"9>6"},
+		"am9 bm3? bm4? b! b!":            {"9>3"},
+		"am9 bm3? am10 b! bm3? am11 b! ": {"9>3", "10>3"},
+		"am9 bm3? am10? b! a! bm3":       {"9>3", "10>3"},
+	} {
+		counted := new(tally.Tally)
+		tap := counted.Tap(kafkaframes.Tally, link.Unchanged)
+		requests, responses := map[byte]link.Filter{}, map[byte]link.Filter{}
+		for _, conn := range []byte("ab") {
+			w := framingtest.Through(t, tap)
+			requests[conn], responses[conn] = w.Up, w.Down
+		}
+		waiting := map[byte][][]byte{}
+		for i, step := range strings.Fields(script) {
+			conn := step[0]
+			if step[1] != '!' {
+				frames := groupFrames(strings.TrimSuffix(step[1:], "?"))
+				frames[0][11], frames[1][7] = byte(i), byte(i) // Each request needs its own correlation ID.
+				requests[conn].Pass(frames[0])
+				waiting[conn] = append(waiting[conn], frames[1])
+			}
+			if !strings.HasSuffix(step, "?") {
+				responses[conn].Pass(waiting[conn][0])
+				waiting[conn] = waiting[conn][1:]
+			}
+		}
+		describe := func(s tally.Setback) string {
+			return fmt.Sprintf("%d>%d%s", s.From, s.To, seq.When(!s.IsOfMember, " without a member"))
+		}
+		assert.Equal(t, want, seq.Map(counted.Moves("billing", orders).Setbacks, describe), script)
 	}
 }
 

@@ -196,10 +196,10 @@ func (c *Conn) EndLog(p Partition, offset int64) {
 // CommitOffset notes a request to commit an offset. isOfMember says that it names a generation of the group. Call confirm
 // once the commit is final.
 func (c *Conn) CommitOffset(group string, p Partition, offset int64, isOfMember bool) (confirm func()) {
-	commit := &Move{Offset: offset, At: time.Now()}
-	c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteCommit(commit, isOfMember) })
+	asked := &commit{Move: Move{Offset: offset, At: time.Now()}, conn: c, isOfMember: isOfMember}
+	c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteCommit(asked) })
 	return func() {
-		c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteSuccess(commit) })
+		c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteSuccess(asked, time.Now()) })
 	}
 }
 
@@ -209,6 +209,7 @@ func (c *Conn) ReturnOffset(group string, p Partition, offset int64) {
 		at := l.position(group)
 		at.latest = offset
 		at.returned = &Move{Offset: offset, At: time.Now()}
+		at.peak = &peak{Move: *at.returned}
 		switch {
 		case len(l.runs) == 0:
 			at.confirmed = offset
