@@ -138,7 +138,7 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 }
 
 // workersCommit commits as a pool of workers does: the commit of every tenth record overtakes an earlier one. Both
-// positions last for several readings, because the harness would miss a shorter setback.
+// positions last for several readings.
 func workersCommit(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
 	k := env.StartKafka(testenv.KafkaSpec{})
