@@ -167,8 +167,11 @@ func (t *Topic) noteUnjudged(why string) {
 	}
 	s := t.sends.read()
 	since := owners.Faults.Clock.Start
-	endsWithFailure := s.failedAt.After(s.acknowledgedAt) && s.acknowledgedAt.Before(since)
-	if owners.Judge.JudgesClient() && (endsWithFailure || s.isStuck(since)) {
+	switch {
+	case !owners.Judge.JudgesClient() || s.hasResumed(since):
+	case !s.acknowledgedAt.Before(since):
+		owners.Judge.NotChecked(check.ProducerResumes.ID, why+"; "+onlyBuffered)
+	case s.endsWithFailure(since) || s.isStuck(since):
 		owners.Judge.NotChecked(check.ProducerResumes.ID, why+", and no message was acknowledged since the fault")
 	}
 }

@@ -14,6 +14,9 @@ import (
 // withoutFIFO is why neither the producer nor the consumer of an ordinary RocketMQ topic has to keep the order.
 const withoutFIFO = "RocketMQ promises no order without FIFO"
 
+// withSeveralQueues is the hint for a case with OnlyQueues, because Send cannot tell which producer has queued a message.
+const withSeveralQueues = "if several producers each have a queue, or the producer promises no order, set AnyOrder in the topic's Spec"
+
 // judgeStoredOrder checks the order of the producer's messages, and that each key stays in its partition.
 func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 	t.report.T.Helper()
@@ -22,6 +25,8 @@ func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 		return
 	case t.backend.anyOrder && !t.spec.Ordered:
 		t.skipOrder(check.TopicOrder, withoutFIFO)
+	case t.spec.OnlyQueues:
+		t.judgeOrder(topic, check.TopicOrder, withSeveralQueues)
 	default:
 		t.judgeOrder(topic, check.TopicOrder, "if the producer promises no order, set AnyOrder in the topic's Spec")
 	}
@@ -60,12 +65,14 @@ func (t *Topic) skipOrder(c check.Check, why string) {
 }
 
 // judgeOrder checks the order. relax says how to turn the check off. It becomes the hint only if the order was already
-// violated before the first fault, because otherwise the fault has revealed a bug.
+// violated before the first fault, because otherwise the fault has revealed a bug. Several queues are an exception: they
+// may stay in order until a fault lets them fill.
 func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	t.report.T.Helper()
 	c.Hint = ""
 	precedesFault := func(v check.Violation) bool { return t.issuedAtFault == 0 || v.ID < t.issuedAtFault }
-	if slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {
+	mayHaveQueues := c.ID == check.TopicOrder.ID && t.spec.OnlyQueues
+	if mayHaveQueues || slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {
 		c.Hint = relax
 	}
 	if c.ID == check.ConsumerOrder.ID {

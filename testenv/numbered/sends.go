@@ -21,6 +21,12 @@ import (
 // loopSends is how many background sends identify a producer loop.
 const loopSends = 10
 
+// maxWarmUps is how many of the case's own sends may precede a loop. Telling them apart takes a stack trace for each.
+const maxWarmUps = 1000
+
+// onlyBuffered is why the acknowledgements after a fault do not show that the producer has resumed.
+const onlyBuffered = "a send has failed, and only messages from before the failure or the fault's end were acknowledged"
+
 // sends is what the producer under test has done so far. Messages are numbered in the order of the calls of Send and Next.
 type sends struct {
 	queued, results, lastAcknowledged int64
@@ -28,11 +34,16 @@ type sends struct {
 	acknowledgedAt, failedAt          time.Time
 	// sentAt is when the latest successful call of Send began.
 	sentAt time.Time
-	// err is the latest failure, and failsAnyway says that a send failed before the first fault.
-	err         error
-	failsAnyway bool
-	// inBackground counts how many of the first loopSends calls came neither from the test's goroutine nor from a probe.
-	inBackground int
+	// workedAt is when the latest message was sent that was acknowledged with no failure in between.
+	workedAt time.Time
+	// err is the latest failure, and lastFailed is the number of its message.
+	err        error
+	lastFailed int64
+	// earlyFailures counts the sends that failed before the first fault.
+	earlyFailures int64
+	// inBackground counts the first loopSends calls that came neither from the test's goroutine nor from a probe, and warmUps
+	// the other calls until then.
+	inBackground, warmUps int
 }
 
 // isStuck reports whether messages are pending, and none was acknowledged after since, as when a buffer stays full.
@@ -40,15 +51,33 @@ func (s sends) isStuck(since time.Time) bool {
 	return s.results < s.queued && s.lastAcknowledged < s.queued && s.acknowledgedAt.Before(since)
 }
 
-// hasGivenUp reports whether a stopped producer loop ended with a failure, and got no acknowledgement after since.
+// hasResumed reports whether the producer has worked after since. Once a send has failed, that takes a new message,
+// because a client also delivers the buffer of a loop that has ended.
+func (s sends) hasResumed(since time.Time) bool {
+	if s.failures() > s.earlyFailures {
+		return !s.workedAt.Before(since)
+	}
+	return !s.acknowledgedAt.Before(since)
+}
+
+// endsWithFailure reports whether the latest result is a failure, and no message was acknowledged after since.
+func (s sends) endsWithFailure(since time.Time) bool {
+	return s.failedAt.After(s.acknowledgedAt) && s.acknowledgedAt.Before(since)
+}
+
+// hasGivenUp reports whether a stopped producer loop ended with a failure, and has not resumed after since. If its buffer
+// was delivered, or the case has begun with sends of its own, it must have stopped at its first failure. Otherwise it may
+// be a correct batch that ends with failures.
 func (s sends) hasGivenUp(since time.Time) bool {
-	return s.inBackground == loopSends && s.failedAt.After(s.acknowledgedAt) && s.acknowledgedAt.Before(since)
+	stoppedAtFirst := s.failures() == s.earlyFailures+1 && s.lastFailed == s.queued
+	onlyLoopFailed := s.warmUps == 0 && s.endsWithFailure(since)
+	return s.inBackground == loopSends && !s.hasResumed(since) && (stoppedAtFirst || onlyLoopFailed)
 }
 
 // stall returns why the producer has not resumed, or nil. since is when the fault ended, and before is the message
 // count when the check began.
 func (s sends) stall(since, now time.Time, before int64) error {
-	mayFail := s.failsAnyway || since.IsZero()
+	mayFail := s.earlyFailures > 0 || since.IsZero()
 	mayBeClosed := s.sentAt.After(since) // All sends fail once the case has closed a producer that had recovered.
 	isRecent := func(t time.Time) bool { return now.Sub(t) < settleFor }
 	switch {
@@ -70,7 +99,7 @@ func (s sends) excuseOfFailures(since time.Time, before int64) string {
 	switch {
 	case s.lastAcknowledged <= before:
 		return "a call of Send has succeeded since the fault, and the case may then have closed the producer"
-	case s.failsAnyway || since.IsZero():
+	case s.earlyFailures > 0 || since.IsZero():
 		return "sends have also failed without a fault"
 	}
 	return ""
@@ -91,26 +120,41 @@ func (l *sendLog) update(change func(*sends)) sends {
 	return l.s
 }
 
-// begin numbers a new message.
-func (l *sendLog) begin() int64 {
-	return l.update(func(s *sends) {
-		s.queued++
-		if s.queued <= loopSends && isInBackground() {
-			s.inBackground++
-		}
-	}).queued
+// sendCall is a call of Send or Next.
+type sendCall struct {
+	number int64
+	began  time.Time
 }
 
-func (l *sendLog) finish(n int64, err error) {
+// begin numbers a new message.
+func (l *sendLog) begin() sendCall {
+	s := l.update(func(s *sends) {
+		s.queued++
+		switch {
+		case s.inBackground == loopSends || s.warmUps > maxWarmUps:
+		case isInBackground():
+			s.inBackground++
+		default:
+			s.warmUps++
+		}
+	})
+	return sendCall{number: s.queued, began: time.Now()}
+}
+
+func (l *sendLog) finish(call sendCall, err error) {
 	l.update(func(s *sends) {
 		s.results++
 		if err != nil {
 			s.failedAt = time.Now()
 			s.err = err
-		} else {
-			s.acknowledged++
-			s.acknowledgedAt = time.Now()
-			s.lastAcknowledged = max(n, s.lastAcknowledged)
+			s.lastFailed = call.number
+			return
+		}
+		s.acknowledged++
+		s.acknowledgedAt = time.Now()
+		s.lastAcknowledged = max(call.number, s.lastAcknowledged)
+		if !call.began.Before(s.failedAt) && call.began.After(s.workedAt) {
+			s.workedAt = call.began
 		}
 	})
 }
@@ -129,7 +173,7 @@ func (t *Topic) prepareProducer() {
 		t.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
 		t.awaitFirstStored()
 	}
-	t.sends.update(func(s *sends) { s.failsAnyway = s.err != nil })
+	t.sends.update(func(s *sends) { s.earlyFailures = s.failures() })
 }
 
 // awaitFirstStored waits until the topic has a message of a producer that has reported one as sent. The case ends if a
@@ -184,19 +228,52 @@ func (t *Topic) requireNewAcknowledgement() {
 	}
 	isAtWork := func() bool { return t.sends.read().queued > before }
 	t.await(settleFor, isAtWork)
-	if s := t.sends.read(); !isAtWork() && !t.callers.hasCallUpTo(before) && !s.isStuck(since) {
-		if !s.hasGivenUp(since) {
-			if owners.Judge.JudgesClient() && s.acknowledgedAt.Before(since) {
-				owners.Judge.NotChecked(check.ProducerResumes.ID, "no message was acknowledged since the fault, and the case sends no more")
-			}
+	if isAtWork() || t.callers.hasCallUpTo(before) || t.sends.read().isStuck(since) {
+		if !t.requireProgress(atStart, since) {
 			return
 		}
-		t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork)
-		if !isAtWork() { // It may be in a long back-off.
+		// The progress may have been only that of the buffer of a loop that has ended.
+		atStart = t.sends.read()
+		t.await(settleFor, func() bool { return t.sends.read().hasResumed(since) })
+		if t.sends.read().hasResumed(since) {
+			return
+		}
+	}
+	if t.sendsAgain(atStart.queued, since) {
+		t.requireProgress(atStart, since)
+	}
+}
+
+// sendsAgain reports whether the producer takes more than before messages. If it does not, and has not resumed either,
+// the result says so, or the case ends.
+func (t *Topic) sendsAgain(before int64, since time.Time) bool {
+	t.report.T.Helper()
+	owners := hooks.Of(t.env)
+	isAtWork := func() bool { return t.sends.read().queued > before }
+	switch s := t.sends.read(); {
+	case s.queued > before:
+		return true
+	case s.hasGivenUp(since):
+		t.await(owners.Settings.Scaled(check.ProducerLimit), isAtWork) // It may be in a long back-off.
+		if !isAtWork() {
 			owners.Reject("the producer's loop has sent nothing since it failed with: %v; either it has given up, or the case has "+
 				"stopped it before its recovery: keep it running, or call it with Busy", s.err)
 		}
+		return true
+	case s.hasResumed(since) || !owners.Judge.JudgesClient():
+	case s.acknowledgedAt.Before(since):
+		owners.Judge.NotChecked(check.ProducerResumes.ID, "no message was acknowledged since the fault, and the case sends no more")
+	default:
+		owners.Judge.NotChecked(check.ProducerResumes.ID, onlyBuffered+"; the case sends no more")
 	}
+	return false
+}
+
+// requireProgress checks that the messages that are pending or new since atStart get acknowledgements, and reports
+// whether they do.
+func (t *Topic) requireProgress(atStart sends, since time.Time) bool {
+	t.report.T.Helper()
+	before := atStart.queued
 	defer t.takeWitness()()
 	resumes := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
 	signs := t.watchProducer()
@@ -208,6 +285,7 @@ func (t *Topic) requireNewAcknowledgement() {
 	})
 	s := t.sends.read()
 	if why := s.excuseOfFailures(since, before); passed && why != "" {
-		owners.Judge.Excused(resumes.ID, int(s.failures()-atStart.failures()), why)
+		hooks.Of(t.env).Judge.Excused(resumes.ID, int(s.failures()-atStart.failures()), why)
 	}
+	return passed
 }

@@ -24,7 +24,7 @@ func TestProducerHasToResumeWholly(t *testing.T) {
 		"it was closed":       {sends{queued: 9, results: 9, acknowledgedAt: at(11), sentAt: at(11), failedAt: at(20)}, false},
 		"its buffer is full":  {sends{queued: 5, results: 3, lastAcknowledged: 3, acknowledgedAt: at(8)}, true},
 		"a part of it fails":  {sends{queued: 9, results: 9, lastAcknowledged: 9, acknowledgedAt: at(20), failedAt: at(19)}, true},
-		"a part always fails": {sends{queued: 9, lastAcknowledged: 9, acknowledgedAt: at(20), failedAt: at(19), failsAnyway: true}, false},
+		"a part always fails": {sends{queued: 9, lastAcknowledged: 9, acknowledgedAt: at(20), failedAt: at(19), earlyFailures: 1}, false},
 	} {
 		assert.Equal(t, tt.stalls, tt.stall(at(10), at(20), 5) != nil, name)
 	}

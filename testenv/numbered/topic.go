@@ -52,6 +52,7 @@ type Spec struct {
 	ExactlyOnce bool
 	// OnlyQueues says that the function given to [Topic.Send] returns once the producer has queued the message. The message
 	// must still be stored, but [Topic.RequireStored] waits up to 45 seconds for that, and gives no warning.
+	// Order is required as of a single queue, so set AnyOrder too if several producers each have their own.
 	OnlyQueues bool
 	// Encode converts a message's number to its value, and Decode converts it back. If both are nil, the value is the
 	// number as text.
@@ -154,6 +155,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	}
 	t.history = history.New(history.Promises{
 		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.kind == onPulsar,
+		SharedOrder: true,
 	})
 	if k, is := any(broker).(*testenv.Kafka); is {
 		hooks.OnRemoval(k, t.Name, t.noteRemoval)
@@ -222,13 +224,14 @@ func (t *Topic) Handled(value []byte) int {
 }
 
 // Send calls send with the value of a new message, and returns its error. If the error is nil, the message must be
-// stored; otherwise it may or may not be. The messages of calls that do not overlap must be stored in order. If send
-// only queues the message, use [Topic.Next], or set [Spec.OnlyQueues] if the producer reports no result.
+// stored; otherwise it may or may not be. Within a partition or key, the messages of successful calls that do not overlap
+// must be stored in order, whichever goroutines make the calls. If send only queues the message, use [Topic.Next], or set
+// [Spec.OnlyQueues] if the producer reports no result.
 func (t *Topic) Send(send func(value []byte) error) error {
-	n := t.sends.begin()
-	caller := t.callers.take(n)
+	call := t.sends.begin()
+	caller := t.callers.take(call.number)
 	defer t.callers.release(caller)
-	value, done := t.issue(caller, n)
+	value, done := t.issue(caller, call)
 	began := time.Now()
 	err := send(value)
 	done(err)
@@ -239,20 +242,21 @@ func (t *Topic) Send(send func(value []byte) error) error {
 }
 
 // Next returns the value of a new message for an asynchronous producer. Call done when the send succeeds or fails.
-// As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next.
+// As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next. Their order is not
+// compared with that of the messages of Send.
 func (t *Topic) Next() (value []byte, done func(error)) {
 	return t.issue(queuing, t.sends.begin())
 }
 
-// issue returns the producer's n-th message, and the function that records the result of sending it.
-func (t *Topic) issue(caller int, n int64) (value []byte, done func(error)) {
+// issue returns the message of a call, and the function that records the result of sending it.
+func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)) {
 	t.used.Store(true)
 	if t.history.Len() >= t.limit.messages {
-		return t.issueExcess(), func(err error) { t.sends.finish(n, err) }
+		return t.issueExcess(), func(err error) { t.sends.finish(call, err) }
 	}
 	message := t.messages.Issue(caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
-		defer t.sends.finish(n, err)
+		defer t.sends.finish(call, err)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
 			return
@@ -288,7 +292,7 @@ func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
 	return offsets, nil
 }
 
-// queuing is the caller of the messages of Next.
+// queuing is the caller of the messages of Next. It is outside the order that the callers of Send share.
 const queuing = 0
 
 // callers numbers the concurrent calls of Send from 1. A number is reused once its call has returned.

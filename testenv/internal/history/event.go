@@ -184,6 +184,9 @@ type Promises struct {
 	Strict bool `json:"strict,omitempty"`
 	// Repeats allows duplicates in the topic, and any order within one call.
 	Repeats bool `json:"repeats,omitempty"`
+	// SharedOrder says that the callers from 1 on share one order: a record that was acknowledged before another was sent
+	// is stored before it. Otherwise only the records of each caller are in order.
+	SharedOrder bool `json:"shared_order,omitempty"`
 	// Transactional says that each call is a transaction.
 	Transactional bool `json:"transactional,omitempty"`
 	// AnyOrder allows any order of delivery. Otherwise order is per partition, or per [Texts.OrderKey] with Keyed.

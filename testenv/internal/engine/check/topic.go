@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
@@ -92,15 +93,38 @@ func duplicated(v *View) []Violation {
 // storedLate returns the records stored out of order. It ignores duplicates and failed calls: an abandoned attempt may
 // arrive at any time.
 func storedLate(v *View) []Violation {
-	return v.inversions("stored after", func(p Placed) (caller, rank int) {
+	found := v.inversions("stored after", func(p Placed) (caller, rank int) {
 		switch {
 		case p.Caller == history.Reference || !v.is(p.ID, history.Acknowledged):
+			return 0, 0
+		case v.sharesOrder(p):
 			return 0, 0
 		case v.Repeats:
 			return p.Caller, p.Call
 		}
 		return p.Caller, int(p.ID)
 	})
+	return append(found, overtaken(v)...)
+}
+
+func (v *View) sharesOrder(p Placed) bool { return v.SharedOrder && p.Caller > 0 }
+
+// overtaken returns the records of a shared order that are stored after one whose call began after their acknowledgement.
+func overtaken(v *View) (found []Violation) {
+	latest := map[lane]history.ID{}
+	for p := range v.Deliverable() {
+		outcome, acknowledged := v.Outcome(p.ID)
+		if !v.sharesOrder(p) || outcome != history.Acknowledged || v.Copies(p.ID) > 1 {
+			continue
+		}
+		l := v.laneOf(p, 0)
+		if later := latest[l]; later < p.ID {
+			latest[l] = p.ID
+		} else if acknowledged < v.Record(later).Call {
+			found = append(found, v.violation(p, fmt.Sprintf(" [stored after #%d]", later)))
+		}
+	}
+	return found
 }
 
 // NeverSent returns the stored values that nobody sent.

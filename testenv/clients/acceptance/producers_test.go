@@ -1,0 +1,190 @@
+package acceptance
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// scriptedLoop is an asynchronous producer in the background.
+type scriptedLoop struct {
+	compactedCase
+	buffer []func(error)
+}
+
+// play runs the steps of a script, and returns when they are done.
+func (l *scriptedLoop) play(script string) {
+	var loop sync.WaitGroup
+	loop.Go(func() {
+		for step := range strings.FieldsSeq(script) {
+			l.do(step)
+		}
+	})
+	loop.Wait()
+}
+
+func (l *scriptedLoop) do(step string) {
+	switch step {
+	case "send":
+		l.queue()()
+	case "buffer":
+		value, done := l.orders.Next()
+		l.buffer = append(l.buffer, func(err error) {
+			if err == nil {
+				err = l.write(value, value)
+			}
+			done(err)
+		})
+	case "overflow":
+		_, done := l.orders.Next()
+		done(errors.New("the buffer is full"))
+	case "expire":
+		l.buffer[0](errors.New("timed out"))
+		l.buffer = l.buffer[1:]
+	case "flush":
+		for _, finish := range l.buffer {
+			finish(nil)
+		}
+		l.buffer = nil
+	case "pause":
+		poll.Sleep(l.env.Context(), 3*time.Second)
+	default:
+		panic("unknown step " + step)
+	}
+}
+
+// loopCase has the scripts of a loop that has sent ten messages: before, during and after a fault, and during RequireStored.
+type loopCase struct {
+	before, during, after, late string
+	// warmUps is how many messages a probe sends before the loop begins.
+	warmUps int
+}
+
+func (tt loopCase) steps(c compactedCase) {
+	loop := scriptedLoop{compactedCase: c}
+	for range tt.warmUps {
+		c.env.Within("the producer connects", budget, func(context.Context) error {
+			return c.orders.Send(func(value []byte) error { return c.write(value, value) })
+		})
+	}
+	loop.play(strings.Repeat("send ", 10) + tt.before)
+	fault := ownFault()
+	fault.Apply = func(context.Context) error {
+		loop.play(tt.during)
+		return nil
+	}
+	c.env.Inject(fault)
+	loop.play(tt.after)
+	c.env.Go(func(context.Context) { loop.play(tt.late) })
+	c.orders.RequireStored()
+}
+
+func TestBufferedMessagesDoNotShowThatAProducerHasResumed(t *testing.T) {
+	t.Parallel()
+	const unproven = "skipped producer/resumes (a send has failed"
+	cases := map[string]scriptedCase{}
+	for name, tt := range map[string]struct {
+		loopCase
+		omits string
+	}{
+		"it sends only during the fault":      {loopCase{during: "buffer buffer", after: "flush"}, ""},
+		"its batch is acknowledged late":      {loopCase{during: "buffer buffer", late: "pause flush"}, ""},
+		"only a send before the fault fails":  {loopCase{before: "overflow", during: "buffer", after: "flush"}, ""},
+		"it resumes":                          {loopCase{during: "buffer overflow", after: "flush send"}, ""},
+		"it resumes after a back-off":         {loopCase{during: "buffer overflow", after: "flush", late: "pause send"}, ""},
+		"it resumes after a late flush":       {loopCase{during: "buffer overflow", late: "pause flush pause send"}, ""},
+		"it is closed after it has resumed":   {loopCase{during: "buffer", after: "flush send overflow"}, ""},
+		"the end of its batch overflows":      {loopCase{during: "buffer overflow overflow", after: "flush"}, unproven},
+		"the start of its batch expires":      {loopCase{during: "buffer buffer expire", after: "flush"}, unproven},
+		"it ends one message after a failure": {loopCase{during: "buffer expire buffer", after: "flush"}, unproven},
+		"it ends, and is flushed late":        {loopCase{during: "buffer overflow overflow", late: "pause flush"}, unproven},
+	} {
+		cases[name] = scriptedCase{omits: tt.omits, steps: tt.steps}
+	}
+	cases["its batch fails after a warm-up"] = scriptedCase{
+		warns: "fault/recovery-seen",
+		omits: "skipped producer/resumes (no message",
+		steps: loopCase{warmUps: 1, during: "overflow overflow"}.steps,
+	}
+	cases["only the consumer is checked"] = scriptedCase{omits: "skipped producer/resumes", steps: func(c compactedCase) {
+		c.consume()
+		loop := scriptedLoop{compactedCase: c}
+		c.env.Inject(ownFault())
+		loop.play("buffer overflow flush")
+		c.orders.RequireHandled(budget)
+	}}
+	runScripted(t, cases)
+}
+
+func TestLoopThatEndsAtItsFirstFailureDoesNotPass(t *testing.T) {
+	tier.Harness(t) // The loop gets 45 seconds to send again.
+	t.Parallel()
+	var all sync.WaitGroup
+	for name, tt := range map[string]loopCase{
+		"its buffer is empty":              {during: "overflow"},
+		"its buffer is flushed":            {during: "buffer buffer overflow", after: "flush"},
+		"it follows a warm-up":             {warmUps: 1, during: "buffer overflow", after: "flush"},
+		"its buffer is flushed late":       {during: "buffer buffer overflow", late: "pause flush"},
+		"its buffer fills after the fault": {during: "buffer", after: "buffer overflow flush"},
+	} {
+		all.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
+					c := compactedCase{onKafka: startFake(t, &plantedConsumer{env: env}, numbered.Spec{})}
+					c.producer = c.newProducer()
+					tt.steps(c)
+				})
+				o.requireVerdict("environment", "has sent nothing since it failed with: the buffer is full")
+			})
+		})
+	}
+	all.Wait()
+}
+
+func TestSendsThatDoNotOverlapAreStoredInOrder(t *testing.T) {
+	t.Parallel()
+	// stores makes three calls, of which only the first two overlap, and then stores their messages in some order.
+	stores := func(ofSecond error, numbers ...int) func(compactedCase) {
+		return func(c compactedCase) {
+			c.env.Inject(ownFault())
+			require.NoError(c.t, c.orders.Send(func([]byte) error {
+				_ = c.orders.Send(func([]byte) error { return ofSecond })
+				return nil
+			}))
+			require.NoError(c.t, c.orders.Send(func([]byte) error { return nil }))
+			for _, n := range numbers {
+				value := []byte(strconv.Itoa(n))
+				require.NoError(c.t, c.write(value, value))
+			}
+			c.orders.RequireStored()
+		}
+	}
+	queues := numbered.Spec{OnlyQueues: true}
+	runScripted(t, map[string]scriptedCase{
+		"they are in order":             {spec: queues, steps: stores(nil, 1, 2, 3)},
+		"overlapping calls are swapped": {spec: queues, steps: stores(nil, 2, 1, 3)},
+		"a later call overtakes one":    {spec: queues, steps: stores(nil, 1, 3, 2), fails: "#2 (partition 0, offset 2) [stored after #3]"},
+		"a failed send arrives late":    {spec: queues, steps: stores(errors.New("timed out"), 1, 3, 2)},
+		"their keys differ":             {spec: numbered.Spec{OnlyQueues: true, Keys: 2}, steps: stores(nil, 1, 3, 2)},
+		"the Spec allows any order":     {spec: numbered.Spec{OnlyQueues: true, AnyOrder: true}, steps: stores(nil, 1, 3, 2)},
+		"Next overtakes a queued message": {spec: queues, steps: func(c compactedCase) {
+			c.env.Inject(ownFault())
+			require.NoError(c.t, c.orders.Send(func([]byte) error { return nil }))
+			c.queue()()
+			require.NoError(c.t, c.write([]byte("1"), []byte("1")))
+			c.orders.RequireStored()
+		}},
+	})
+}
