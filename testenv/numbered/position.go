@@ -176,7 +176,7 @@ func (t *Topic) describeSetbacks(setbacks []commits.Setback) error {
 func (t *Topic) judgeRewind(topic *check.Topic, o commits.Observation) bool {
 	t.report.T.Helper()
 	c := check.ConsumerNoRewind.Saying("messages that were handled well before the fault are not handled again")
-	c.Heading = "handled again"
+	c.Heading = "handled well before the fault, and handled again"
 	result := topic.Evaluate(c)
 	undone := o.Undone()
 	excused := map[commits.Excuse][]int{}
