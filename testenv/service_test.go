@@ -125,7 +125,8 @@ func TestRedeployDoesNotReviveAServiceThatHasExited(t *testing.T) {
 		e.Check("it works", func(context.Context) error { return nil })
 	})
 	d.requireVerdict(t, "not recovered")
-	assert.Regexp(t, `at [\d.]+s, the function of RunService returned before its context was canceled: the database is down`, d.attrs["reason"])
+	const want = `at [\d.]+s, the function of RunService returned before its context was canceled: the database is down`
+	assert.Regexp(t, want, d.attrs["reason"])
 }
 
 func TestExitOfTheServiceIsReportedInPlaceOfAProofThatNeedsIt(t *testing.T) {

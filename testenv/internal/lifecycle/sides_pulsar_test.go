@@ -91,7 +91,10 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			name:    "a consumer begins at the latest message",
 			run:     subscribesAfterBacklog,
 			atFault: "unknown",
-			says:    patterns("handled: .*5 required messages missing: #1 to #5", `SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`),
+			says: patterns(
+				"handled: .*5 required messages missing: #1 to #5",
+				`SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`,
+			),
 		},
 		row{
 			name:    "a consumer seeks ahead",

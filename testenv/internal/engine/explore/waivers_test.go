@@ -43,11 +43,11 @@ func TestPassNamesTheChecksThatAFaultHasWaived(t *testing.T) {
 	const plan = "producer_start.send.response-lost.x1_0ms.send-sync.a.x3"
 	const waivedOfProducers = `[{"check":"topic/no-duplicates","reason":"` + forgotten + `"},` +
 		`{"check":"topic/order","reason":"` + forgotten + `"}]`
-	replay := func(e *explorer, test testing.TB) { e.replay(test, "", parse(t, plan), nil) }
-	search := func(e *explorer, test testing.TB) { e.search(test, "") }
+	replay := func(test testing.TB, e *explorer) { e.replay(test, "", parse(t, plan), nil) }
+	search := func(test testing.TB, e *explorer) { e.search(test, "") }
 	t.Setenv("BROKERFAULT_EXPLORE_BUDGET", "500ms")
 	for name, c := range map[string]struct {
-		run      func(*explorer, testing.TB)
+		run      func(testing.TB, *explorer)
 		requests []Request
 		want     string
 	}{
@@ -66,7 +66,7 @@ func TestPassNamesTheChecksThatAFaultHasWaived(t *testing.T) {
 			test := &recordedTest{attrs: map[string]string{}}
 			t.Run("case", func(t *testing.T) {
 				test.TB = t
-				c.run(e, test)
+				c.run(test, e)
 			})
 			require.Equal(t, string(evidence.Recovered), test.attrs["verdict"], test.attrs["reason"])
 			require.Equal(t, c.want, test.attrs[evidence.OmissionsAttr])
