@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -66,6 +67,9 @@ func runRows(t *testing.T, rows ...row) {
 }
 
 func patterns(all ...string) []string { return all }
+
+// wrapped returns a pattern that also matches if a line of the failure ends between two of its words.
+func wrapped(pattern string) string { return strings.ReplaceAll(pattern, " ", `\s+`) }
 
 // forGood makes a frame fault permanent, to simulate a broker bug.
 func forGood(f testenv.Fault) testenv.Fault {

@@ -35,13 +35,13 @@ func TestKafkaClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			name:    "an operator moves the offsets ahead",
 			run:     offsetsChange(skipMessages),
 			atFault: "unknown",
-			says:    patterns(`handled: .*2 required messages missing: #4 to #5`),
+			says:    patterns(wrapped("2 required messages missing: #4 to #5")),
 		},
 		row{
 			name:    "a consumer resumes at the end of a new topic",
 			run:     resumesAtEndOfNewTopic,
 			atFault: "unknown",
-			says:    patterns(`handled: .*5 required messages missing: #4 to #8`, `ListOffsets \(latest\) .* 0 +1 +[\d.]+s`),
+			says:    patterns(wrapped("5 required messages missing: #4 to #8"), `ListOffsets \(latest\) .* 0 +1 +[\d.]+s`),
 		},
 		row{
 			name:    "a member outside the case keeps the partition",

@@ -92,7 +92,7 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			run:     subscribesAfterBacklog,
 			atFault: "unknown",
 			says: patterns(
-				"handled: .*5 required messages missing: #1 to #5",
+				wrapped("5 required messages missing: #1 to #5"),
 				`SUBSCRIBE .*(\n.* got .*)*(\n.*)?initial position Latest`,
 			),
 		},
@@ -100,7 +100,7 @@ func TestPulsarClientIsBlamedOnlyForWhatItWasSeenToDo(t *testing.T) {
 			name:    "a consumer seeks ahead",
 			run:     seeksToNow,
 			atFault: "unknown",
-			says:    patterns("lost: ", `handled: .*\d+ required messages missing: #\d+ to #\d+`, `SEEK .* 0 +1 +[\d.]+s`),
+			says:    patterns("lost: ", wrapped(`\d+ required messages missing: #\d+ to #\d+`), `SEEK .* 0 +1 +[\d.]+s`),
 		},
 		row{
 			name:    "the broker loses the topic",
