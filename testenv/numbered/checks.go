@@ -133,8 +133,9 @@ func (t *Topic) judgeLoss(topic *check.Topic, acknowledged int) bool {
 // RequireHandled waits until [Topic.Handled] has seen every stored message, including a new one in each partition, and
 // fails if that takes longer than the budget. It repeats the wait with new messages about two seconds later, or after
 // [Spec.WatchFor], because one success is not a recovery. Then it checks order and duplicates against the [Spec], and that
-// the group's position has never moved back. A group that committed before the fault must commit again. If the latest
-// fault has not affected the client yet, RequireHandled first waits up to ten seconds for that.
+// the group's position has never moved back. A group that committed before the fault must commit again, and with
+// [testenv.Case.NoFault] a group must commit what it has handled. The messages that the consumer moves past meanwhile are
+// required too. If the latest fault has not affected the client yet, RequireHandled first waits up to ten seconds for that.
 //
 // A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
 // [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. Nor is a
@@ -176,6 +177,63 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 		t.requireCommits(met, owners.Settings.Scaled(budget))
 	}
 	t.judgeAcknowledgements(topic, owners.Settings.Scaled(budget))
+	t.judgeLaterMessages(topic, budget)
+}
+
+// judgeLaterMessages checks what the consumer has done with the messages that followed a read, since the waits for commits
+// and acknowledgements can be long. A message that it has moved past may only be waiting for a worker or be compacted, so
+// the usual check decides on a new read.
+func (t *Topic) judgeLaterMessages(judged *check.Topic, budget time.Duration) {
+	t.report.T.Helper()
+	if hooks.Of(t.env).Judge.HasFailures() || t.isReadOnly() {
+		return
+	}
+	later := check.Query(judged, func(v *check.View) []check.Violation {
+		return v.WhereSent(func(id history.ID) bool { return v.Copies(id) == 0 && !v.IsDue(id) })
+	})
+	topic := judged
+	if len(later) > 0 {
+		topic = t.readNow()
+	}
+	if topic == nil {
+		return
+	}
+	passed := t.findPassed(topic, later)
+	isHandled := func() bool { return len(t.unhandledOf(passed)) == 0 }
+	t.await(settleFor, isHandled)
+	if !isHandled() {
+		topic = t.requireNewRead(budget)
+	}
+	if topic == nil || topic == judged {
+		return
+	}
+	t.judgePhantoms(topic)
+	t.judgeHandledOrder(t.restoreHandled(topic))
+}
+
+// findPassed returns those of the messages that are unhandled, although the group's position or the handler is beyond them.
+func (t *Topic) findPassed(topic *check.Topic, messages []check.Violation) []check.Violation {
+	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(readLimit))
+	defer cancel()
+	// The commit that has ended a wait may be newer than the latest reading. If this fails, that reading has to do.
+	_ = t.group.Update(ctx)
+	reached := make([]int64, len(topic.Read.Partitions))
+	copy(reached, t.group.Position())
+	locations := check.Query(topic, func(v *check.View) map[history.ID]*location {
+		found := map[history.ID]*location{}
+		for p := range v.Deliverable() {
+			if isUnhandled(p) {
+				found[p.ID] = &location{p.Partition, p.Offset}
+			} else {
+				reached[p.Partition] = max(reached[p.Partition], p.Offset+1)
+			}
+		}
+		return found
+	})
+	return seq.Filter(t.unhandledOf(messages), func(m check.Violation) bool {
+		at := cmp.Or(locations[m.ID], t.pace.locationOf(m.ID)) // The message may have left the topic.
+		return at != nil && at.offset < reached[at.partition]
+	})
 }
 
 // watchConsumer checks that a consumer which has handled all messages of topic handles later ones too. It returns the
@@ -188,8 +246,15 @@ func (t *Topic) watchConsumer(topic *check.Topic, budget time.Duration) *check.T
 		return topic
 	}
 	t.feedFor(t.spec.WatchFor)
+	t.group.settledAt = time.Now().Add(settleFor)
 	t.awaitCommits(handledUpTo(topic))
-	topic = t.appendAndRead(t.messages.Read)
+	return t.requireNewRead(budget)
+}
+
+// requireNewRead checks that the consumer handles all messages of a new read. It returns that read, or nil if it has failed.
+func (t *Topic) requireNewRead(budget time.Duration) *check.Topic {
+	t.report.T.Helper()
+	topic := t.appendAndRead(t.messages.Read)
 	if _, complete := t.awaitHandled(topic, budget); complete {
 		t.countUnhandled(topic)
 	}
@@ -321,7 +386,7 @@ func (t *Topic) prepareForFault() {
 	if !history.Query(t.history, hasDeliveries) && !history.Query(t.history, hasUnknownValues) {
 		return
 	}
-	topic := t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })
+	topic := t.readNow()
 	if topic == nil {
 		return
 	}
@@ -488,6 +553,12 @@ func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) 
 		t.history.Promises().Sort(partitions[p])
 	}
 	return check.Peek(t.history, 0, partitions), nil
+}
+
+// readNow is readBack for a read that appends nothing.
+func (t *Topic) readNow() *check.Topic {
+	t.report.T.Helper()
+	return t.readBack(func(context.Context) (*check.Topic, error) { return t.readWithoutAppending(check.ConsumerLimit) })
 }
 
 // reread returns a new read without appending, or the earlier one if that fails.

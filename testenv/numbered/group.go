@@ -35,6 +35,8 @@ type group struct {
 	judgedRepeats int64
 	// watchedUntil is when the latest [Spec.WatchFor] period ended.
 	watchedUntil time.Time
+	// settledAt is when the latest RequireHandled had watched the consumer for WatchFor and settleFor.
+	settledAt time.Time
 	// warnedSetbacks counts the small setbacks that have been reported.
 	warnedSetbacks int
 	// hasGap says that unacknowledged messages have been reported.

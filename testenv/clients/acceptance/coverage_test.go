@@ -27,20 +27,20 @@ type scriptedCase struct {
 }
 
 // runScripted runs the cases concurrently, because they mostly wait.
-func runScripted(t *testing.T, cases map[string]scriptedCase) {
+func runScripted(t *testing.T, cases map[string]scriptedCase, declared ...testenv.Case) {
 	var all sync.WaitGroup
 	for name, tt := range cases {
-		all.Go(func() { t.Run(name, tt.run) })
+		all.Go(func() { t.Run(name, func(t *testing.T) { tt.run(t, declared...) }) })
 	}
 	all.Wait()
 }
 
-func (tt scriptedCase) run(t *testing.T) {
+func (tt scriptedCase) run(t *testing.T, declared ...testenv.Case) {
 	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
 		c := compactedCase{onKafka: startFake(t, &plantedConsumer{env: env}, tt.spec)}
 		c.producer = c.newProducer()
 		tt.steps(c)
-	})
+	}, declared...)
 	if tt.fails != "" {
 		o.requireVerdict("not recovered", tt.fails)
 		return

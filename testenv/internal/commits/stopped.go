@@ -1,6 +1,7 @@
 package commits
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -15,6 +16,8 @@ const (
 	ID = "consumer/commits"
 	// Claim is the check's text.
 	Claim = "a group that committed before the fault commits after it"
+	// FaultlessClaim is its text in a case without a fault.
+	FaultlessClaim = "a group that commits regularly keeps committing"
 	// Omission is the check's evidence against the client.
 	Omission = "it keeps consuming, and has stopped sending new commits"
 	// LongestInterval is the wait for a consumer whose commit interval is unknown. Few commit less than once a minute.
@@ -37,6 +40,8 @@ type Rhythm struct {
 	// Covered is the number of committed messages at Until, the beginning of a fault.
 	Covered int64
 	Until   time.Time
+	// IsFaultless says that there was no fault, and that Until is just after the group's latest commit.
+	IsFaultless bool
 }
 
 // Rhythm returns the commit pattern of the first fault-free period that shows one and is ended by a fault. Commits that
@@ -84,7 +89,11 @@ func (r Rhythm) Patience() time.Duration { return 2*r.Interval + slack }
 func (r Rhythm) IsEnough(messages int64) bool { return messages > 2*r.Batch }
 
 func (r Rhythm) String() string {
-	return fmt.Sprintf("before the fault, it committed at least every %v", r.Interval.Truncate(time.Second)+time.Second)
+	period := "before the fault"
+	if r.IsFaultless {
+		period = "until then"
+	}
+	return fmt.Sprintf("%s, it committed at least every %v", period, r.Interval.Truncate(time.Second)+time.Second)
 }
 
 // Debt describes a group that committed before a fault, but has committed no message received since.
@@ -155,6 +164,47 @@ func (o Observation) IsUnproven(since time.Time) bool {
 		}
 	}
 	return false
+}
+
+// FaultlessDebts is [Observation.Debts] for a case without a fault. It returns the partitions whose position has not passed
+// all that was handled by a time. Their pattern is that of their commits so far. isUnproven reports whether another such
+// partition has had too few commits to show one.
+func (o Observation) FaultlessDebts(handledBy time.Time) (debts []Debt, isUnproven bool) {
+	for p, messages := range o.Partitions {
+		count := func(r Reading) int64 { return int64(below(messages, r.Offsets[p])) }
+		uncommitted := messages[count(o.Readings[len(o.Readings)-1]):]
+		if len(uncommitted) == 0 || uncommitted[0].Handled[0].After(handledBy) {
+			continue
+		}
+		d := Debt{Of: fmt.Sprint("partition ", p), Partition: p, Rhythm: o.rhythmSoFar(count)}
+		if d.Rhythm.Commits < recentCommits {
+			isUnproven = true
+			continue
+		}
+		var handled []time.Time
+		for _, m := range uncommitted {
+			if m.Handled[0].After(d.Rhythm.Until) {
+				handled = append(handled, m.Handled[0])
+			}
+		}
+		d.Messages = int64(len(handled))
+		d.Rhythm.Batch = max(d.Rhythm.Batch, int64(len(uncommitted))-d.Messages)
+		if d.Messages > 0 {
+			d.First = slices.MinFunc(handled, time.Time.Compare)
+			d.Last = slices.MaxFunc(handled, time.Time.Compare)
+		}
+		debts = append(debts, d)
+	}
+	return debts, isUnproven
+}
+
+// rhythmSoFar returns the pattern up to the latest commit, as if a fault had begun just after it.
+func (o Observation) rhythmSoFar(count func(Reading) int64) Rhythm {
+	latest := slices.MaxFunc(o.Readings, func(a, b Reading) int { return cmp.Compare(count(a), count(b)) }) // It is the first of equals.
+	o.Faults = []Fault{{Began: latest.At.Add(time.Nanosecond)}}
+	r := o.Rhythm(count)
+	r.IsFaultless = true
+	return r
 }
 
 // advancesSince returns how often the position was seen to cover more messages after a time, and how many more in all.

@@ -58,6 +58,9 @@ func (j *Judge) recordEnding(r verdict.Result) {
 	}
 }
 
+// IsFaultless reports whether the case declares NoFault.
+func (j *Judge) IsFaultless() bool { return j.c.NoFault }
+
 // judging reports whether a failed wait counts: after the first fault, and throughout a case with NoFault.
 func (j *Judge) judging() bool { return j.faults.Proven() > 0 || j.c.NoFault }
 
