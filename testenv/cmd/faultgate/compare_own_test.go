@@ -218,6 +218,6 @@ func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {
 	s.reset()
 	s.replace("go.mod", "retry v1.2.0", "retry v1.1.0")()
 	s.goCommand("mod", "tidy")
-	out, _ = says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD")
-	assert.Contains(t, out, "block: go.mod\n", "only the tests module has the release")
+	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "allow: go.mod\n", "the tests run, but not with a release that only the tests module has")
 }

@@ -98,6 +98,7 @@ func (m *Module) InWorkspace() bool { return m.work != nil }
 
 // Follow is [Module.Pin] for several services and clients. It returns an error if the services disagree on a client.
 func (m *Module) Follow(ctx context.Context, services []*Module, clients []string) error {
+	m.dropStaleReplacements(services)
 	owners := map[string]*Module{}
 	for _, s := range services {
 		for _, client := range append([]string{""}, clients...) { // The service's own replacements need no client.

@@ -264,6 +264,9 @@ func (m *Module) Required(module string) string {
 	return ""
 }
 
+// InWorkspace reports whether the module is built in a workspace.
+func (m *Module) InWorkspace() bool { return m.work != "" }
+
 // UntrackedWorkspace returns the go.work that a revision is read with although its commit lacks the file, or "".
 func (m *Module) UntrackedWorkspace() string {
 	if m.work == "" || m.commit == nil || m.commit.holds(m.work) {

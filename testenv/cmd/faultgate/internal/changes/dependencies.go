@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -34,8 +35,13 @@ func (ch importChange) String() string {
 	return fmt.Sprintf("%s %s to %s, which %s", ch.head.module, versions[0].Version, versions[1].Version, users)
 }
 
-// isLocal reports whether both sides take the module from a directory.
-func (ch importChange) isLocal() bool { return ch.base.IsDirectory() && ch.head.IsDirectory() }
+// isLocal reports whether both sides take the module from the same directory.
+func (ch importChange) isLocal() bool {
+	return ch.head.IsDirectory() && ch.base.Source == ch.head.Source
+}
+
+// isReplaced reports whether either side takes the module from a fork or a directory.
+func (ch importChange) isReplaced() bool { return ch.base.Source != "" || ch.head.Source != "" }
 
 // affects reports whether the change can affect the cases of a client.
 func (ch importChange) affects(client string) bool {
@@ -105,13 +111,18 @@ func (sc *Scope) findImportsOfOwnTests(ctx context.Context, services []service) 
 	}
 	inputs := sync.OnceValues(func() (map[string]bool, error) { return sc.Suite.InputModules(ctx, sc.listing, sc.cases) })
 	for _, s := range services {
-		candidates := seq.Filter(buildlist.MayDiffer(s.base, s.head), func(m string) bool { return !slices.Contains(clients, m) })
-		if len(candidates) == 0 {
+		isCandidate := func(m string) bool { return !slices.Contains(clients, m) && m != s.head.Path() }
+		candidates := seq.Filter(buildlist.MayDiffer(s.base, s.head), isCandidate)
+		hasWorkspace := s.base.InWorkspace() || s.head.InWorkspace()
+		if len(candidates) == 0 && !hasWorkspace {
 			continue
 		}
 		isLocal, err := inputs()
 		if err != nil {
 			return err
+		}
+		if hasWorkspace { // It also provides modules that the service's go.mod does not list.
+			candidates = seq.Filter(slices.Sorted(maps.Keys(isLocal)), isCandidate)
 		}
 		changes, err := s.changesOf(ctx, seq.Filter(candidates, func(m string) bool {
 			_, isInput := isLocal[m]
@@ -234,8 +245,10 @@ func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 		return nil
 	}
 	_, _ = fmt.Fprintln(sc.Suite.Stderr, "the tests do not compile, so those modules are tried one at a time")
-	var kept []importChange
-	for _, ch := range sc.imports {
+	// The user's tests are always built with the service's replacements, so the runs report an error that those cause.
+	isRequired := func(ch importChange) bool { return sc.Own && ch.isReplaced() }
+	kept := seq.Filter(sc.imports, isRequired)
+	for _, ch := range slices.DeleteFunc(sc.imports, isRequired) {
 		if err := sc.compile(ctx, append(slices.Clone(kept), ch)); err == nil {
 			kept = append(kept, ch)
 		} else if ctx.Err() == nil {

@@ -167,7 +167,7 @@ func WithServiceOf(ctx context.Context, s suite.Suite, dir string) (suite.Suite,
 func withServices(
 	ctx context.Context, s suite.Suite, here *buildlist.Module, dirs []string, side *buildlist.Module,
 ) (suite.Suite, ShippedClients, error) {
-	s = s.WithService(shippedBy(dirs, side)).WithUntidyModule()
+	s = s.WithService(shippedBy(dirs, side), replacementsOf).WithUntidyModule()
 	inSource, _ := s.ClientsInSource(ctx)
 	withoutAdapter := slices.DeleteFunc(here.Requires(), func(m string) bool {
 		return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
@@ -185,7 +185,8 @@ func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
 			return nil, nil, err
 		}
 		for _, s := range services {
-			found, err := s.head.Versions(ctx, modules)
+			// A library can pass for a service. Its own directory must not contradict the service that takes it from elsewhere.
+			found, err := s.head.Versions(ctx, seq.Filter(modules, func(m string) bool { return m != s.head.Path() }))
 			if err != nil {
 				return nil, nil, err
 			}
@@ -213,7 +214,7 @@ func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
 func (sc *Scope) followHead() error {
 	dirs, err := servicesOf(sc.Head, true)
 	if dirs != nil {
-		sc.Suite = sc.Suite.WithService(shippedBy(dirs, sc.Head))
+		sc.Suite = sc.Suite.WithService(shippedBy(dirs, sc.Head), replacementsOf)
 	}
 	return err
 }

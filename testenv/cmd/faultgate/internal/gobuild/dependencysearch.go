@@ -23,9 +23,9 @@ var oldestPins = map[string]string{
 // dependencySearch finds which of the service's dependency versions the tests compile with. The compiler's errors guide
 // it, because trying dozens of modules one at a time would compile most of the tests for each.
 //
-// It tries the service's version of each module that the clients run. For any other module, it tries the service's
-// version only if the service's code, or a package that this code imports, fails with the version that brokerfault
-// requires.
+// It tries the service's version of each module of [dependencySearch.runByService]. For any other module, it tries the
+// service's version only if the service's code, or a package that this code imports, fails with the version that
+// brokerfault requires.
 type dependencySearch struct {
 	module  Module
 	clients []ModuleVersion
@@ -94,7 +94,7 @@ func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) 
 		return false, err
 	}
 	// Another version of a dependency may import further modules, so each round looks again.
-	more, err := d.differing(ctx, d.runByClients())
+	more, err := d.differing(ctx, d.runByService())
 	d.keep(more)
 	needsCompiling := len(d.kept)+len(d.rejected) > 0 || d.isForPins
 	if err != nil || len(more) > 0 || !needsCompiling {
@@ -125,8 +125,17 @@ func (d *dependencySearch) libraries() []ModuleVersion {
 	})
 }
 
-func (d *dependencySearch) runByClients() []string {
-	return d.build.modulesRunBy(Paths(d.libraries()))
+// runByService returns the modules that the clients and the service's code run. Pins cover only those of the clients,
+// because every upgrade of a pinned module makes plain go test fail until the pins are updated.
+func (d *dependencySearch) runByService() []string {
+	roots := Paths(d.libraries())
+	for _, p := range d.build {
+		isServiceCode := p.IsLocal() && !p.Module.Main && !pins.IsBrokerfault(p.Module.Path)
+		if isServiceCode && !d.isForPins {
+			roots = append(roots, p.Module.Path)
+		}
+	}
+	return d.build.modulesRunBy(seq.Set(roots))
 }
 
 // differing returns the service's versions of the modules for which the latest build has a different version. It skips

@@ -110,6 +110,11 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 			return nil, err
 		}
 	}
+	ofService, err := m.Shipped.replacementsFor(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	replaced = append(replaced, seq.Filter(ofService, func(c ModuleVersion) bool { return !overrides(clients, c.Module) })...)
 	if err := m.replace(ctx, copied, replaced); err != nil {
 		return nil, err
 	}

@@ -17,8 +17,8 @@ import (
 // not use.
 type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
 
-// Shipped builds the clients' dependencies in the versions that a service uses. The harness shares many of those
-// modules, and would otherwise raise their versions.
+// Shipped builds the modules that a service and its clients run in the versions that the service uses. The harness shares
+// many of those modules, and would otherwise raise their versions.
 type Shipped struct {
 	versions ServiceVersions
 	// packages are all of the module's packages, so that a selection of cases does not change the versions.
@@ -28,6 +28,8 @@ type Shipped struct {
 	mu      sync.Mutex
 	byBuild map[string][]ModuleVersion
 	noted   map[string]bool
+
+	replacements *replacementCache
 }
 
 // NewShipped returns a Shipped that builds the packages with a service's versions, as far as the packages compile with
@@ -77,9 +79,9 @@ func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion
 	return search.kept, nil
 }
 
-// noteExceptions names the modules that the clients run in another version than in the service. The caller holds mu.
+// noteExceptions names the modules that the tests have in another version than the service. The caller holds mu.
 func (sh *Shipped) noteExceptions(search *dependencySearch) {
-	exceptions := seq.Filter(search.runByClients(), func(module string) bool { return search.rejected[module] != "" })
+	exceptions := seq.Filter(search.runByService(), func(module string) bool { return search.rejected[module] != "" })
 	present := search.build.versions()
 	for _, module := range exceptions {
 		sh.note(fmt.Sprintf("faultgate: not tested as shipped: %s is %s in the tests%s", module, present[module], search.rejected[module]))
