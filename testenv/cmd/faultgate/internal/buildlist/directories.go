@@ -81,6 +81,29 @@ func (m *Module) In(ctx context.Context, dir string) (*Module, error) {
 	return other, nil
 }
 
+// RootOf returns the directory of the module that has dir in a revision's commit, or "". The working tree may lack both.
+func (m *Module) RootOf(dir string) string {
+	for ; ; dir = filepath.Dir(dir) {
+		rel, inside := m.commit.rel(filepath.Join(dir, "go.mod"))
+		if !inside {
+			return ""
+		}
+		if _, has := m.commit.files[rel]; has {
+			return dir
+		}
+		if dir == m.commit.top {
+			return ""
+		}
+	}
+}
+
+// At is like [Module.In] for a revision, but the working tree may lack dir. It returns an error if the commit has no module
+// there.
+func (m *Module) At(ctx context.Context, dir string) (*Module, error) {
+	other := &Module{Name: m.Name, Commit: m.Commit, Branch: m.Branch, file: filepath.Join(dir, "go.mod"), commit: m.commit}
+	return other, other.read(ctx)
+}
+
 // DisabledWorkspace returns the go.work that the module would be built in without GOWORK=off, or "".
 func (m *Module) DisabledWorkspace(ctx context.Context) string {
 	return workspace.Disabled(filepath.Dir(m.file), m.readFile(ctx))

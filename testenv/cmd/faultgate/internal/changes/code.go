@@ -126,6 +126,11 @@ func (sc *Scope) changesOnlyTests(ctx context.Context) (bool, error) {
 	if !sc.onlyTestFiles || !sc.HasSameVersions() {
 		return false, nil
 	}
+	return sc.servicesKeepVersions(ctx)
+}
+
+// servicesKeepVersions reports whether the services have each of their modules in the same version on both sides.
+func (sc *Scope) servicesKeepVersions(ctx context.Context) (bool, error) {
 	services, err := sc.services(ctx)
 	if err != nil {
 		return false, err

@@ -117,7 +117,7 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 	}
 	for _, step := range []func(context.Context) error{
 		sc.findKnown, sc.findHiddenChanges, sc.findImports, sc.findChangedCode, sc.listCases, sc.keepBuildableImports,
-		sc.findRegressions,
+		sc.findRegressions, sc.checkTestsModules,
 	} {
 		if err == nil {
 			err = step(ctx)
