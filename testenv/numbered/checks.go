@@ -541,10 +541,15 @@ func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *chec
 // readWithoutAppending reads all partitions. It may miss the latest messages, so its result marks no message as required.
 func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
 	partitions := make([][]history.Stored, t.messages.Partitions())
+	shared := history.SharedTexts{}
 	for p := range partitions {
 		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(limit))
 		err := t.backend.store.Scan(ctx, p, "", func(r store.Record) {
-			partitions[p] = append(partitions[p], t.history.Stored(r.Offset, r.Value))
+			record := t.history.Stored(r.Offset, r.Value)
+			if t.spec.Keys > 0 && record.ID != 0 {
+				record = shared.Add(record, history.Texts{OrderKey: t.keyOfID(record.ID)})
+			}
+			partitions[p] = append(partitions[p], record)
 		})
 		cancel()
 		if err != nil {
