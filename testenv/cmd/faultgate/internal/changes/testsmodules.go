@@ -70,14 +70,38 @@ func (sc *Scope) serviceSources(ctx context.Context, changed []string) (_ map[st
 		if _, isClient := library.Of(m.Path()); isClient { // The plan names the source of each client.
 			continue
 		}
-		if enclosing != nil && enclosing.Path() == m.Path() {
+		isLibrary, err := isUsedByAnother(ctx, m, services)
+		switch {
+		case err != nil:
+			return nil, err
+		case enclosing != nil && enclosing.Path() == m.Path():
 			m = enclosing
+		case isLibrary: // The service that uses it determines its source.
+			continue
 		}
 		if dirs[m.Path()], err = sc.Head.Export(ctx, m.Dir()); err != nil {
 			return nil, err
 		}
 	}
 	return dirs, nil
+}
+
+// isUsedByAnother reports whether a service with another module path takes m from a directory. A library passes for a
+// service if only a workspace provides it.
+func isUsedByAnother(ctx context.Context, m *buildlist.Module, services []service) (bool, error) {
+	for _, s := range services {
+		if s.head.Path() == m.Path() {
+			continue
+		}
+		versions, err := s.head.Versions(ctx, []string{m.Path()})
+		if err != nil {
+			return false, err
+		}
+		if versions[m.Path()].IsDirectory() {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 func selectsModules(file string) bool {
