@@ -81,7 +81,7 @@ func missingError(d Distribution, out []byte) error {
 func errorText(out []byte) string {
 	var text strings.Builder
 	for line := range bytes.Lines(out) {
-		if bytes.HasPrefix(bytes.TrimSpace(line), []byte("[ERROR]")) {
+		if errorLevel.Match(line) {
 			text.Write(line)
 		}
 	}

@@ -140,3 +140,18 @@ func FuzzMissingError(f *testing.F) {
 		}
 	})
 }
+
+func TestErrorOfMavenIsReadAfterATimeOrAThread(t *testing.T) {
+	const cause = "Could not find artifact org.apache.kafka:kafka_2.13:jar:4.4.0 in central"
+	for _, before := range []string{"", "5110 ", "12:30:01,123 ", "2026-01-05T12:30:01+01:00 [main] ", "[main] "} {
+		out := []byte(before + "[WARNING] [ERROR] no\n" + before + "[ERROR] " + cause + "\n" + before + "[ERROR] For more information\n")
+		require.Equal(t, cause, errorLines(out), before)
+		require.ErrorIs(t, missingError(kafka440, out), ErrNotThere, before)
+	}
+}
+
+func TestMavenPrintsItsDownloadsWhateverTheUsersArguments(t *testing.T) {
+	t.Setenv("MAVEN_ARGS", "-ntp -s my.xml --no-transfer-progress")
+	variables := Environment()
+	require.Equal(t, "MAVEN_ARGS=-s my.xml", variables[len(variables)-1])
+}

@@ -7,6 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +20,16 @@ const (
 	defaultLimit = 10 * time.Minute
 	defaultEvery = 5 * time.Second
 )
+
+// hidesTransfers matches the flag that keeps Maven from printing its downloads. GitHub's setup-java adds it to MAVEN_ARGS.
+var hidesTransfers = regexp.MustCompile(`^(-ntp|--no-transfer-progress)$`)
+
+// Environment returns the variables for a [Runner] on this machine: those of this process, without the flag that hides
+// the downloads. The progress and the errors are read from those lines, and no other flag brings them back.
+func Environment() []string {
+	args := slices.DeleteFunc(strings.Fields(os.Getenv("MAVEN_ARGS")), hidesTransfers.MatchString)
+	return append(os.Environ(), "MAVEN_ARGS="+strings.Join(args, " "))
+}
 
 func (c *Cache) runMaven(ctx context.Context, d Distribution, args []string, dir string) ([]byte, error) {
 	log, limit := c.logFile(d), cmp.Or(c.Limit, defaultLimit)

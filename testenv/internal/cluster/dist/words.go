@@ -17,7 +17,9 @@ const (
 )
 
 var (
-	helpLink = regexp.MustCompile(` -> \[Help \d+\]$`)
+	// errorLevel matches the beginning of an error line. The user's settings can put a time and a thread before the level.
+	errorLevel = regexp.MustCompile(`^\s*(\d[^\[]*)?(\[[^\]]*[a-z][^\]]*\] )?\[ERROR\]`)
+	helpLink   = regexp.MustCompile(` -> \[Help \d+\]$`)
 	// noise lists the prefixes of boilerplate lines that Maven prints after each failure.
 	noise = []string{"To see the full stack trace", "Re-run Maven", "For more information", "[Help ",
 		"After correcting the problems", "The build could not read", "The project ", "Some problems were encountered"}
@@ -27,7 +29,8 @@ var (
 func errorLines(out []byte) string {
 	var lines []string
 	for line := range bytes.Lines(out) {
-		text, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "[ERROR]")
+		level := errorLevel.Find(line)
+		text, ok := string(line[len(level):]), level != nil
 		if !ok {
 			// Errors of Debian's launcher and of the JVM have no level.
 			text, ok = strings.CutPrefix(strings.TrimSpace(string(line)), "Error:")

@@ -43,7 +43,7 @@ func Cache(dir string) (*dist.Cache, error) {
 		Dir:     dir,
 		Refused: &sync.Map{},
 		Run: func(ctx context.Context, args []string, dir, log string) error {
-			return session.Run(ctx, supervisor.Command{Args: args, Dir: dir, Log: log})
+			return session.Run(ctx, supervisor.Command{Args: args, Env: dist.Environment(), Dir: dir, Log: log})
 		},
 	}, nil
 }
