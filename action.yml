@@ -61,13 +61,21 @@ runs:
       env:
         LABEL: ${{ inputs.runtime }}-${{ inputs.directory }}-${{ inputs.service }}-${{ inputs.base-broker }}-${{ inputs.broker }}
       run: |
-        # Several calls in one workflow run keep their evidence and caches apart.
+        # Calls with other brokers or modules have caches of their own.
         label=$(tr -cs 'A-Za-z0-9_' - <<< "$LABEL")
         label=evidence-${label#-}
+        evidence=$(mktemp -d "$RUNNER_TEMP/evidence.XXXXXX")
+        # This is Go's os.UserCacheDir.
+        caches=${XDG_CACHE_HOME:-$HOME/.cache}
+        if [ "$RUNNER_OS" = macOS ]; then caches=$HOME/Library/Caches; fi
         cd "$GITHUB_ACTION_PATH"
         {
           echo "label=${label%-}"
-          echo "evidence=$(mktemp -d "$RUNNER_TEMP/evidence.XXXXXX")"
+          echo "evidence=$evidence"
+          # The jobs of a matrix can have the same inputs, and each artifact of a workflow run needs its own name.
+          echo "artifact=${label%-}-${evidence##*.}"
+          echo "broker-cache=${BROKERFAULT_CACHE:-$caches/brokerfault}"
+          echo "build-cache=${GOCACHE:-$caches/go-build}"
           echo "source=$(find . -name '*.go' -o -name go.sum -o -name '*.txtar' | sort | xargs cat | cksum | cut -d ' ' -f 1)"
           # From 1.21 on, Go downloads the newer toolchain that a module needs.
           if ! GOTOOLCHAIN=local go -C / env GOVERSION 2> /dev/null | grep -qE 'go1\.(2[1-9]|[3-9][0-9])'; then echo "needs-go=true"; fi
@@ -82,8 +90,8 @@ runs:
       uses: actions/cache/restore@v6
       with:
         path: |
-          ~/.cache/brokerfault
-          ~/.cache/go-build
+          ${{ steps.prepare.outputs.broker-cache }}
+          ${{ steps.prepare.outputs.build-cache }}
           ~/go/pkg/mod/cache/download
         key: faultgate-${{ runner.os }}-${{ runner.arch }}-${{ steps.prepare.outputs.label }}-${{ steps.prepare.outputs.source }}-${{ hashFiles('**/go.sum') }}
         restore-keys: |
@@ -128,14 +136,15 @@ runs:
         INPUT_ARGS: ${{ inputs.args }}
         STEP_FAULTGATE: ${{ steps.build.outputs.faultgate }}
         STEP_EVIDENCE: ${{ steps.prepare.outputs.evidence }}
+        STEP_CACHE: ${{ steps.prepare.outputs.broker-cache }}
         # setup-go forbids any Go but its own, and a go.mod or a client may need a newer one.
         GOTOOLCHAIN: auto
       run: |
         end() {
           echo "exit-code=$1" >> "$GITHUB_OUTPUT"
-          echo "brokers=$(find ~/.cache/brokerfault -name manifest.json -o -name '*.classes' 2> /dev/null | sort | cksum | cut -d ' ' -f 1)" >> "$GITHUB_OUTPUT"
+          echo "brokers=$(find "$STEP_CACHE" -name manifest.json -o -name '*.classes' 2> /dev/null | sort | cksum | cut -d ' ' -f 1)" >> "$GITHUB_OUTPUT"
           echo "$2Exit code $1: $3"
-          exit "${4:-$1}"
+          exit "$1"
         }
         not_judged='::error title=Not judged::'
         flags=(-artifacts "$STEP_EVIDENCE")
@@ -173,7 +182,7 @@ runs:
           1-*) end 1 '::error title=Block::' "a test failed, a new version is retracted, or strict rejects a change. The job's summary has the reason." ;;
           2-*) end 2 "$not_judged" "an input is invalid. The log says why." ;;
           3-*) end 3 "$not_judged" "a change or a case has no verdict, or the time was too short. The job's summary has the reason." ;;
-          4-compare-false) end 4 '::warning title=Nothing to compare::' 'the module has no broker client to test. This does not block. Is the input "directory" right?' 0 ;;
+          4-compare-false) end 4 "$not_judged" 'the module has no broker client to test. The input "directory" names the module that requires one.' ;;
           4-*) end 4 "$not_judged" 'no test ran. With "own", the input "directory" names the tests module.' ;;
           *) end "$code" "$not_judged" "faultgate ended unexpectedly." ;;
         esac
@@ -185,14 +194,13 @@ runs:
         steps.cache.outputs.cache-matched-key != format('{0}-{1}', steps.cache.outputs.cache-primary-key, steps.run.outputs.brokers)
       with:
         path: |
-          ~/.cache/brokerfault
-          ~/.cache/go-build
+          ${{ steps.prepare.outputs.broker-cache }}
+          ${{ steps.prepare.outputs.build-cache }}
           ~/go/pkg/mod/cache/download
         key: ${{ steps.cache.outputs.cache-primary-key }}-${{ steps.run.outputs.brokers }}
     - uses: actions/upload-artifact@v7
       if: ${{ !cancelled() && steps.run.outcome == 'failure' }}
       with:
-        name: ${{ steps.prepare.outputs.label }}
+        name: ${{ steps.prepare.outputs.artifact }}
         path: ${{ steps.prepare.outputs.evidence }}
         if-no-files-found: ignore
-        overwrite: true

@@ -81,7 +81,7 @@ func TestActionPassesItsInputsAndBlocksByTheExitCode(t *testing.T) {
 		"allow":             {log: "in orders: compare -artifacts TEMP -base=of-event\nExit code 0: allow"},
 		"block":             {env: "CODE=1", code: 1, log: "::error title=Block::Exit code 1"},
 		"undecided":         {env: "CODE=3", code: 3, log: "::error title=Not judged::Exit code 3"},
-		"no client":         {env: "CODE=4", log: "::warning title=Nothing to compare::Exit code 4"},
+		"no client":         {env: "CODE=4", code: 4, log: "::error title=Not judged::Exit code 4: the module has no broker client"},
 		"no own test":       {with: with{"own": "true"}, env: "CODE=4", code: 4, log: "::error title=Not judged::Exit code 4"},
 		"killed":            {env: "CODE=137", code: 137, log: "::error title=Not judged::Exit code 137"},
 		"no base":           {env: "BASE_CODE=4", code: 4, log: "the base was not found"},
@@ -156,16 +156,29 @@ func TestUnreadableSubmoduleDoesNotLeaveTheOthersEmpty(t *testing.T) {
 func TestKeyOfTheActionsCacheChangesWithItsBrokers(t *testing.T) {
 	t.Chdir(t.TempDir())
 	installs(t, echoes)
-	home := t.TempDir()
-	key := func() string {
-		return runAction(t, map[string]string{"service": "a.yaml"}, "HOME="+home).outputs["brokers"]
+	for system, caches := range map[string]string{"Linux": ".cache", "macOS": "Library/Caches"} {
+		home := t.TempDir()
+		outputs := func() map[string]string {
+			env := []string{"HOME=" + home, "RUNNER_OS=" + system, "XDG_CACHE_HOME=", "GOCACHE=", "BROKERFAULT_CACHE="}
+			return runAction(t, map[string]string{"service": "a.yaml"}, env...).outputs
+		}
+		empty := outputs()
+		assert.Equal(t, filepath.Join(home, caches, "go-build"), empty["build-cache"], system)
+		jars := filepath.Join(home, caches, "brokerfault/jars/kafka")
+		require.NoError(t, os.MkdirAll(jars, 0o700))
+		assert.Equal(t, empty["brokers"], outputs()["brokers"], system)
+		require.NoError(t, os.WriteFile(filepath.Join(jars, "manifest.json"), nil, 0o600))
+		assert.NotEqual(t, empty["brokers"], outputs()["brokers"], system)
 	}
-	empty := key()
-	jars := filepath.Join(home, ".cache/brokerfault/jars/kafka")
-	require.NoError(t, os.MkdirAll(jars, 0o700))
-	assert.Equal(t, empty, key())
-	require.NoError(t, os.WriteFile(filepath.Join(jars, "manifest.json"), nil, 0o600))
-	assert.NotEqual(t, empty, key())
+}
+
+func TestCallsOfTheActionWithEqualInputsKeepTheirEvidenceApart(t *testing.T) {
+	t.Chdir(t.TempDir())
+	installs(t, echoes)
+	artifact := func() string { return runAction(t, map[string]string{"service": "a.yaml"}).outputs["artifact"] }
+	first := artifact()
+	assert.Regexp(t, `^evidence-a-yaml-\w+$`, first)
+	assert.NotEqual(t, first, artifact())
 }
 
 // ordersCase is the team's own case. It fails if the client, the service or the library in the submodule is broken.
