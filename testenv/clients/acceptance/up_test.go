@@ -62,7 +62,7 @@ func TestAttachDoesNotBlameAFaultForOtherCauses(t *testing.T) {
 	}{
 		{"cut -node 7", "the nodes are 0, 1, 2", exitUsage},
 		{"reject-reauthentication", "-auth", exitUsage},
-		{"cut", "no client connected to the links", exitOK},
+		{"cut", "no client connected to the links", exitEnvironment},
 	} {
 		stderr := runAndRequireExit(t, tt.exit, slices.Concat([]string{"up", "-fault", tt.fault}, attach, []string{"--", "true"})...)
 		assert.Contains(t, stderr, tt.says)

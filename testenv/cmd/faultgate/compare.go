@@ -115,6 +115,7 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	if p.base == "" && len(upgrades) == 0 {
 		return errors.New("--base-broker and --broker name the same versions, and there is no --base: nothing changes")
 	}
+	p.inputs = []string{p.base, p.head}
 	s, err := p.suite(c, goTestFlags)
 	if err != nil {
 		return err
@@ -325,8 +326,7 @@ func (p *compare) isRequired(e results.Entry) bool {
 	return comparison.IsCore(e.Case) || p.own && e.ClaimID == ""
 }
 
-// refused writes the requested reports after a comparison has failed, and returns the error. Otherwise the report of an
-// earlier run could be mistaken for the result.
+// refused writes the requested reports after a comparison has failed, and returns the error.
 func (p *compare) refused(c *cobra.Command, sc *changes.Scope, at about, err error) error {
 	reason := err
 	switch printed, wasPrinted := errors.AsType[explained](err); {

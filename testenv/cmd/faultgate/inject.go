@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -94,7 +93,7 @@ func (f *faultCommand) inject(c *cobra.Command, words []string) error {
 		return exitOfFault(c, err)
 	}
 	if f.asJSON {
-		return json.NewEncoder(c.OutOrStdout()).Encode(result)
+		return printJSONLine(c.OutOrStdout(), result)
 	}
 	_, err = fmt.Fprintln(c.OutOrStdout(), escape.Terminal(result.Description))
 	if result.Values != nil {
@@ -127,7 +126,7 @@ func (f *faultCommand) list(c *cobra.Command, client *up.Client) error {
 		status = client.Status
 	}
 	if f.asJSON {
-		return json.NewEncoder(c.OutOrStdout()).Encode(status.Faults())
+		return printJSONLine(c.OutOrStdout(), status.Faults())
 	}
 	table := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
 	for _, d := range status.Faults() {

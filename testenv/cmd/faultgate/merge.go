@@ -24,7 +24,8 @@ func newMerge() *cobra.Command {
 			defer debug.SetGCPercent(debug.SetGCPercent(reportGCPercent))
 			// merge has no table and no --json: it prints JSON, unless a flag sends another format to stdout.
 			o.json = !o.hasReportOnStdout()
-			if err := o.check(files...); err != nil {
+			o.inputs = files
+			if err := o.clearReports(o.reports()); err != nil {
 				return err
 			}
 			r, err := results.Merge(files)

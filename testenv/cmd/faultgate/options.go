@@ -52,9 +52,12 @@ func (o *options) addOwn(c *cobra.Command) {
 	c.Flags().BoolVar(&o.own, "own", false, "use this module's cases in place of brokerfault's")
 }
 
-// suite returns brokerfault's suite, or that of the current module with --own. It validates the flags before anything
-// slow starts.
+// suite returns brokerfault's suite, or that of the current module with --own. It validates the flags, and removes the
+// reports of an earlier run, before anything slow starts.
 func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, error) {
+	if err := errors.Join(o.checkArtifacts(), o.clearReports(o.reports())); err != nil {
+		return suite.Suite{}, err
+	}
 	env, in, err := o.settingsWith("", "")
 	if err != nil {
 		return suite.Suite{}, err
@@ -64,9 +67,6 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, er
 	}
 	if at := slices.IndexFunc(o.packages, func(p string) bool { return strings.HasPrefix(p, "-") }); at >= 0 {
 		return suite.Suite{}, fmt.Errorf("--packages %q: that is a flag, not a package; put flags of go test after --", o.packages[at])
-	}
-	if err := o.check(); err != nil {
-		return suite.Suite{}, err
 	}
 	if err := requireGo(c); err != nil {
 		return suite.Suite{}, err
@@ -107,8 +107,8 @@ func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, er
 	return s, nil
 }
 
-// check verifies before a run that its artifacts and reports can be written.
-func (o *options) check() error {
+// checkArtifacts verifies before a run that its artifacts can be written.
+func (o *options) checkArtifacts() error {
 	if o.artifacts == toStdout {
 		return errors.New("--artifacts takes a directory, and cannot write to stdout (-)")
 	}
@@ -125,7 +125,7 @@ func (o *options) check() error {
 			return fmt.Errorf("--artifacts: %w; name a writable directory", err)
 		}
 	}
-	return o.output.check()
+	return nil
 }
 
 // settingsWith returns the environment variables that the flags set for the tests, and the validated settings that

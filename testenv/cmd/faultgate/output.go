@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 )
 
@@ -14,6 +15,10 @@ const toStdout = "-"
 type output struct {
 	json, verbose         bool
 	markdown, html, junit string
+	// inputs are the files and directories that the command reads. No report may replace one.
+	inputs []string
+	// earlier has the reports of an earlier run.
+	earlier outfile.Removed
 }
 
 func (o *output) addJSON(c *cobra.Command) {

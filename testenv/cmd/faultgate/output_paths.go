@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,24 +15,43 @@ import (
 // reportFile is the path of a report, with the flag that names it.
 type reportFile struct{ flag, path string }
 
-// check verifies before a run that the reports can be written, and that none would overwrite an input of the command.
-func (o *output) check(inputs ...string) error {
-	return checkReports(o.json, inputs, []reportFile{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}})
+func (o *output) reports() []reportFile {
+	return []reportFile{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}}
+}
+
+// clearReports verifies before a run that the reports can be written, and then removes those of an earlier run. If this
+// run is killed or ends early, they would be taken for its result.
+func (o *output) clearReports(reports []reportFile) error {
+	if err := o.checkReports(reports); err != nil {
+		return err
+	}
+	for _, r := range reports {
+		if r.path == "" || r.path == toStdout {
+			continue
+		}
+		if err := o.earlier.Remove(r.path); err != nil {
+			return fmt.Errorf("%s: %w; name a file that can be replaced", r.flag, err)
+		}
+	}
+	return nil
 }
 
 // checkReports returns an error if a report cannot be written, if it would overwrite another report or an input, or if
 // two formats would go to stdout, where no program could parse them.
-func checkReports(printsJSON bool, inputs []string, reports []reportFile) (err error) {
+func (o *output) checkReports(reports []reportFile) (err error) {
 	var stdoutFlags []string
-	if printsJSON {
+	if o.json {
 		stdoutFlags = []string{"--json"}
 	}
-	pathsInUse := slices.Clone(inputs)
+	pathsInUse := slices.Clone(o.inputs)
 	for _, r := range reports {
 		if r.path == toStdout {
 			stdoutFlags = append(stdoutFlags, r.flag)
 		}
 		pathErr := checkWritable(r.flag, r.path, pathsInUse...)
+		if pathErr == nil && r.path != toStdout && isStoredData(r.path) {
+			pathErr = fmt.Errorf("%s: %s has JSON, such as a stored report or a track record; name another file", r.flag, r.path)
+		}
 		err = errors.Join(err, pathErr)
 		pathsInUse = append(pathsInUse, r.path)
 	}
@@ -59,6 +80,20 @@ func checkWritable(flag, path string, others ...string) error {
 		return fmt.Errorf("%s: %w; name a file that can be written", flag, err)
 	}
 	return nil
+}
+
+// isStoredData reports whether a file begins with a JSON object, as no report in Markdown, HTML or XML does.
+func isStoredData(path string) bool {
+	if !outfile.Replaces(path) {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start, _ := io.ReadAll(io.LimitReader(f, 512))
+	return bytes.HasPrefix(bytes.TrimLeft(start, "\ufeff \t\r\n"), []byte("{"))
 }
 
 // isReportIn reports whether a file is among the reports that are read from a directory.
@@ -96,5 +131,7 @@ func same(a, b string) bool {
 	if errA == nil && errB == nil {
 		return x.Mode().IsRegular() && os.SameFile(x, y)
 	}
-	return b != "" && filepath.Clean(a) == filepath.Clean(b)
+	absoluteA, errA := filepath.Abs(a)
+	absoluteB, errB := filepath.Abs(b)
+	return b != "" && errA == nil && errB == nil && absoluteA == absoluteB
 }

@@ -70,13 +70,13 @@ func (o *output) write(c *cobra.Command, formats printable) error {
 		}
 	}
 	if o.markdown != "" && formats.markdown != nil {
-		errs = append(errs, writeReport(c, "Markdown", o.markdown, outfile.Text(formats.markdown())))
+		errs = append(errs, o.writeReport(c, "Markdown", o.markdown, outfile.Text(formats.markdown())))
 	}
 	if o.html != "" && formats.page != nil {
-		errs = append(errs, writePage(c, o.html, *formats.page))
+		errs = append(errs, o.writePage(c, o.html, *formats.page))
 	}
 	if o.junit != "" && formats.junit != nil {
-		errs = append(errs, writeReport(c, "JUnit XML", o.junit, formats.junit))
+		errs = append(errs, o.writeReport(c, "JUnit XML", o.junit, formats.junit))
 	}
 	if formats.markdown != nil {
 		errs = append(errs, appendJobSummary(formats.markdown))
@@ -93,6 +93,7 @@ func printText(w io.Writer, text string) error {
 }
 
 func printJSON(w io.Writer, result any) error {
+	w = escape.JSON(w)
 	if r, is := result.(*results.Report); is {
 		return outfile.Buffered(w, r.WriteJSON)
 	}
@@ -101,20 +102,25 @@ func printJSON(w io.Writer, result any) error {
 	return e.Encode(result)
 }
 
+// printJSONLine prints a value as one line of JSON.
+func printJSONLine(w io.Writer, value any) error {
+	return json.NewEncoder(escape.JSON(w)).Encode(value)
+}
+
 // writePage writes a report as an HTML page, with links relative to the page's directory.
-func writePage(c *cobra.Command, path string, p htmlreport.Page) error {
+func (o *output) writePage(c *cobra.Command, path string, p htmlreport.Page) error {
 	p.Dir = filepath.Dir(path)
 	p.Made = time.Now()
-	return writeReport(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
+	return o.writeReport(c, "page", path, func(w io.Writer) error { return htmlreport.Write(w, p) })
 }
 
 // writeReport writes one report. It never leaves a partial file, even if the disk is full.
-func writeReport(c *cobra.Command, what, path string, write func(io.Writer) error) error {
+func (o *output) writeReport(c *cobra.Command, what, path string, write func(io.Writer) error) error {
 	var err error
 	if path == toStdout {
 		err = outfile.Buffered(c.OutOrStdout(), write)
 	} else {
-		err = outfile.Stream(path, write)
+		err = o.earlier.Stream(path, write)
 	}
 	if err != nil {
 		return fmt.Errorf("write the %s: %w", what, err)

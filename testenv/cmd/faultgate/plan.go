@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/shard"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
@@ -82,7 +83,7 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 		tell(c, "%d shards are more than the %d jobs that a GitHub Actions matrix allows; "+
 			"use --shards %d, or split the run with --case", n, maxJobs, maxJobs)
 	}
-	e := json.NewEncoder(c.OutOrStdout())
+	e := json.NewEncoder(escape.JSON(c.OutOrStdout()))
 	e.SetEscapeHTML(false)
 	if err := e.Encode(m); err != nil {
 		return fmt.Errorf("print the plan: %w", err)

@@ -15,10 +15,7 @@ import (
 // reportGCPercent keeps the largest report within 3 GB of address space, of which the runtime reserves half.
 const reportGCPercent = 20
 
-type report struct {
-	// These are the output files. Empty means none.
-	html, markdown string
-}
+type report struct{ output }
 
 func newReport() *cobra.Command {
 	var p report
@@ -48,7 +45,8 @@ func newReport() *cobra.Command {
 
 func (p *report) make(c *cobra.Command, from string) error {
 	reports := []reportFile{{"--markdown", p.markdown}, {"--output", p.html}}
-	if err := checkReports(false, []string{from}, reports); err != nil {
+	p.inputs = []string{from}
+	if err := p.clearReports(reports); err != nil {
 		return err
 	}
 	r, err := results.Read(from)
@@ -56,12 +54,12 @@ func (p *report) make(c *cobra.Command, from string) error {
 		return err
 	}
 	if p.markdown != "" {
-		if err := writeReport(c, "page", p.markdown, outfile.Text(render.MarkdownPage(r))); err != nil {
+		if err := p.writeReport(c, "page", p.markdown, outfile.Text(render.MarkdownPage(r))); err != nil {
 			return err
 		}
 	}
 	if p.html != "" {
-		if err := writePage(c, p.html, htmlreport.Page{Report: r}); err != nil {
+		if err := p.writePage(c, p.html, htmlreport.Page{Report: r}); err != nil {
 			return err
 		}
 	}

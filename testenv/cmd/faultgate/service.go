@@ -149,12 +149,12 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 		v.MoreOut = s.out[1:]
 	}
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
+	if err := s.prepareOutput(command); err != nil {
+		return err
+	}
 	s.display = s.newDisplay(c)
 	head, err := s.newRun(c, "--broker", s.broker, deployment{v.Image, command})
 	if err != nil {
-		return err
-	}
-	if err := errors.Join(s.check(), s.checkFileIsKept()); err != nil {
 		return err
 	}
 	if s.onlyCheck {
@@ -193,13 +193,23 @@ func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 	return err
 }
 
-// checkFileIsKept rejects a report path that would overwrite the configuration file of --file.
-func (s *serviceCommand) checkFileIsKept() error {
-	overwritesFile := func(report string) bool { return same(report, s.file) }
-	if s.file != "" && slices.ContainsFunc([]string{s.markdown, s.html, s.junit}, overwritesFile) {
-		return fmt.Errorf("a report would overwrite %s; name another file", s.file)
+// prepareOutput checks the artifacts and the reports, which must not replace a file that describes the service or that its
+// commands name. Unless nothing will run, it removes the reports of an earlier run.
+func (s *serviceCommand) prepareOutput(command []string) error {
+	v := s.service
+	schema, _, _ := strings.Cut(v.Schema, "#")
+	s.inputs = []string{s.file}
+	for _, word := range slices.Concat([]string{v.Config, schema, s.base}, command, strings.Fields(s.base), strings.Fields(v.Verify)) {
+		path := word[strings.LastIndex(word, "=")+1:]
+		if path != "" && !filepath.IsAbs(path) {
+			path = filepath.Join(v.Dir, path)
+		}
+		s.inputs = append(s.inputs, path)
 	}
-	return nil
+	if s.onlyCheck {
+		return errors.Join(s.checkArtifacts(), s.checkReports(s.reports()))
+	}
+	return errors.Join(s.checkArtifacts(), s.clearReports(s.reports()))
 }
 
 func (s *serviceCommand) note(format string, args ...any) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -60,7 +59,7 @@ func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) e
 		text += "the claims run one at a time, because " + fixed + " is fixed\n"
 	}
 	if s.json {
-		return json.NewEncoder(c.OutOrStdout()).Encode(fields)
+		return printJSONLine(c.OutOrStdout(), fields)
 	}
 	_, err := fmt.Fprint(c.OutOrStdout(), text)
 	return err

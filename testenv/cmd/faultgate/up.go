@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/up"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
@@ -38,7 +38,8 @@ func newUp() *cobra.Command {
 			"With a command, up runs it and exits with its code. Its arguments and --env may have the placeholders\n" +
 			"{brokers}, {dir}, {registry}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
-			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.\n\n" +
+			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.\n" +
+			"If it passes although no fault has hit a client, up exits with 3.\n\n" +
 			"With --attach, up uses your running broker. --tls and --auth then say what that broker requires, and\n" +
 			"read variables that are named after the placeholders, such as FAULTGATE_CA and FAULTGATE_PASSWORD.",
 		Example: "  faultgate up -broker kafka -port 9092\n" +
@@ -94,7 +95,7 @@ func (u *upCommand) run(c *cobra.Command, args []string) error {
 	if err := u.parseCommand(c); err != nil {
 		return err
 	}
-	if err := u.check(); err != nil {
+	if err := u.checkArtifacts(); err != nil {
 		return err
 	}
 	for _, d := range u.spec.Differences() {
@@ -199,12 +200,14 @@ func (u *upCommand) withBroker(c *cobra.Command, out io.Writer, use func(*up.Bro
 
 func (u *upCommand) printStatus(out io.Writer, s up.Status) {
 	switch {
+	case u.json && len(u.command.Args) > 0: // The command has the credentials, and a CI job's log must not.
+		_ = printJSONLine(out, s.WithoutSecrets())
 	case u.json:
-		_ = json.NewEncoder(out).Encode(s)
+		_ = printJSONLine(out, s)
 	case len(u.command.Args) == 0 && u.spec.IsAttached():
 		_, _ = fmt.Fprintf(out, "%s is attached\n", s.Broker)
 		printValues(out, s.Values, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
-	case len(u.command.Args) == 0: // With a command, no table is printed, which keeps the credentials out of a CI job's log.
+	case len(u.command.Args) == 0:
 		_, _ = fmt.Fprintf(out, "%s %s is up\n", s.Broker, s.Version)
 		printValues(out, s.Values, [2]string{"logs", s.Logs}, [2]string{"api", s.API}, [2]string{"api token in", s.TokenFile})
 	}
@@ -272,6 +275,9 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	}
 	for _, line := range up.Summary(exitCode, tallies, without, with) {
 		tell(c, "%s", line)
+	}
+	if exitCode == 0 && !slices.ContainsFunc(tallies, func(t up.Tally) bool { return t.Hit > 0 }) {
+		return exit(results.ExitEnvironment)
 	}
 	return exitUnlessOK(exitCode)
 }

@@ -305,6 +305,23 @@ func TestUpTellsWhetherACommandFailsOnlyWithFaults(t *testing.T) {
 	assert.Regexp(t, `run 1 stored [1-9]\d* records?\n.*run 2 stored 0 records\n`, stderr)
 }
 
+func TestUpWithACommandPrintsNoSecretAndNeedsAFaultThatHits(t *testing.T) {
+	tier.Harness(t)
+	isolateUp(t)
+	given := filepath.Join(t.TempDir(), "passwords")
+	stdout, stderr := says(t, results.ExitEnvironment, "up", "-broker", "kafka", "-auth", "plain", "-json", "-fault", "cut",
+		"--", "sh", "-c", `echo "$FAULTGATE_PASSWORD" >>"$0"`, given)
+	assert.Contains(t, stderr, "no fault hit a client")
+	assert.Contains(t, stderr, `"brokers":`)
+	text, err := os.ReadFile(given)
+	require.NoError(t, err)
+	passwords := strings.Fields(string(text))
+	require.Len(t, passwords, 2)
+	for _, password := range passwords {
+		assert.NotContains(t, stdout+stderr, password)
+	}
+}
+
 // BenchmarkUp reports the milliseconds that up adds to a broker's startup, and that inject adds to a fault's proof.
 // The harness measures the startup time within the same process.
 func BenchmarkUp(b *testing.B) {

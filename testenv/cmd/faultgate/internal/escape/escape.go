@@ -1,5 +1,5 @@
 // Package escape escapes text from tests, clients and brokers, so that it is shown as plain text
-// in a terminal, in a CI system's log and in Markdown.
+// in a terminal, in a CI system's log and in each format of a report.
 package escape
 
 import (
@@ -8,11 +8,11 @@ import (
 	"unicode"
 )
 
-// commands matches the workflow commands of GitHub's runner: "::" at the beginning of a line, and
-// "##[" anywhere. The runner ignores blanks and zero-width characters before "::".
-var commands = regexp.MustCompile(`(?m)(^[\s\p{Z}\p{Cf}]*)(::)|(##)(\[)`)
+// commands matches the commands of CI runners: GitHub's "::" at the beginning of a line, and its "##[", Azure's "##vso["
+// and TeamCity's "##teamcity[" anywhere. GitHub's runner ignores blanks and zero-width characters before "::".
+var commands = regexp.MustCompile(`(?m)(^[\s\p{Z}\p{Cf}]*)(::)|(##(?:vso|teamcity)?)(\[)`)
 
-// Terminal returns s for a terminal or a log, without control sequences and without commands for GitHub's runner. It
+// Terminal returns s for a terminal or a log, without control sequences and without commands for a CI runner. It
 // keeps newlines and tabs, and is idempotent.
 func Terminal(s string) string {
 	return commands.ReplaceAllString(Visible(s), `$1$3\$2$4`)
@@ -60,7 +60,7 @@ func Markdown(s string) string {
 	for range 2 {
 		s = shortcode.ReplaceAllString(s, "$1"+apart+":")
 	}
-	return s
+	return commands.ReplaceAllString(s, `$1$3\$2$4`) // Markdown does not show the backslash.
 }
 
 // address matches an address that can be a link between angle brackets.
@@ -68,14 +68,30 @@ var address = regexp.MustCompile(`^https?://[^\s<>|\x00-\x1f\x7f]+$`)
 
 // Link returns an address as a link in Markdown, and escapes other text with [Markdown].
 func Link(s string) string {
-	if address.MatchString(s) {
+	if address.MatchString(s) && !commands.MatchString(s) {
 		return "<" + s + ">"
 	}
 	return Markdown(s)
 }
 
-// CodeBlock returns s as a Markdown code block, with a fence that s cannot close.
+// Code returns s as code within a line of Markdown. Unlike [Markdown], it adds no invisible characters, so a shell
+// command can be copied, unless s has a backquote, a line break or a command for a CI runner.
+func Code(s string) string {
+	if strings.ContainsAny(s, "`\n") || commands.MatchString(s) {
+		return Markdown(s)
+	}
+	return "`" + Visible(s) + "`"
+}
+
+// inPre escapes text for one line of HTML in Markdown.
+var inPre = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", "#", "&#35;", "\n", "&#10;")
+
+// CodeBlock returns s as a Markdown code block, with a fence that s cannot close. A fenced block has no escapes, so text
+// with a command for a CI runner becomes a block of HTML.
 func CodeBlock(language, s string) string {
+	if commands.MatchString(s) {
+		return "<pre><code>" + inPre.Replace(Visible(s)) + "</code></pre>"
+	}
 	fence := "```"
 	for strings.Contains(s, fence) {
 		fence += "`"

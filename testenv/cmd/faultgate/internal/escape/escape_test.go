@@ -21,6 +21,7 @@ func TestTerminalTextGivesNoOrders(t *testing.T) {
 		"\u00a0\u200b::warning::x":        "\u00a0\u200b\\::warning::x",
 		"std::vector and a::b":            "std::vector and a::b",
 		"see ##[error]x":                  `see ##\[error]x`,
+		"##vso[a] ##teamcity[b]":          `##vso\[a] ##teamcity\[b]`,
 	} {
 		require.Equal(t, want, Terminal(in))
 		require.Equal(t, want, Terminal(want), "what is escaped stays")
@@ -52,6 +53,10 @@ func TestAddressIsALinkAndAnythingElseIsNot(t *testing.T) {
 		require.Equal(t, Markdown(s), Link(s))
 		require.False(t, strings.HasPrefix(Link(s), "<"), s)
 	}
+}
+
+func TestCodeBlockWithACommandForARunnerIsHTML(t *testing.T) {
+	require.Equal(t, "<pre><code>&lt;a&gt;&#10;::b &#35;&#35;[c]</code></pre>", CodeBlock("sh", "<a>\n::b ##[c]"))
 }
 
 func TestCodeBlockEndsWhereItsTextDoes(t *testing.T) {

@@ -55,7 +55,7 @@ func Write(w io.Writer, p Page) error {
 	if err != nil {
 		return fmt.Errorf("find the directory of the page: %w", err)
 	}
-	return layout.Execute(visibleWriter{w}, viewOf(p, dir))
+	return layout.Execute(visibleWriter{escape.HTML(w)}, viewOf(p, dir))
 }
 
 // visibleWriter replaces the control characters of logs and messages. It needs no buffer for a character that is split

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jstemmer/go-junit-report/v2/junit"
 
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -23,7 +24,7 @@ func Write(w io.Writer, r *results.Report) error { return write(w, suites(r)) }
 
 func write(w io.Writer, all *junit.Testsuites) error {
 	_, err := io.WriteString(w, xml.Header)
-	if err := cmp.Or(err, all.WriteXML(w)); err != nil {
+	if err := cmp.Or(err, all.WriteXML(escape.XML(w))); err != nil {
 		return fmt.Errorf("write JUnit XML: %w", err)
 	}
 	return nil

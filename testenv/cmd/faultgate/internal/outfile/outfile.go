@@ -41,8 +41,15 @@ func Buffered(w io.Writer, write func(io.Writer) error) error {
 
 // Stream is [Write] for a text that need not fit in memory. It may call write twice.
 func Stream(path string, write func(io.Writer) error) error {
+	return stream(path, write, nil)
+}
+
+// stream gives a new file the permissions and the owner of removed, unless that is nil.
+func stream(path string, write func(io.Writer) error, removed fs.FileInfo) error {
 	info, err := os.Stat(path)
-	if err == nil {
+	if err != nil {
+		info = removed
+	} else {
 		if f := standard(info); f != nil {
 			return Buffered(f, write)
 		}
@@ -84,8 +91,11 @@ func through(path string, write func(io.Writer) error) error {
 }
 
 func replace(path string, write func(io.Writer) error, before fs.FileInfo) error {
-	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)),
-		renameio.WithPermissions(0o644), renameio.WithExistingPermissions())
+	permissions := renameio.WithPermissions(0o644)
+	if before != nil {
+		permissions = renameio.WithStaticPermissions(before.Mode().Perm())
+	}
+	f, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)), permissions)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
@@ -24,7 +23,7 @@ func experimentText(r *results.Report) string {
 func experimentMarkdown(r *results.Report) string {
 	text := failuresMarkdown(distinctFailures(r)) + experimentTable(r.Experiment, escape.Markdown).Markdown() + "\n"
 	for _, command := range r.Experiment.Bisect {
-		text += bisectHeading + "\n\n    " + escape.Visible(strings.ReplaceAll(command, "\n", " ")) + "\n\n"
+		text += bisectHeading + "\n\n" + escape.CodeBlock("sh", command) + "\n\n"
 	}
 	return text + escape.Markdown(Conclusion(r.Experiment)) + "\n"
 }

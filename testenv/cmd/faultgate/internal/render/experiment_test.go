@@ -31,7 +31,7 @@ func TestExperimentEndsWithItsConclusionAndExplainsItsFailureOnce(t *testing.T) 
 		for _, format := range []string{text, ReportMarkdown(r)} {
 			assert.Equal(t, 1, strings.Count(format, "it stalls"), format)
 			assert.Contains(t, format, "2 of 2 failed")
-			assert.Contains(t, format, "\n    faultgate bisect -case '^orders/killed$'\n")
+			assert.Regexp(t, `(?m)^ *faultgate bisect -case '\^orders/killed\$'$`, format)
 			assert.NotContains(t, format, "\x1b")
 		}
 	}

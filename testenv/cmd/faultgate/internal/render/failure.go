@@ -156,8 +156,8 @@ func linesMarkdown(lines []evidence.Line, output string) string {
 		}
 		text := escape.Link(l.Text)
 		// Escaping would put invisible characters into a command.
-		if l.Verbatim() && !strings.ContainsAny(l.Text, "`\n") {
-			text = "`" + escape.Visible(l.Text) + "`"
+		if l.Verbatim() {
+			text = escape.Code(l.Text)
 		}
 		fmt.Fprintf(&b, "- **%s:** %s\n", l.Label, text)
 	}

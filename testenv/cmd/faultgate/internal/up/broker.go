@@ -84,6 +84,14 @@ type Status struct {
 	TokenFile string `json:"token_file"`
 }
 
+// WithoutSecrets returns a copy without the password and the token. A client's key is in a file, whose path stays.
+func (s Status) WithoutSecrets() Status {
+	s.Values = maps.Clone(s.Values)
+	delete(s.Values, "password")
+	delete(s.Values, "token")
+	return s
+}
+
 // Start starts a broker of a checked spec, and returns once it is ready. Canceling ctx interrupts only the start.
 func Start(ctx context.Context, s Spec, progress func(line string)) (*Broker, error) {
 	if err := s.checkPortsAreFree(ctx); err != nil {
