@@ -252,7 +252,7 @@ func BenchmarkOneMoreCell(b *testing.B) {
 func cutKafka(t testing.TB, c Case) {
 	t.Helper()
 	d, panicked := scenario(t, func(tb testing.TB) {
-		e := New(tb, c)
+		e := withoutClient(tb, c)
 		k := e.StartKafka(KafkaSpec{})
 		e.Inject(k.Cut()).Heal()
 		e.Recovers("a handshake succeeds", 10*time.Second, func(ctx context.Context) error {

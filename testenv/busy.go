@@ -52,8 +52,7 @@ func (f closerFunc) Close() error { return f() }
 // harness closes the client and calls open again. That fresh client is the witness: if it works, the first client is to
 // blame. [BusyClient.Witness] or a later [Env.Witness] replaces that witness.
 //
-// From then on, the client has to be affected by each fault, as in an [Incident]. It also has to work again after the
-// last fault, even if the case never calls Survives or Recovers.
+// The client has to work again after the last fault, even if the case never calls Survives or Recovers.
 func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyClient {
 	e.t.Helper()
 	if open == nil {
@@ -61,7 +60,6 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	}
 	hadConsumer := e.busy.HasEarlierConsumer(e.judge.Activity() > 0)
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
-	e.faults.MakeStrict()
 	c.takeWitness()
 	e.Named("client/starts").Within("the client works before the fault", startLimit, c.client.Starts)
 	c.client.SetBaseline()

@@ -50,7 +50,7 @@ func TestChaosSuite(t *testing.T) {
 	if after, err := time.ParseDuration(os.Getenv(chaosPanics)); err == nil {
 		time.AfterFunc(after, func() { panic("chaos") })
 	}
-	e := New(t, Case{Name: "testenv/chaos", Claim: "a broker comes back", Shares: role == "victim"})
+	e := withoutClient(t, Case{Name: "testenv/chaos", Claim: "a broker comes back", Shares: role == "victim"})
 	spec := KafkaSpec{}
 	if os.Getenv("BROKERFAULT_BACKEND") == "container" {
 		spec.DataLimit = 256 << 20 // The limit adds resources that could leak.

@@ -70,6 +70,13 @@ func timedScenario(t *testing.T, run func(tb testing.TB)) (d *double) {
 	return d
 }
 
+// withoutClient begins a case that tests a fault or a broker, so no client has to meet the fault.
+func withoutClient(t testing.TB, c Case) *Env {
+	t.Helper()
+	c.Client = NoClient
+	return New(t, c)
+}
+
 // Name returns a subtest's name if the scenario is nested.
 func (d *double) Name() string {
 	if parent, is := d.TB.(*double); is {

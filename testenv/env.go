@@ -46,8 +46,10 @@ type Env struct {
 	holder *holder
 }
 
-// New begins a case, and fails the test if a setting is invalid. It is more lenient than [Incident]: it at most warns
-// if a fault does not affect the client, or if the client's traffic does not confirm a recovery.
+// New begins a case, and fails the test if a setting is invalid.
+//
+// Unless the case has [NoClient], each fault has to affect the client, and each recovery has to involve the broker. If the
+// traffic through the links (the proxies in front of the broker) shows otherwise, the test ends as an environment failure.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
 	e := newEnv(t, c)

@@ -99,7 +99,7 @@ func TestLinkFaultsBiteHealAndMayComeAgain(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b := echoBroker(t, e, "one", "two")
 				greets := func(ctx context.Context) error {
 					return errors.Join(linkHandshake(ctx, b, "one"), linkHandshake(ctx, b, "two"))
@@ -134,7 +134,7 @@ func TestLinkFaultThatWasNotAppliedDoesNotBite(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				f := fault(echoBroker(t, e, "one"))
 				f.Apply, f.BitesWithin = succeeds, short
 				e.Inject(f)
@@ -152,7 +152,7 @@ func TestLinkFaultThatLiesOnOneLinkOfTwoDoesNotBite(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b := echoBroker(t, e, "one", "two")
 				f, both := fault(b.part("one")), fault(b)
 				// Proving a throttle takes a quarter of a second on a link where it is active.
@@ -171,7 +171,7 @@ func TestSlownessOfAnotherCauseIsNoProof(t *testing.T) {
 			t.Parallel()
 			var proof error
 			scenario(t, func(tb testing.TB) {
-				b := echoBroker(t, New(tb, Case{}), "one")
+				b := echoBroker(t, withoutClient(tb, Case{}), "one")
 				b.nodes.Links()["one/client"].Delay(300 * time.Millisecond)
 				proof = linkFaults[name](b).Bites(t.Context())
 			})
@@ -197,7 +197,7 @@ func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 			t.Run(first+" and "+second, func(t *testing.T) {
 				t.Parallel()
 				d, _ := scenario(t, func(tb testing.TB) {
-					e := New(tb, Case{})
+					e := withoutClient(tb, Case{})
 					b := echoBroker(t, e, "one")
 					connected(t, b, "one")
 					one := e.Inject(all[first](b))
@@ -223,7 +223,7 @@ func TestSecondFaultOfAKindIsRefusedWhileTheFirstLies(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b := echoBroker(t, e, "one")
 				e.Inject(fault(b))
 				e.Inject(fault(b))
@@ -242,7 +242,7 @@ func TestCleanupHealsLinkFaults(t *testing.T) {
 			var b *Broker
 			var atClose, again error
 			scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b = echoBroker(t, e, "one")
 				e.CloseAtEnd("the client", func() {
 					atClose = linkHandshake(t.Context(), b, "one")
@@ -261,7 +261,7 @@ func TestOneWayCutsLeaveConnectionsOpenAndTheOtherWayAlone(t *testing.T) {
 	for name, fault := range map[string]func(b *Broker) Fault{"to broker": (*Broker).CutToBroker, "to clients": (*Broker).CutToClients} {
 		t.Run(name, func(t *testing.T) {
 			scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b := echoBroker(t, e, "one")
 				conn, quiet := connected(t, b, "one"), connected(t, b, "one")
 				i := e.Inject(fault(b))
@@ -280,7 +280,7 @@ func TestOneWayCutsLeaveConnectionsOpenAndTheOtherWayAlone(t *testing.T) {
 
 func TestRefusalLeavesOpenConnectionsAlone(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := echoBroker(t, e, "one")
 		conn := connected(t, b, "one")
 		i := e.Inject(b.RefuseConnections())
@@ -297,7 +297,7 @@ func TestRefusalLeavesOpenConnectionsAlone(t *testing.T) {
 // RefuseConnections must leave open connections intact.
 func TestRefusalThatResetsOpenConnectionsDoesNotBite(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := echoBroker(t, e, "one")
 		f := b.RefuseConnections()
 		apply := f.Apply
@@ -314,7 +314,7 @@ func TestRefusalThatResetsOpenConnectionsDoesNotBite(t *testing.T) {
 
 func TestResetConnectionsResetsOnceAndLetsNewOnesThrough(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := echoBroker(t, e, "one", "two")
 		conn := connected(t, b, "two")
 		e.Inject(b.ResetConnections())
@@ -328,7 +328,7 @@ func TestResetConnectionsResetsOnceAndLetsNewOnesThrough(t *testing.T) {
 
 func TestClosedConnectionsEndInAnOrderlyWayAndNewOnesPass(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := echoBroker(t, e, "one", "two")
 		conn := connected(t, b, "two")
 		e.Inject(b.CloseConnections())
@@ -344,7 +344,7 @@ func TestSilentConnectionsStaySilentUntilTheCleanupResetsThem(t *testing.T) {
 	t.Parallel()
 	var conn net.Conn
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := echoBroker(t, e, "one", "two")
 		conn = connected(t, b, "two")
 		e.Inject(b.SilenceConnections())
@@ -364,7 +364,7 @@ func TestFaultOfNobodysConnectionsProvesNothing(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				e.Inject(fault(echoBroker(t, e, "one")))
 			})
 			d.requireVerdict(t, "environment")
@@ -390,7 +390,7 @@ func TestLinkFaultsRefuseWhatTheyCannotDo(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				e.Inject(fault(echoBroker(t, e, "two")))
 			})
 			d.requireVerdict(t, "environment")

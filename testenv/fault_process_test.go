@@ -52,7 +52,7 @@ func (p *process) Resume(context.Context) error {
 
 func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
+		e, p := withoutClient(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
 		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		inject := func(f Fault) *Injected {
 			f.Bites = succeeds
@@ -70,7 +70,7 @@ func TestPauseHealsAlthoughTheNodeWasKilledMeanwhile(t *testing.T) {
 
 func TestNodeIsNotPausedTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
+		e, p := withoutClient(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
 		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		pause := func() *Injected {
 			f := b.Pause()
@@ -87,7 +87,7 @@ func TestNodeIsNotPausedTwice(t *testing.T) {
 
 func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 	d, _ := scenario(t, func(tb testing.TB) {
-		e, p := New(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
+		e, p := withoutClient(tb, Case{}), &process{fakeNode: &fakeNode{log: filepath.Join(t.TempDir(), "log")}, runs: true}
 		b := fakeBroker(e, "kafka", lease.Plan{}, p)
 		kill := func() *Injected {
 			f := b.Kill()
@@ -106,7 +106,7 @@ func TestBrokerThatWasKilledTwiceHealsTwice(t *testing.T) {
 func TestRestartThatFailsShowsTheBrokersLog(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := fakeBroker(e, "kafka", lease.Plan{}, &process{fakeNode: &fakeNode{log: log}, runs: true})
 		b.nodes.Plan().Ready = NoRetry(func(context.Context) error {
 			// Only what a node has logged since its latest start is quoted.
@@ -171,7 +171,7 @@ func same(version string) string { return version }
 func TestRestartWithAnotherVersionFetchesItBeforeTheStop(t *testing.T) {
 	t.Parallel()
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b, n := changeableBroker(t, e, same)
 		e.Inject(b.RestartWith(Change{Version: "4.4.0"}))
 		require.Equal(tb, []string{"fetched 4.4.0", "stopped", "became 4.4.0", "started"}, n.did)
@@ -192,7 +192,7 @@ func TestRestartWithDoesNotBiteIfTheBrokerTellsAnotherVersion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b, _ := changeableBroker(t, e, test.says)
 				e.Inject(b.RestartWith(Change{Version: "4.4.0"}))
 			})
@@ -206,7 +206,7 @@ func TestRestartWithDoesNotBiteIfTheBrokerTellsAnotherVersion(t *testing.T) {
 func TestRestartWithAsksAgainIfTheBrokerDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b, _ := changeableBroker(t, e, same)
 		verify, asked := b.nodes.Plan().VerifyChange, 0
 		b.nodes.Plan().VerifyChange = func(ctx context.Context, nodes []runtime.Node, c fault.Change) error {
@@ -224,7 +224,7 @@ func TestRestartWithAsksAgainIfTheBrokerDoesNotAnswer(t *testing.T) {
 func TestRestartWithThatWasNotAppliedDoesNotBite(t *testing.T) {
 	t.Parallel()
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b, _ := changeableBroker(t, e, same)
 		f := b.RestartWith(Change{Version: "4.4.0"})
 		f.Apply = succeeds
@@ -243,7 +243,7 @@ func TestRestartWithIsRefusedBeforeTheBrokerIsHurt(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b, n := changeableBroker(t, e, same)
 				defer func() { require.Empty(tb, n.did) }()
 				e.Inject(b.RestartWith(c))
@@ -283,7 +283,7 @@ func TestUpgradeOfOneNodeTakesEffectOnceItHasCaughtUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{})
+				e := withoutClient(tb, Case{})
 				b, _ := changeableBroker(t, e, same)
 				other, with := broker.Node{Name: "kafka-2"}, b.nodes.Plan().With
 				b.nodes.Plan().Nodes = append(b.nodes.Plan().Nodes, other)
@@ -335,7 +335,7 @@ func brokerOn(t *testing.T, e *Env, d *fakeDisk) *Broker {
 func TestFullDiskBitesAndHeals(t *testing.T) {
 	disk := &fakeDisk{}
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := brokerOn(t, e, disk)
 		require.NoError(tb, b.FillDisk().Heal(t.Context()), "also before it was applied")
 		full := e.Inject(b.FillDisk())
@@ -357,7 +357,7 @@ func TestDiskThatHasRoomDoesNotBite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d, _ := scenario(t, func(tb testing.TB) {
-				e, disk := New(tb, Case{}), &fakeDisk{}
+				e, disk := withoutClient(tb, Case{}), &fakeDisk{}
 				f := brokerOn(t, e, disk).FillDisk()
 				f.BitesWithin = 100 * time.Millisecond
 				spoil(&f, disk)
@@ -376,7 +376,7 @@ func TestFullDiskIsRefusedWhereThereIsNone(t *testing.T) {
 		"kafka stores no data, so it has no disk that could be full": func(b *Broker, _ *fakeDisk) { b.nodes.Plan().Nodes[0].Data = "" },
 	} {
 		d, _ := scenario(t, func(tb testing.TB) {
-			e, disk := New(tb, Case{}), &fakeDisk{}
+			e, disk := withoutClient(tb, Case{}), &fakeDisk{}
 			b := brokerOn(t, e, disk)
 			change(b, disk)
 			e.Inject(b.FillDisk())
@@ -392,7 +392,7 @@ func TestBrokerMayEndOfItsFullDiskUntilItIsStarted(t *testing.T) {
 	died := errors.New("exit status 1")
 	ended := errors.New("the scenario did not come so far")
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		b := brokerOn(t, e, &fakeDisk{})
 		full := e.Inject(b.FillDisk())
 		b.nodes.NoteExit("kafka-1", died)
@@ -458,7 +458,7 @@ var limitedKinds = map[string]func(e *Env) (whole runningBroker, hurt *Broker){
 func TestEveryBrokerMeetsAFullDiskAndHasItsDataAfterIt(t *testing.T) {
 	inEveryRuntime(t, limitedKinds, func(t *testing.T, place string, start func(*Env) (runningBroker, *Broker)) {
 		if place == "process" {
-			d, _ := scenario(t, func(tb testing.TB) { start(New(tb, Case{})) })
+			d, _ := scenario(t, func(tb testing.TB) { start(withoutClient(tb, Case{})) })
 			d.requireVerdict(t, "environment")
 			require.Contains(t, d.attrs["reason"], "which only a container can have: set BROKERFAULT_BACKEND=container")
 			return
@@ -468,7 +468,7 @@ func TestEveryBrokerMeetsAFullDiskAndHasItsDataAfterIt(t *testing.T) {
 }
 
 func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) {
-	e := New(t, Case{Name: "testenv/full-disk", Claim: "a broker has its data after a full disk"})
+	e := withoutClient(t, Case{Name: "testenv/full-disk", Claim: "a broker has its data after a full disk"})
 	s, b := start(e)
 	e.Within("something is stored", 30*time.Second, s.put)
 	e.Within("there is room", 10*time.Second, b.hasRoom)

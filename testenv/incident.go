@@ -17,9 +17,6 @@ import (
 // issue is the URL of the report, or empty. client is any function of the client library or of your wrapper, or a
 // [Client] such as a [Program]. The case's name and claim come from the names of the package and the test, and its broker
 // from the client library. One optional Case may set the other fields, such as KnownBad, or override the derived ones.
-//
-// Each fault has to affect the client, and each recovery has to involve the broker. If the traffic through the links (the
-// proxies in front of the broker) shows otherwise, the test ends as an environment failure.
 func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 	t.Helper()
 	var c Case
@@ -42,7 +39,6 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 		e.environmentf(evidence.BadScenario,
 			"the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient", client)
 	}
-	e.faults.MakeStrict()
 	return e
 }
 

@@ -87,27 +87,19 @@ func isReady(context.Context) error { return nil }
 func TestFaultThatNoClientMeetsIsNeverSilentlyGreen(t *testing.T) {
 	t.Parallel()
 	for name, fault := range linkFaults {
-		for _, isIncident := range []bool{false, true} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				d, _ := scenario(t, func(tb testing.TB) {
-					e := New(tb, Case{})
-					e.faults.Strict = isIncident
-					b := echoBroker(t, e, "used", "unused")
-					conn := connected(t, b, "used")
-					e.Inject(fault(b.part("unused"))).Heal()
-					e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
-				})
-				assert.Contains(t, d.text(), "the links saw the client lose no connection")
-				if isIncident {
-					d.requireVerdict(t, "environment")
-					assert.Equal(t, string(evidence.FaultNotMet), d.attrs["reason_kind"])
-					return
-				}
-				d.requireVerdict(t, "recovered")
-				assert.Contains(t, d.attrs["warnings"], evidence.FaultMetCheck)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, _ := scenario(t, func(tb testing.TB) {
+				e := New(tb, Case{})
+				b := echoBroker(t, e, "used", "unused")
+				conn := connected(t, b, "used")
+				e.Inject(fault(b.part("unused"))).Heal()
+				e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 			})
-		}
+			assert.Contains(t, d.text(), "the links saw the client lose no connection")
+			d.requireVerdict(t, "environment")
+			assert.Equal(t, string(evidence.FaultNotMet), d.attrs["reason_kind"])
+		})
 	}
 }
 
@@ -126,7 +118,6 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 			t.Parallel()
 			d, _ := scenario(t, func(tb testing.TB) {
 				e := New(tb, Case{})
-				e.faults.Strict = true
 				b := echoBroker(t, e, "one")
 				conn := connected(t, b, "one")
 				injected := e.Inject(tt.fault(b))
@@ -145,23 +136,21 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 
 func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 	for name, tt := range map[string]struct {
-		met     Probe
-		verdict string
-		warns   bool
+		met           Probe
+		verdict, says string
 	}{
-		"without Met":  {nil, "recovered", true},
-		"Met fails":    {ToDo("meet it"), "environment", false},
-		"Met succeeds": {isReady, "recovered", false},
+		"without Met":  {nil, "environment", "set Fault.Met"},
+		"Met fails":    {ToDo("meet it"), "environment", "has not succeeded either"},
+		"Met succeeds": {isReady, "recovered", ""},
 	} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
-			e.faults.Strict = true
 			conn := connected(t, echoBroker(t, e, "one"), "one")
 			e.Inject(Fault{Name: "a partition is added", Apply: isReady, Bites: isReady, Met: tt.met})
 			e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 		})
 		d.requireVerdict(t, tt.verdict)
-		assert.Equal(t, tt.warns, d.attrs["warnings"] != "", name)
+		assert.Contains(t, d.attrs["reason"], tt.says, name)
 	}
 }
 

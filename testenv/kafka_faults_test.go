@@ -243,7 +243,7 @@ func TestFaultsOfNamesAndPermissionsAreProven(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("hosts move only on Linux")
 	}
-	e := New(t, Case{})
+	e := withoutClient(t, Case{})
 	ctx, k := e.Context(), e.StartKafka(KafkaSpec{HostNames: true, Authorizer: true})
 	address := k.Addresses()[0]
 	host, port, _ := net.SplitHostPort(address)

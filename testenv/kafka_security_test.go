@@ -34,7 +34,7 @@ func sendsTo(k *Kafka, options ...kgo.Opt) Probe {
 func TestBrokersTakeLoginsThatTheConfigAsksFor(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/configured-logins", Claim: "a broker whose settings ask clients to log in starts, and restarts"})
+	e := withoutClient(t, Case{Name: "testenv/configured-logins", Claim: "a broker whose settings ask clients to log in starts, and restarts"})
 	k := e.StartKafka(KafkaSpec{Config: map[string]string{
 		"listener.security.protocol.map":               "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"listener.name.client.sasl.enabled.mechanisms": "PLAIN",
@@ -108,7 +108,7 @@ func TestBrokersAdmitOnlyClientsThatHaveTheSecrets(t *testing.T) {
 				fullProfile(t)
 			}
 			t.Parallel()
-			e := New(t, Case{Name: "testenv/security", Claim: "a client needs the secrets that it is given"})
+			e := withoutClient(t, Case{Name: "testenv/security", Claim: "a client needs the secrets that it is given"})
 			k := e.StartKafka(KafkaSpec{Security: security})
 			require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
 			e.Within("a client with the secrets sends", 10*time.Second, sendsTo(k, logsIn(k, security.SASL)...))
@@ -132,7 +132,7 @@ func TestBrokersAdmitOnlyClientsThatHaveTheSecrets(t *testing.T) {
 func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/secrets", Claim: "brokers take new secrets while they run"})
+	e := withoutClient(t, Case{Name: "testenv/secrets", Claim: "brokers take new secrets while they run"})
 	const mechanism = "SCRAM-SHA-256"
 	k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{ClientCertificate: true, SASL: mechanism}})
 	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
@@ -175,7 +175,7 @@ func TestFaultsOfSecretsTakeEffectAndHeal(t *testing.T) {
 func TestOldBrokersRestartForNewSecrets(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/old-secrets", Claim: "brokers that read secrets at their start take new ones"})
+	e := withoutClient(t, Case{Name: "testenv/old-secrets", Claim: "brokers that read secrets at their start take new ones"})
 	k := e.StartKafka(KafkaSpec{Version: "2.6.3", Security: KafkaSecurity{TLS: true, SASL: "PLAIN"}})
 	require.NoError(t, k.CreateTopic(t.Context(), "orders", 1))
 	e.Inject(k.RenewCertificates())
@@ -187,7 +187,7 @@ func TestOldBrokersRestartForNewSecrets(t *testing.T) {
 func TestSessionsEndOnceTheSettingAsksForIt(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/sessions", Claim: "a client logs in again on an open connection"})
+	e := withoutClient(t, Case{Name: "testenv/sessions", Claim: "a client logs in again on an open connection"})
 	k := e.StartKafka(KafkaSpec{Security: KafkaSecurity{SASL: "PLAIN"}})
 	client, err := kgo.NewClient(append(logsIn(k, "PLAIN"), kgo.SeedBrokers(k.Addresses()...))...)
 	require.NoError(t, err)

@@ -26,7 +26,7 @@ func kafkaOn(b *Broker, c *kafka.Cluster) *Kafka {
 func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/one-by-one", Claim: "a broker is ready while another one is still down", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/one-by-one", Claim: "a broker is ready while another one is still down", Shares: true})
 	k := e.StartKafka(KafkaSpec{Brokers: 3})
 	// Without this wait, the missing replicas below could be those of new topics.
 	e.Within("all three are in sync at first", 30*time.Second, k.InSync)
@@ -49,7 +49,7 @@ func TestBrokersThatAreAwayTogetherComeBackOneByOne(t *testing.T) {
 func TestPausedKafkaIsHandedOnOnceTheControllerCountsOnIt(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/paused-on", Claim: "a broker that was paused is ready for the next test", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/paused-on", Claim: "a broker that was paused is ready for the next test", Shares: true})
 	k := e.StartKafka(KafkaSpec{})
 	rounds := 2
 	if e.Full() {
@@ -70,7 +70,7 @@ func TestBrokerWithAZooKeeperIsUpgradedBesideOlderOnes(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{Name: "testenv/older-upgrade", Claim: "a broker that is upgraded alone catches up with the older ones"})
+	e := withoutClient(t, Case{Name: "testenv/older-upgrade", Claim: "a broker that is upgraded alone catches up with the older ones"})
 	k := e.StartKafka(KafkaSpec{Version: "1.0.0", Brokers: 3})
 	require.NoError(t, k.CreateTopic(e.Context(), "orders", 1))
 	e.Inject(k.Node(2).RestartWith(Change{Version: "2.4.1"}))
@@ -134,7 +134,7 @@ func TestChangeOfATopicSucceedsIfItIsForwardedTwice(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{Name: "testenv/topic-twice", Claim: "a change of a topic succeeds if it is forwarded twice", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/topic-twice", Claim: "a change of a topic succeeds if it is forwarded twice", Shares: true})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2"})
 	twice := func(topic string, done *kerr.Error, ask func(ctx context.Context, address string) error) error {
 		return k.control.ChangeTopic(t.Context(), topic, done, func(ctx context.Context, address string) error {
@@ -168,7 +168,7 @@ func TestTopicTakesRecordsAsSoonAsItIsMade(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{Name: "testenv/topic", Claim: "a topic takes records as soon as it is made", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/topic", Claim: "a topic takes records as soon as it is made", Shares: true})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2"})
 	takeRecords := func(ctx context.Context) error {
 		c, err := kgo.NewClient(kgo.SeedBrokers(k.Addresses()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -199,7 +199,7 @@ func TestTopicIsLedByTheBrokersItWasPlacedOn(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	requireRuntime(t)
-	e := New(t, Case{
+	e := withoutClient(t, Case{
 		Name: "testenv/placement", Claim: "a topic is led by the brokers that it was placed on, one after the other", Shares: true,
 	})
 	k := e.StartKafka(KafkaSpec{Version: "3.9.2", Brokers: 3})

@@ -17,7 +17,7 @@ func TestPulsarWithTLSAndTokensTakesNewSecrets(t *testing.T) {
 	fullProfile(t) // package pulsarsecurity has the same faults
 	both := PulsarSpec{Security: PulsarSecurity{TLS: true, Tokens: true}}
 	inEveryRuntime(t, map[string]PulsarSpec{"pulsar": both}, func(t *testing.T, _ string, spec PulsarSpec) {
-		e := New(t, Case{Name: "testenv/pulsar-security", Claim: "the broker takes new secrets"})
+		e := withoutClient(t, Case{Name: "testenv/pulsar-security", Claim: "the broker takes new secrets"})
 		p := e.StartPulsar(spec)
 		admits := func(token string) Probe {
 			return func(ctx context.Context) error { return p.control().AtEachBroker(ctx, p.security.Login(token)) }

@@ -22,7 +22,7 @@ import (
 func TestUnloadedTopicIsOpenedAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/unload", Claim: "a topic that was unloaded has what it had", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/unload", Claim: "a topic that was unloaded has what it had", Shares: true})
 	p := e.StartPulsar(PulsarSpec{})
 	topic := e.UniqueName("orders") // the short name, as clients take it
 	asks := func(ctx context.Context) error { return p.CreateSubscription(ctx, topic, e.UniqueName("reader")) }
@@ -67,7 +67,7 @@ func TestPulsarStoresAMessageInChunksOfTheLargestSize(t *testing.T) {
 func TestClientsAreBackAfterTheBrokerHasClosedTheirOldConnections(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/reset-storm", Claim: "a client never meets its old connection", Shares: true})
+	e := withoutClient(t, Case{Name: "testenv/reset-storm", Claim: "a client never meets its old connection", Shares: true})
 	p := e.StartPulsar(PulsarSpec{})
 	var met oldConnections
 	logger := logrus.New()
@@ -118,7 +118,7 @@ func (r *oldConnections) Write(line []byte) (int, error) {
 func TestPulsarClusterOutlivesABookie(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
-	e := New(t, Case{Name: "testenv/pulsar-cluster", Claim: "a cluster with three bookies keeps its messages without one"})
+	e := withoutClient(t, Case{Name: "testenv/pulsar-cluster", Claim: "a cluster with three bookies keeps its messages without one"})
 	p := e.StartPulsar(PulsarSpec{Brokers: 2, Bookies: 3})
 	const topic = "persistent://public/default/orders"
 	c := &reference.Client{Brokers: p.addresses(), Resolve: p.Bypass, Credentials: func() (*tls.Config, string) { return nil, "" }}

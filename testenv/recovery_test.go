@@ -13,7 +13,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
@@ -30,10 +29,9 @@ func roundTrip(l *link.Link) Probe {
 }
 
 // afterCut runs the end of a case whose client has lost its connection.
-func afterCut(t *testing.T, strict bool, end func(e *Env, cut *Injected, call Probe)) *double {
+func afterCut(t *testing.T, end func(e *Env, cut *Injected, call Probe)) *double {
 	d, _ := scenario(t, func(tb testing.TB) {
 		e := New(tb, Case{})
-		e.faults.Strict = strict
 		b := echoBroker(t, e, "one")
 		connected(t, b, "one")
 		end(e, e.Inject(b.Cut()), roundTrip(b.nodes.Links()["one/client"]))
@@ -45,43 +43,41 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 	t.Parallel()
 	const short = time.Second
 	for name, tt := range map[string]struct {
-		end           func(e *Env, call Probe)
-		strict, other lifecycle.Consequence
+		end               func(e *Env, call Probe)
+		warns, isUnproven bool
 	}{
 		"a round trip": {end: func(e *Env, call Probe) { e.Recovers("it works", time.Minute, call) }},
 		"an error, and then a round trip": {end: func(e *Env, call Probe) {
 			e.Recovers("the call returns", time.Minute, isReady)
 			e.Recovers("it works", time.Minute, call)
 		}},
-		"only Close": {func(e *Env, _ Probe) { e.Within("it closes", time.Minute, isReady) }, lifecycle.Warns, lifecycle.Passes},
-		"no traffic": {func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }, lifecycle.Environment, lifecycle.Warns},
-		"the traffic of a witness": {func(e *Env, call Probe) {
+		"only Close": {warns: true, end: func(e *Env, _ Probe) { e.Within("it closes", time.Minute, isReady) }},
+		"no traffic": {isUnproven: true, end: func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }},
+		"the traffic of a witness": {isUnproven: true, end: func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
 			e.judge.Ask(&judge.Witness{Probe: call})
-		}, lifecycle.Environment, lifecycle.Warns},
-		"traffic only after the next fault": {func(e *Env, call Probe) {
+		}},
+		"traffic only after the next fault": {isUnproven: true, end: func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
 			e.Inject(firstBroker(e).Cut()).Heal()
 			e.Recovers("it works", time.Minute, call)
-		}, lifecycle.Environment, lifecycle.Passes},
+		}},
 	} {
-		for strict, want := range map[bool]lifecycle.Consequence{true: tt.strict, false: tt.other} {
-			t.Run(name, func(t *testing.T) {
-				t.Parallel()
-				d := afterCut(t, strict, func(e *Env, cut *Injected, call Probe) {
-					cut.Heal()
-					tt.end(e, call)
-				})
-				assert.Equal(t, want == lifecycle.Environment, d.Failed(), d.text())
-				assert.Equal(t, want == lifecycle.Environment, d.attrs["reason_kind"] == string(evidence.RecoveryNotSeen), d.text())
-				assert.Equal(t, want == lifecycle.Warns, strings.Contains(d.attrs["warnings"], evidence.RecoverySeenCheck), d.text())
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := afterCut(t, func(e *Env, cut *Injected, call Probe) {
+				cut.Heal()
+				tt.end(e, call)
 			})
-		}
+			assert.Equal(t, tt.isUnproven, d.Failed(), d.text())
+			assert.Equal(t, tt.isUnproven, d.attrs["reason_kind"] == string(evidence.RecoveryNotSeen), d.text())
+			assert.Equal(t, tt.warns, strings.Contains(d.attrs["warnings"], evidence.RecoverySeenCheck), d.text())
+		})
 	}
 }
 
 func TestCaseThatEndsDuringItsFaultNeedsNoTrafficAndHasNoControl(t *testing.T) {
-	d := afterCut(t, true, func(e *Env, _ *Injected, _ Probe) { e.Within("it closes", time.Minute, isReady) })
+	d := afterCut(t, func(e *Env, _ *Injected, _ Probe) { e.Within("it closes", time.Minute, isReady) })
 	d.requireVerdict(t, "recovered")
 	assert.Empty(t, d.attrs["warnings"])
 	assert.NotContains(t, d.attrs["details"], "faults_ended")
@@ -90,7 +86,7 @@ func TestCaseThatEndsDuringItsFaultNeedsNoTrafficAndHasNoControl(t *testing.T) {
 func TestControlKeepsTheBrokerFromTheClientAfterTheLastFault(t *testing.T) {
 	key, value, _ := strings.Cut(evidence.LockOuts{"": {"double": 2}}.Variable(), "=")
 	t.Setenv(key, value)
-	d := afterCut(t, true, func(e *Env, cut *Injected, call Probe) {
+	d := afterCut(t, func(e *Env, cut *Injected, call Probe) {
 		cut.Heal()
 		e.Recovers("it works after the first", time.Minute, call)
 		e.Inject(firstBroker(e).Cut()).Heal()

@@ -17,7 +17,7 @@ import (
 func TestRocketMQWithACLKnowsItsUsersOnly(t *testing.T) {
 	fullProfile(t)
 	inEveryRuntime(t, map[string]RocketMQSpec{"rocketmq": {ACL: true}}, func(t *testing.T, _ string, spec RocketMQSpec) {
-		e := New(t, Case{Name: "testenv/acl", Claim: "a login works as long as its secret key is that of the brokers"})
+		e := withoutClient(t, Case{Name: "testenv/acl", Claim: "a login works as long as its secret key is that of the brokers"})
 		r := e.StartRocketMQ(spec)
 		first := r.login()
 		require.NoError(t, r.control().Accepts(t.Context(), first))

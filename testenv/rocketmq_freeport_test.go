@@ -54,7 +54,7 @@ func TestRocketMQListensOnItsFreePortAlsoAfterAChange(t *testing.T) {
 			"enableDLegerCommitLog": "true", "dLegerGroup": "broker-a", "dLegerSelfId": "n0",
 			"dLegerPeers": "n0-127.0.0.1:" + RocketMQFreePort,
 		}
-		e := New(t, Case{Name: "testenv/free-port", Claim: "a broker listens on the port that its setting was given"})
+		e := withoutClient(t, Case{Name: "testenv/free-port", Claim: "a broker listens on the port that its setting was given"})
 		r := e.StartRocketMQ(RocketMQSpec{Config: config})
 		responds := func(ctx context.Context) error {
 			address, err := r.control().Direct(rocketmq.Broker, rocketmq.FreePort)

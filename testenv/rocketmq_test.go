@@ -83,7 +83,7 @@ func TestRemotingClientsStayOnTheLinks(t *testing.T) {
 		if brokers == 1 {
 			fullProfile(t)
 		}
-		e := New(t, Case{Name: "testenv/remoting", Claim: "a route leads to the links of the brokers that run"})
+		e := withoutClient(t, Case{Name: "testenv/remoting", Claim: "a route leads to the links of the brokers that run"})
 		r := e.StartRocketMQ(RocketMQSpec{Brokers: brokers, Config: map[string]string{"timerFlushIntervalMs": "600000"}})
 		require.NoError(t, r.CreateTopic(e.Context(), RocketMQTopic{Name: "orders", Queues: 2}))
 		leads := func(ids ...int) Probe {

@@ -373,13 +373,15 @@ func TestScenarioInDirectory(t *testing.T) {
 	if !is {
 		t.Skip("it is run by the tests of directories")
 	}
-	e := New(t, Case{Name: "testenv/directory"})
+	c := Case{Name: "testenv/directory"}
 	if scenario == "pulsar" {
+		e := withoutClient(t, c)
 		s := startPulsarSubject(e)
 		e.Inject(s.broker.Restart())
 		e.Recovers("a handshake succeeds", 30*time.Second, s.handshake)
 		return
 	}
+	e := New(t, c)
 	e.Inject(Fault{Name: "a fault", Apply: nothing, Bites: nothing, Heal: nothing}).Heal()
 	// Fill the disk, as a broker or another program might.
 	require.Error(t, os.WriteFile(filepath.Join(os.TempDir(), "data"), make([]byte, 8<<20), 0o600))

@@ -128,7 +128,7 @@ func requirePlace(t *testing.T, place string) {
 
 // conforms runs the suite. The steps share one broker and run in order, so the first failure ends the suite.
 func conforms(t *testing.T, place string, start func(*Env) runningBroker) {
-	e := New(t, Case{Name: "testenv/conformance", Claim: "a runtime does what scenarios rely on"})
+	e := withoutClient(t, Case{Name: "testenv/conformance", Claim: "a runtime does what scenarios rely on"})
 	s := start(e)
 	b := s.broker
 	steps := []step{

@@ -312,7 +312,7 @@ func TestOneKillServesACohortWhoseMembersHaveSeparateVerdicts(t *testing.T) {
 	for _, member := range members {
 		all.Go(func() {
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, Case{Shares: true, Cohort: "killed"})
+				e := withoutClient(tb, Case{Shares: true, Cohort: "killed"})
 				b := rt.start(e, "")
 				started.Done()
 				started.Wait()

@@ -3,7 +3,7 @@ package testenv
 import "github.com/brokerfault/brokerfault/testenv/internal/evidence"
 
 // Strict demands more of a pass. A check that would only warn fails the case, and a check that is skipped ends the case
-// with the verdict environment. So does a warning that the case has proven nothing, such as fault/met.
+// with the verdict environment. So does a warning that the case has proven nothing, fault/recovery-seen.
 //
 // Without arguments, Strict applies to every check. Otherwise it applies to the checks with these IDs, which warnings and
 // results name, such as "consumer/rejoins". An unknown ID ends the case as environment. Call Strict before the first

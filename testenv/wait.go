@@ -94,7 +94,7 @@ func (c NamedCheck) Check(claim string, probe Probe) bool {
 // decides whether client or broker is to blame. If no fault was healed, there is nothing to recover from, and the test
 // ends as an environment failure.
 //
-// In an [Incident], the client's traffic must also show within the budget that it works with the broker, or the test
+// The client's traffic must also show within the budget that it works with the broker, or the test
 // ends as an environment failure. So use [Env.Within] to wait only for Close or an error. The case also fails at its
 // end if requests that worked before the fault have only failed since.
 func (e *Env) Recovers(claim string, budget time.Duration, probe Probe) {

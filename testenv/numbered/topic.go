@@ -166,7 +166,6 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
 	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Injections: owners.Faults}, began: time.Now()}
 	owners.Record.KeepHistory(t.history)
-	owners.Faults.MakeStrict()
 	owners.Judge.BeforeEachFault(t.rejectExcess)
 	owners.Judge.BeforeFault(t.prepareForFault)
 	owners.Judge.BeforeEachFault(t.noteFault)

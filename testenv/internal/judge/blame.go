@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -110,7 +109,7 @@ func (j *Judge) mayAsk(w *Witness) bool {
 // recovery.
 func (j *Judge) obstacle(s evidence.Symptom, ofRecovery bool) string {
 	bypassing := j.witness != nil && j.witness.bypasses
-	needsBroker := bypassing || (ofRecovery && j.faults.Strict)
+	needsBroker := bypassing || ofRecovery
 	switch {
 	case j.control.lockedOut:
 		return "the control keeps the client from its broker"
@@ -145,7 +144,7 @@ func (j *Judge) suspect() string {
 		return "the service"
 	}
 	module, _ := j.c.Library()
-	namesLibrary := !j.c.OfSuite && (j.faults.Strict || built.IsUsersPackage())
+	namesLibrary := !j.c.OfSuite
 	switch wrapper := j.c.Client.Built().Path; {
 	case namesLibrary && module != wrapper:
 		return fmt.Sprintf("the client, which is %s, its library %s, or the code that calls it", wrapper, evidence.LibraryName(module))

@@ -140,7 +140,7 @@ func (j *Judge) Finish() {
 		j.preserve()
 	}
 	j.judgeMeetings()
-	j.warnOfSilence()
+	j.judgeSilence()
 	j.warnBesideFailure()
 	j.judgeStrictness()
 	j.endControl()

@@ -80,7 +80,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 	default:
 		limit := max(budget, j.settings.Scaled(CommitLimit))
 		if broken, isOverdue := j.awaitRequests(limit); broken.Count() > 0 {
-			onlyWarns := !isOverdue || !j.faults.Strict
+			onlyWarns := !isOverdue
 			return j.failRequests(broken, onlyWarns)
 		}
 	}
@@ -96,7 +96,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 		return nil
 	}
 	streams := j.leases.Tally().Streams()
-	check := Check{ID: commits.ID, Advisory: !j.faults.Strict || mixesFetches(streams)}
+	check := Check{ID: commits.ID, Advisory: mixesFetches(streams)}
 	err := errors.New(debt.String())
 	defer j.WithWitness("", nil)() // No witness repeats a commit.
 	_, end = j.Report(check, commits.Claim, WithSigns(signsOfDebt(streams), WithSymptom(evidence.Stall, err)))
@@ -232,7 +232,7 @@ func (j *Judge) unseenRecovery() error {
 	switch {
 	case r.Unreadable && !j.requests.probeNeedsBroker && now.FailedCalls+now.SlowCalls == 0:
 		return errors.New("the links cannot see the messages inside this TLS, and the fault has made no probe fail or wait")
-	case j.faults.Strict && now.BusyClients == 0 && r.SendsHaveCeased(j.window()):
+	case now.BusyClients == 0 && r.SendsHaveCeased(j.window()):
 		return lifecycle.ErrNoMessage
 	}
 	return nil

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,12 +12,6 @@ import (
 // ownChecks are the checks that the judge adds to every case.
 var ownChecks = []string{
 	evidence.FaultMetCheck, evidence.RecoverySeenCheck, evidence.RequestsCheck, evidence.RejoinsCheck, evidence.BusyLoopCheck, commits.ID,
-}
-
-// unprovenKinds has the reasons of the warnings that blame the case, and not its client.
-var unprovenKinds = map[string]evidence.ReasonKind{
-	evidence.FaultMetCheck:     evidence.FaultNotMet,
-	evidence.RecoverySeenCheck: evidence.RecoveryNotSeen,
 }
 
 // strictness holds the checks that may neither warn nor be skipped.
@@ -75,7 +68,10 @@ func (j *Judge) unmetStrictness() verdict.Result {
 	for _, w := range j.warnings {
 		if j.strictness.covers(w.Check) {
 			reason := fmt.Sprintf("the case requires the check %s, which has warned: %s", w.Check, w.Observed)
-			return verdict.Environment(cmp.Or(unprovenKinds[w.Check], evidence.BadScenario), reason)
+			if w.Check == evidence.RecoverySeenCheck {
+				return verdict.Environment(evidence.RecoveryNotSeen, reason)
+			}
+			return verdict.Environment(evidence.BadScenario, reason)
 		}
 	}
 	for _, o := range j.Omissions() {

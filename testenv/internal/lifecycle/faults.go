@@ -7,9 +7,6 @@ import (
 
 // Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
 type Faults struct {
-	// Strict says that a case that breaks a rule, such as "each fault must affect the client", ends with the verdict
-	// "environment" instead of a warning. Other packages set it with [Faults.MakeStrict].
-	Strict bool
 	// Clock times the recovery from the latest fault.
 	Clock Clock
 
@@ -20,9 +17,6 @@ type Faults struct {
 	proven             int
 	waited, unprepared bool
 }
-
-// MakeStrict sets [Faults.Strict] for the rest of the test.
-func (fs *Faults) MakeStrict() { fs.Strict = true }
 
 // Begin adds a fault that is about to be applied.
 func (fs *Faults) Begin(f Fault) *Injection {

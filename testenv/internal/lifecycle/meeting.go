@@ -14,8 +14,6 @@ type Meeting struct {
 	Met bool
 	// Effects are what has happened to the client. Each text continues "the client ...".
 	Effects []string
-	// Visible says that the links or the case's own probe would have seen an effect on the client.
-	Visible bool
 	// Advice says what to change in the case if the fault has not affected the client.
 	Advice string
 }
@@ -36,7 +34,7 @@ func (m Meeting) String() string {
 // Meeting returns what the fault has done to the client.
 func (o Observation) Meeting() Meeting {
 	effects := o.effects()
-	return Meeting{Met: len(effects) > 0 || o.mayHaveDialed(), Effects: effects, Visible: o.isVisible(), Advice: o.advice()}
+	return Meeting{Met: len(effects) > 0 || o.mayHaveDialed(), Effects: effects, Advice: o.advice()}
 }
 
 func (o Observation) effects() (texts []string) {
@@ -153,26 +151,4 @@ type Observation struct {
 	End *Reading
 	// Effect is the effect on the client that the fault itself has recorded, or "".
 	Effect string
-}
-
-// Consequence is the outcome for a case that breaks a rule, such as "each fault must affect the client".
-type Consequence int
-
-// A case passes silently, passes with a warning, or ends with the verdict "environment".
-const (
-	Passes Consequence = iota
-	Warns
-	Environment
-)
-
-// ConsequenceOf returns the consequence of a rule that seems to be broken. certain says that the links cannot have missed
-// the evidence that the rule requires.
-func ConsequenceOf(strict, certain bool) Consequence {
-	switch {
-	case strict && certain:
-		return Environment
-	case strict || certain:
-		return Warns
-	}
-	return Passes
 }
