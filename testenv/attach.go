@@ -8,6 +8,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/attached"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -146,6 +147,7 @@ func (h *holder) AttachRocketMQ(a Attached) (*RocketMQ, error) {
 		Broker: &Broker{holder: h},
 		topics: new(sync.Map), groups: new(sync.Map), wire: rocketmqframes.New(),
 	}
+	r.rocketMQHandle = hooks.NewRocketMQHandle(privateRocketMQ{r})
 	p := lease.Plan{Name: "rocketmq", Frames: func() *framing.Rules { return r.wire }, Bind: r.bind}
 	if err := h.leases.Attach(spec, attached.RocketMQ(), p); err != nil {
 		return nil, err

@@ -3,7 +3,6 @@ package testenv
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -17,11 +16,13 @@ type Broker struct {
 	nodes  *lease.Selection
 }
 
-// These aliases keep the embedded fields of Broker and Kafka unexported.
+// These aliases keep the embedded fields of the brokers unexported.
 type (
-	handle      = hooks.Handle
-	kafkaHandle = hooks.KafkaHandle
-	holderType  = hooks.HolderType[holder] //nolint:unused // Broker embeds it.
+	handle         = hooks.Handle
+	kafkaHandle    = hooks.KafkaHandle
+	pulsarHandle   = hooks.PulsarHandle
+	rocketMQHandle = hooks.RocketMQHandle
+	holderType     = hooks.HolderType[holder] //nolint:unused // Broker embeds it.
 )
 
 func (b *Broker) bind(nodes *lease.Selection) {
@@ -70,16 +71,6 @@ func (b *Broker) requireStoppable(method string) {
 	b.holder.endIf(b.nodes.CheckControl(method, stops))
 }
 
-// BytesFromClients returns the number of bytes that clients have sent to these nodes. If it does not grow
-// while a client sends, that client is connected elsewhere, and faults of these nodes do not affect it.
-func (b *Broker) BytesFromClients() int64 {
-	n := int64(0)
-	for _, l := range b.nodes.Links() {
-		n += l.Counts().BytesUp
-	}
-	return n
-}
-
 // Bypass returns the direct address (host:port) of the node behind a client address. Faults of the network and of
 // single requests do not affect direct connections, so a helper client that uses them is never hit in place of the
 // client under test, and cannot make a fault count as effective. The result may change when the broker restarts. Bypass
@@ -89,14 +80,6 @@ func (b *Broker) Bypass(address string) (string, error) { return b.nodes.Bypass(
 // ConnectionCounts returns how many connections were made to the broker's client addresses, and how many are open now.
 // It includes those with which the harness verifies faults, but not dials to a killed or unreachable broker.
 func (b *Broker) ConnectionCounts() (made, open int) { return b.nodes.ConnectionCounts() }
-
-// Observed returns the sorted values of a client setting, as seen in requests so far. property is "library", "acks",
-// "idempotence", "isolation level", "session timeout", "subscription type", "topic" or "group". It covers all clients
-// that the test connects to the broker's addresses. It returns nothing with [NoClient], or if the harness cannot read
-// the requests.
-func (e *Env) Observed(property string) []string {
-	return e.leases.Observed().Values(observed.Property(property))
-}
 
 // Upgrade returns the old and new version in the upgrade of a broker ("kafka", "pulsar" or "rocketmq") that faultgate
 // compare is testing, or that BROKERFAULT_UPGRADE_FROM names, and reports whether there is one. Start the cluster with

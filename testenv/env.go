@@ -163,13 +163,6 @@ func (e *Env) environmentf(kind evidence.ReasonKind, format string, args ...any)
 // test's -timeout.
 func (e *Env) Context() context.Context { return e.scope.Context() }
 
-// InContainers reports whether the test's brokers run in containers, which [Broker.FillDisk] needs.
-// It also returns false if no runtime is available; starting a broker reports why.
-func (e *Env) InContainers() bool {
-	rt, err := lease.RuntimeOf(e.Context(), e.settings)
-	return err == nil && rt.Name() == "container"
-}
-
 // UniqueName returns name with a suffix that no other test has, for the topics, groups and namespaces
 // of a case that shares its cluster. The suffix is a hyphen followed by lowercase letters and digits.
 func (e *Env) UniqueName(name string) string {

@@ -375,7 +375,7 @@ func TestEachRecoveryIsReported(t *testing.T) {
 	d, _ := afterFault(t, Case{}, func(e *Env) {
 		e.Recovers("it sends", time.Second, succeeds)
 		time.Sleep(time.Second)
-		e.RecordRecovery("it reads", time.Minute)
+		e.judge.RecordTime("it reads", time.Minute)
 	})
 	require.JSONEq(t, `{"it sends":{"ms":0,"budget_ms":1000},"it reads":{"ms":1000,"budget_ms":60000}}`, d.attrs["recoveries"])
 }

@@ -2,7 +2,9 @@ package testenv
 
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
 // privateEnv implements hooks.Env. On Env itself, the methods would become part of the API.
@@ -21,6 +23,11 @@ func (p privateEnv) Conclude(c judge.Check, claim string, err error) bool {
 	return e.passed(e.judge.Report(c, claim, err))
 }
 
+func (p privateEnv) Named(c judge.Check) hooks.Waits {
+	p.e.t.Helper()
+	return p.e.named(c)
+}
+
 func (p privateEnv) RecordFaults(name string, noEffect error) {
 	e := p.e
 	e.t.Helper()
@@ -36,4 +43,30 @@ func (p privateEnv) RecordFaults(name string, noEffect error) {
 func (p privateEnv) EndIf(reason error) {
 	p.e.t.Helper()
 	p.e.endIf(reason)
+}
+
+// privateRocketMQ implements [hooks.RocketMQ].
+type privateRocketMQ struct{ *RocketMQ }
+
+func (r privateRocketMQ) NodeAddress(id int) string {
+	return r.link(r.Node(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
+}
+
+func (r privateRocketMQ) ReplicaAddress(id int) string {
+	return r.link(r.Replica(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
+}
+
+func (r privateRocketMQ) Requested() (topics, groups []string) {
+	return r.requested(r.topics, "QueryRoute"), r.requested(r.groups, rocketmq.ReceiveMessage)
+}
+
+func (r privateRocketMQ) Seen(f rocketmq.Frames) int {
+	if f.IsGRPC() && r.intercepted != nil {
+		return r.intercepted.relay.Count(f.Request, f.Selects)
+	}
+	m, err := f.Match()
+	if err != nil {
+		return 0
+	}
+	return int(r.wire.Seen(m.Type, m.Direction))
 }

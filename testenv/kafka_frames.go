@@ -1,10 +1,7 @@
 package testenv
 
 import (
-	"context"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -135,26 +132,4 @@ func (f KafkaFrames) String() string {
 		return fmt.Sprintf("%v for %q", f.Of(""), topic)
 	}
 	return describeFrames(kmsg.NameForKey(f.Key), f.Answers, f.Nth)
-}
-
-// WatchTopics returns a function that lists the topics whose metadata clients request from now until the test ends. It
-// omits TLS traffic that the harness does not decrypt.
-func (k *Kafka) WatchTopics() func() []string {
-	var seen sync.Map
-	if match, err := k.control.Match(kafka.Frames{Key: kmsg.Metadata.Int16()}); err == nil {
-		rule := k.control.Wire.Add(match, framing.Edit(func(frame []byte, _ func() bool) *framing.Outcome {
-			for _, topic := range frames.RequestedTopics(frame) {
-				seen.Store(topic, true)
-			}
-			return nil
-		}))
-		context.AfterFunc(k.nodes.Context(), rule.Remove)
-	}
-	return func() (topics []string) {
-		for topic := range seen.Range {
-			topics = append(topics, topic.(string))
-		}
-		slices.Sort(topics)
-		return topics
-	}
 }

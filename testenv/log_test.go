@@ -20,7 +20,7 @@ const childSetting = "TESTENV_LOGGED_CASE"
 // loggedCases fail in a child process, whose output shows what go test makes of their logs.
 var loggedCases = map[string]func(*testing.T, *Env){
 	"a wait fails": func(_ *testing.T, e *Env) {
-		e.Named("consumer/closes").Advisory().Check("it closes", times)
+		advisory(e, "consumer/closes").Check("it closes", times)
 		e.Note("the orders are seeded")
 		e.Named("consumer/reads").Check("the consumer"+strings.Repeat(" really", 12)+" reads", func(context.Context) error {
 			return errors.New(strings.Repeat("it has failed, ", 20))

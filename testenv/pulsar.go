@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
-	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 )
 
 // PulsarSpec says which Pulsar to start. Its zero value is a standalone broker
@@ -54,13 +53,13 @@ type PulsarSpec struct {
 // "persistent://public/default/orders", or a short one, "orders", as clients do.
 type Pulsar struct {
 	*Broker
+	pulsarHandle
 
 	version  string
 	topology pulsar.Topology
 	security *pulsar.Security
 	// wire holds the rules that match single commands on the links.
-	wire   *framing.Rules
-	topics *frames.Topics
+	wire *framing.Rules
 	// terminatesTLS says that the links see the plaintext of TLS connections.
 	terminatesTLS bool
 }

@@ -152,11 +152,6 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 	return int(p.wire.Seen(m.Type, m.Direction))
 }
 
-// Topics returns the sorted full names of the topics that clients have named in a type of command:
-// "PARTITIONED_METADATA", "LOOKUP", "PRODUCER" or "SUBSCRIBE". Other commands name no topic, and TLS may hide the
-// names.
-func (p *Pulsar) Topics(command string) []string { return p.topics.Of(command) }
-
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
 	match := func(context.Context) (framing.Match, error) { return pulsar.Commands(c).Match(p.opaque()) }
 	return Fault{Name: frameName(c, c.Nth, become) + p.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(p.wire, match, become, action))

@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/zookeeper"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -58,8 +59,8 @@ func (h *holder) StartPulsar(spec PulsarSpec) (*Pulsar, error) {
 }
 
 func newPulsar(h *holder) *Pulsar {
-	p := &Pulsar{Broker: &Broker{holder: h}, wire: frames.New(), topics: new(frames.Topics)}
-	p.topics.Watch(p.wire)
+	p := &Pulsar{Broker: &Broker{holder: h}, wire: frames.New()}
+	p.pulsarHandle = hooks.NewPulsarHandle(p.wire)
 	h.observe((*observed.Clients).WatchPulsar, p.wire)
 	return p
 }

@@ -68,6 +68,8 @@ const RocketMQFreePort = rocketmq.FreePortMark
 // github.com/apache/rocketmq-client-go, look the brokers up at NameServerAddress.
 type RocketMQ struct {
 	*Broker
+	rocketMQHandle
+
 	brokers    int
 	proxies    int
 	replicated bool
@@ -133,16 +135,6 @@ func (r *RocketMQ) Node(id int) *Broker { return r.part(rocketmq.NodeName(id)) }
 
 // Replica returns the replica of the broker with this ID. It needs [RocketMQSpec.Replicated].
 func (r *RocketMQ) Replica(id int) *Broker { return r.part(rocketmq.ReplicaName(id)) }
-
-// NodeAddress returns the host:port at which remoting clients reach the broker with this ID.
-func (r *RocketMQ) NodeAddress(id int) string {
-	return r.link(r.Node(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
-}
-
-// ReplicaAddress is like [RocketMQ.NodeAddress] for the broker's replica.
-func (r *RocketMQ) ReplicaAddress(id int) string {
-	return r.link(r.Replica(id).nodes.Processes()[0].Name(), rocketmq.RemotingPort)
-}
 
 // RocketMQTopic is a topic to create.
 type RocketMQTopic struct {
@@ -237,16 +229,6 @@ func (r *RocketMQ) Messages(ctx context.Context, topic string, queue int) ([]str
 	return admin.Messages(ctx, topic, queue)
 }
 
-// MinOffset returns the offset of the first message that the first broker retains in a queue. It is zero
-// until messages expire.
-func (r *RocketMQ) MinOffset(ctx context.Context, topic string, queue int) (int64, error) {
-	admin, err := r.admin()
-	if err != nil {
-		return 0, err
-	}
-	return admin.MinOffset(ctx, topic, queue)
-}
-
 func (r *RocketMQ) admin() (rocketmq.Server, error) {
 	if r.isAttached() {
 		return rocketmq.Server{}, errOnlyProxy
@@ -262,13 +244,6 @@ func (r *RocketMQ) Credentials() (accessKey, secretKey string) {
 }
 
 func (r *RocketMQ) login() rocketmq.Login { return *cmp.Or(r.changed.Load(), &r.users.Client) }
-
-// Requested returns the topics that the test's clients have looked up, and the groups that they have
-// tried to consume in. It sees gRPC clients only after [RocketMQ.Intercept], and remoting clients only
-// with JSON headers, which are the default.
-func (r *RocketMQ) Requested() (topics, groups []string) {
-	return r.requested(r.topics, "QueryRoute"), r.requested(r.groups, rocketmq.ReceiveMessage)
-}
 
 func (r *RocketMQ) requested(remoting *sync.Map, method string) (names []string) {
 	for name := range remoting.Range {

@@ -124,18 +124,6 @@ func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
 	return r.frames(f, become, framing.Edit(frames.Fail(code)), nil)
 }
 
-// Seen returns how many of these frames have reached the test's links (see [Broker]). It ignores Nth.
-func (r *RocketMQ) Seen(f RocketMQFrames) int {
-	if rocketmq.Frames(f).IsGRPC() && r.intercepted != nil {
-		return r.intercepted.relay.Count(f.Request, rocketmq.Frames(f).Selects)
-	}
-	m, err := rocketmq.Frames(f).Match()
-	if err != nil {
-		return 0
-	}
-	return int(r.wire.Seen(m.Type, m.Direction))
-}
-
 func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Action, grpc rocketmq.CallAction) Fault {
 	if rocketmq.Frames(f).IsGRPC() {
 		return r.calls(f, become, grpc)

@@ -15,11 +15,6 @@ import (
 // Relay is a gRPC server between clients and the proxy of a RocketMQ. It forwards every call, and
 // can drop, delay or replace responses. [RocketMQ.Relay] and [RocketMQ.Intercept] open one.
 type Relay struct {
-	// Relay points to the relay itself.
-	//
-	// Deprecated: Call the methods directly: r.Add instead of r.Relay.Add.
-	Relay *Relay
-
 	relay *rawgrpc.Relay
 }
 
@@ -101,7 +96,7 @@ func (r *RocketMQ) Intercept() *Relay {
 		r.holder.environmentf(evidence.BadScenario, "Intercept needs a cluster with one proxy, and this one has %d", r.proxies)
 	}
 	if r.intercepted == nil && r.isAttached() {
-		r.intercepted = newRelay(r.nodes.Attached().Nodes()[0].Relay)
+		r.intercepted = &Relay{relay: r.nodes.Attached().Nodes()[0].Relay}
 		r.intercepted.relay.Record()
 	}
 	if r.intercepted == nil {
@@ -130,13 +125,7 @@ func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
 		r.holder.environmentf(evidence.NotStarted, "open a relay: %v", err)
 	}
 	r.holder.Scope.CloseAtEnd("the relay", func() { _ = relay.Close() })
-	return newRelay(relay)
-}
-
-func newRelay(relay *rawgrpc.Relay) *Relay {
-	r := &Relay{relay: relay}
-	r.Relay = r
-	return r
+	return &Relay{relay: relay}
 }
 
 // Address returns the relay's host:port.
@@ -157,9 +146,6 @@ func (r *Relay) Add(rule *RelayRule) {
 	rule.added = added
 	r.relay.Add(added)
 }
-
-// Remove stops applying a rule.
-func (r *Relay) Remove(rule *RelayRule) { r.relay.Remove(rule.added) }
 
 // Calls returns the calls of a method so far, in the order in which they came.
 func (r *Relay) Calls(method string) []RelayCall {

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -42,6 +43,7 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 		brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated,
 		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(),
 	}
+	r.rocketMQHandle = hooks.NewRocketMQHandle(privateRocketMQ{r})
 	r.watchNames()
 	h.observe((*observed.Clients).WatchRocketMQ, r.wire)
 	if spec.ACL {

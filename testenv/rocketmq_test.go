@@ -11,7 +11,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/dial"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -145,11 +144,4 @@ func TestRocketMQRefusesWhatItCannotStart(t *testing.T) {
 		d.requireVerdict(t, "environment")
 		require.Contains(t, d.attrs["reason"], want)
 	}
-}
-
-func TestDeprecatedRelayFieldTakesPublicRules(t *testing.T) {
-	r, rule := newRelay(&rawgrpc.Relay{}), &RelayRule{Method: "SendMessage"}
-	r.Relay.Add(rule)
-	require.NotNil(t, rule.added)
-	require.Same(t, r, r.Relay)
 }

@@ -349,7 +349,7 @@ func TestBrokerStartsBesideOneWhoseStartHangs(t *testing.T) {
 				}
 				close(hangs)
 				<-over
-				return Stop(errors.New("it hangs"))
+				return Permanent(errors.New("it hangs"))
 			}
 			e.endIf(e.leases.Start(processScheduler, p))
 		})

@@ -8,8 +8,8 @@ import (
 )
 
 func TestStrictForbidsWarningsAndSkips(t *testing.T) {
-	warns := func(e *Env) { e.Named("producer/closes").Advisory().Within("it closes", time.Minute, times) }
-	holds := func(e *Env) { e.Named("producer/closes").Advisory().Within("it closes", time.Minute, succeeds) }
+	warns := func(e *Env) { advisory(e, "producer/closes").Within("it closes", time.Minute, times) }
+	holds := func(e *Env) { advisory(e, "producer/closes").Within("it closes", time.Minute, succeeds) }
 	skips := func(e *Env) { e.judge.NotChecked("producer/closes", "it has no Close") }
 	cannotApply := func(e *Env) { e.judge.NotApplicable("topic/order", "the broker has no order") }
 	excuses := func(e *Env) { e.judge.Excused("topic/no-loss", 2, "compaction has removed them") }
@@ -71,7 +71,7 @@ func TestPassNamesWhatItLeftOut(t *testing.T) {
 
 func TestFailureNamesAnEarlierWarning(t *testing.T) {
 	d, _ := afterFault(t, Case{}, func(e *Env) {
-		e.Named("producer/closes").Advisory().Within("it closes", time.Minute, times)
+		advisory(e, "producer/closes").Within("it closes", time.Minute, times)
 		e.Named("consumer/reads").Within("it reads", time.Minute, times)
 	})
 	d.requireVerdict(t, "not recovered")

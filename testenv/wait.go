@@ -153,15 +153,6 @@ func (e *Env) passed(passed bool, end error) bool {
 	return passed
 }
 
-// RecordRecovery reports the time since the latest heal as a recovery time, as [Env.Recovers] does. Call it after you
-// have waited for the recovery yourself. It checks nothing.
-func (e *Env) RecordRecovery(claim string, budget time.Duration) {
-	e.t.Helper()
-	if budget > 0 {
-		e.judge.RecordTime(claim, e.settings.Scaled(budget))
-	}
-}
-
 // NamedCheck runs the waits of [Env] under a stable ID. Each method reports whether its wait succeeded. A failed wait
 // returns only if the scenario continues, as it does after a known failure.
 type NamedCheck struct {
@@ -178,18 +169,14 @@ type NamedCheck struct {
 // check has failed. Any other symptom counts as a consequence if a needed check has failed with the same symptom.
 func (e *Env) Named(id string, needs ...string) NamedCheck {
 	e.t.Helper()
-	c := judge.Check{ID: id, Needs: needs}
-	e.endIf(c.Validate())
-	e.judge.Declare(id)
-	return NamedCheck{e, c}
+	return e.named(judge.Check{ID: id, Needs: needs})
 }
 
-// Advisory returns a copy of the check whose failure is a warning: the wait returns false, and the test continues and
-// can pass. faultgate shows warnings, and compare treats a new one as a regression. A panic, a failure that
-// KnownBad lists, and a check that [Env.Strict] covers remain failures.
-func (c NamedCheck) Advisory() NamedCheck {
-	c.check.Advisory = true
-	return c
+func (e *Env) named(c judge.Check) NamedCheck {
+	e.t.Helper()
+	e.endIf(c.Validate())
+	e.judge.Declare(c.ID)
+	return NamedCheck{e, c}
 }
 
 // Symptom is how a check failed. It is derived from the type of the probe's error: see

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 func TestWaitWithoutAProbeSaysSo(t *testing.T) {
@@ -119,7 +121,7 @@ func TestEachPhaseThatIsToDoEndsTheTestAtOnce(t *testing.T) {
 func TestAdvisoryCheckWarnsAndTheTestContinues(t *testing.T) {
 	held := true
 	d, failed := afterFault(t, Case{}, func(e *Env) {
-		held = e.Named("producer/closes").Advisory().Within("it closes", time.Minute, times)
+		held = advisory(e, "producer/closes").Within("it closes", time.Minute, times)
 	})
 	require.False(t, held)
 	require.Empty(t, failed)
@@ -133,7 +135,7 @@ func TestPanicsAndListedFailuresAreNotWarnings(t *testing.T) {
 		"panic in consumer/resumes":         func(context.Context) error { panic("bug") },
 	} {
 		d, failed := afterFault(t, Case{KnownBad: []Combination{knownStall}}, func(e *Env) {
-			e.Named("consumer/resumes").Advisory().Within("it reads", time.Minute, probe)
+			advisory(e, "consumer/resumes").Within("it reads", time.Minute, probe)
 		})
 		require.Equal(t, []string{want}, failed)
 		require.Empty(t, d.attrs["warnings"])
@@ -150,3 +152,5 @@ func TestLettingAFaultLastProvesNothing(t *testing.T) {
 	require.Equal(t, time.Minute, took)
 	require.Equal(t, "environment", d.attrs["verdict"])
 }
+
+func advisory(e *Env, id string) NamedCheck { return e.named(judge.Check{ID: id, Advisory: true}) }

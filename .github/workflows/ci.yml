@@ -134,7 +134,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # for the released commits
+          fetch-depth: 0 # .ci/lint compares the tests with an earlier commit
       - uses: ./.github/actions/setup
       - run: bash .ci/run ${{ needs.plan.outputs.checks }}
 

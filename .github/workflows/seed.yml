@@ -45,15 +45,13 @@ jobs:
           base: HEAD
           runtime: process
 
-  # The modules and their builds, also for the race detector, the linter and the released APIs.
+  # The modules and their builds, also for the race detector and the linter.
   builds:
     runs-on: ubuntu-latest
     # At most 40 minutes: .ci/run, which includes these builds.
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # for the released commits
       - id: setup
         uses: ./.github/actions/setup
         with:

@@ -41,9 +41,6 @@ type Admin struct {
 	Close func()
 }
 
-// IsSet reports whether the API has a constructor.
-func (a API[Cluster]) IsSet() bool { return a.Producer != nil || a.Consumer != nil }
-
 // Options are the settings with which to create a producer or consumer. They differ from the library's defaults in one
 // family of settings at a time. A zero field leaves the default untouched.
 type Options struct {

@@ -2,6 +2,7 @@ package kafkatest_test
 
 import (
 	"context"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -15,39 +16,36 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/kafkatest"
 )
 
-// Each client has a bug that is common in wrappers. Its expected failure is listed only by a wait's released
-// description, so this also tests those descriptions as aliases.
+// Each client has a bug that is common in wrappers.
 func TestWrongClientsAreFound(t *testing.T) {
 	tier.Harness(t)
 	type client = kafkatest.Client
-	const isStored = "what was acknowledged of orders is stored once and in order"
+	ids := strings.Fields
 	givesUp, acksEarly := client{Produce: produceUntilError, Repeats: true}, client{Produce: produceToLeader, Repeats: true}
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
-		{Claim: "followers-hang", Name: "acks-early", Client: acksEarly, Waits: waits("no record is acknowledged")},
-		{Claim: "handler-hangs", Name: "commits-first", Client: client{Consume: consumeCommitted}, Waits: waits("neither this record nor a later one is committed")},
-		{Claim: "responses-lost", Name: "not-idempotent", Client: client{Produce: produceRepeatedly}, Waits: waits(isStored)},
-		{Claim: "member-killed", Name: "from-start", Client: client{Consume: consumeFromStart}, Waits: waits("no record was read again that was committed")},
-		{Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections}, Waits: waits("no record has failed"), Warns: []string{"producer/stops-failing"}},
+		{Claim: "followers-hang", Name: "acks-early", Client: acksEarly, Fails: ids("producer/withholds-ack")},
+		{Claim: "handler-hangs", Name: "commits-first", Client: client{Consume: consumeCommitted}, Fails: ids("consumer/no-early-commit")},
+		{Claim: "responses-lost", Name: "not-idempotent", Client: client{Produce: produceRepeatedly}, Fails: ids("topic/no-duplicates")},
+		{Claim: "member-killed", Name: "from-start", Client: client{Consume: consumeFromStart}, Fails: ids("consumer/no-replay")},
+		{Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections}, Fails: ids("producer/uninterrupted"), Warns: []string{"producer/stops-failing"}},
 
-		{Full: true, Claim: "leader-killed", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged at the next leader")},
-		{Full: true, Claim: "all-brokers-down", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends again")},
-		{Full: true, Claim: "all-brokers-down", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Waits: waits("no record is acknowledged while all brokers are down", isStored)},
-		{Full: true, Claim: "connections-closed", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends on")},
-		{Full: true, Claim: "connections-reset", Name: "gives-up", Client: givesUp, Waits: waits("the same producer sends on")},
-		{Full: true, Claim: "bad-name", Name: "gives-up", Client: givesUp, Waits: waits("records to orders are acknowledged")},
-		{Full: true, Claim: "rolling-restart", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged")},
-		{Full: true, Claim: "rolling-upgrade", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged")},
-		{Full: true, Claim: "bootstrap-cut", Name: "connects-for-each-call", Client: client{Produce: produceAlone}, Waits: waits("records are acknowledged without that broker")},
-		{Full: true, Claim: "connections-silent", Name: "waits-forever", Client: client{Produce: producePatiently}, Waits: waits("the same producer sends on")},
-		{Full: true, Claim: "callers-give-up", Name: "acks-early", Client: acksEarly, Waits: waits("no record is acknowledged")},
-		{Full: true, Claim: "callers-give-up", Name: "gives-up", Client: givesUp, Waits: waits("records are acknowledged when the follower goes on")},
-		{Full: true, Claim: "slow-network", Name: "impatient", Client: client{Produce: produceImpatiently}, Waits: waits("records are acknowledged")},
-		{Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors}, Waits: waits("the same member reads the new topic")},
-		{Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact}, Waits: waits("each transaction is visible as a whole or not at all")},
+		{Full: true, Claim: "leader-killed", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "all-brokers-down", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "all-brokers-down", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("producer/withholds-ack topic/no-loss")},
+		{Full: true, Claim: "connections-closed", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "connections-reset", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "bad-name", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "rolling-restart", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "rolling-upgrade", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "bootstrap-cut", Name: "connects-for-each-call", Client: client{Produce: produceAlone}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "connections-silent", Name: "waits-forever", Client: client{Produce: producePatiently}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "callers-give-up", Name: "acks-early", Client: acksEarly, Fails: ids("producer/withholds-ack")},
+		{Full: true, Claim: "callers-give-up", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "slow-network", Name: "impatient", Client: client{Produce: produceImpatiently}, Fails: ids("producer/resumes")},
+		{Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors}, Fails: ids("consumer/resumes")},
+		{Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact}, Fails: ids("topic/no-aborted"), Known: []testenv.Combination{{Check: "topic/atomic", Open: "on purpose"}}},
 	})
 }
-
-func waits(texts ...string) []string { return texts }
 
 func TestKnownStallOfTheConsumerDoesNotHideLoss(t *testing.T) {
 	tier.Harness(t)

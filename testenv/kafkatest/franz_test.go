@@ -63,7 +63,6 @@ func adapter() kafkatest.Client {
 		KnownBad: map[string][]testenv.Combination{
 			"callers-give-up": {{
 				Client: "v1.20.6", Check: "topic/no-loss", Symptom: testenv.Loss,
-				Fails:    "what was acknowledged of orders is stored once and in order",
 				Evidence: "5 records were acknowledged and are not stored: they have the sequence numbers of records that callers had given up, so the broker drops them as repeated",
 			}},
 			"long-rebalance": {{
@@ -92,7 +91,7 @@ func adapter() kafkatest.Client {
 func waitsForCoordinator(version string) testenv.Combination {
 	return testenv.Combination{
 		Client: version, Versions: ">=v1.21.7", Check: "consumer/commits", Symptom: testenv.Stall, Sometimes: true,
-		Fails: "its group commits through the broker that takes over", Open: "no public report was found",
+		Open:     "no public report was found",
 		Evidence: "the client keeps sending its commits to the broker that hangs: they resumed after 101 s in one run, and not within 120 s in another",
 		Helps:    "kgo.RequestTimeoutOverhead(5*time.Second) and kgo.SessionTimeout(10*time.Second): 21 s and 36 s in two runs",
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // fixedNames serializes the tests of clients that have a fixed topic or group.
@@ -69,7 +71,7 @@ func (d *driver) takeNames() {
 
 func (d *driver) WrongTopic() error {
 	if d.requested == nil {
-		d.requested = d.kafka.WatchTopics()
+		d.requested = hooks.OfKafka(d.kafka).WatchTopics(hooks.OfBroker(d.kafka).Context())
 		d.watchedSince = time.Now()
 	}
 	topics := d.requested()

@@ -224,7 +224,7 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form cli
 		env.CloseAtEnd("the reference client", pools[i].Close)
 	}
 	master := func(id int) rocketmq.Server {
-		server := store.RocketMQServer(r, r.NodeAddress(id))
+		server := store.RocketMQServer(r, hooks.OfRocketMQ(r).NodeAddress(id))
 		server.Pool = &pools[id-1]
 		return server
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -83,7 +84,7 @@ func (t *Topic) noDuplicates() check.Check {
 	switch {
 	case !t.backend.deduplicates && !t.spec.ExactlyOnce:
 		return withHint(c.At(check.Advisory), "set ExactlyOnce in the topic's Spec to fail the case, or Repeats to accept them")
-	case slices.Contains(t.env.Observed("idempotence"), "off"):
+	case slices.Contains(hooks.Of(t.env).Leases.Observed().Values(observed.Idempotence), "off"):
 		return withHint(c, "make the producer idempotent, and leave retries to it")
 	}
 	return withHint(c, "") // The default hint is for conformance suites, and names a field that a case does not have.

@@ -142,9 +142,7 @@ func (t *Topic) judgeSetbacks(o commits.Observation) bool {
 		j.NotChecked(c.ID, err.Error())
 		return true
 	}
-	if !j.ListsClaim(c.Text) { // KnownBad entries may name the text of the claims.
-		c = c.Saying("the group's committed position never goes back")
-	}
+	c = c.Saying("the group's committed position never goes back")
 	setbacks := seq.Filter(o.Setbacks(), func(s commits.Setback) bool { return s.Excuse == commits.None })
 	large := seq.Filter(setbacks, func(s commits.Setback) bool { return !s.IsSmall })
 	if len(setbacks) == 0 || len(large) > 0 {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -328,12 +329,12 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 	require.Len(t, values, 2)
 	assert.NotEmpty(t, values[1])
 
-	former := broker.NodeAddress(2)
+	former := hooks.OfRocketMQ(broker).NodeAddress(2)
 	env.Inject(broker.MoveBroker(2))
-	require.NotEqual(t, former, broker.NodeAddress(2))
+	require.NotEqual(t, former, hooks.OfRocketMQ(broker).NodeAddress(2))
 	env.Recovers("the name server leads to the new address", time.Minute, func(ctx context.Context) error {
 		masters, err := rocketmq.Server{Address: broker.NameServerAddress(), Limit: 5 * time.Second}.Route(ctx, orders.Name)
-		if got := masters[rocketmq.BrokerName(2)]; err == nil && got != broker.NodeAddress(2) {
+		if got := masters[rocketmq.BrokerName(2)]; err == nil && got != hooks.OfRocketMQ(broker).NodeAddress(2) {
 			err = errors.New("it leads to " + got)
 		}
 		return err

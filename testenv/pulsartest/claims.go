@@ -8,6 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
 )
 
 type claim = conformance.Claim[setup]
@@ -186,7 +187,7 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 		Consume:       client.Consume != nil || c.Setup.reads,
 		HandlerErrors: client.TryConsume != nil,
 		DeadLetters:   client.DeadLetters,
-		WholeRecords:  client.Features.IsSet(),
+		WholeRecords:  features.IsSet(client.Features),
 		OwnAPI:        client.API.Producer != nil || client.API.Consumer != nil,
 	})
 	spec := client.spec()
@@ -196,35 +197,5 @@ func test(t testing.TB, env *testenv.Env, c claim, client Client) {
 	}
 	c.Setup.survives = c.Concurrent
 	d := newDriver(t, env, env.StartPulsar(spec), client, c.Setup)
-	c.Aliases = releasedTexts
 	c.Test(t, env, d, d.bind(c.Uses))
-}
-
-const (
-	wasStored   = "what was acknowledged is stored, in order"
-	wasConsumed = "the same consumer reads all that was acknowledged"
-	wasDequeued = "the same consumer gets the others"
-	wasRead     = "the same reader reads the others"
-)
-
-// releasedTexts are the texts by which Combination.Fails may still name a check.
-var releasedTexts = conformance.Aliases{
-	"reference/works":          {"what is stored is read back", "messages are stored before the fault", "the last of them has its outcome"},
-	"broker/enforces-quota":    {"the broker refuses each producer while the quota is exceeded"},
-	"producer/starts":          {"messages are acknowledged before the fault", "a message is sent before the fault"},
-	"topic/as-sent":            {"they are stored as they were sent"},
-	"producer/resumes":         {"messages are acknowledged", "the next message is acknowledged"},
-	"producer/returns":         {"the last send returns"},
-	"producer/withholds-ack":   {"no message is acknowledged while the broker hangs"},
-	"topic/no-loss":            {wasStored},
-	"topic/no-duplicates":      {wasStored},
-	"topic/order":              {wasStored},
-	"topic/no-phantoms":        {wasStored},
-	"consumer/starts":          {"the client reads before the fault"},
-	"consumer/resumes":         {"the same consumer reads on", "the same consumer gets it", wasDequeued, wasRead},
-	"consumer/complete":        {wasConsumed, wasDequeued, wasRead},
-	"consumer/order":           {wasConsumed, wasDequeued, wasRead},
-	"consumer/no-replay":       {wasRead},
-	"consumer/no-early-commit": {"no message is acknowledged before it was handled", wasConsumed, wasDequeued},
-	"consumer/commits-all":     {"it acknowledges all of it", "it acknowledges all of them"},
 }

@@ -46,7 +46,7 @@ var clientGo = pulsartest.Client{
 		}},
 		"connections-silent": {{
 			Client: "v0.21.0", Versions: ">=v0.21.0", Broker: "2.11.0", Check: "consumer/resumes", Symptom: testenv.Stall,
-			Fails: "the same consumer reads on", Open: "no public report was found",
+			Open: "no public report was found",
 			Evidence: "the broker still has the old connection, and rejects the new one with ConsumerBusy; " +
 				"the client treats that as final, and closes the consumer",
 			Helps: "subscribe again when Receive returns ConsumerClosed, " +
@@ -71,7 +71,7 @@ var clientGo = pulsartest.Client{
 		}},
 		"reader-queue": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
-			Fails: "the same reader reads the others", Open: "no public report was found",
+			Open:     "no public report was found",
 			Evidence: "the message after the one that was being handled never arrives; a fresh reader reads them all",
 		}},
 		"closed-while-reconnecting": {{

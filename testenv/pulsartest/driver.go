@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
@@ -75,7 +76,8 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 		}
 		return broker.Bypass(address)
 	}
-	d.earlier = slices.Concat(broker.Topics("PARTITIONED_METADATA"), broker.Topics("LOOKUP"), broker.Topics("SUBSCRIBE"))
+	named := hooks.PulsarTopics(broker)
+	d.earlier = slices.Concat(named.Of("PARTITIONED_METADATA"), named.Of("LOOKUP"), named.Of("SUBSCRIBE"))
 	policies := map[string]any{
 		"retention_policies":   map[string]int{"retentionTimeInMinutes": -1, "retentionSizeInMB": -1},
 		"deduplicationEnabled": s.deduplicates,

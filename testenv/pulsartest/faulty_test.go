@@ -46,8 +46,8 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 	declared, secured := fixed, clientGo
 	declared.Subscription, secured.Security = "our service", testenv.PulsarSecurity{TLS: true, Tokens: true}
 	all := []claimstest.Expectation[client]{
-		{Claim: "restart", Name: "gives-up", Client: givesUp, Waits: []string{"the same consumer reads on"}},
-		{Claim: "consumer-queue", Name: "acks-first", Client: acksFirst, Waits: []string{"no message is acknowledged before it was handled"}},
+		{Claim: "restart", Name: "gives-up", Client: givesUp, Fails: ids("consumer/resumes")},
+		{Claim: "consumer-queue", Name: "acks-first", Client: acksFirst, Fails: ids("consumer/no-early-commit")},
 		{Claim: "quota-hold", Name: "slow", Client: slow},
 		{Claim: "consumer-queue", Name: "pool", Client: severalAtATime},
 		{Claim: "consumer-queue", Name: "schema", Client: consumer(false, func(o *options) { o.Schema = pulsar.NewStringSchema(nil) })},

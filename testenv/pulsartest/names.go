@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 )
 
@@ -17,10 +18,10 @@ func (d *driver) isGiven(topic string) bool {
 
 // WrongTopic tolerates additional topics, such as one for dead letters.
 func (d *driver) WrongTopic() error {
-	used := slices.Concat(d.broker.Topics("PARTITIONED_METADATA"), d.broker.Topics("LOOKUP"))
+	used := slices.Concat(hooks.PulsarTopics(d.broker).Of("PARTITIONED_METADATA"), hooks.PulsarTopics(d.broker).Of("LOOKUP"))
 	// Perhaps only the producer has looked up the given topic, so a consumer is judged by what it subscribes to.
 	if d.consuming.Load() && slices.ContainsFunc(used, d.isGiven) {
-		used = d.broker.Topics("SUBSCRIBE")
+		used = hooks.PulsarTopics(d.broker).Of("SUBSCRIBE")
 	}
 	used = slices.DeleteFunc(slices.Clone(used), func(topic string) bool { return slices.Contains(d.earlier, topic) })
 	if len(used) == 0 || slices.ContainsFunc(used, d.isGiven) {

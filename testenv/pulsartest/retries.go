@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -42,7 +43,7 @@ func (d *driver) Committed(ctx context.Context, partitions int) ([]int64, error)
 
 // retryTopics returns the other topics of the claim's namespace to which the client has subscribed.
 func (d *driver) retryTopics() []string {
-	return seq.Filter(d.broker.Topics("SUBSCRIBE"), func(topic string) bool {
+	return seq.Filter(hooks.PulsarTopics(d.broker).Of("SUBSCRIBE"), func(topic string) bool {
 		return strings.HasPrefix(topic, "persistent://"+d.namespace+"/") && !d.isGiven(topic)
 	})
 }

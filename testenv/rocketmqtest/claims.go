@@ -8,6 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/claims"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/features"
 )
 
 type claim = engine.Claim[setup]
@@ -153,31 +154,6 @@ func (d *driver) prepareShared() {
 	d.withoutRenewal()
 }
 
-// aliases are the texts by which released KnownBad entries name the checks.
-var aliases = engine.Aliases{
-	"producer/starts":          {"messages are acknowledged before the fault"},
-	"producer/resumes":         {"the same producer sends again"},
-	"producer/returns":         {"its last call returns"},
-	"producer/uninterrupted":   {"no message fails or waits"},
-	"producer/withholds-ack":   {"no message is acknowledged meanwhile"},
-	"topic/no-loss":            {stored},
-	"topic/order":              {stored},
-	"topic/no-phantoms":        {stored},
-	"topic/as-sent":            {"they are stored as they were sent"},
-	"consumer/starts":          {"a consumer reads before the fault"},
-	"consumer/resumes":         {consumed},
-	"consumer/complete":        {consumed},
-	"consumer/order":           {consumed},
-	"consumer/no-phantoms":     {consumed},
-	"consumer/no-early-commit": {consumed},
-	"consumer/commits-all":     {"all is acknowledged"},
-}
-
-const (
-	stored   = "what was acknowledged is stored"
-	consumed = "the same consumer gets all that was acknowledged"
-)
-
 var resumes = engine.With(func(d *driver, r *engine.Run) {
 	patience := recovery
 	if d.client.Remoting {
@@ -219,7 +195,7 @@ func (d *driver) noAcksFromProxy(r *engine.Run) {
 func testClaim(t testing.TB, env *testenv.Env, row claim, c Client) {
 	t.Helper()
 	row.Require(env, engine.Abilities{
-		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: c.Features.IsSet(),
+		Produce: c.Produce != nil, Consume: c.Consume != nil, HandlerErrors: c.Consume != nil, WholeRecords: features.IsSet(c.Features),
 		OwnAPI: (c.API.Producer != nil || c.API.Consumer != nil) && !c.sharesInstance(),
 	})
 	requested := claims.IsRequested(env, row.Name) || slices.Contains(c.Claims, row.Name)
@@ -247,7 +223,6 @@ func testClaim(t testing.TB, env *testenv.Env, row claim, c Client) {
 	if row.Needs == engine.Either && c.Produce != nil && c.Consume != nil {
 		bound.Produce = d.orStandIn(bound.Produce)
 	}
-	row.Aliases = aliases
 	row.Test(t, env, d, bound)
 }
 

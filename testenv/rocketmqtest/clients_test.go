@@ -81,11 +81,8 @@ func official() rocketmqtest.Client {
 	}
 }
 
-const consumerGoesOn = "the same consumer gets all that was acknowledged"
-
 var heldForLostReceive = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/complete", Symptom: testenv.Stall,
-	Fails: consumerGoesOn,
 	Open: "https://github.com/apache/rocketmq-clients/issues/1321 reports it for the Java client and ordered groups; " +
 		"no report of the Go client was found",
 	Evidence: "the messages of the lost response, up to 32, do not arrive: the proxy keeps extending their invisible time. " +
@@ -109,8 +106,7 @@ var orphansChannels = testenv.Combination{
 
 var refusedByNewProxy = testenv.Combination{
 	Client: "v5.1.4", Versions: ">=v5.1.3", Check: "consumer/resumes", Symptom: testenv.Stall,
-	Fails: consumerGoesOn,
-	Open:  "https://github.com/apache/rocketmq-clients/issues/1137",
+	Open: "https://github.com/apache/rocketmq-clients/issues/1137",
 	Evidence: "nothing arrives for 30 s, and a fresh client receives immediately: the new proxy rejects the consumer's calls " +
 		"with UNRECOGNIZED_CLIENT_TYPE until the client sends its settings again, which it does every five minutes",
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -52,14 +53,14 @@ func newDriver(env *testenv.Env, broker *testenv.RocketMQ, c Client, queues int)
 		env: env, broker: broker, client: c, topic: env.UniqueName("orders"), group: env.UniqueName("billing"),
 		queues: queues, retries: 16,
 	}
-	d.earlier = slices.Concat(broker.Requested())
+	d.earlier = slices.Concat(hooks.OfRocketMQ(broker).Requested())
 	env.CloseAtEnd("the reference client", d.pool.Close)
 	return d
 }
 
 // server returns a client of the broker. It looks up the address each time, since a restart may change it.
 func (d *driver) server() rocketmq.Server {
-	s := d.serverAt(d.broker.NodeAddress(1))
+	s := d.serverAt(hooks.OfRocketMQ(d.broker).NodeAddress(1))
 	s.Pool = &d.pool
 	return s
 }
@@ -134,7 +135,7 @@ func (d *driver) Lookups() (n int) {
 		"QueryRoute", "QueryAssignment", "Heartbeat", rocketmq.Telemetry, "GET_ROUTEINFO_BY_TOPIC",
 		"GET_CONSUMER_LIST_BY_GROUP", "HEART_BEAT",
 	} {
-		n += d.broker.Seen(testenv.RocketMQRequests(name))
+		n += hooks.OfRocketMQ(d.broker).Seen(rocketmq.Frames(testenv.RocketMQRequests(name)))
 	}
 	return n
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -27,7 +28,7 @@ func TestFailedSendsAreStoredOnlyIfTheFaultHitsTheResponse(t *testing.T) {
 	var want []string
 	for request, send := range map[string]func(body string) error{
 		"SEND_MESSAGE": func(body string) error {
-			master := rocketmq.Server{Address: r.NodeAddress(1), Limit: time.Minute}
+			master := rocketmq.Server{Address: hooks.OfRocketMQ(r).NodeAddress(1), Limit: time.Minute}
 			return master.SendMessages(ctx, d.topic, 0, []rocketmq.Message{{Body: body}})
 		},
 		"SendMessage": func(body string) error {

@@ -25,7 +25,7 @@ type (
 
 func expectations() []expectation {
 	all := []expectation{
-		{Claim: "broker-killed", Name: "gives-up", Client: client{Consume: givesUp}, Waits: []string{consumerGoesOn}},
+		{Claim: "broker-killed", Name: "gives-up", Client: client{Consume: givesUp}, Fails: []string{"consumer/resumes"}},
 		{Claim: "broker-killed", Name: "ignores-errors", Client: client{Produce: ignoresErrors}, Fails: []string{"topic/no-loss"}},
 		{Claim: "dead-letter", Name: "acknowledges-first", Client: client{Consume: acknowledgesFirst}, Fails: []string{"consumer/dead-letter"}},
 		{Full: true, Claim: "dead-letter", Name: "skips-after-error", Client: client{Consume: skipsAfterError}, Fails: []string{"consumer/complete"}},

@@ -6,11 +6,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // WrongTopic also checks the group: the broker rejects an unknown one, so such a consumer never starts.
 func (d *driver) WrongTopic() error {
-	topics, groups := d.broker.Requested()
+	topics, groups := hooks.OfRocketMQ(d.broker).Requested()
 	return d.wrongName(topics, groups)
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -25,7 +26,7 @@ func (d *driver) killMaster(r *conformance.Run) {
 	}
 	var backlog []rocketmq.Message
 	replicated := func(ctx context.Context) error {
-		copies, err := d.serverAt(d.broker.ReplicaAddress(1)).Read(ctx, d.topic, 0, 0)
+		copies, err := d.serverAt(hooks.OfRocketMQ(d.broker).ReplicaAddress(1)).Read(ctx, d.topic, 0, 0)
 		if err == nil && len(copies) < len(backlog) {
 			err = fmt.Errorf("the replica has %d of %d messages", len(copies), len(backlog))
 		}

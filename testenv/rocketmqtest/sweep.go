@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/requesttable"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/trial"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
 )
@@ -78,7 +79,7 @@ func addSweepFaults(q *request, wire call) {
 	sent := testenv.RocketMQRequests(wire.name)
 	responses := testenv.RocketMQResponses(wire.name)
 	q.Every = wire.every
-	q.Count = func(d *driver) int { return d.broker.Seen(sent) }
+	q.Count = func(d *driver) int { return hooks.OfRocketMQ(d.broker).Seen(rocketmq.Frames(sent)) }
 	// Each message is acknowledged separately, so the rate of these requests depends on the backlog.
 	q.Polls = wire.name == rocketmq.AckMessage
 	add := func(name string, frames testenv.RocketMQFrames, extents []sweep.Extent,

@@ -119,7 +119,7 @@ func TestTemplateThatDoesNotFitTheSchemaIsAMistake(t *testing.T) {
 	} {
 		s := valid()
 		s.Schema, s.Message = file, message
-		_, _, err := s.Plan()
+		_, _, err := privateService{s}.Plan()
 		assert.ErrorContains(t, err, says)
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
 )
 
 // broker is a cluster with its reference client, whose connections bypass the links.
@@ -55,3 +57,10 @@ const (
 	// catchCommit takes effect when a commit is in flight, and withholds the response, if any.
 	catchCommit
 )
+
+func bytesFromClients(b broker) int64 { return hooks.OfBroker(b.links()).BytesFromClients() }
+
+// observedValues returns the sorted values of a client setting, as the requests have shown them so far.
+func observedValues(env *testenv.Env, p observed.Property) []string {
+	return hooks.Of(env).Leases.Observed().Values(p)
+}

@@ -130,18 +130,7 @@ func (s *spec) checkClaims() error {
 	return nil
 }
 
-// Plan returns the names of the claims (fault scenarios) that [Test] runs. If they must run one at a time, fixed names
-// the resource that they share, such as "the group". err is the first configuration mistake that can be found without a
-// broker.
-func (s Service) Plan() (claims []string, fixed string, err error) {
-	p, err := s.parse()
-	if err != nil {
-		return nil, "", err
-	}
-	return namesOf(p.selected()), p.fixed(), nil
-}
-
-const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/service.md#findings"
+const help = "https://github.com/brokerfault/brokerfault/blob/main/docs/service.md#what-is-checked"
 
 // Test runs each claim (a fault scenario) as a subtest. The other claims wait until the service has worked in the
 // first, so a configuration mistake is reported once. Then up to four claims per CPU run concurrently, unless go test

@@ -133,8 +133,8 @@ func (k *kafkaBroker) fetches() int { return k.Requests(kmsg.Fetch.Int16()) }
 func (k *kafkaBroker) witness(ctx context.Context) error { return roundTrip(ctx, k, k.witnessTopic) }
 
 func (k *kafkaBroker) requested() (topics, groups []string) {
-	topics = slices.DeleteFunc(k.env.Observed(string(observed.Topic)), func(t string) bool { return strings.HasPrefix(t, "__") })
-	return topics, k.env.Observed(string(observed.Group))
+	topics = slices.DeleteFunc(observedValues(k.env, observed.Topic), func(t string) bool { return strings.HasPrefix(t, "__") })
+	return topics, observedValues(k.env, observed.Group)
 }
 
 func (*kafkaBroker) canonical(topic string) string { return topic }

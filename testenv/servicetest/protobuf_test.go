@@ -106,7 +106,7 @@ func TestMistakeInAProtobufSchemaOrTemplateIsNamed(t *testing.T) {
 		"absent.proto":                                         {"broken.proto", ""},
 		"no such file":                                         {"missing.proto", ""},
 	} {
-		_, _, err := withProtobuf(t, given[0], given[1]).Plan()
+		_, _, err := privateService{withProtobuf(t, given[0], given[1])}.Plan()
 		assert.ErrorContains(t, err, says)
 	}
 }

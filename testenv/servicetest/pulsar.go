@@ -153,7 +153,7 @@ func (p *pulsarBroker) witness(ctx context.Context) error {
 }
 
 func (p *pulsarBroker) requested() (topics, groups []string) {
-	return p.env.Observed(string(observed.Topic)), p.env.Observed(string(observed.Group))
+	return observedValues(p.env, observed.Topic), observedValues(p.env, observed.Group)
 }
 
 func (*pulsarBroker) canonical(topic string) string { return wire.FullName(topic) }

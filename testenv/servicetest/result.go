@@ -38,7 +38,7 @@ func (r *run) resumes() {
 	if r.onlyState {
 		r.checkState()
 		r.resumed = true
-		r.env.RecordRecovery(check.ServiceState.Text, r.limit)
+		r.recordRecovery(check.ServiceState.Text)
 		return
 	}
 	backlog, c := r.newCatchUp(), check.ServiceResumes
@@ -51,7 +51,7 @@ func (r *run) resumes() {
 		return nil
 	})
 	if r.resumed {
-		r.env.RecordRecovery(c.Text, r.limit)
+		r.recordRecovery(c.Text)
 	}
 	// The time to work off a backlog depends on the machine, so it gets ten times the limit. The check fails earlier
 	// only if the service makes no progress for the whole limit.
@@ -262,4 +262,11 @@ func (r *run) concludeOrGiveUp(c check.Check, err error) {
 	if !r.report.Conclude(c, err) {
 		r.giveUp(c)
 	}
+}
+
+// recordRecovery reports the time since the latest heal as the recovery time of a check.
+func (r *run) recordRecovery(claim string) {
+	owners := hooks.Of(r.env)
+	owners.Test.Helper()
+	owners.Judge.RecordTime(claim, owners.Settings.Scaled(r.limit))
 }

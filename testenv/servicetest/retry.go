@@ -35,7 +35,7 @@ func (r *run) noteUntestedRetries() {
 	}
 	r.env.Note("the service was still retrying when the fault ended, so what it does with a write that it gives up was not tested")
 	r.env.RecordCount(evidence.StillRetrying, 1)
-	if outage := outageThatOutlasts(r.env.Observed(string(observed.Library))); r.out.shape == viaTopic && outage > r.Outage {
+	if outage := outageThatOutlasts(observedValues(r.env, observed.Library)); r.out.shape == viaTopic && outage > r.Outage {
 		r.env.RecordCount(evidence.OutageNeeded, int(outage.Seconds()))
 	}
 }

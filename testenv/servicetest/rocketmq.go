@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -54,7 +55,7 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 }
 
 func (r *rocketMQBroker) server() rocketmq.Server {
-	s := store.RocketMQServer(r.RocketMQ, r.NodeAddress(1))
+	s := store.RocketMQServer(r.RocketMQ, hooks.OfRocketMQ(r).NodeAddress(1))
 	s.Pool = &r.pool
 	return s
 }
@@ -135,7 +136,11 @@ func (r *rocketMQBroker) follow(topic string, queues int, like scanner) reader {
 // partitions returns the number of queues that a topic has by default. A queue that does not exist is empty.
 func (*rocketMQBroker) partitions(context.Context, string) int { return 8 }
 
-func (r *rocketMQBroker) writes() int { return r.Seen(testenv.RocketMQRequests(r.send)) }
+func (r *rocketMQBroker) seen(f testenv.RocketMQFrames) int {
+	return hooks.OfRocketMQ(r).Seen(rocketmq.Frames(f))
+}
+
+func (r *rocketMQBroker) writes() int { return r.seen(testenv.RocketMQRequests(r.send)) }
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
 	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.server().Login}
@@ -154,7 +159,7 @@ func (r *rocketMQBroker) witness(ctx context.Context) error {
 }
 
 func (r *rocketMQBroker) requested() (topics, groups []string) {
-	topics, groups = r.Requested()
+	topics, groups = hooks.OfRocketMQ(r).Requested()
 	// Libraries look up these topics for their own use.
 	return slices.DeleteFunc(topics, func(t string) bool {
 		return t == "TBW102" || strings.HasPrefix(t, "%") || strings.HasPrefix(t, "RMQ_SYS_")
@@ -184,7 +189,7 @@ func (r *rocketMQBroker) committed(ctx context.Context, group, topic string) (of
 
 // sendsOneWay reports whether the service has sent messages, and none has got a response.
 func (r *rocketMQBroker) sendsOneWay() bool {
-	return r.remoting && r.writes() > 0 && r.Seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
+	return r.remoting && r.writes() > 0 && r.seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
 }
 
 // evict has nothing to do: a member leaves with its connection.

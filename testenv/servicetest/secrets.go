@@ -146,6 +146,3 @@ func (s *secrets) longestAt(text string, mayBeCut bool) (found secret, size int)
 	}
 	return found, size
 }
-
-// Redact replaces the values of Env in text with ${NAME}, as [Test] does in its reports and logs.
-func (s Service) Redact(text string) string { return newSecrets(s.Env).hide(text) }

@@ -120,7 +120,7 @@ func TestErrorsQuoteNoValueOfAVariable(t *testing.T) {
 	for _, variable := range []string{"hunter", "=hunter", "PASSWORD=x{hunter}"} {
 		s := valid()
 		s.Env = []string{variable}
-		_, _, err := s.Plan()
+		_, _, err := privateService{s}.Plan()
 		require.Error(t, err)
 		assert.NotContains(t, err.Error(), "hunter")
 	}

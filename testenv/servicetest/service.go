@@ -56,6 +56,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/container"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // Service describes a program under test, with its input, output and guarantees.
@@ -63,7 +64,7 @@ type Service struct {
 	// Broker is "kafka", "pulsar" or "rocketmq". BROKERFAULT_KAFKA, or the other broker's variable, sets the version.
 	Broker string
 	// Name names the service in results, as the last element of each case's name. It defaults to the image's name, or
-	// to [NameOf] the command.
+	// to the file name of the program, or of the script that it interprets.
 	Name string
 	// Command is the program and its arguments. No shell interprets them.
 	Command []string
@@ -144,7 +145,7 @@ type Service struct {
 	// Ready is a loopback URL that responds to GET with 2xx once the service has started, or empty.
 	Ready string
 	// Outage is the duration of the fault in the claims outage, writes-rejected and broker-killed. Zero means
-	// [DefaultOutage].
+	// 130 s.
 	Outage time.Duration
 
 	// Claims names the fault scenarios to run, such as "sigkill". Empty means all that apply to the service.
@@ -152,10 +153,6 @@ type Service struct {
 	// Accepted lists known failures, which do not fail the test.
 	Accepted []Accepted
 }
-
-// DefaultOutage is the default of [Service.Outage]. It outlasts the usual retries of producers, and Kafka's
-// delivery.timeout.ms of two minutes.
-const DefaultOutage = 130 * time.Second
 
 const (
 	maxFileBytes    = 1 << 20
@@ -226,8 +223,8 @@ func isLoopback(template string) bool {
 	return err == nil && u.Scheme == "http" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
 }
 
-// NameOf returns the default of [Service.Name]: the file name of the program, or of the script that it interprets.
-func NameOf(command []string) string {
+// nameOf returns the default of [Service.Name]: the file name of the program, or of the script that it interprets.
+func nameOf(command []string) string {
 	name := filepath.Base(command[0])
 	if i := slices.IndexFunc(command, script.MatchString); i > 0 && interpreter.MatchString(name) {
 		name = filepath.Base(command[i])
@@ -235,12 +232,12 @@ func NameOf(command []string) string {
 	return notInNames.ReplaceAllString(name, "-")
 }
 
-// CaseName returns Name, or its default. The service must have a command or an image.
-func (s Service) CaseName() string {
+// caseName returns Name, or its default. The service must have a command or an image.
+func (s Service) caseName() string {
 	if s.Image != "" {
 		return cmp.Or(s.Name, imageName(s.Image))
 	}
-	return cmp.Or(s.Name, NameOf(s.Command))
+	return cmp.Or(s.Name, nameOf(s.Command))
 }
 
 func (s Service) parse() (*spec, error) {
@@ -265,13 +262,13 @@ func (s Service) parse() (*spec, error) {
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
 		return nil, fmt.Errorf("invalid group name %q", s.Group)
 	}
-	s.Name = s.CaseName()
+	s.Name = s.caseName()
 	s.Verify = strings.TrimSpace(s.Verify)
 	s.Message = cmp.Or(s.Message, `{"id":"{id}"}`)
 	s.Recovery = cmp.Or(s.Recovery, 90*time.Second)
 	s.Grace = cmp.Or(s.Grace, 30*time.Second)
 	s.Startup = cmp.Or(s.Startup, 2*time.Minute)
-	s.Outage = cmp.Or(s.Outage, DefaultOutage)
+	s.Outage = cmp.Or(s.Outage, hooks.DefaultOutage)
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{

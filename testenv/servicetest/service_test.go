@@ -67,7 +67,7 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 	} {
 		s := valid()
 		change(&s)
-		_, _, err := s.Plan()
+		_, _, err := privateService{s}.Plan()
 		assert.ErrorContains(t, err, says)
 	}
 }
@@ -84,7 +84,7 @@ func TestClaimsThatWouldShareSomethingRunOneAtATime(t *testing.T) {
 	} {
 		s := valid()
 		change(&s)
-		_, fixed, err := s.Plan()
+		_, fixed, err := privateService{s}.Plan()
 		require.NoError(t, err)
 		assert.Equal(t, want, fixed)
 	}

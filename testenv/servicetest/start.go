@@ -23,7 +23,7 @@ import (
 func (r *run) warmUp() {
 	r.t.Helper()
 	first := r.instances[0]
-	s := &startup{run: r, bytes: r.broker.links().BytesFromClients(), suspicions: map[string]*suspicion{}, staleRecords: -1}
+	s := &startup{run: r, bytes: bytesFromClients(r.broker), suspicions: map[string]*suspicion{}, staleRecords: -1}
 	r.launch(first)
 	s.began = time.Now()
 	if r.Verify == "" {
@@ -193,7 +193,7 @@ func (s *startup) probe(ctx context.Context) error {
 	if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
 		return testenv.Permanent(err)
 	}
-	if s.connected.IsZero() && s.broker.links().BytesFromClients() > s.bytes {
+	if s.connected.IsZero() && bytesFromClients(s.broker) > s.bytes {
 		s.connected = time.Now()
 	}
 	if err := s.ready(ctx); err != nil {

@@ -382,9 +382,9 @@ func freeze(r *run) {
 		Name:  "the service is frozen",
 		Apply: func(context.Context) error { return p.Signal(supervisor.Freeze) },
 		Bites: func(ctx context.Context) error {
-			before := r.broker.links().BytesFromClients()
+			before := bytesFromClients(r.broker)
 			poll.Sleep(ctx, time.Second)
-			if r.broker.links().BytesFromClients() != before {
+			if bytesFromClients(r.broker) != before {
 				return errors.New("the service still sends")
 			}
 			return nil
@@ -393,7 +393,7 @@ func freeze(r *run) {
 	})
 	members, _ := r.broker.members(r.env.Context(), r.names)
 	if r.Broker == "kafka" && len(members) > 0 {
-		r.env.Note("the session timeout is %v", r.env.Observed(string(observed.SessionTimeout)))
+		r.env.Note("the session timeout is %v", observedValues(r.env, observed.SessionTimeout))
 		if r.awaitOptional(longestSession, r.hasMembers(func(n int) bool { return n == 0 })) != nil {
 			r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
 		}

@@ -35,7 +35,7 @@ runs:
     - id: key
       shell: bash
       env:
-        KEY: go-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('**/go.sum', '.ci/run', '.ci/lint', '.ci/released/*') }}
+        KEY: go-${{ runner.os }}-${{ runner.arch }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('**/go.sum', '.ci/run', '.ci/lint') }}
       run: echo "builds=$KEY" >> "$GITHUB_OUTPUT"
     - uses: actions/cache/restore@v6
       if: inputs.builds == 'true'

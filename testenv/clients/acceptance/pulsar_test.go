@@ -186,5 +186,5 @@ func TestSecondBrokerOfARealPulsarGetsALink(t *testing.T) {
 	a.ListenerName = "missing"
 	runCase(t, pulsar.NewClient, func(env *testenv.Env) { env.AttachPulsar(a) }).requireVerdict("environment", "missing listener")
 	a.ListenerName = "link"
-	testPulsarFaults(t, a, 16, func(p *testenv.Pulsar) { assert.Positive(t, p.Node(2).BytesFromClients()) })
+	testPulsarFaults(t, a, 16, func(p *testenv.Pulsar) { assert.Positive(t, hooks.OfBroker(p.Node(2)).BytesFromClients()) })
 }

@@ -2,14 +2,6 @@ package kafkaclients
 
 import "github.com/brokerfault/brokerfault/testenv"
 
-// These kafkatest checks are known to fail with several clients.
-const (
-	commitsElsewhere  = "its group commits through the broker that takes over"
-	sendsOn           = "the same producer sends on"
-	readsFromTheStart = "it has read the first records of the new topic"
-	acknowledgesNone  = "no record is acknowledged"
-)
-
 // These texts give a known bug's report, cause or workaround.
 const (
 	unreported             = "no public report was found"

@@ -51,7 +51,7 @@ func kafkaGoReadme() kafkatest.Client {
 		KnownBad: map[string][]testenv.Combination{
 			"followers-hang": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "producer/withholds-ack", Symptom: testenv.Violation,
-				Fails: acknowledgesNone, Open: byDesign,
+				Open:     byDesign,
 				Evidence: "no broker acknowledges; when a leader was killed, 5 to 484 records were lost",
 				Helps:    "Writer.RequiredAcks: kafka.RequireAll",
 			}, {
@@ -61,13 +61,13 @@ func kafkaGoReadme() kafkatest.Client {
 			}},
 			"handler-hangs": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/no-early-commit", Symptom: testenv.Loss,
-				Fails: "neither this record nor a later one is committed", Open: byDesign,
+				Open:     byDesign,
 				Evidence: "ReadMessage commits a record before the service has handled it",
 				Helps:    "FetchMessage, and CommitMessages once the record is handled",
 			}},
 			"connections-reset": {{
 				Client: "v0.4.51", Versions: ">=v0.4.8", Check: "consumer/resumes", Symptom: testenv.Stall,
-				Fails: "the same member reads on", Open: byDesign,
+				Open:     byDesign,
 				Evidence: "ReadMessage returns the error of a commit that failed, and the loop ends",
 				Helps:    "end the loop only when its context ends",
 			}, {

@@ -121,7 +121,7 @@ func TestLinksBetweenTheDocumentsLeadSomewhere(t *testing.T) {
 
 func TestPagesThatTheOutputNamesAreThere(t *testing.T) {
 	for _, link := range []string{
-		"conformance.md#client-settings", "writing-cases.md#in-your-own-repository", "service.md#findings",
+		"conformance.md#client-settings", "service.md#what-is-checked",
 		"reference/benchmark.md", "reference/cases.md", "reference/checks.md", "reference/claims.md",
 		"reference/clients.md", "reference/commands.md", "reference/error-codes.md", "reference/settings.md",
 		"reference/audit.md", "reference/brokers.md", "reference/ci.md", "reference/explore.md", "reference/findings.md",
@@ -135,10 +135,7 @@ func TestPagesThatTheOutputNamesAreThere(t *testing.T) {
 	}
 }
 
-// formerHeading is the anchor that a renamed heading leaves behind for released links.
-var formerHeading = regexp.MustCompile(`<a id="([^"]+)"></a>`)
-
-// anchors returns the anchors of a page's current and former headings.
+// anchors returns the anchors of a page's headings.
 func anchors(t *testing.T, page string) []string {
 	t.Helper()
 	text, err := os.ReadFile(page)
@@ -146,9 +143,6 @@ func anchors(t *testing.T, page string) []string {
 	var all []string
 	for _, h := range heading.FindAllStringSubmatch(fenced.ReplaceAllString(string(text), ""), -1) {
 		all = append(all, strings.ReplaceAll(unslugged.ReplaceAllString(strings.ToLower(h[1]), ""), " ", "-"))
-	}
-	for _, id := range formerHeading.FindAllStringSubmatch(string(text), -1) {
-		all = append(all, id[1])
 	}
 	return all
 }
@@ -165,7 +159,7 @@ func TestNamesOfTestenvInTheDocumentsAreThere(t *testing.T) {
 	require.NoError(t, err)
 	there := map[string]bool{}
 	for _, file := range sources {
-		if strings.HasSuffix(file, "_test.go") || filepath.Base(file) == "deprecated.go" {
+		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		text, err := os.ReadFile(file)

@@ -20,6 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -97,7 +98,7 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.DurationVar(&v.Grace, "grace", 30*time.Second, "how long the service may take to exit after SIGTERM")
 	f.DurationVar(&v.Startup, "startup", 2*time.Minute, "how long the service may take to connect to the broker, or to be ready")
 	f.StringVar(&v.Ready, "ready", "", "a URL that responds with 2xx once the service has started, such as http://127.0.0.1:{port}/ready")
-	f.DurationVar(&v.Outage, "outage", servicetest.DefaultOutage,
+	f.DurationVar(&v.Outage, "outage", hooks.DefaultOutage,
 		"how long the faults of the claims outage, writes-rejected and broker-killed last")
 	f.StringSliceVar(&v.Claims, "claim", nil, "only these claims, such as sigkill,leader-killed")
 	f.StringVar(&s.base, "base", "",
@@ -251,7 +252,7 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 	run.Service.Broker = name
 	run.Service.Image = d.image
 	run.Service.Command = d.command
-	if _, _, err := run.Service.Plan(); err != nil {
+	if _, _, err := hooks.OfService(run.Service).Plan(); err != nil {
 		return run, err
 	}
 	run.Env, _, err = s.settingsWith(flag, broker)
@@ -259,8 +260,8 @@ func (s *serviceCommand) newRun(c *cobra.Command, flag, broker string, d deploym
 }
 
 func (s *serviceCommand) report(ctx context.Context, run service.Run) *results.Report {
-	claims, fixed, _ := run.Service.Plan() // newRun has checked it
-	note := "test " + run.Service.CaseName()
+	claims, fixed, _ := hooks.OfService(run.Service).Plan() // newRun has checked it
+	note := "test " + hooks.OfService(run.Service).CaseName()
 	if fixed != "" && len(claims) > 1 {
 		note += ", one claim at a time because " + fixed + " is fixed"
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
@@ -15,7 +16,7 @@ import (
 // printReading prints the parsed configuration of a valid service, for --check. It omits the values of environment
 // variables.
 func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) error {
-	claims, fixed, _ := v.Plan() // newRun has checked it
+	claims, fixed, _ := hooks.OfService(v).Plan() // newRun has checked it
 	var variables []string
 	for _, variable := range v.Env {
 		name, _, _ := strings.Cut(variable, "=")
@@ -24,7 +25,7 @@ func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) e
 	accepted := seq.Map(v.Accepted, func(a servicetest.Accepted) string { return strings.TrimSpace(a.Claim + " " + a.Check) })
 	// One call hides the values in all words, none of which can have a NUL.
 	hide := func(words ...string) []string {
-		if hidden := v.Redact(strings.Join(words, "\x00")); hidden != "" {
+		if hidden := hooks.OfService(v).Redact(strings.Join(words, "\x00")); hidden != "" {
 			return strings.Split(hidden, "\x00")
 		}
 		return nil

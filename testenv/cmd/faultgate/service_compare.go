@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -43,17 +44,17 @@ func (s *serviceCommand) compare(c *cobra.Command, head service.Run) error {
 		}
 		return words[0] + " on " + broker
 	}
-	baseName := s.service.Redact(name(before, baseBroker))
-	headName := s.service.Redact(name(after, s.broker))
+	baseName := hooks.OfService(s.service).Redact(name(before, baseBroker))
+	headName := hooks.OfService(s.service).Redact(name(after, s.broker))
 	// The gate pairs the cases by name.
-	head.Service.Name = head.Service.CaseName()
+	head.Service.Name = hooks.OfService(head.Service).CaseName()
 	base.Service.Name = head.Service.Name
 
 	plan := &comparison.Plan{
 		Stderr: s.display, Base: comparison.Side{Name: baseName}, Head: comparison.Side{Name: headName},
 		Parallel: 1, Policy: gate.Policy{Strict: s.strict},
 	}
-	claims, _, _ := head.Service.Plan() // newRun has checked it
+	claims, _, _ := hooks.OfService(head.Service).Plan() // newRun has checked it
 	for _, claim := range claims {
 		plan.Cases = append(plan.Cases, results.Entry{Case: path.Join("service", claim, head.Service.Name), ClaimID: claim})
 	}
@@ -89,7 +90,7 @@ func (d deployment) words() []string { return append(strings.Fields(d.image), d.
 // runSide runs the claims in cases once on the base or the head, and labels the results with name.
 func (s *serviceCommand) runSide(ctx context.Context, run service.Run, name string, cases results.Catalogue) *results.Report {
 	run.Env = append(slices.Clone(run.Env), evidence.KeepGoing+"=1")
-	if all, _, _ := run.Service.Plan(); len(cases) < len(all) {
+	if all, _, _ := hooks.OfService(run.Service).Plan(); len(cases) < len(all) {
 		run.Service.Claims = seq.Map(cases, func(e results.Entry) string { return e.ClaimID })
 	}
 	report := s.report(ctx, run)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/servicetest"
 )
 
@@ -73,7 +74,7 @@ func quoteVariable(variable string) string {
 
 // quoteWithoutSecrets shell-quotes a word, and replaces the secret values of env in it with shell variables.
 func quoteWithoutSecrets(word string, env []string) string {
-	redacted := servicetest.Service{Env: env}.Redact(word)
+	redacted := hooks.OfService(servicetest.Service{Env: env}).Redact(word)
 	if redacted == word {
 		return shellescape.Quote(word)
 	}

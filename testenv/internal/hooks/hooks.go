@@ -4,13 +4,17 @@ package hooks
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 )
 
@@ -39,6 +43,8 @@ type Owners struct {
 type Env interface {
 	// Conclude records a check that needs no wait, and reports whether it passed. A failure acts like a failed wait.
 	Conclude(c judge.Check, claim string, err error) bool
+	// Named returns the waits of a check, which unlike those of testenv.Env.Named may be advisory.
+	Named(c judge.Check) Waits
 	// RecordFaults counts the faults that a workload has injected and healed itself as one fault of the test. If
 	// noEffect is not nil, they have not taken effect, and the test ends.
 	RecordFaults(name string, noEffect error)
@@ -46,6 +52,13 @@ type Env interface {
 	Reject(format string, args ...any)
 	// EndIf ends the test if reason is not nil.
 	EndIf(reason error)
+}
+
+// Waits is a testenv.NamedCheck.
+type Waits interface {
+	Check(claim string, probe func(context.Context) error) bool
+	Holds(claim string, duration time.Duration, probe func(context.Context) error) bool
+	Within(claim string, budget time.Duration, probe func(context.Context) error) bool
 }
 
 type ownersKey struct{}
@@ -74,7 +87,7 @@ func (h Handle) private() *lease.Selection { return h.nodes }
 // OfBroker returns the nodes that a broker selects.
 func OfBroker(b PublicBroker) *lease.Selection { return b.private() }
 
-// KafkaHandle lets [OnRemoval] reach the cluster of the *testenv.Kafka that embeds it.
+// KafkaHandle lets [OfKafka] reach the cluster of the *testenv.Kafka that embeds it.
 type KafkaHandle struct{ cluster *kafka.Cluster }
 
 // NewKafkaHandle returns the handle of a cluster.
@@ -82,10 +95,54 @@ func NewKafkaHandle(c *kafka.Cluster) KafkaHandle { return KafkaHandle{c} }
 
 func (h KafkaHandle) kafkaCluster() *kafka.Cluster { return h.cluster }
 
+// OfKafka returns the cluster of a *testenv.Kafka.
+func OfKafka(k interface{ kafkaCluster() *kafka.Cluster }) *kafka.Cluster { return k.kafkaCluster() }
+
 // OnRemoval makes a *testenv.Kafka call notify once one of its faults, or DeleteTopic, has removed records of a topic.
 func OnRemoval(k interface{ kafkaCluster() *kafka.Cluster }, topic string, notify func(kafka.Removal)) {
 	k.kafkaCluster().OnRemoval.Store(topic, notify)
 }
+
+// PulsarHandle lets [PulsarTopics] reach the names that the *testenv.Pulsar which embeds it has seen.
+type PulsarHandle struct{ topics *frames.Topics }
+
+// NewPulsarHandle returns a handle that watches the commands of wire.
+func NewPulsarHandle(wire *framing.Rules) PulsarHandle {
+	topics := new(frames.Topics)
+	topics.Watch(wire)
+	return PulsarHandle{topics}
+}
+
+func (h PulsarHandle) pulsarTopics() *frames.Topics { return h.topics }
+
+// PulsarTopics returns the topics that clients of a *testenv.Pulsar have named in their commands.
+func PulsarTopics(p interface{ pulsarTopics() *frames.Topics }) *frames.Topics {
+	return p.pulsarTopics()
+}
+
+// RocketMQ has the methods of a *testenv.RocketMQ that only the workloads need.
+type RocketMQ interface {
+	// NodeAddress returns the host:port at which remoting clients reach the broker with this ID.
+	NodeAddress(id int) string
+	// ReplicaAddress is like NodeAddress for the broker's replica.
+	ReplicaAddress(id int) string
+	// Requested returns the topics that the test's clients have looked up, and the groups that they have tried to consume
+	// in. It sees gRPC clients only after Intercept, and remoting clients only with JSON headers, which are the default.
+	Requested() (topics, groups []string)
+	// Seen returns how many of these frames have reached the test's links. It ignores Nth.
+	Seen(f rocketmq.Frames) int
+}
+
+// RocketMQHandle lets [OfRocketMQ] reach the *testenv.RocketMQ that embeds it.
+type RocketMQHandle struct{ methods RocketMQ }
+
+// NewRocketMQHandle returns the handle of a cluster.
+func NewRocketMQHandle(r RocketMQ) RocketMQHandle { return RocketMQHandle{r} }
+
+func (h RocketMQHandle) privateRocketMQ() RocketMQ { return h.methods }
+
+// OfRocketMQ returns the private methods of a *testenv.RocketMQ.
+func OfRocketMQ(r interface{ privateRocketMQ() RocketMQ }) RocketMQ { return r.privateRocketMQ() }
 
 // HolderType is embedded in testenv.Broker, where H is the unexported type of its holder. It lets [NewHolder] create
 // that type, which no other package can name.

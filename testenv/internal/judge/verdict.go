@@ -119,7 +119,7 @@ func (j *Judge) reportResult(r verdict.Result) {
 		attrs["reported"] = bad.Open
 		attrs["fixed_in"] = j.fixedIn(*bad)
 		if bad.Sometimes {
-			attrs["sometimes"] = cmp.Or(bad.Fails, bad.Check)
+			attrs["sometimes"] = cmp.Or(bad.Check, bad.Fails)
 		}
 	}
 	switch {

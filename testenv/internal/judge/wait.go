@@ -155,11 +155,6 @@ func (j *Judge) Report(c Check, claim string, err error) (passed bool, end error
 	return true, nil
 }
 
-// ListsClaim reports whether a KnownBad entry of the case names the text of a wait.
-func (j *Judge) ListsClaim(text string) bool {
-	return slices.ContainsFunc(j.c.KnownBad, func(bad evidence.Combination) bool { return bad.Fails == text })
-}
-
 // budget returns how long a wait may take. A wait that is listed as failing is not scaled for a slow machine, because
 // the bug's effect might end in the extra time.
 func (j *Judge) budget(c Check, claim string, d time.Duration) time.Duration {

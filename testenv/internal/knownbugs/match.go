@@ -173,8 +173,7 @@ func (b Finding) failsInSameWay(f Failure) bool {
 	if !schedule.IsNamed(f.SuiteClaim) {
 		return b.Sighting == Sighting(f.SuiteClaim, f.Check, f.Symptom)
 	}
-	plan, _ := schedule.Spellings(f.SuiteClaim)
-	text := strings.Join(strings.Fields(f.Observed), " ") + ": " + plan
+	text := strings.Join(strings.Fields(f.Observed), " ") + ": " + f.SuiteClaim
 	return slices.ContainsFunc(b.Episodes.Failures, func(e EpisodeFailure) bool {
 		return slices.Contains(e.Checks, f.Check) && regexp.MustCompile(e.Pattern).MatchString(text)
 	})

@@ -128,6 +128,15 @@ func (s *Selection) ConnectionCounts() (made, open int) {
 	return made, open
 }
 
+// BytesFromClients returns the number of bytes that clients have sent to these nodes. If it does not grow while a client
+// sends, that client is connected elsewhere, and faults of these nodes do not affect it.
+func (s *Selection) BytesFromClients() (n int64) {
+	for _, l := range s.Links() {
+		n += l.Counts().BytesUp
+	}
+	return n
+}
+
 // HeldSockets counts the sockets of this process that were connected to the links and are not closed, even if
 // their connection has ended. It returns zero except on Linux.
 func (s *Selection) HeldSockets() int { return link.Held(slices.Collect(maps.Values(s.links))...) }

@@ -197,6 +197,7 @@ func Parse(text string) (Schedule, error) {
 	if !IsNamed(text) || len(text) > maxText {
 		return Schedule{}, fmt.Errorf("invalid schedule %.200q: want up to %d bytes that begin with one of %v", text, maxText, Kinds)
 	}
+	text = formerNames.Replace(text)
 	parts := strings.Split(text, "_")
 	s := Schedule{Kind: Kind(parts[0])}
 	for _, part := range parts[1:] {
@@ -250,23 +251,5 @@ func parseStep(text string) (Step, bool) {
 	return s, s.Times <= maxTimes && max(s.At, s.For) <= maxTime
 }
 
-// formerNames maps the fault names of released schedules to their current names, which match the sweep or package
-// testenv.
-var formerNames = map[string]string{
-	"topic.leader-moves":  "topic.leaders-move",
-	"connections.refused": "connections.cut",
-}
-
-// CurrentName returns the current name of an action, given its current or former name.
-func CurrentName(action string) string { return cmp.Or(formerNames[action], action) }
-
-// Spellings returns two versions of text: with the current fault names, and with the former ones. A user's pattern may
-// have either.
-func Spellings(text string) (current, former string) {
-	current, former = text, text
-	for was, is := range formerNames {
-		current = strings.ReplaceAll(current, was, is)
-		former = strings.ReplaceAll(former, is, was)
-	}
-	return current, former
-}
+// formerNames translates the fault names that stored replay commands may have.
+var formerNames = strings.NewReplacer("topic.leader-moves", "topic.leaders-move", "connections.refused", "connections.cut")

@@ -64,7 +64,7 @@ func TestAbandonedSessionKeepsItsManifestUntilItsEngineAnswers(t *testing.T) {
 	abandoned, lock, err := newDir(root)
 	require.NoError(t, err)
 	socket := hermetic.Socket(t)
-	require.NoError(t, os.WriteFile(filepath.Join(abandoned, engineFile), []byte("unix://"+socket), 0o600))
+	require.NoError(t, EngineAt("unix://"+socket).save(filepath.Join(abandoned, engineFile)))
 	require.NoError(t, os.MkdirAll(filepath.Join(abandoned, "pulsar-1", "data"), 0o755))
 	require.NoError(t, lock.Close())
 	for range 2 {

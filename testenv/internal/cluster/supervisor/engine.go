@@ -85,11 +85,11 @@ func (s *Session) OwnsContainers(engine Engine) error {
 	return s.send(request{Op: opEngine, Engine: engine})
 }
 
-// engineOf returns the engine of a session directory, or the zero value. Earlier releases store only the address.
+// engineOf returns the engine of a session directory, or the zero value.
 func engineOf(dir string) (engine Engine) {
 	text, err := os.ReadFile(filepath.Join(dir, engineFile))
-	if err == nil && json.Unmarshal(text, &engine) != nil {
-		return EngineAt(strings.TrimSpace(string(text)))
+	if err != nil || json.Unmarshal(text, &engine) != nil {
+		return Engine{}
 	}
 	return engine
 }

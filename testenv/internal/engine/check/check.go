@@ -48,7 +48,7 @@ type Check struct {
 	// ID has the form "component/check". KnownBad entries and reports use it.
 	ID    string
 	Level Level
-	// Text states the property in messages. KnownBad entries may name it in Fails, so a released text must not change.
+	// Text states the property in messages.
 	Text string
 	// Doc is the check's entry in docs/reference/checks.md, in Markdown.
 	Doc string

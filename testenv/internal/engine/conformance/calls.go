@@ -82,7 +82,7 @@ func NoAcks(d time.Duration) Step {
 func NoPause(longest time.Duration) Step {
 	return func(r *Run) {
 		limit := r.Scaled(longest)
-		if hooks.Of(r.env).Judge.IsListed(check.ProducerUninterrupted.ID, r.text(check.ProducerUninterrupted)) {
+		if hooks.Of(r.env).Judge.IsListed(check.ProducerUninterrupted.ID, check.ProducerUninterrupted.Text) {
 			limit = longest
 		}
 		r.Verify(check.ProducerUninterrupted, func(context.Context) error {

@@ -12,7 +12,7 @@ import (
 )
 
 func (r *Run) reporter() report.Reporter {
-	return report.Reporter{T: r.t, Env: r.env, History: r.history, Claim: r.text}
+	return report.Reporter{T: r.t, Env: r.env, History: r.history}
 }
 
 // forClient returns a check with the client's own time limit, if that is longer.
@@ -36,7 +36,7 @@ func (r *Run) Holds(c check.Check, d time.Duration, probe testenv.Probe) bool {
 func (r *Run) Prepare(text string, action testenv.Probe) bool {
 	r.t.Helper()
 	c := check.ReferenceWorks.Saying(text)
-	return r.env.Named(c.ID).Within(r.text(c), c.Limit, func(ctx context.Context) error { return evidence.OfHarness(action(ctx)) })
+	return r.env.Named(c.ID).Within(c.Text, c.Limit, func(ctx context.Context) error { return evidence.OfHarness(action(ctx)) })
 }
 
 func (r *Run) judge(topic *check.Topic, c check.Check) bool {

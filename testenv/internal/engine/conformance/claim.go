@@ -25,9 +25,6 @@ type Claim[S any] struct {
 	On    func(Driver) bool
 	Setup S
 	Steps []Step
-	// Aliases has the texts that checks had in earlier releases. A check runs under such a text if
-	// [claims.Claim.KnownBad] names it in Fails.
-	Aliases Aliases
 }
 
 // Plain is a claim that needs no setup.
@@ -120,7 +117,6 @@ func (c Claim[S]) Test(t testing.TB, env *testenv.Env, d Driver, client Client) 
 		}
 	}
 	r := newRun(t, env, d, client, c.Needs == TransactionalProducer)
-	r.aliases = c.Aliases
 	r.knownBad = c.KnownBad
 	r.eitherPart = c.Needs == Either && !c.AboutConsumer
 	r.noFault = c.IsFeature()

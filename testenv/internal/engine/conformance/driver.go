@@ -71,6 +71,11 @@ type Network interface {
 	ConnectionCounts() (made, open int)
 }
 
+// network is the [Network] of a real broker.
+type network struct{ *testenv.Broker }
+
+func (n network) BytesFromClients() int64 { return hooks.OfBroker(n.Broker).BytesFromClients() }
+
 // Instruments are the means by which a run observes the client from outside.
 type Instruments struct {
 	Network
@@ -90,7 +95,7 @@ func instrumentsOf(d Driver) Instruments {
 	}
 	links := d.Links()
 	return Instruments{
-		Network:      links,
+		Network:      network{links},
 		HeldSockets:  func() int { return hooks.OfBroker(links).HeldSockets() },
 		CacheLookups: func() func() { return hooks.OfBroker(links).CacheLookups() },
 		Profile:      monitor.SharedProfile,

@@ -39,7 +39,6 @@ type Run struct {
 	instruments Instruments
 	client      Client
 	scale       float64
-	aliases     Aliases
 	knownBad    []testenv.Combination
 	// eitherPart says that the claim needs only one of producer and consumer.
 	eitherPart bool

@@ -68,21 +68,12 @@ func TestScaleStretchesOnlyUnlistedWaits(t *testing.T) {
 	stalls := memory.Options{ProducerPause: 49 * time.Second}
 	require.Empty(t, test(t, claim("resumes-in-time"), stalls).violated(t))
 
-	released := claim("resumes-in-time")
-	released.Aliases = engine.Aliases{"producer/resumes": {"it sends on", "it sends again"}}
-	for _, entry := range []testenv.Combination{{Check: "producer/resumes"}, {Fails: "it sends again"}} {
+	for _, entry := range []testenv.Combination{{Check: "producer/resumes"}, {Fails: check.ProducerResumes.Text}} {
 		entry.Open = "on purpose"
-		o := test(t, released, stalls, entry)
+		o := test(t, claim("resumes-in-time"), stalls, entry)
 		require.Equal(t, []string{"producer/resumes"}, o.violated(t), "%v", o)
 		require.False(t, o.failed, "%v", o)
 	}
-}
-
-func TestEntryForAnotherCheckSelectsNoAlias(t *testing.T) {
-	released := claim("resumes-in-time")
-	released.Aliases = engine.Aliases{"producer/resumes": {"it sends on"}}
-	o := test(t, released, memory.Options{Bug: memory.GivesUp}, testenv.Combination{Fails: "it sends"}, testenv.Combination{Fails: "it sends on", Check: "topic/order"})
-	require.Equal(t, check.ProducerResumes.Text, o.attrs["failed_wait"])
 }
 
 func TestRestartByTheHarnessIsNoRecovery(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -62,10 +63,15 @@ func (r *Run) Limit(c check.Check) time.Duration {
 	if t, ok := r.t.(interface{ Shortens(check string) bool }); ok && t.Shortens(c.ID) {
 		return d / 8
 	}
-	if hooks.Of(r.env).Judge.IsListed(c.ID, r.text(c)) {
+	if hooks.Of(r.env).Judge.IsListed(c.ID, c.Text) {
 		return d
 	}
 	return r.Scaled(d)
+}
+
+// isEverListed reports whether a KnownBad entry expects a check to fail, with any version.
+func (r *Run) isEverListed(c check.Check) bool {
+	return slices.ContainsFunc(r.knownBad, func(bad testenv.Combination) bool { return bad.Check == c.ID })
 }
 
 func (w *wait) begin() {

@@ -5,8 +5,6 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"slices"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
 // sourceOf returns a random source for one named choice, independent of all other choices.
@@ -49,8 +47,7 @@ func newDecks(seed uint64) *decks { return &decks{seed: seed, byChoice: map[stri
 
 // deal draws one of the values of a choice without replacement. A full deck has each as often as its weight says.
 func deal[T any](d *draft, choice string, values []T, weight func(T) int) T {
-	// A seed keeps its schedules when a fault is renamed.
-	_, choice = schedule.Spellings(fmt.Sprint(d.Kind, " ", choice, " ", len(values)))
+	choice = fmt.Sprint(d.Kind, " ", choice, " ", len(values))
 	left := d.decks.byChoice[choice]
 	if left == nil {
 		left = &deck{r: sourceOf(d.decks.seed, choice)}

@@ -234,8 +234,7 @@ func (e *explorer) search(t testing.TB, name string) []*discovery {
 	defer s.close()
 	s.isKnown = e.isKnown
 	s.announce = func(f *discovery) { env.Note("found %s in %s", f.key(), f.plan) }
-	avoided, _ := schedule.Spellings(e.settings.ExploreAvoid)
-	for text := range strings.SplitSeq(avoided, ",") {
+	for text := range strings.SplitSeq(e.settings.ExploreAvoid, ",") {
 		if plan, err := schedule.Parse(text); err == nil { // only an empty setting is invalid
 			s.crashed = append(s.crashed, plan)
 			env.Note("episodes like %s are skipped", plan)
@@ -293,9 +292,9 @@ func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) 
 
 // entry returns the entry of KnownBad that describes a failure, preferably one for the client's version.
 func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combination, listed bool) {
-	current, former := schedule.Spellings(f.cause + ": " + plan.String())
+	text := f.cause + ": " + plan.String()
 	for i, bad := range e.KnownBad {
-		if bad.Check == f.check.ID && (e.patterns[i].MatchString(current) || e.patterns[i].MatchString(former)) {
+		if bad.Check == f.check.ID && e.patterns[i].MatchString(text) {
 			found, listed = bad, true
 			if evidence.Combination(bad).Covers(e.Client.Client.Version()) {
 				break

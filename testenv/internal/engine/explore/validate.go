@@ -12,7 +12,7 @@ import (
 
 // find returns the fault that an action of the form "request.fault" names.
 func (g generator) find(action string) (Fault, bool) {
-	request, name, _ := strings.Cut(schedule.CurrentName(action), ".")
+	request, name, _ := strings.Cut(action, ".")
 	for _, q := range g.requests {
 		for _, f := range q.Faults {
 			if q.Name == request && f.Name == name {

@@ -33,8 +33,6 @@ type Reporter struct {
 	Env *testenv.Env
 	// History receives the results. It is nil for checks that belong to no single workload.
 	History *history.History
-	// Claim returns the text by which KnownBad entries refer to a check. Nil means the check's Text.
-	Claim func(check.Check) string
 	// RecordName returns a record's name in messages. Nil means its number, as in "#72".
 	RecordName func(history.ID) string
 }
@@ -50,12 +48,10 @@ func (r Reporter) Conclude(c check.Check, err error) bool {
 func (r Reporter) ConcludeWithResult(c check.Check, result *check.Result, err error) bool {
 	r.T.Helper()
 	r.record(c, result, err)
-	judged := judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
-	claim := r.claim(c)
 	err = r.traced(result, err)
 	err = r.compareWithSends(c, result, err)
 	err = r.explain(c, err)
-	return hooks.Of(r.Env).Conclude(judged, claim, err)
+	return hooks.Of(r.Env).Conclude(r.judged(c), c.Text, err)
 }
 
 // Judge checks that no record of a read topic violates the check's rule.
@@ -70,7 +66,7 @@ func (r Reporter) Verify(c check.Check, probe testenv.Probe) (passed bool) {
 	r.T.Helper()
 	watched, record := r.watch(c, nil, probe)
 	defer func() { record(passed) }()
-	return r.named(c).Check(r.claim(c), watched)
+	return r.named(c).Check(c.Text, watched)
 }
 
 // Holds checks that a probe succeeds for a duration.
@@ -78,7 +74,7 @@ func (r Reporter) Holds(c check.Check, d time.Duration, probe testenv.Probe) (pa
 	r.T.Helper()
 	watched, record := r.watch(c, nil, probe)
 	defer func() { record(passed) }()
-	return r.named(c).Holds(r.claim(c), d, watched)
+	return r.named(c).Holds(c.Text, d, watched)
 }
 
 // Within checks that a probe succeeds within a limit. Pass a ruling if the probe calls [Ruling.Goal], and otherwise nil.
@@ -86,7 +82,7 @@ func (r Reporter) Within(c check.Check, limit time.Duration, ruling *Ruling, pro
 	r.T.Helper()
 	watched, record := r.watch(c, ruling, probe)
 	defer func() { record(passed) }()
-	return r.named(c).Within(r.claim(c), limit, watched)
+	return r.named(c).Within(c.Text, limit, watched)
 }
 
 // RecordFaults records, under one name, the faults that a workload has injected and healed itself. Later checks count
@@ -96,13 +92,6 @@ func (r Reporter) RecordFaults(name string, noEffect error) {
 	hooks.Of(r.Env).RecordFaults(name, noEffect)
 }
 
-func (r Reporter) claim(c check.Check) string {
-	if r.Claim == nil {
-		return c.Text
-	}
-	return r.Claim(c)
-}
-
 func (r Reporter) warns(c check.Check) bool {
 	if r.History == nil {
 		return c.Warns(history.Promises{})
@@ -110,13 +99,13 @@ func (r Reporter) warns(c check.Check) bool {
 	return c.Warns(r.History.Promises())
 }
 
-func (r Reporter) named(c check.Check) testenv.NamedCheck {
+func (r Reporter) judged(c check.Check) judge.Check {
+	return judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
+}
+
+func (r Reporter) named(c check.Check) hooks.Waits {
 	r.T.Helper()
-	named := r.Env.Named(c.ID, c.Needs...)
-	if r.warns(c) {
-		return named.Advisory()
-	}
-	return named
+	return hooks.Of(r.Env).Named(r.judged(c))
 }
 
 func (r Reporter) record(c check.Check, result *check.Result, err error) {

@@ -43,8 +43,7 @@ func Compare[D conformance.Driver](t *testing.T, file string, sweep trial.Sweep[
 	schedules := map[schedule.Kind][]string{}
 	for seed := range seeds {
 		kind := schedule.Kinds[seed%len(schedule.Kinds)]
-		_, released := schedule.Spellings(explore.Draw(requests, kind, uint64(seed)).String())
-		schedules[kind] = append(schedules[kind], released)
+		schedules[kind] = append(schedules[kind], explore.Draw(requests, kind, uint64(seed)).String())
 	}
 	for _, kind := range schedule.Kinds {
 		add(fmt.Sprintf("%s schedules", kind), schedules[kind])

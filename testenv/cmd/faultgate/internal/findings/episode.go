@@ -73,7 +73,6 @@ func (e *Episode) Checks() (checks []string) {
 
 // Explains reports whether a failed check of a schedule is one of the bug's failures.
 func (e *Episode) Explains(failed evidence.FailedCheck, plan string) bool {
-	plan, _ = schedule.Spellings(plan)
 	return slices.ContainsFunc(e.Failures, func(f Failure) bool {
 		cause := failed.Observed
 		sameCheck := slices.Contains(f.Checks, failed.Check)

@@ -96,7 +96,7 @@ func (r Runs) family(families ...evidence.Family) []evidence.Trait {
 	return seq.Filter(r.verdicts()[0].Traits, func(t evidence.Trait) bool { return slices.Contains(families, t.Family) })
 }
 
-// haveCounts reports whether the runs counted requests and log lines. Earlier releases of brokerfault do not.
+// haveCounts reports whether the runs counted requests and log lines. A run outside a comparison does not.
 func (r Runs) haveCounts() bool { return len(r.verdicts()) > 0 && len(r.family(evidence.Duration)) > 0 }
 
 // counts returns a trait's count in each run, and its rate per second.

@@ -3,7 +3,6 @@ package render
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
@@ -30,8 +29,7 @@ func experimentMarkdown(r *results.Report) string {
 
 const bisectHeading = "to find the first release with the fix, run:"
 
-// distinctFailures returns one run for each way to fail. It removes the "next" lines of older reports, which would
-// suggest the experiment that has just run.
+// distinctFailures returns one run for each way to fail.
 func distinctFailures(r *results.Report) (kept []Failure) {
 	seen := map[string]bool{}
 	for _, f := range Failures(r) {
@@ -40,7 +38,6 @@ func distinctFailures(r *results.Report) (kept []Failure) {
 			way = check.Label() // The headline has the time limit, which may differ between runs.
 		}
 		if f.Cell.Verdict != evidence.Recovered && !seen[way] {
-			f.Lines = slices.DeleteFunc(f.Lines, func(l evidence.Line) bool { return l.Label == "next" })
 			kept = append(kept, f)
 			seen[way] = true
 		}

@@ -33,14 +33,8 @@ func resultOf(c results.Cell) evidence.Result {
 	if c.TestFailed() {
 		r.Evidence = c.Artifacts
 	}
-	for i, f := range r.Checks {
-		r.Checks[i].Candidates = slices.DeleteFunc(slices.Clone(f.Candidates), rankedCandidate.MatchString)
-	}
 	return r
 }
-
-// rankedCandidate matches the lines of older reports that suggest a finding only because it has the same symptom.
-var rankedCandidate = regexp.MustCompile(`^(finding \S+ of \S+ has the same symptom: |\d+ more with this symptom)`)
 
 // Explain returns the explanation of a run.
 func Explain(c results.Cell) evidence.Explanation { return resultOf(c).Explain() }

@@ -82,18 +82,6 @@ func TestRegressionIsNotExplainedByTheKnownBugOfAnotherCheck(t *testing.T) {
 	assert.NotContains(t, explain(run(old, added)), "because")
 }
 
-func TestStoredReportShowsNoFindingThatSharesOnlyTheSymptom(t *testing.T) {
-	const matched = `finding a/b of sarama causes the same error: "It hangs"; fixed in v1.60.1`
-	stored := []string{matched, `finding a/c of sarama has the same symptom: "It stalls"; fixed in v1.45.0`, "15 more with this symptom"}
-	c := results.Cell{Verdict: evidence.NotRecovered, Reason: "it stalls", FailedChecks: []evidence.FailedCheck{
-		{Check: "client/recovers", Symptom: evidence.Stall, Reason: "it stalls", Candidates: stored},
-	}}
-	text := Explain(c).String()
-	assert.Contains(t, text, matched)
-	assert.NotContains(t, text, "symptom")
-	assert.Contains(t, stored[2], "15 more", "the report itself stays whole")
-}
-
 func TestRowsOfTheTrafficKeepTheirLinesAndSpaces(t *testing.T) {
 	first := "billing   Fetch orders, kafka-1   61 before the fault; 2 since, the last 37s ago"
 	second := "producer  SEND ```                new: 3"

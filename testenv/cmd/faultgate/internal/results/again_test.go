@@ -42,6 +42,7 @@ func TestFailedAssertionIsToldInItsOwnWords(t *testing.T) {
 		`{"Action":"output","Package":"p","Test":"T","Output":"    x_test.go:23:     1.000s  note     replay: go test -run T\n        of two lines\n"}`,
 		`{"Action":"attr","Package":"p","Test":"T","Key":"replay","Value":"go test -run T"}`,
 		`{"Action":"attr","Package":"p","Test":"T","Key":"reason","Value":"an assertion of the test failed"}`,
+		`{"Action":"attr","Package":"p","Test":"T","Key":"reason_kind","Value":"`+string(evidence.Asserted)+`"}`,
 		`{"Action":"attr","Package":"p","Test":"T","Key":"verdict","Value":"not recovered"}`,
 		`{"Action":"output","Package":"p","Test":"T","Output":"--- FAIL: T (1.00s)\n"}`,
 		`{"Action":"fail","Package":"p","Test":"T"}`,

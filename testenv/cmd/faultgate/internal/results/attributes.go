@@ -36,7 +36,7 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		KnownBad:      t.attrs["known_bad"],
 		Reason:        t.attrs["reason"],
 		NoFault:       t.attrs["no_fault"] == "true",
-		ReasonKind:    cmp.Or(evidence.ReasonKind(t.attrs["reason_kind"]), oldReasonKind(t.attrs["reason"])),
+		ReasonKind:    evidence.ReasonKind(t.attrs["reason_kind"]),
 		FailedWait:    t.attrs["failed_wait"],
 		Evidence:      map[string]int64{},
 		SpentMS:       map[string]int64{},
@@ -78,7 +78,6 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 	decode(evidence.OmissionsAttr, &cell.Omissions)
 	decode("recoveries", &cell.Recoveries)
 	decode("details", &cell.Details)
-	cell.updateCheckIDs()
 	// The traits attribute may repeat, so its values are decoded together as one JSON array.
 	traitsJSON := "[" + strings.Join(t.traits, ",") + "]"
 	decodeValue(evidence.TraitsAttr, traitsJSON, &cell.Traits)
@@ -134,16 +133,4 @@ func (c *Collector) cell(t *test) (Cell, []Failure) {
 		t.crash.judge(&cell, t.tail())
 	}
 	return cell, bad
-}
-
-// oldReasonKind recognizes the reasons that the first release of testenv reports without a kind. A tests module may
-// still require that release, whose words cannot change.
-func oldReasonKind(reason string) evidence.ReasonKind {
-	switch {
-	case reason == "an assertion of the test failed", reason == "an assertion failed before any fault was injected":
-		return evidence.Asserted
-	case strings.HasPrefix(reason, "the test panicked at "):
-		return evidence.Panicked
-	}
-	return ""
 }

@@ -82,9 +82,9 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 	return seq.Map(slices.Sorted(maps.Keys(byName)), func(name string) Entry { return *byName[name] }), nil
 }
 
-// Matching returns the cases whose name, or former name, contains a match of the pattern.
+// Matching returns the cases whose name contains a match of the pattern.
 func (c Catalogue) Matching(pattern *regexp.Regexp) Catalogue {
-	return seq.Filter(c, func(e Entry) bool { return pattern.MatchString(e.Case) || wasNamed(e.Case, pattern) })
+	return seq.Filter(c, func(e Entry) bool { return pattern.MatchString(e.Case) })
 }
 
 // Beginning returns the cases whose names begin with text.
@@ -156,34 +156,3 @@ func (r *Report) Add(other *Report) {
 
 // IsFeature reports whether the case is a conformance test that injects no fault.
 func (e Entry) IsFeature() bool { return strings.HasPrefix(e.ClaimID, "feature-") }
-
-// formerNames maps the names of former cases to the suite cases that replaced them, so that commands with the old names
-// keep working.
-var formerNames = map[string][]string{
-	"kafkametadata/all-brokers-down": {"kafkatest/all-brokers-down/franz-go"},
-	"kafkametadata/leader-moved":     {"kafkatest/leader-killed/franz-go", "kafkatest/partitions-move/franz-go"},
-	"kafkametadata/seed-cut":         {"kafkatest/bootstrap-cut/franz-go"},
-	"rocketmqpop/broker-kill": {"rocketmqtest/broker-killed/rocketmq-clients-fifo",
-		"rocketmqtest/broker-killed/rocketmq-clients-simple"},
-}
-
-// namesFranzGoCopy reports whether a pattern refers to kafkaclients/CLAIM/franz-go, the former name of
-// kafkatest/CLAIM/franz-go. Package kafkaclients has other clients too, so the pattern must name franz-go.
-func namesFranzGoCopy(pattern *regexp.Regexp) bool {
-	return strings.Contains(pattern.String(), "kafkaclients/") && strings.Contains(pattern.String(), "franz-go")
-}
-
-func wasNamed(name string, pattern *regexp.Regexp) bool {
-	for former, successors := range formerNames {
-		if slices.Contains(successors, name) && pattern.MatchString(former) {
-			return true
-		}
-	}
-	claim, inSuite := strings.CutPrefix(name, "kafkatest/")
-	return inSuite && strings.HasSuffix(claim, "/franz-go") && namesFranzGoCopy(pattern) && pattern.MatchString("kafkaclients/"+claim)
-}
-
-// WasName reports whether the pattern may refer to any renamed case by its former name.
-func WasName(pattern *regexp.Regexp) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(formerNames)), pattern.MatchString) || namesFranzGoCopy(pattern)
-}

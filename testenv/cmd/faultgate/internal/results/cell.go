@@ -180,12 +180,12 @@ func (c *Cell) IsNotRun() bool { return c != nil && c.Outcome() == NotRun }
 func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.clientWarnings()) > 0 }
 
 // Checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
-// an older version, it derives one from the verdict.
+// an early report, it derives one from the verdict.
 func (c *Cell) Checks() []evidence.FailedCheck {
 	if len(c.FailedChecks) > 0 || !c.Fails() {
 		return slices.Concat(c.FailedChecks, c.clientWarnings())
 	}
-	id := c.currentID(evidence.CheckID(c.FailedWait))
+	id := evidence.CheckID(c.FailedWait)
 	f := evidence.FailedCheck{
 		Check: cmp.Or(id, evidence.ScenarioCheck), Claim: c.FailedWait, Reason: c.Reason,
 		Listed: c.Accepted() || c.KnownBad != "",

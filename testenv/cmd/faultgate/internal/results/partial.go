@@ -36,7 +36,6 @@ func (c *Collector) reportSoFar(t *test) {
 	cell.Reason = soFar.Reason
 	cell.FailedChecks = soFar.Failures
 	cell.Warnings = soFar.Warnings
-	cell.updateCheckIDs()
 	cell.ElapsedMS = soFar.ScenarioMS
 	cell.Result = failed
 	if soFar.Accepted {

@@ -100,7 +100,7 @@ func (q Query) matching(ctx context.Context, search suite.Search) (Found, error)
 	if named == "" || search.AnyName {
 		return none, nothing("--case %q matches none of the %d cases%s; %s names them", q.Pattern, len(listing.Cases), of, q.listCommand())
 	}
-	if n := len(listing.Cases.Beginning(named)); n > 0 && !results.WasName(q.Pattern) {
+	if n := len(listing.Cases.Beginning(named)); n > 0 {
 		return none, nothing("--case %q matches none of the %d cases%s that begin with %s; %s names them",
 			q.Pattern, n, of, named, q.listCommand())
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
@@ -134,7 +135,7 @@ var systemTopic = regexp.MustCompile(`(?i)^(%RETRY%|%DLQ%|rmq_sys_|SCHEDULE_TOPI
 
 func (b *Broker) countOnRocketMQ(ctx context.Context) (stored Stored, err error) {
 	for id := 1; id <= b.spec.Nodes; id++ {
-		n, err := countOnMaster(ctx, store.RocketMQServer(b.cluster.rocketMQ, b.cluster.rocketMQ.NodeAddress(id)))
+		n, err := countOnMaster(ctx, store.RocketMQServer(b.cluster.rocketMQ, hooks.OfRocketMQ(b.cluster.rocketMQ).NodeAddress(id)))
 		if err != nil {
 			return stored, err
 		}

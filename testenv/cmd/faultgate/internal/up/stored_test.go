@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -40,7 +41,7 @@ func TestPulsarHasTopicPoliciesAndCountsOnlyTheUsersMessages(t *testing.T) {
 
 func TestRocketMQHasTypedTopicsAndCountsOnlyTheUsersMessages(t *testing.T) {
 	b, ctx := started(t, "rocketmq", Topic{Partitions: 2, Type: "FIFO"}), t.Context()
-	master := store.RocketMQServer(b.cluster.rocketMQ, b.cluster.rocketMQ.NodeAddress(1))
+	master := store.RocketMQServer(b.cluster.rocketMQ, hooks.OfRocketMQ(b.cluster.rocketMQ).NodeAddress(1))
 	messages := []rocketmq.Message{{Body: "a", Group: "customer"}, {Body: "b", Group: "customer"}}
 	require.NoError(t, master.SendMessages(ctx, "orders", 1, messages))
 	_, err := store.RocketMQ{Master: func(int) rocketmq.Server { return master }, Topic: "orders", Queues: 2}.Read(ctx, 1, "b")

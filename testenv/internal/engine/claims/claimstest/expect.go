@@ -23,8 +23,6 @@ type Expectation[T any] struct {
 	Name, Claim  string
 	Client       T
 	Fails, Warns []string
-	// Waits names further checks that must fail, by their texts in released versions.
-	Waits []string
 	// Known are further entries of KnownBad, whose failures must not hide the others.
 	Known []testenv.Combination
 	// Says is text that the verdict's reason must contain.
@@ -62,9 +60,6 @@ func Expect[T any](t *testing.T, suite claims.Suite[T], prepare func(T) (claims.
 		for _, id := range e.Fails { // a claim continues after listed failures
 			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Check: id, Open: "on purpose"})
 		}
-		for _, text := range e.Waits {
-			subject.KnownBad[e.Claim] = append(subject.KnownBad[e.Claim], testenv.Combination{Fails: text, Open: "on purpose"})
-		}
 		running.Go(func() {
 			if slices.ContainsFunc(suite.Claims, func(c claims.Claim) bool { return c.Name == e.Claim && c.Concurrent }) {
 				onSharedBroker <- struct{}{}
@@ -90,18 +85,18 @@ func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 		var checks []evidence.FailedCheck
 		require.NoError(t, json.Unmarshal([]byte(cmp.Or(reported[attribute], "[]")), &checks))
 		for _, c := range checks {
-			ids = append(ids, c.Check, c.Claim)
+			ids = append(ids, c.Check)
 		}
 		return ids
 	}
-	require.Subset(t, ids("failed_checks"), slices.Concat(e.Fails, e.Waits), reported["reason"])
+	require.Subset(t, ids("failed_checks"), e.Fails, reported["reason"])
 	require.Subset(t, ids("warnings"), e.Warns, reported["reason"])
 	for _, part := range append([]string{e.Says}, e.Rejected...) {
 		require.Contains(t, reported["reason"], part)
 	}
 	if len(e.Rejected) > 0 {
 		require.Equal(t, "environment", reported["verdict"])
-	} else if len(e.Fails)+len(e.Waits) == 0 {
+	} else if len(e.Fails) == 0 {
 		require.Equal(t, "recovered", reported["verdict"], reported["reason"])
 	} else {
 		require.Equal(t, "client", reported["at_fault"], reported["reason"])

@@ -1,0 +1,22 @@
+package servicetest
+
+import "github.com/brokerfault/brokerfault/testenv/internal/hooks"
+
+func init() {
+	hooks.OfService = func(service any) hooks.Service { return privateService{service.(Service)} }
+}
+
+// privateService implements [hooks.Service].
+type privateService struct{ Service }
+
+func (s privateService) Plan() (claims []string, fixed string, err error) {
+	p, err := s.parse()
+	if err != nil {
+		return nil, "", err
+	}
+	return namesOf(p.selected()), p.fixed(), nil
+}
+
+func (s privateService) CaseName() string { return s.caseName() }
+
+func (s privateService) Redact(text string) string { return newSecrets(s.Env).hide(text) }
