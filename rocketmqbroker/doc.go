@@ -3,7 +3,5 @@
 // the recovery of a DLedger log after a crash. The client is rocketmq-clients, which is not responsible for any of
 // these bugs.
 //
-// To see a case fail, select a release from its KnownBad, as in BROKERFAULT_ROCKETMQ=5.2.0. As processes, the name
-// server of that release connects to this machine's outward address, and DLedger listens on all interfaces in every
-// release. BROKERFAULT_BACKEND=container prevents both.
+// To see a case fail, select a release from its KnownBad, as in BROKERFAULT_ROCKETMQ=5.2.0.
 package rocketmqbroker

@@ -9,7 +9,7 @@ var secondTier = []func(*testing.T){
 	TestDelayedMessageSurvivesFailedWrite,
 	TestOffsetResetOfNewGroupSurvivesRestart,
 
-	// These need DLedger, which listens on all interfaces.
+	// These need DLedger.
 	TestKilledDLedgerBrokerKeepsItsOldestMessage,
 	TestKilledDLedgerBrokerKeepsItsNewestMessages,
 }

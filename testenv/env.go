@@ -92,7 +92,6 @@ func newEnv(t testing.TB, c Case) *Env {
 	}
 	e.holder = newHolder(options, e.endIf)
 	e.holder.skip = e.Unsupported
-	e.holder.isVerbose = testing.Verbose
 	e.leases = e.holder.leases
 	e.busy = busy.NewSet(e.scope, e.leases)
 	e.record = record.New(e.t, e.c, &e.settings, e.scope, e.leases)

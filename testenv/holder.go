@@ -21,15 +21,12 @@ type holder struct {
 	// support. Neither end nor skip returns.
 	end  func(reason error)
 	skip func(format string, args ...any)
-	// isVerbose reports whether the user sees the notes.
-	isVerbose func() bool
 }
 
 func newHolder(o lease.Options, end func(error)) *holder {
 	return &holder{
 		Options: o, leases: lease.NewSet(o), scheduler: processScheduler, end: end,
-		skip:      func(format string, args ...any) { end(fmt.Errorf(format, args...)) },
-		isVerbose: func() bool { return false },
+		skip: func(format string, args ...any) { end(fmt.Errorf(format, args...)) },
 	}
 }
 

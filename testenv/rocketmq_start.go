@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"strings"
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
@@ -60,27 +58,6 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 		h.leases.Say("note", "name server and proxy are RocketMQ %s", spec.Version)
 	}
 	return r, nil
-}
-
-var printedWarnings sync.Map
-
-// warnOfExposure warns if RocketMQ, run as local processes, uses the network beyond loopback.
-func (r *RocketMQ) warnOfExposure(spec RocketMQSpec) {
-	exposures := rocketmq.Exposures(spec.Version)
-	if strings.EqualFold(spec.Config["enableDLegerCommitLog"], "true") {
-		exposures = append(exposures, "the port of RocketMQ's DLedger listens on all interfaces")
-	}
-	for _, exposure := range exposures {
-		text := "warning: " + exposure + ", unless BROKERFAULT_BACKEND=container is set"
-		r.holder.leases.Say("note", "%s", text)
-		if r.holder.isVerbose() {
-			continue
-		}
-		// Without -v, go test hides the log of a passing test, so the warning is also printed, once for each process.
-		if _, isPrinted := printedWarnings.LoadOrStore(text, true); !isPrinted {
-			fmt.Fprintln(os.Stderr, text)
-		}
-	}
 }
 
 // pick sets Version and BrokerVersion, and Image if there is one. All nodes of an image have the same version.
@@ -150,12 +127,6 @@ func (r *RocketMQ) plan(spec RocketMQSpec) (lease.Plan, error) {
 		Nodes:   nodes,
 		Spec:    spec,
 		Secrets: r.users,
-		Fits: func(runtime string) error {
-			if runtime == "process" {
-				r.warnOfExposure(spec)
-			}
-			return nil
-		},
 		Bind: func(whole *lease.Selection) {
 			r.bind(whole)
 			r.users = whole.Secrets().(rocketmq.Users)

@@ -169,7 +169,7 @@ func places(t *testing.T) []string {
 	return []string{r.Name()}
 }
 
-// requireLoopbackOnly requires that the broker listens only on loopback, except for the ports in s.wide.
+// requireLoopbackOnly requires that the broker listens only on loopback.
 func requireLoopbackOnly(t *testing.T, place string, s runningBroker) {
 	t.Helper()
 	if place == "container" {
@@ -193,9 +193,6 @@ func requireLoopbackOnly(t *testing.T, place string, s runningBroker) {
 		listening := listeners(t, pid)
 		require.NotEmpty(t, listening)
 		for _, address := range listening {
-			if slices.Contains(s.wide, "127.0.0.1:"+portOf(t, address)) {
-				continue
-			}
 			require.True(t, isLoopback(address), "process %d listens on %s", pid, address)
 		}
 	}
@@ -291,15 +288,6 @@ func listeners(t *testing.T, pid int) []string {
 		}
 	}
 	return found
-}
-
-// portOf returns the port of an address in /proc/net format.
-func portOf(t *testing.T, address string) string {
-	t.Helper()
-	_, hex, _ := strings.Cut(address, ":")
-	port, err := strconv.ParseUint(hex, 16, 16)
-	require.NoError(t, err)
-	return strconv.FormatUint(port, 10)
 }
 
 // isLoopback reports whether an address in /proc/net format is loopback. Each 32-bit word is in host byte order, so

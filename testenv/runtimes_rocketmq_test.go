@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/logfile"
@@ -42,19 +41,6 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (runningBroker, *RocketMQ) {
 	spec.Config = map[string]string{"timerFlushIntervalMs": "600000"}
 	r := e.StartRocketMQ(spec)
 	const topic = "conformance"
-	var wide []string
-	for _, n := range r.nodes.Processes() {
-		for _, port := range r.nodes.Plan().Node(n.Name()).Ports {
-			if !port.Everywhere {
-				continue
-			}
-			address, err := n.Address(port.Name)
-			if err != nil {
-				e.environmentf(evidence.NotStarted, "find the ports: %v", err)
-			}
-			wide = append(wide, address)
-		}
-	}
 	return runningBroker{
 		broker: r.Broker,
 		change: Change{Config: map[string]string{"fileReservedTime": "77"}},
@@ -70,7 +56,6 @@ func rocketMQSubject(e *Env, spec RocketMQSpec) (runningBroker, *RocketMQ) {
 		},
 		write: r.roundTrip,
 		// The JVM's -showversion prints the text that started returns.
-		wide:    wide,
 		started: func(string) string { return "Runtime Environment" },
 	}, r
 }

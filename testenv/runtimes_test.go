@@ -31,9 +31,6 @@ type runningBroker struct {
 	write Probe
 	// started returns the text that a node logs exactly once per start.
 	started func(node string) string
-	// wide lists the nodes' own addresses whose ports are open on every interface, because the broker has no setting to
-	// restrict them.
-	wide []string
 	// asClients means that the broker connects to itself at the address that clients use, so it cannot start while
 	// clients are cut off.
 	asClients bool

@@ -243,17 +243,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - {runtime: process, cases: pulsarquota/self-heal|kafkatxn/hanging|kafkatxn/late-abort}
-          # The name servers of old RocketMQ releases connect to the machine's outward address, so they run in containers.
-          - {runtime: container, cases: pulsarquota/self-heal|kafkatxn/hanging|kafkatxn/late-abort|rocketmqpop/contention}
+        runtime: [process, container]
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       - run: >
           go run ./testenv/cmd/faultgate controls -runtime ${{ matrix.runtime }} -artifacts "$RUNNER_TEMP/evidence"
           -packages ./pulsarquota,./kafkatxn,./rocketmqpop
-          -case '^(${{ matrix.cases }})$'
+          -case '^(pulsarquota/self-heal|kafkatxn/hanging|kafkatxn/late-abort|rocketmqpop/contention)$'
       - uses: actions/upload-artifact@v7
         if: failure()
         with:

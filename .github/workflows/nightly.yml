@@ -116,7 +116,6 @@ jobs:
           BROKERFAULT_REQUIRE: "1"
 
   # Busy, numbered and a kill on one release of each minor line: the table in docs/reference/brokers.md.
-  # RocketMQ runs in containers, because the name server of 5.2 would connect to the runner's outward address.
   releases:
     name: releases (${{ matrix.broker }})
     runs-on: ubuntu-latest
@@ -125,17 +124,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - {broker: kafka, runtime: process}
-          - {broker: pulsar, runtime: process}
-          - {broker: rocketmq, runtime: container}
+        broker: [kafka, pulsar, rocketmq]
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup
       - run: go test -tags harness -count=1 -timeout 60m -v -run EachRelease/${{ matrix.broker }} ./testenv/internal/releases
         env:
           BROKERFAULT_PROFILE: full
-          BROKERFAULT_BACKEND: ${{ matrix.runtime }}
+          BROKERFAULT_BACKEND: process
           BROKERFAULT_REQUIRE: "1"
 
   flaky:

@@ -5,6 +5,5 @@
 //
 //	BROKERFAULT_PROFILE=full go test -tags harness ./testenv/internal/releases -run 'EachRelease/kafka/4.4.0' -update
 //
-// -update records the result of each release that ran, and rewrites the table. Run RocketMQ 5.2 in containers or in a
-// network namespace, because its name server connects to the machine's outward address.
+// -update records the result of each release that ran, and rewrites the table.
 package releases

@@ -21,8 +21,7 @@ func freePorts(config map[string]string) []broker.Port {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(config)), hasFreePort) {
 		return nil
 	}
-	// The feature that opens the port chooses the interfaces, and DLedger chooses all.
-	return []broker.Port{{Name: FreePort, Inside: 40911, Everywhere: true}}
+	return []broker.Port{{Name: FreePort, Inside: 40911}}
 }
 
 func hasFreePort(value string) bool { return strings.Contains(value, FreePortMark) }

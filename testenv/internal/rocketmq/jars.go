@@ -53,8 +53,13 @@ func release(version string, modules ...string) dist.Distribution {
 		// These releases depend on 1.0.2, which has no library for linux/arm64.
 		distribution.Pins = append(distribution.Pins, module("rocksdb", "1.0.6"))
 	}
+	return withModules(distribution, version, modules)
+}
+
+func withModules(distribution dist.Distribution, version string, modules []string) dist.Distribution {
 	for _, name := range modules {
 		distribution.Artifacts = append(distribution.Artifacts, module(name, version))
+		distribution.Loopback = append(distribution.Loopback, patchesOf(name, version)...)
 	}
 	return distribution
 }
@@ -96,10 +101,7 @@ func patchedRelease(version, brokerVersion string) dist.Distribution {
 	for _, name := range []string{"acl", "auth", "client", "filter", "namesrv", "proxy", "srvutil", "tools"} {
 		distribution.Pins = append(distribution.Pins, module(name, version))
 	}
-	for _, name := range besideBroker {
-		distribution.Artifacts = append(distribution.Artifacts, module(name, version))
-	}
-	return distribution
+	return withModules(distribution, version, besideBroker)
 }
 
 func module(name, version string) dist.Coordinate {

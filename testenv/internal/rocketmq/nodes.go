@@ -94,9 +94,6 @@ type Topology struct {
 //
 // A broker advertises the address at which the proxy reaches it. For remoting clients, the name server's link replaces
 // that with the address of the broker's link: see Routes.
-//
-// The proxy's ports and the brokers' replication ports listen on every interface, because RocketMQ has no setting for
-// them.
 func (c Topology) Nodes() []broker.Node {
 	if c.ProxyDistribution.Broker == "" {
 		c.ProxyDistribution = c.Distribution
@@ -124,8 +121,8 @@ func (c Topology) proxyNode(name string) broker.Node {
 		Name:         name,
 		Distribution: c.ProxyDistribution,
 		Ports: []broker.Port{
-			{Name: GRPCPort, Inside: 8081, Client: true, Everywhere: true},
-			{Name: proxyRemotingPort, Inside: 8080, Everywhere: true},
+			{Name: GRPCPort, Inside: 8081, Client: true},
+			{Name: proxyRemotingPort, Inside: 8080},
 		},
 		Launch: forRelease(c.ProxyDistribution, func(at broker.Site) broker.Launch { return launchProxy(at, c.Users, c.ProxyConfig) }),
 		// The proxy exits if the name server does not respond to its first request, including the connection, within
@@ -141,7 +138,7 @@ func (c Topology) brokerNode(name string, id int) broker.Node {
 		Ports: append([]broker.Port{
 			// The broker also opens the port two below it, for its fast remoting server.
 			{Name: RemotingPort, Inside: 10911, Client: true, Also: []int{-2}},
-			{Name: replicaPort, Inside: 10912, Everywhere: true},
+			{Name: replicaPort, Inside: 10912},
 		}, freePorts(c.Config)...),
 		Launch: forRelease(c.Distribution, func(at broker.Site) broker.Launch {
 			placed := c

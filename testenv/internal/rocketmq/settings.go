@@ -25,16 +25,6 @@ func forRelease(distribution dist.Distribution, launch func(broker.Site) broker.
 	}
 }
 
-// Exposures describes RocketMQ's network activity beyond loopback, which no setting prevents. version is the name
-// server's version.
-func Exposures(version string) []string {
-	exposures := []string{"RocketMQ's proxy and replication ports listen on all interfaces"}
-	if dist.Before(version, 5, 3) {
-		exposures = append(exposures, "the name server of RocketMQ "+version+" keeps connecting to this machine's outward address")
-	}
-	return exposures
-}
-
 func launchNameServer(at broker.Site) broker.Launch {
 	settings := broker.Properties(map[string]string{
 		"bindAddress":     at.Bind,
@@ -42,7 +32,7 @@ func launchNameServer(at broker.Site) broker.Launch {
 		"kvConfigPath":    path.Join(at.Home, "names.json"),
 		"configStorePath": path.Join(at.Home, "names.properties"),
 		// Otherwise the name server keeps connecting to its own port at the machine's outward address. Releases
-		// before 5.3 ignore the setting.
+		// before 5.3 ignore the setting, and are patched instead.
 		"scanAvailableNameSrv": "false",
 	}, nil)
 	return launch(at, broker.Program{
@@ -147,6 +137,7 @@ func proxyDefaults(at broker.Site) map[string]string {
 		"localServeAddr":             hostOf(at.Peer(at.Node, GRPCPort)),
 		"grpcServerPort":             strconv.Itoa(at.Port(GRPCPort)),
 		"remotingListenPort":         strconv.Itoa(at.Port(proxyRemotingPort)),
+		"metricsPromExporterHost":    at.Bind,
 		"useEndpointPortFromRequest": "true",
 		"tlsTestModeEnable":          "false",
 		"grpcShutdownTimeSeconds":    "1",

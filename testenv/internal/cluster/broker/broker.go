@@ -50,9 +50,6 @@ type Port struct {
 	// Also are the offsets, from this port's number, of further ports that the node opens. They
 	// are reserved together with this port.
 	Also []int
-	// Everywhere is set if the process runtime opens the port on every interface, because the broker has no setting for
-	// the address.
-	Everywhere bool
 }
 
 // Site describes where a node runs, as the node itself sees it.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/loopback"
 )
 
 // Coordinate names one Maven artifact.
@@ -36,6 +38,9 @@ type Distribution struct {
 	Without []string
 	// Java is the oldest release of Java that runs the jars. Zero means OldestJava.
 	Java int
+	// Loopback are the patches without which the broker's processes would listen or connect beyond loopback. Containers
+	// do not get them, because their ports must be open to the engine.
+	Loopback []loopback.Patch
 	// Image is an image that already contains the jars. The zero value means that Maven downloads them.
 	Image Image
 	// Fallback is suggested in the error if the repositories lack a part of the distribution. The zero value suggests

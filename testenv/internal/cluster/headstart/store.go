@@ -1,6 +1,7 @@
 package headstart
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -46,6 +47,16 @@ func (s Store) write(name string, content []byte) error {
 		return fmt.Errorf("keep %s: %w", name, err)
 	}
 	return nil
+}
+
+// KeepJar saves a jar under a name that follows from its content, and returns its path. It does not rewrite an intact
+// file, because a class archive is valid only while its jars keep their modification times.
+func (s Store) KeepJar(content []byte) (path string, err error) {
+	name := digest(string(content)) + ".jar"
+	if kept, err := os.ReadFile(s.path(name)); err == nil && bytes.Equal(kept, content) {
+		return s.path(name), nil
+	}
+	return s.path(name), s.write(name, content)
 }
 
 func digest(parts ...string) string {

@@ -69,7 +69,7 @@ func (d Difference) String() string {
 
 // wiring matches the settings of addresses, directories and identities.
 var wiring = regexp.MustCompile(`(?i)listen|addr|storePath|` +
-	`(ports?|path|dirs|director(y|ies)|ur[il]|name|id|ip\d|servers|voters|roles|loopback)$`)
+	`(ports?|host|path|dirs|director(y|ies)|ur[il]|name|id|ip\d|servers|voters|roles|loopback)$`)
 
 // Differences returns the differences, sorted by name. It omits the user's settings, and addresses, directories and
 // identities.

@@ -50,7 +50,7 @@ func (n *node) classArchive(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return n.start.Archive(ctx, headstart.Program{Main: main, Java: n.runtime.java.Path, Build: build, Jars: n.classPath()})
+	return n.start.Archive(ctx, headstart.Program{Main: main, Java: n.runtime.java.Path, Build: build, Jars: n.jars.classPath})
 }
 
 func (n *node) classFlags() []string {

@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/ports"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
@@ -29,7 +28,7 @@ type node struct {
 	node broker.Node // Become replaces it
 
 	runtime *Runtime
-	jars    dist.Jars
+	jars    installed
 	home    string
 	log     string
 	site    broker.Site
@@ -132,10 +131,6 @@ func (n *node) writeFile(name string, content []byte) error {
 	return nil
 }
 
-func (n *node) classPath() []string {
-	return seq.Map(n.jars.Names, func(name string) string { return filepath.Join(n.jars.Dir, name) })
-}
-
 // scratch returns the node's directory for temporary files, which is removed with the node. A killed JVM leaves the
 // native libraries of RocksDB, Snappy and BookKeeper there, about 14 MB per start.
 func (n *node) scratch() string { return filepath.Join(n.home, "tmp") }
@@ -145,7 +140,7 @@ func (n *node) command(l broker.Launch, p broker.Program, flags ...string) super
 	args := []string{n.runtime.java.Path, "-Djava.io.tmpdir=" + n.scratch(), "-XX:-UsePerfData"}
 	args = append(args, l.JVM...)
 	args = append(args, flags...)
-	args = append(args, "-cp", strings.Join(n.classPath(), ":"), p.Class)
+	args = append(args, "-cp", strings.Join(n.jars.classPath, ":"), p.Class)
 	return supervisor.Command{
 		Args: append(args, p.Args...),
 		Env:  append(os.Environ(), l.Env...),
@@ -239,7 +234,7 @@ func (n *node) Close(ctx context.Context) error {
 }
 
 func (n *node) Fetch(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) error {
-	_, err := n.runtime.jars(ctx, distribution, progress)
+	_, err := n.runtime.install(ctx, distribution, progress)
 	return err
 }
 
@@ -250,7 +245,7 @@ func (n *node) Become(ctx context.Context, next broker.Node, progress func(forma
 	if err := runtime.Fits(n.node, next); err != nil {
 		return fmt.Errorf("change %s: %w", n.Name(), err)
 	}
-	jars, err := n.runtime.jars(ctx, next.Distribution, progress)
+	jars, err := n.runtime.install(ctx, next.Distribution, progress)
 	if err != nil {
 		return err
 	}

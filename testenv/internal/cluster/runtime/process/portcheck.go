@@ -18,7 +18,7 @@ func CheckPorts(ctx context.Context) error {
 		return err
 	}
 	defer held.Close()
-	address := net.JoinHostPort(loopback, strconv.Itoa(held.Number))
+	address := net.JoinHostPort(localhost, strconv.Itoa(held.Number))
 	var listening net.ListenConfig
 	l, err := listening.Listen(ctx, "tcp4", address)
 	if err != nil {

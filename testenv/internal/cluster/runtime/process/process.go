@@ -28,8 +28,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/system/platform"
 )
 
-// loopback is the only address that a broker listens on.
-const loopback = "127.0.0.1"
+// localhost is the only address that a broker listens on.
+const localhost = "127.0.0.1"
 
 // Runtime runs nodes as processes.
 type Runtime struct {
@@ -73,7 +73,7 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	nodes := make(map[string]*node, len(p.Nodes))
 	placed := make([]runtime.Node, 0, len(p.Nodes))
 	for _, n := range p.Nodes {
-		jars, err := r.jars(ctx, n.Distribution, p.Progress)
+		jars, err := r.install(ctx, n.Distribution, p.Progress)
 		if err == nil {
 			nodes[n.Name], err = r.place(n, jars, p)
 		}
@@ -93,13 +93,6 @@ func (r *Runtime) Place(ctx context.Context, p runtime.Placement) ([]runtime.Nod
 	return placed, nil
 }
 
-func (r *Runtime) jars(ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any)) (dist.Jars, error) {
-	if err := r.java.Runs(distribution); err != nil {
-		return dist.Jars{}, err
-	}
-	return r.cache.WithProgress(progress).Jars(ctx, distribution)
-}
-
 func closeAll(ctx context.Context, nodes []runtime.Node) error {
 	var errs error
 	for _, n := range nodes {
@@ -112,7 +105,7 @@ func closeAll(ctx context.Context, nodes []runtime.Node) error {
 func (r *Runtime) Prepare(
 	ctx context.Context, distribution dist.Distribution, progress func(format string, args ...any),
 ) (runtime.Prepared, error) {
-	jars, err := r.jars(ctx, distribution, progress)
+	jars, err := r.install(ctx, distribution, progress)
 	if err != nil {
 		return runtime.Prepared{}, err
 	}
@@ -120,7 +113,7 @@ func (r *Runtime) Prepare(
 	return runtime.Prepared{Name: jars.Dir, Bytes: size, Version: distribution.Version}, err
 }
 
-func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*node, error) {
+func (r *Runtime) place(n broker.Node, jars installed, p runtime.Placement) (*node, error) {
 	home, err := os.MkdirTemp(r.session.Dir, n.Name+"-")
 	if err != nil {
 		return nil, fmt.Errorf("make a directory for %q: %w", n.Name, err)
@@ -136,7 +129,7 @@ func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*no
 	made.site = broker.Site{
 		Node:       n.Name,
 		Home:       home,
-		Bind:       loopback,
+		Bind:       localhost,
 		Port:       func(name string) int { return made.ports[name].Number },
 		Advertised: func(port string) string { return p.Advertised(n.Name, port) },
 	}
@@ -151,7 +144,7 @@ func (r *Runtime) place(n broker.Node, jars dist.Jars, p runtime.Placement) (*no
 }
 
 func (n *node) address(port string) string {
-	return net.JoinHostPort(loopback, strconv.Itoa(n.ports[port].Number))
+	return net.JoinHostPort(localhost, strconv.Itoa(n.ports[port].Number))
 }
 
 // freezeLimit bounds the wait for a process to freeze. It is ample: a thread stops when it is next scheduled.

@@ -65,10 +65,7 @@ func controlsOf(packages []string) (jobs []control) {
 			job.Flags = "-own"
 		}
 		for _, job.Runtime = range []string{"process", "container"} {
-			// The name servers of old RocketMQ releases connect to the machine's outward address, so they run in containers.
-			if job.Runtime == "container" || !strings.HasPrefix(job.Name, "rocketmq") {
-				jobs = append(jobs, job)
-			}
+			jobs = append(jobs, job)
 		}
 	}
 	return jobs

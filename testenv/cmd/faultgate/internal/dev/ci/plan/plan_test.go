@@ -143,5 +143,5 @@ func TestOutputsFollowTheCommitsAndThePackages(t *testing.T) {
 	nightly := outputs("-nightly")
 	assert.Contains(t, nightly, `{"name":"kafkatxn","runtime":"process","module":".","package":"./kafkatxn","flags":""}`)
 	assert.Contains(t, nightly, `{"name":"rocketmqnew","runtime":"container"`)
-	assert.Equal(t, 7, strings.Count(nightly, `"name"`), "kafkatxn, kafkatest and kafkaclients in both runtimes, and rocketmqnew")
+	assert.Equal(t, 8, strings.Count(nightly, `"name"`), "kafkatxn, kafkatest, kafkaclients and rocketmqnew in both runtimes")
 }
