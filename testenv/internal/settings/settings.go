@@ -94,7 +94,7 @@ var defaults = Settings{
 // Table lists every setting in the order of the documentation.
 var Table = []Setting{
 	{"BROKERFAULT_BACKEND", defaults.Runtime, "auto, container or process",
-		"where brokers run; auto uses containers if an engine responds immediately, else processes if Java 17 and Maven are installed",
+		"where brokers run; auto uses containers if an engine responds and other hosts cannot reach them, else processes",
 		into(func(s *Settings) *string { return &s.Runtime }, oneOf("auto", "container", "process"))},
 	{"BROKERFAULT_PULSAR", defaults.Pulsar, "a version, or an image with its tag",
 		"the Pulsar release or image for tests that specify none",

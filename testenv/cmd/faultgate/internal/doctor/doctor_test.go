@@ -154,6 +154,25 @@ func TestAutoTakesContainersWhereAnEngineAnswers(t *testing.T) {
 	require.Contains(t, all["sessions"].Finding, "1 containers")
 }
 
+// Nothing connects to the address of the published ports.
+func TestEngineThatOtherHostsReachHasToBeAskedFor(t *testing.T) {
+	b := newBench(t)
+	b.engine = fakeEngine(t, "[]")
+	b.env = []string{"TESTCONTAINERS_HOST_OVERRIDE=203.0.113.1"}
+	r, _ := b.examine()
+	require.Equal(t, "process", r.Runtime)
+
+	b.without("java")
+	r, all := b.examine()
+	require.False(t, r.Fit)
+	require.Contains(t, all["runtime"].Remedy, "BROKERFAULT_BACKEND=container")
+
+	b.env = append(b.env, "BROKERFAULT_BACKEND=container")
+	r, all = b.examine()
+	require.True(t, r.Fit, "%+v", r)
+	require.Equal(t, Warn, all["route"].Status)
+}
+
 func TestEngineThatHangsIsToldAndNotWaitedFor(t *testing.T) {
 	t.Parallel()
 	require.LessOrEqual(t, container.PingLimit, 2*limit, "a user waits for the whole timeout")

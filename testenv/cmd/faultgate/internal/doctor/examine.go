@@ -90,15 +90,16 @@ func (m *machine) judgeGo(r *Report) {
 }
 
 func (m *machine) judgeRuntime(r *Report) {
-	const remedy = "fix the container engine as its row describes, or install Java 17 or newer and Maven (Debian: " +
-		"openjdk-17-jre-headless, maven)"
+	const installJava = "install Java 17 or newer and Maven (Debian: openjdk-17-jre-headless, maven)"
 	chosen, err := m.choose()
 	switch set := m.settings.Runtime; {
 	case set != auto.Auto:
 		chosen = set
 		r.add("runtime", OK, set+", by BROKERFAULT_BACKEND; "+m.ofAuto(), "")
+	case err != nil && m.isExposed():
+		r.add("runtime", Missing, m.ofAuto(), "set BROKERFAULT_BACKEND=container if you trust those hosts, or "+installJava)
 	case err != nil:
-		r.add("runtime", Missing, m.ofAuto(), remedy)
+		r.add("runtime", Missing, m.ofAuto(), "fix the container engine as its row describes, or "+installJava)
 	default:
 		r.add("runtime", OK, m.ofAuto(), "")
 	}
@@ -109,6 +110,10 @@ func (m *machine) judgeRuntime(r *Report) {
 func (m *machine) ofAuto() string {
 	chosen, err := m.choose()
 	switch {
+	case err != nil && m.isExposed():
+		return "auto cannot run a broker: other hosts could reach the engine's containers, and there is no Java 17"
+	case m.isExposed():
+		return "auto uses processes: other hosts could reach the engine's containers, and Java is installed"
 	case err != nil:
 		return "auto cannot run a broker: there is no container engine, and no Java 17"
 	case chosen == auto.Container:
@@ -118,6 +123,8 @@ func (m *machine) ofAuto() string {
 	}
 	return "auto uses processes: no engine responds, and Java is installed"
 }
+
+func (m *machine) isExposed() bool { return m.noEngine == nil && m.engine.Route.Exposed }
 
 func (m *machine) choose() (string, error) {
 	found := auto.Machine{Route: m.engine.Route, NoEngine: m.noEngine, NoJava: m.noJava}

@@ -67,7 +67,7 @@ func New(ctx context.Context, c Choice) (runtime.Runtime, error) {
 var exposureWarning sync.Once
 
 // Resolve returns the runtime that a value of BROKERFAULT_BACKEND stands for on this machine. It warns if other hosts can
-// reach the brokers.
+// reach the brokers, which Auto never allows.
 func Resolve(ctx context.Context, backend string) (string, error) {
 	if backend == Process {
 		return Process, nil
@@ -75,9 +75,9 @@ func Resolve(ctx context.Context, backend string) (string, error) {
 	var m Machine
 	m.Route, m.NoEngine = container.FindRoute(ctx)
 	chosen, err := Container, m.NoEngine
-	if backend == Auto && !m.Route.Local {
+	if backend == Auto && (!m.Route.Local || m.Route.Exposed) {
 		_, m.NoJava = process.FindJava(ctx)
-		if m.NoEngine == nil && m.NoJava == nil { // Otherwise Maven does not affect the choice.
+		if m.noContainers() == nil && m.NoJava == nil { // Otherwise Maven does not affect the choice.
 			m.NoMaven = checkMaven()
 		}
 		chosen, err = m.Choose()
@@ -104,18 +104,27 @@ type Machine struct {
 	NoEngine, NoJava, NoMaven error
 }
 
-// Choose returns the runtime for Auto. It prefers Java with Maven to a remote engine, whose brokers other hosts may
-// reach. Java without Maven can run only cached jars.
+// noContainers returns why Auto cannot use containers, or nil. Brokers usually have no authentication, so only the user
+// may choose an engine that opens them to other hosts.
+func (m Machine) noContainers() error {
+	if m.NoEngine == nil && m.Route.Exposed {
+		return fmt.Errorf("%s; to accept that, set BROKERFAULT_BACKEND=container", m.Route)
+	}
+	return m.NoEngine
+}
+
+// Choose returns the runtime for Auto. It prefers Java with Maven to an engine that is not local. Java without Maven can
+// run only cached jars.
 func (m Machine) Choose() (string, error) {
 	runsAnyVersion := m.NoJava == nil && m.NoMaven == nil
 	switch {
-	case m.NoEngine == nil && (m.Route.Local || !runsAnyVersion):
+	case m.noContainers() == nil && (m.Route.Local || !runsAnyVersion):
 		return Container, nil
 	case m.NoJava == nil:
 		return Process, nil
 	}
 	return "", fmt.Errorf("nowhere to run a broker; a container engine or Java 17 with Maven is needed:\n"+
-		"  container: %w\n  process: %w", m.NoEngine, m.NoJava)
+		"  container: %w\n  process: %w", m.noContainers(), m.NoJava)
 }
 
 // Capacity returns the CPUs and the bytes of memory that brokers can use with a value of

@@ -15,7 +15,7 @@ import (
 
 func TestAutoTakesAnEngineThatIsNotLocalOnlyIfItNeedsOne(t *testing.T) {
 	noEngine, noJava, noMaven := errors.New("no engine"), errors.New("no java"), errors.New("no maven")
-	local, remote := container.Route{Local: true}, container.Route{Exposed: true}
+	local, remote := container.Route{Local: true}, container.Route{}
 	for machine, want := range map[Machine]string{
 		{Route: local}:                         Container,
 		{Route: local, NoJava: noJava}:         Container,
@@ -32,6 +32,19 @@ func TestAutoTakesAnEngineThatIsNotLocalOnlyIfItNeedsOne(t *testing.T) {
 	_, err := Machine{NoEngine: noEngine, NoJava: noJava}.Choose()
 	require.ErrorIs(t, err, noEngine)
 	require.ErrorIs(t, err, noJava)
+}
+
+func TestAutoNeverTakesAnEngineThatOtherHostsReach(t *testing.T) {
+	missing := errors.New("missing")
+	for _, route := range []container.Route{{Exposed: true}, {Exposed: true, Local: true}} {
+		for _, noMaven := range []error{nil, missing} {
+			chosen, err := Machine{Route: route, NoMaven: noMaven}.Choose()
+			require.NoError(t, err)
+			require.Equal(t, Process, chosen)
+			_, err = Machine{Route: route, NoJava: missing, NoMaven: noMaven}.Choose()
+			require.ErrorContains(t, err, "BROKERFAULT_BACKEND=container")
+		}
+	}
 }
 
 func TestProcessesNeedJavaButNoMaven(t *testing.T) {
