@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/rocketmq/frames"
 )
 
@@ -38,7 +39,8 @@ type Attached struct {
 	Container testcontainers.Container
 	// TLS configures the connections from the harness's proxies to the broker, including how they verify its
 	// certificate. Nil means no TLS. The proxies decrypt what they forward, so clients need [Kafka.TLSConfig] or
-	// [Pulsar.TLSConfig] instead of this configuration.
+	// [Pulsar.TLSConfig] instead of this configuration. If it has a client certificate, the proxies accept only clients
+	// that present the certificate of those methods, or of [RocketMQ.TLSConfig].
 	TLS *tls.Config
 	// SASL is the mechanism for the harness's own requests to Kafka, as in [KafkaSecurity]. Empty means none.
 	SASL string
@@ -70,9 +72,7 @@ func (h *holder) AttachKafka(a Attached) (*Kafka, error) {
 	}
 	k := newKafka(h)
 	k.control.TerminatesTLS.Store(spec.TLS != nil)
-	// A link that presents the user's client certificate to the broker must require one from its own clients.
-	isMutual := spec.TLS != nil && (len(spec.TLS.Certificates) > 0 || spec.TLS.GetClientCertificate != nil)
-	k.control.Security.Require(spec.TLS != nil, isMutual, "")
+	k.control.Security.Require(spec.TLS != nil, spec.HasClientCertificate(), "")
 	faults := func(l *link.Link) link.Inspector {
 		return h.leases.Tap(l, kafkaframes.Tally, k.sent.at(l).Watch(k.control.Wire.At(l)))
 	}
@@ -114,6 +114,9 @@ func (h *holder) AttachPulsar(a Attached) (*Pulsar, error) {
 	p.terminatesTLS = spec.TLS != nil
 	p.security = pulsar.NewSecurity(p.terminatesTLS, false)
 	p.security.GivenToken = spec.Token
+	if spec.HasClientCertificate() {
+		p.security.RequireClientCertificate()
+	}
 	layers := h.leases.Tap(nil, pulsarframes.Tally, p.wire.Inspect)
 	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, layers), lease.Plan{
 		Name:   "pulsar",
@@ -146,10 +149,11 @@ func (h *holder) AttachRocketMQ(a Attached) (*RocketMQ, error) {
 	r := &RocketMQ{
 		Broker: &Broker{holder: h},
 		topics: new(sync.Map), groups: new(sync.Map), wire: rocketmqframes.New(),
+		linkTLS: rocketmq.LinkTLS{IsMutual: spec.HasClientCertificate()},
 	}
 	r.rocketMQHandle = hooks.NewRocketMQHandle(privateRocketMQ{r})
 	p := lease.Plan{Name: "rocketmq", Frames: func() *framing.Rules { return r.wire }, Bind: r.bind}
-	if err := h.leases.Attach(spec, attached.RocketMQ(), p); err != nil {
+	if err := h.leases.Attach(spec, attached.RocketMQ(r.linkTLS), p); err != nil {
 		return nil, err
 	}
 	for _, l := range r.nodes.Links() {

@@ -241,8 +241,8 @@ type PulsarSecurity struct {
 	Tokens bool
 }
 
-// TLSConfig returns a new configuration that trusts the CA that has signed the broker's current certificate. It is nil
-// without TLS.
+// TLSConfig returns a new configuration that trusts the CA that has signed the broker's current certificate. It has a
+// client certificate if [Attached.TLS] has one, and is nil without TLS.
 func (p *Pulsar) TLSConfig() *tls.Config { return p.security.TLSConfig() }
 
 // Authority returns the certificate of the CA that [Pulsar.TLSConfig] trusts, in PEM, for clients that read it from a

@@ -3,6 +3,7 @@ package testenv
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"slices"
 	"strings"
 	"sync"
@@ -74,6 +75,7 @@ type RocketMQ struct {
 	proxies    int
 	replicated bool
 	users      rocketmq.Users
+	linkTLS    rocketmq.LinkTLS
 	// wire holds the rules that match single frames on the links of the brokers and the name server.
 	wire *framing.Rules
 	// intercepted is the relay behind the link of the proxy, or nil.
@@ -94,6 +96,11 @@ func (r *RocketMQ) Endpoints() string {
 	address := func(node string) string { return r.link(node, rocketmq.GRPCPort) }
 	return strings.Join(seq.Map(rocketmq.ProxyNames(r.proxies), address), ";")
 }
+
+// TLSConfig returns a new configuration for gRPC clients, which trusts the certificate at [RocketMQ.Endpoint]. Clients
+// need it only if [Attached.TLS] has a client certificate. It then has a certificate too, without which no client is
+// accepted.
+func (r *RocketMQ) TLSConfig() *tls.Config { return r.linkTLS.Client() }
 
 // NameServerAddress returns the host:port at which remoting clients look up brokers, which is the link (see [Broker])
 // in front of the name server. The routes that it returns lead to the brokers' links. Restarts change none of these

@@ -77,8 +77,8 @@ func (r *RelayRule) Bites(ctx context.Context) error {
 	return r.added.Bites(ctx)
 }
 
-// Relay opens a relay that lasts as long as the test. Clients connect to its Address, with or without TLS, and the
-// relay forwards their calls to [RocketMQ.Endpoint].
+// Relay opens a relay that lasts as long as the test. Clients connect to its Address as they would to
+// [RocketMQ.Endpoint], to which the relay forwards their calls.
 func (r *RocketMQ) Relay() *Relay {
 	r.holder.Helper()
 	return r.openRelay(func() (string, error) { return r.Endpoint(), nil })
@@ -120,7 +120,8 @@ func (r *RocketMQ) Bypass(address string) (string, error) {
 
 func (r *RocketMQ) openRelay(target func() (string, error)) *Relay {
 	r.holder.Helper()
-	relay, err := rawgrpc.Listen(target, rocketmq.Certificate(), rocketmq.Telemetry)
+	asProxy, asClient := r.linkTLS.Sides()
+	relay, err := rawgrpc.ListenTLS(target, asProxy, asClient, rocketmq.Telemetry)
 	if err != nil {
 		r.holder.environmentf(evidence.NotStarted, "open a relay: %v", err)
 	}

@@ -191,7 +191,7 @@ func (r *RocketMQ) tapCalls(l *link.Link, proxyConfig map[string]string) link.In
 	if !leases.ReadsDefaultTLS(proxyConfig) {
 		return layers
 	}
-	return rewrite.TLSOfClients(layers, rocketmq.LinkTLS)
+	return rewrite.TLSOfClients(layers, r.linkTLS.Sides)
 }
 
 // startPrecondition returns the precondition for starting a node, or nil. The proxy exits immediately if no broker is

@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
@@ -20,6 +21,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
+	harness "github.com/brokerfault/brokerfault/testenv/internal/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -124,6 +127,20 @@ func TestRealPulsarTakesFaultsAndIsLeftAsItWas(t *testing.T) {
 				require.NoError(t, p.CreateSubscription(t.Context(), "theirs", "ours"))
 				require.NoError(t, p.CreateSubscription(t.Context(), "ours", "ours"))
 				require.Error(t, p.CreateSubscription(t.Context(), "theirs", "theirs"))
+			})
+		})
+		t.Run("client certificate", func(t *testing.T) {
+			t.Parallel()
+			mutual := a
+			mutual.TLS = a.TLS.Clone()
+			mutual.TLS.Certificates = []tls.Certificate{certificates.NewAuthority().Client("team").TLS()}
+			testPulsarFaults(t, mutual, 1, func(p *testenv.Pulsar) {
+				link := strings.TrimPrefix(p.ServiceURL(), "pulsar+ssl://")
+				bypass, err := p.Bypass(link)
+				require.NoError(t, err)
+				for _, address := range []string{link, bypass} {
+					assertOnlyOwnClients(t, address, p.TLSConfig(), new(harness.Security).Login(a.Token))
+				}
 			})
 		})
 		t.Run("quota", func(t *testing.T) {

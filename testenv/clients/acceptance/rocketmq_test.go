@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"crypto/tls"
 	"io"
 	"testing"
 	"time"
@@ -31,13 +32,22 @@ func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
 	}).requireVerdict("environment", "is a name server")
 
 	plain := at(theirs.Endpoint())
-	for _, a := range []testenv.Attached{plain, {Addresses: plain.Addresses, TLS: rocketmq.ClientTLS()}} {
+	mutual := behindMutualTLS(t, theirs.Endpoint())
+	for _, a := range []testenv.Attached{plain, {Addresses: plain.Addresses, TLS: rocketmq.ClientTLS()}, mutual} {
 		runCase(t, rmq.NewProducer, func(env *testenv.Env) {
 			r := env.AttachRocketMQ(a)
-			r.Intercept()
+			relay := r.Intercept()
+			endpoint := r.Endpoint()
+			if a.TLS == mutual.TLS {
+				endpoint = r.Relay().Address()
+				for _, address := range []string{r.Endpoint(), relay.Address(), endpoint} {
+					assertOnlyOwnClients(t, address, r.TLSConfig(), rocketmq.ProxyHandshake)
+				}
+				useTLS(t, r.TLSConfig())
+			}
 			require.ErrorContains(t, r.CreateTopic(env.Context(), testenv.RocketMQTopic{Name: "other"}), "attached")
 			producer := env.Busy(func() (testenv.Probe, io.Closer, error) {
-				config := &rmq.Config{Endpoint: r.Endpoint(), Credentials: &credentials.SessionCredentials{}}
+				config := &rmq.Config{Endpoint: endpoint, Credentials: &credentials.SessionCredentials{}}
 				client, err := rmq.NewProducer(config, rmq.WithTopics("orders"))
 				if err != nil {
 					return nil, nil, err
@@ -48,9 +58,22 @@ func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
 				}, testenv.Closer(client.GracefulStop), client.Start()
 			})
 			producer.Rounds(1).Survives(budget, r.Lose(testenv.RocketMQResponses("SendMessage").Only(1)).For(moment), r.Cut().For(moment))
+			if a.TLS == mutual.TLS { // RoundTrip uses plaintext.
+				return
+			}
 			readiness := rocketmq.Destination{Topic: rocketmq.Readiness, Group: rocketmq.Readiness}
 			require.NoError(t, rocketmq.RoundTrip(env.Context(), r.Endpoint(), readiness))
 		}).requireVerdict("recovered", "")
+	}
+}
+
+// useTLS configures all clients of rocketmq-clients for the rest of the test. The library ignores its connection options.
+func useTLS(t *testing.T, config *tls.Config) {
+	open := rmq.NewRpcClient
+	t.Cleanup(func() { rmq.NewRpcClient = open }) //nolint:reassign // The library offers this variable for that purpose.
+	//nolint:reassign // As above.
+	rmq.NewRpcClient = func(target string, options ...rmq.RpcClientOption) (rmq.RpcClient, error) {
+		return open(target, append(options, rmq.WithRpcClientConnOption(rmq.WithTLSConfig(config)))...)
 	}
 }
 

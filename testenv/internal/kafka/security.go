@@ -288,8 +288,7 @@ func (s *Security) LinkTLS() (asBroker, asClient *tls.Config) {
 	defer s.mu.Unlock()
 	asBroker = &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
 	if s.clientCertificate {
-		asBroker.ClientAuth = tls.RequireAndVerifyClientCert
-		asBroker.ClientCAs = s.trusted.ClientConfig().RootCAs
+		s.trusted.RequireClients(asBroker)
 	}
 	return asBroker, asClient
 }

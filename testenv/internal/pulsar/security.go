@@ -34,6 +34,8 @@ type Security struct {
 	mu        sync.Mutex
 	authority *certificates.Authority
 	server    certificates.Pair
+	// clients has the certificate that the links require, or nothing.
+	clients []certificates.Pair
 	// key verifies tokens on the broker, and clientKey signs the clients' tokens.
 	key, clientKey []byte
 }
@@ -49,6 +51,14 @@ func NewSecurity(withTLS, withTokens bool) *Security {
 		s.clientKey = s.key
 	}
 	return s
+}
+
+// RequireClientCertificate makes [Security.ServerTLS] accept only the certificate of [Security.TLSConfig]. It is for the
+// links of an attached broker, whose CA is never replaced.
+func (s *Security) RequireClientCertificate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.clients = []certificates.Pair{s.authority.Client(clientRole)}
 }
 
 func newTokenKey() []byte { return []byte(rand.Text() + rand.Text()) } // HS256 needs 32 bytes
@@ -87,7 +97,7 @@ func (s *Security) TLSConfig() *tls.Config {
 	if s.authority == nil {
 		return nil
 	}
-	config := s.authority.ClientConfig()
+	config := s.authority.ClientConfig(s.clients...)
 	config.ServerName = "localhost"
 	return config
 }
@@ -96,7 +106,11 @@ func (s *Security) TLSConfig() *tls.Config {
 func (s *Security) ServerTLS() *tls.Config {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
+	config := &tls.Config{Certificates: []tls.Certificate{s.server.TLS()}}
+	if len(s.clients) > 0 {
+		s.authority.RequireClients(config)
+	}
+	return config
 }
 
 // ChangeKey generates a new token key, which the broker uses from its next start. If wrong is true, client tokens are

@@ -5,7 +5,6 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha1"
-	"crypto/tls"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
@@ -13,12 +12,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 
 	"google.golang.org/grpc/metadata"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/certificates"
 )
 
 // Login holds the credentials with which a client signs requests. The zero value signs nothing.
@@ -133,15 +130,3 @@ func NewUsers() Users {
 		Client:  Login{AccessKey: "client", SecretKey: rand.Text()},
 	}
 }
-
-// proxyCertificate returns the certificate of all proxies of this process. Without one, a proxy spends seconds of its
-// start creating it.
-var proxyCertificate = sync.OnceValue(func() certificates.Pair { return proxyCA().Server() })
-
-var proxyCA = sync.OnceValue(certificates.NewAuthority)
-
-// ClientTLS returns a configuration that trusts the proxies' certificate.
-func ClientTLS() *tls.Config { return proxyCA().ClientConfig() }
-
-// Certificate returns the proxies' certificate, for a relay in front of one.
-func Certificate() tls.Certificate { return proxyCertificate().TLS() }

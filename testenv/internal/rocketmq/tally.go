@@ -2,7 +2,6 @@ package rocketmq
 
 import (
 	"cmp"
-	"crypto/tls"
 	"fmt"
 	"hash/fnv"
 	"slices"
@@ -34,16 +33,6 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 		}
 	}
 	return rawgrpc.Decode(c, rawgrpc.Service{Stream: Telemetry, KindOf: kindOf, SubjectOf: subjectOf, Ended: noteCall})
-}
-
-// LinkTLS returns the configurations with which a link terminates the TLS of a proxy's clients. It presents the
-// proxy's own certificate.
-func LinkTLS() (asProxy, asClient *tls.Config) {
-	asProxy = &tls.Config{Certificates: []tls.Certificate{Certificate()}, NextProtos: []string{"h2"}}
-	asClient = ClientTLS()
-	asClient.ServerName = "localhost"
-	asClient.NextProtos = asProxy.NextProtos
-	return asProxy, asClient
 }
 
 // statusOf returns RocketMQ's status code, which is in one of the responses, or zero.

@@ -24,8 +24,8 @@ const (
 
 // RocketMQ returns the protocol of RocketMQ's gRPC proxies. Their routes are inside HTTP/2, so a relay rewrites them.
 // Its listNodes only makes the handshake, and returns an empty listing.
-func RocketMQ() Protocol {
-	return Protocol{
+func RocketMQ(links rocketmq.LinkTLS) Protocol {
+	p := Protocol{
 		Port:       rocketmq.GRPCPort,
 		Handshake:  rocketmq.ProxyHandshake,
 		title:      "RocketMQ's gRPC proxy",
@@ -33,8 +33,12 @@ func RocketMQ() Protocol {
 		alpn:       []string{"h2"},
 		listNodes:  func(conn net.Conn) (listing, error) { return listing{}, rocketmq.ProxyHandshake(conn) },
 		diagnose:   rejectRemoting,
-		setUpLinks: openRelay,
+		setUpLinks: func(n *Node) error { return openRelay(n, links) },
 	}
+	if links.IsMutual {
+		p.Handshake = tlsHandshake
+	}
+	return p
 }
 
 func rejectRemoting(ctx context.Context, address string) error {
@@ -49,7 +53,7 @@ func rejectRemoting(ctx context.Context, address string) error {
 	return nil
 }
 
-func openRelay(n *Node) error {
+func openRelay(n *Node, links rocketmq.LinkTLS) error {
 	steadily := backoff.Config{BaseDelay: redialPause, Multiplier: 1, MaxDelay: redialPause}
 	conn, err := rawgrpc.Dial(n.target(),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return n.cluster.dial(ctx, n.target()) }),
@@ -57,7 +61,8 @@ func openRelay(n *Node) error {
 	if err != nil {
 		return err
 	}
-	if n.Relay, err = rawgrpc.ListenFor(conn, rewrite.RocketMQ, rocketmq.Certificate(), rocketmq.Telemetry); err != nil {
+	asProxy, _ := links.Sides()
+	if n.Relay, err = rawgrpc.ListenFor(conn, rewrite.RocketMQ, asProxy, rocketmq.Telemetry); err != nil {
 		return err
 	}
 	n.closers = append(n.closers, func() { n.Relay.Close() })

@@ -92,6 +92,12 @@ func (s Spec) checkCredentials(broker string) error {
 	return nil
 }
 
+// HasClientCertificate reports whether the links present a certificate of the user to the broker. They must then require
+// one from their own clients, or any local process could act as the user.
+func (s Spec) HasClientCertificate() bool {
+	return s.TLS != nil && (len(s.TLS.Certificates) > 0 || s.TLS.GetClientCertificate != nil)
+}
+
 func (s Spec) tlsFor(address string) *tls.Config {
 	config := s.TLS.Clone()
 	host, _ := split(address)

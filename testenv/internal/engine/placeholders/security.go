@@ -60,9 +60,15 @@ func KafkaSecurity(usesTLS bool, mechanism string) testenv.KafkaSecurity {
 
 // KafkaCredentials returns the present values of the placeholders for TLS and authentication, with the content of files.
 func KafkaCredentials(k *testenv.Kafka) map[string]string {
-	v := map[string]string{"ca": k.Authority()}
+	v := Files(k.Authority(), k.TLSConfig())
 	v["user"], v["password"] = k.Credentials()
-	v["client_cert"], v["client_key"] = clientFiles(k.TLSConfig())
+	return v
+}
+
+// Files returns the content of the placeholders of [InFiles], given a CA in PEM and a client's configuration or nil.
+func Files(ca string, client *tls.Config) map[string]string {
+	v := map[string]string{"ca": ca}
+	v["client_cert"], v["client_key"] = clientFiles(client)
 	return v
 }
 

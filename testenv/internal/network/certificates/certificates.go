@@ -85,6 +85,12 @@ func (a *Authority) ClientConfig(own ...Pair) *tls.Config {
 	return config
 }
 
+// RequireClients makes a server accept only clients with a certificate of this CA.
+func (a *Authority) RequireClients(server *tls.Config) {
+	server.ClientAuth = tls.RequireAndVerifyClientCert
+	server.ClientCAs = a.ClientConfig().RootCAs
+}
+
 // PKCS12 returns the pair as a key store with a password, for programs that do not read PEM.
 func (p Pair) PKCS12(password string) string {
 	pair := p.TLS()

@@ -24,7 +24,7 @@ import (
 const maxAnswers = 100
 
 // Relay is a gRPC server on loopback that forwards calls of any service, with their metadata and
-// deadline. Clients connect with or without TLS.
+// deadline. Clients connect with or without TLS, unless the relay requires a client certificate.
 //
 // The responses to a call are forwarded once the server has ended the call, so that a rule also
 // applies to a call that was in progress when the rule was added.
@@ -46,6 +46,12 @@ type Relay struct {
 // are forwarded as they arrive. Only an Unmade rule with an Action applies to them. The certificate is for clients that
 // use TLS.
 func Listen(target func() (string, error), certificate tls.Certificate, streams ...string) (*Relay, error) {
+	return ListenTLS(target, &tls.Config{Certificates: []tls.Certificate{certificate}}, nil, streams...)
+}
+
+// ListenTLS is like [Listen], but accepts clients with asServer. If that requires a client certificate, the relay rejects
+// plaintext, and connects to its target with asClient.
+func ListenTLS(target func() (string, error), asServer, asClient *tls.Config, streams ...string) (*Relay, error) {
 	first, err := target()
 	if err != nil {
 		return nil, err
@@ -55,12 +61,15 @@ func Listen(target func() (string, error), certificate tls.Certificate, streams 
 		if err != nil {
 			return nil, err
 		}
+		if isMutual(asServer) {
+			return (&tls.Dialer{Config: asClient}).DialContext(ctx, "tcp", address)
+		}
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}))
 	if err != nil {
 		return nil, fmt.Errorf("make the relay's connection: %w", err)
 	}
-	r, err := ListenFor(conn, func(_ string, _, response []byte) ([]byte, error) { return response, nil }, certificate, streams...)
+	r, err := ListenFor(conn, func(_ string, _, response []byte) ([]byte, error) { return response, nil }, asServer, streams...)
 	if err == nil {
 		r.Record()
 	}
@@ -70,9 +79,9 @@ func Listen(target func() (string, error), certificate tls.Certificate, streams 
 // Edit returns the replacement for a server response, before any rule sees it. An error fails the call.
 type Edit func(method string, request, response []byte) ([]byte, error)
 
-// ListenFor is like [Listen], but takes ownership of a connection from [Dial]. It applies edit to the responses of all
+// ListenFor is like [ListenTLS], but takes ownership of a connection from [Dial]. It applies edit to the responses of all
 // methods except streams, and records no calls until [Relay.Record].
-func ListenFor(conn *grpc.ClientConn, edit Edit, certificate tls.Certificate, streams ...string) (*Relay, error) {
+func ListenFor(conn *grpc.ClientConn, edit Edit, asServer *tls.Config, streams ...string) (*Relay, error) {
 	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen for the relay: %w", err), conn.Close())
@@ -80,10 +89,9 @@ func ListenFor(conn *grpc.ClientConn, edit Edit, certificate tls.Certificate, st
 	r := &Relay{streams: streams, listener: listener, conn: conn, edit: edit}
 	// The size of messages is limited by the server behind the relay, not by gRPC's default of 4 MiB.
 	r.server = grpc.NewServer(grpc.ForceServerCodec(Codec{}), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.UnknownServiceHandler(r.handle))
-	either := tlsOrPlain{listener, &tls.Config{
-		Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"},
-	}}
-	r.serving.Go(func() { _ = r.server.Serve(either) })
+	asServer = asServer.Clone()
+	asServer.NextProtos = []string{"h2"}
+	r.serving.Go(func() { _ = r.server.Serve(tlsOrPlain{listener, asServer}) })
 	return r, nil
 }
 

@@ -11,11 +11,13 @@ import (
 )
 
 // tlsOrPlain accepts TLS and plaintext connections on one port. The client speaks first in both protocols, so its first
-// byte decides.
+// byte decides. If config requires a client certificate, every connection has to use TLS.
 type tlsOrPlain struct {
 	net.Listener
 	config *tls.Config
 }
+
+func isMutual(server *tls.Config) bool { return server.ClientAuth != tls.NoClientCert }
 
 func (l tlsOrPlain) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
@@ -28,7 +30,7 @@ func (l tlsOrPlain) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		whole := rereading{conn, io.MultiReader(bytes.NewReader(first), conn)}
-		if first[0] == link.TLSHandshake {
+		if first[0] == link.TLSHandshake || isMutual(l.config) {
 			return tls.Server(whole, l.config), nil
 		}
 		return whole, nil

@@ -94,11 +94,11 @@ func (s Spec) attachedPlaceholders() []string {
 	if s.attached.Admin != "" {
 		names = append(names, "admin")
 	}
+	if attached.Spec(*s.attached).HasClientCertificate() {
+		return append(names, placeholders.InFiles...)
+	}
 	if s.attached.TLS == nil || s.Broker == "rocketmq" {
 		return names
-	}
-	if s.Broker == "kafka" && len(s.attached.TLS.Certificates) > 0 {
-		return append(names, placeholders.InFiles...)
 	}
 	return append(names, "ca")
 }
@@ -155,7 +155,11 @@ func attachCluster(h holder, s Spec) (cluster, error) {
 	if err != nil {
 		return cluster{}, err
 	}
-	values := func() map[string]string { return map[string]string{"brokers": r.Endpoints()} }
+	values := func() map[string]string {
+		v := placeholders.Files(rocketmq.Authority(), r.TLSConfig())
+		v["brokers"] = r.Endpoints()
+		return v
+	}
 	return cluster{rocketMQ: r, version: r.Version(), whole: r.Broker, node: r.ProxyNode, values: values}, nil
 }
 

@@ -118,7 +118,11 @@ func pulsarCluster(p *testenv.Pulsar, admin string) cluster {
 	return cluster{
 		pulsar: p, version: p.Version(), whole: p.Broker, node: p.Node,
 		values: func() map[string]string {
-			return map[string]string{"brokers": p.ServiceURL(), "admin": admin, "ca": p.Authority(), "token": p.Token(tokenLife)}
+			v := placeholders.Files(p.Authority(), p.TLSConfig())
+			v["brokers"] = p.ServiceURL()
+			v["admin"] = admin
+			v["token"] = p.Token(tokenLife)
+			return v
 		},
 		createTopic: func(ctx context.Context, name string, t Topic) error {
 			if t.Partitions > 0 {
