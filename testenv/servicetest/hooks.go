@@ -1,6 +1,10 @@
 package servicetest
 
-import "github.com/brokerfault/brokerfault/testenv/internal/hooks"
+import (
+	"slices"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
 
 func init() {
 	hooks.OfService = func(service any) hooks.Service { return privateService{service.(Service)} }
@@ -19,4 +23,8 @@ func (s privateService) Plan() (claims []string, fixed string, err error) {
 
 func (s privateService) CaseName() string { return s.caseName() }
 
-func (s privateService) Redact(text string) string { return newSecrets(s.Env).hide(text) }
+func (s privateService) Redact(text string) string { return secretsOf(s.Service).hide(text) }
+
+func (s privateService) Secrets() []hooks.Secret {
+	return slices.Concat(s.secretArguments(), s.secretHeaders(), s.wordsWithPasswords())
+}

@@ -39,7 +39,7 @@ func newProcess() *process {
 }
 
 // launch starts a command under the supervisor. Its output goes through named pipes in dir, so no file grows.
-// A nil stdout is the log.
+// A nil stdout is the log. The command gets only the [inherited] variables and its own.
 func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, error) {
 	session, err := supervisor.Current()
 	if err != nil {
@@ -47,7 +47,7 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 	}
 	p := newProcess()
 	c.Marker = p.marker
-	c.Env = slices.Concat(os.Environ(), c.Env, []string{p.marker})
+	c.Env = slices.Concat(fromThisProcess(inherited...), c.Env, []string{p.marker})
 	var copying sync.WaitGroup
 	var readers []*os.File
 	for path, to := range map[*string]io.Writer{&c.Log: log, &c.Stdout: stdout} {

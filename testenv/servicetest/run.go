@@ -243,7 +243,7 @@ func (r *run) render(i *instance) {
 		writeErr := os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)
 		r.must(errors.Join(mkdirErr, writeErr))
 	}
-	i.command.Env = v.expandAll(r.Env)
+	i.command.Env = v.expandVariables(r.Env)
 	i.command.Args = slices.Concat(r.program, v.expandAll(r.args))
 }
 

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"encoding/base64"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,10 +14,10 @@ import (
 // log, and is hidden only after the name of its variable.
 const minSecret = 4
 
-// secret is the value of a variable, or a part of it.
+// secret is the value of a variable or an argument, or a part of it.
 type secret struct{ text, variable string }
 
-// secrets hides the values of the service's variables in text that the service has produced. Nil hides nothing.
+// secrets hides the values of the service's variables and arguments in text that the service has produced. Nil hides nothing.
 type secrets struct {
 	// long has the secrets by their first byte.
 	long  [256][]secret
@@ -37,34 +38,72 @@ var credentials = []*regexp.Regexp{
 	regexp.MustCompile(credentialName + `"((?:\\.|[^"\\])+)"`), regexp.MustCompile(credentialName + `'((?:\\.|''|[^'\\])+)'`),
 	regexp.MustCompile(credentialName + `\{([^}]+)\}`), regexp.MustCompile(credentialName + `["']?([^\s"';&,]+)`),
 	regexp.MustCompile(credentialName + `([^\s"']\S*)`), regexp.MustCompile(credentialName + `([^\s"';][^;\n]*)`),
+	// The next word of a command line, and the credentials of HTTP's Authorization header.
+	regexp.MustCompile(`(?i)(?:^|\s)-[\w.-]*(?:pass\w*|pwd|secret\w*|token|key) +["']?([^\s"']+)`),
+	regexp.MustCompile(`\b(?:Bearer|Basic) +([^\s"']+)`),
 }
 
-// newSecrets takes variables as NAME=VALUE. The values of placeholders come from the test, so they are not hidden.
+// secretsOf returns the secrets of a service, apart from those of its Config file.
+func secretsOf(service Service) *secrets {
+	s := newSecrets(service.Env)
+	for _, one := range slices.Concat(service.secretArguments(), service.secretHeaders()) {
+		s.addValues(one.Name, literalsOf(one.Word[len(one.Prefix):]))
+	}
+	for _, one := range service.wordsWithPasswords() {
+		s.add(one.Name, passwordsInTemplate(one.Word))
+	}
+	return s
+}
+
+// newSecrets takes the entries of [Service.Env].
 func newSecrets(env []string) *secrets {
 	s := &secrets{}
 	for _, variable := range env {
 		name, template, _ := strings.Cut(variable, "=")
-		literals := strings.Split(expand(template, func(string) string { return "\x00" }), "\x00")
+		literals := literalsOf(template)
+		if isPassedOn(variable) {
+			literals = []string{os.Getenv(name)}
+		}
 		if value := literals[0]; len(literals) == 1 && value != "" && len(value) < minSecret {
 			s.short = append(s.short, regexp.MustCompile(
 				`(\b`+quotePattern(name)+`["']?\s*(?:=>|[=:])\s*["']?)`+quotePattern(value)))
 		}
-		for _, literal := range literals {
-			for _, text := range secretParts(literal) {
-				s.long[text[0]] = append(s.long[text[0]], secret{text, name})
-			}
-		}
+		s.addValues(name, literals)
 	}
 	return s
+}
+
+// literalsOf returns the text around the placeholders of a template. The values of placeholders come from the test, so
+// they are not hidden.
+func literalsOf(template string) []string {
+	return strings.Split(expand(template, func(string) string { return "\x00" }), "\x00")
+}
+
+// addValues hides values, their lines and their passwords.
+func (s *secrets) addValues(name string, values []string) {
+	for _, value := range values {
+		s.add(name, slices.Concat([]string{value}, strings.Split(value, "\n"), passwordsIn(value)))
+	}
+}
+
+func (s *secrets) add(name string, texts []string) {
+	for _, text := range formsOf(texts) {
+		s.long[text[0]] = append(s.long[text[0]], secret{text, name})
+	}
 }
 
 func quotePattern(text string) string { return regexp.QuoteMeta(strings.ToValidUTF8(text, "?")) }
 
 func (s secret) mask() string { return "${" + s.variable + "}" }
 
-// secretParts returns a value, its lines and its passwords, each also in Base64.
-func secretParts(value string) (all []string) {
-	parts := append(strings.Split(value, "\n"), value)
+func passwordsInTemplate(template string) (all []string) {
+	for _, literal := range literalsOf(template) {
+		all = append(all, passwordsIn(literal)...)
+	}
+	return all
+}
+
+func passwordsIn(value string) (parts []string) {
 	for _, pattern := range credentials {
 		for _, match := range pattern.FindAllStringSubmatch(value, -1) {
 			// The service prints the password as it has decoded it. A decoder that fails returns "".
@@ -74,6 +113,11 @@ func secretParts(value string) (all []string) {
 			parts = append(parts, match[1], ofPath, ofQuery, ofJSON, unescapeQuotes.Replace(match[1]))
 		}
 	}
+	return parts
+}
+
+// formsOf returns the parts that are long enough to be hidden, each also in Base64.
+func formsOf(parts []string) (all []string) {
 	slices.Sort(parts)
 	for _, part := range slices.Compact(parts) {
 		if trimmed := strings.TrimSpace(part); len(trimmed) >= minSecret {

@@ -66,13 +66,16 @@ type Service struct {
 	// Name names the service in results, as the last element of each case's name. It defaults to the image's name, or
 	// to the file name of the program, or of the script that it interprets.
 	Name string
-	// Command is the program and its arguments. No shell interprets them.
+	// Command is the program and its arguments. No shell interprets them. Reports and logs show ${ARG1} and so on
+	// instead of an argument, unless it is plainly no secret, as a flag's name, a placeholder or a file's path is.
 	Command []string
 	// Image is the container image to run, or empty. Its containers use the network of this machine. Command is then
 	// optional, and replaces the image's command as it does in docker run.
 	Image string
-	// Env adds variables, as NAME=VALUE, to those of this process or the image. Reports and logs show ${NAME} instead
-	// of a value, even where the service prints it. The limits are 1,000 variables, and 256 KiB including Command.
+	// Env has the service's variables, as NAME=VALUE, or as NAME to pass on the value that this process has. Besides
+	// them, an image has only its own variables, and a program gets only PATH, HOME and the few others that
+	// docs/reference/service.md lists. Reports and logs show ${NAME} instead of a value, even where the service prints
+	// it. The limits are 1,000 variables, and 256 KiB including Command.
 	Env []string
 	// Dir is the program's working directory. Empty means the current directory.
 	Dir string
@@ -269,11 +272,11 @@ func (s Service) parse() (*spec, error) {
 	s.Grace = cmp.Or(s.Grace, 30*time.Second)
 	s.Startup = cmp.Or(s.Startup, 2*time.Minute)
 	s.Outage = cmp.Or(s.Outage, hooks.DefaultOutage)
-	p := &spec{Service: s, uses: map[string]bool{}, secrets: newSecrets(s.Env)}
+	p := &spec{Service: s, uses: map[string]bool{}, secrets: secretsOf(s)}
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
 		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkImage, p.parseTopics, p.parseSecurity,
-		p.checkHeaders, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
+		p.checkHeaders, p.checkVariables, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -316,6 +319,7 @@ func (s *spec) inDir(path string) string {
 func (s *spec) readConfig() (err error) {
 	if s.Config != "" {
 		s.config, err = s.readFile("config template", s.Config)
+		s.secrets.add("CONFIG", passwordsInTemplate(s.config))
 	}
 	return err
 }
@@ -389,16 +393,6 @@ var keptBrokers = regexp.MustCompile(`[${]\{brokers\}`)
 func (s *spec) checkTemplates() error {
 	const configTemplate = "the config template"
 	known := s.placeholders()
-	for i, variable := range s.Env { // These errors must not quote a value.
-		name, value, found := strings.Cut(variable, "=")
-		if !found || name == "" {
-			return fmt.Errorf("variable %d of the environment is invalid: write NAME=VALUE", i+1)
-		}
-		if slices.ContainsFunc(placeholdersIn(value), func(p string) bool { return !slices.Contains(known, p) }) {
-			return fmt.Errorf(`the variable %s has an unknown placeholder: use {%s}, or write \{word} to keep the text`,
-				name, strings.Join(known, "}, {"))
-		}
-	}
 	for _, t := range []struct {
 		what  string
 		texts []string

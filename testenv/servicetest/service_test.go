@@ -61,7 +61,8 @@ func TestMistakesAreFoundWithoutABroker(t *testing.T) {
 		"not told the port":                                        func(s *Service) { s.In, s.Command[2] = endpointURL, "-" },
 		"not told the URL":                                         func(s *Service) { s.Out, s.Command[3] = "http", "-" },
 		"one message a line":                                       func(s *Service) { s.In, s.Command[2], s.Message = "stdin", "-", "{id}\n" },
-		"variable 1 of the environment is invalid":                 func(s *Service) { s.Env = []string{"GROUP"} },
+		"variable 1 of the environment is invalid":                 func(s *Service) { s.Env = []string{"=GROUP"} },
+		"the variable NO_SUCH_URL is not set":                      func(s *Service) { s.Env = []string{"NO_SUCH_URL"} },
 		`no claim "topics-unloaded"`:                               func(s *Service) { s.Claims = []string{"topics-unloaded"} },
 		"needs the name of the consumer group":                     func(s *Service) { s.Broker, s.Command[4] = "rocketmq", "-" },
 	} {

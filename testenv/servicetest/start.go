@@ -184,7 +184,7 @@ func (s *startup) exited() error {
 		if s.runsConcurrently.Load() {
 			return fmt.Errorf("%w; if its copies share a port, a file or a transactional ID, use -parallel 1", err)
 		}
-		return err
+		return fmt.Errorf("%w; if it needs a variable of your shell, pass that with -env NAME", err)
 	}
 	return nil
 }

@@ -81,7 +81,8 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a dead-letter topic; a message that reaches it does not count as lost")
 	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
-	f.StringArrayVar(&s.env, "env", nil, "a variable of the program: NAME=VALUE; reports and logs never show the value")
+	f.StringArrayVar(&s.env, "env", nil,
+		"a variable of the program: NAME=VALUE, or NAME to pass on that of your shell; reports and logs never show the value")
 	f.StringVar(&v.Config, "config", "", "the template of a configuration file, which the program gets as {config}")
 	f.StringVar(&v.Message, "message", `{"id":"{id}"}`, "the template of a message, with {id} and optionally {key}, {in} and {out}")
 	f.StringArrayVar(&v.Headers, "header", nil, "a header of each message: NAME=VALUE, with the placeholders of --message")

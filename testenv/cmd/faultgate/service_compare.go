@@ -44,8 +44,11 @@ func (s *serviceCommand) compare(c *cobra.Command, head service.Run) error {
 		}
 		return words[0] + " on " + broker
 	}
-	baseName := hooks.OfService(s.service).Redact(name(before, baseBroker))
-	headName := hooks.OfService(s.service).Redact(name(after, s.broker))
+	baseName := hooks.OfService(base.Service).Redact(name(before, baseBroker))
+	headName := hooks.OfService(head.Service).Redact(name(after, s.broker))
+	if baseName == headName { // They differ only in what is hidden.
+		baseName += " (base)"
+	}
 	// The gate pairs the cases by name.
 	head.Service.Name = hooks.OfService(head.Service).CaseName()
 	base.Service.Name = head.Service.Name

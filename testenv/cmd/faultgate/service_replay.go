@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,8 +15,9 @@ import (
 )
 
 // replayLine returns the shell command that runs some claims of one build on one broker. It refers to the values of
-// -env through shell variables.
+// -env, and to the other secrets, through shell variables.
 func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []string, d deployment) string {
+	quote := s.quoterFor(d)
 	words := append(decisiveSettings(), "faultgate service")
 	if len(claims) > 0 {
 		words = append(words, "-claim", strings.Join(claims, ","))
@@ -36,7 +38,7 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []st
 			case f.Name == "file": // The shell lacks the file's variables, and the name of a file is no secret.
 				words = append(words, "-file", shellescape.Quote(v))
 			case f.Value.Type() != "bool":
-				words = append(words, "-"+f.Name, quoteWithoutSecrets(v, s.service.Env))
+				words = append(words, "-"+f.Name, quote(v))
 			case v == "true":
 				words = append(words, "-"+f.Name)
 			case s.file != "":
@@ -49,9 +51,27 @@ func (s *serviceCommand) replayLine(c *cobra.Command, broker string, claims []st
 	}
 	words = append(words, "--")
 	for _, word := range d.command {
-		words = append(words, quoteWithoutSecrets(word, s.service.Env))
+		words = append(words, quote(word))
 	}
 	return strings.Join(words, " ")
+}
+
+// quoterFor returns a function that shell-quotes a word of the command line, without the secrets of a deployment.
+func (s *serviceCommand) quoterFor(d deployment) func(word string) string {
+	deployed := s.service
+	deployed.Image = d.image
+	deployed.Command = d.command
+	secrets := hooks.OfService(deployed).Secrets()
+	return func(word string) string {
+		i := slices.IndexFunc(secrets, func(one hooks.Secret) bool { return one.Word == word })
+		switch {
+		case i < 0:
+			return quoteWithoutSecrets(word, deployed.Env)
+		case secrets[i].Prefix == "":
+			return fromShell(secrets[i].Name)
+		}
+		return shellescape.Quote(secrets[i].Prefix) + fromShell(secrets[i].Name)
+	}
 }
 
 var (
@@ -79,8 +99,11 @@ func quoteWithoutSecrets(word string, env []string) string {
 		return shellescape.Quote(word)
 	}
 	for _, variable := range env {
-		name, value, _ := strings.Cut(variable, "=")
-		if !strings.Contains(word, value) || !strings.Contains(redacted, "${"+name+"}") {
+		name, value, hasValue := strings.Cut(variable, "=")
+		if !hasValue {
+			value = os.Getenv(name)
+		}
+		if value == "" || !strings.Contains(word, value) || !strings.Contains(redacted, "${"+name+"}") {
 			continue
 		}
 		parts := strings.Split(word, value)

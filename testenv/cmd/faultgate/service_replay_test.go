@@ -38,3 +38,25 @@ func TestServiceReplayNamesItsFileAlthoughAVariableHasThatValue(t *testing.T) {
 	stdout, _ := says(t, results.ExitNothingRan, "service", "-json", "-f", "staging.yaml")
 	assert.Contains(t, stdout, "-file staging.yaml")
 }
+
+func TestServiceReplayHasNoSecretOfAnArgumentOrAFlag(t *testing.T) {
+	t.Setenv("BROKERFAULT_LIST", "1")
+	for name, value := range map[string]string{
+		"DATABASE_URL": "dummy-url", "ARG2": "dummy-key", "ARG4": "dummy's", "HEADER1": "Bearer dummy-token", "VERIFY": "a --password dummy-pw",
+	} {
+		t.Setenv(name, value)
+	}
+	args := []string{
+		"-env", "DATABASE_URL", "-header", "Authorization=Bearer dummy-token", "-in", "a", "-verify", "a --password dummy-pw",
+		"--", "/bin/sh", "{brokers}", "--api-key=dummy-key", "--db", "dummy's", "dummy-url",
+	}
+	stdout, stderr := says(t, results.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)
+	assert.NotContains(t, stdout+stderr, "dummy")
+	var report results.Report
+	require.NoError(t, json.Unmarshal([]byte(stdout), &report))
+	_, line, _ := strings.Cut(report.Origins[0].Command, "-broker kafka ")
+	assert.Equal(t, args, inShell(t, line))
+
+	stdout, _ = says(t, results.ExitOK, append([]string{"service", "-check", "-broker", "kafka"}, args...)...)
+	assert.NotContains(t, stdout, "dummy")
+}

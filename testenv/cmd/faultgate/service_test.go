@@ -65,10 +65,13 @@ func TestServiceReportsTheClaimsOfItsOwnProcess(t *testing.T) {
 func TestServiceThatPrintsItsVariablesLeavesThemInNoReport(t *testing.T) {
 	tier.Harness(t)
 	t.Chdir(t.TempDir())
-	const script = `printf '\033[31mfirst\033[0m %s\nsecond %s\n' "$PASSWORD" "$URL"; exit 1`
+	t.Setenv("DATABASE_URL", "db://app:hunter4@db.invalid")
+	t.Setenv("NAMED", "hunter5")
+	const script = `printf '\033[31mfirst\033[0m %s\nsecond %s\n' "$PASSWORD" "$URL"; echo "${DATABASE_URL-unset} $NAMED $0"; exit 1`
 	stdout, stderr := says(t, results.ExitEnvironment, "service", "-broker", "kafka", "-in", "a", "-out", "b", "-claim", "sigterm",
-		"-env", "PASSWORD=hunter2", "-env", "URL=db://app:hunter3@{brokers}",
-		"-markdown", "r.md", "-html", "r.html", "-junit", "r.xml", "-artifacts", "evidence", "--", "sh", "-c", script)
+		"-env", "PASSWORD=hunter2", "-env", "URL=db://app:hunter3@{brokers}", "-env", "NAMED",
+		"-markdown", "r.md", "-html", "r.html", "-junit", "r.xml", "-artifacts", "evidence", "--", "sh", "-c", script, "--key=hunter6")
+	assert.Contains(t, stdout, "unset ${NAMED} --key=${ARG3}\n")
 	assert.NotContains(t, stdout+stderr, "hunter")
 	assert.Regexp(t, `\n +first \$\{PASSWORD}\n +second \$\{URL}127`, stdout)
 	var names []string
@@ -172,6 +175,10 @@ func TestServiceFileHasVariablesAndHeadersAsTyped(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, []string{"EMPTY=", "group={group}"}, s.service.Env)
 	assert.Equal(t, []string{"reply-to={out}"}, s.service.Headers)
+
+	s, err = fromFile("env:\n  - DATABASE_URL\n  - BROKERS={brokers}")
+	require.NoError(t, err)
+	assert.Equal(t, []string{"DATABASE_URL", "BROKERS={brokers}"}, s.service.Env)
 }
 
 func TestBrokerIsNamedInAnyLetterCase(t *testing.T) {

@@ -16,6 +16,16 @@ type Service interface {
 	CaseName() string
 	// Redact hides the service's secrets in text, as servicetest.Test does in its reports and logs.
 	Redact(text string) string
+	// Secrets returns the arguments, headers, URLs and shell commands that must not be shown.
+	Secrets() []Secret
+}
+
+// Secret is a word in the description of a service that may have a secret.
+type Secret struct {
+	// Word is the whole text, and Prefix is its beginning that may be shown, such as "--api-key=".
+	Word, Prefix string
+	// Name is the variable that stands for the rest.
+	Name string
 }
 
 // OfService returns the private methods of a servicetest.Service. Package servicetest sets it.

@@ -29,7 +29,7 @@ var template string
 type File struct {
 	// Command is the program and its arguments.
 	Command []string
-	// Env has NAME=VALUE. The variables of the command line are added to these.
+	// Env has NAME=VALUE or NAME. The variables of the command line are added to these.
 	Env []string
 	// Accepted are the failures that do not fail the test.
 	Accepted []servicetest.Accepted

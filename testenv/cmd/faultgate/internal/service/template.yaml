@@ -12,6 +12,8 @@ command: [./service]
 # image: billing:latest
 
 # Each claim gives the placeholders its own values. Reports never show the value of a variable.
+# The service gets few variables of your shell, such as PATH. To pass on another one, write env as a list whose items
+# are NAME or NAME=VALUE.
 env:
   BROKERS: '{brokers}'
   IN_TOPIC: '{in}'
