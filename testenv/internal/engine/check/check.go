@@ -22,7 +22,8 @@ type Level int
 const (
 	// Required checks fail any client.
 	Required Level = iota
-	// Expected checks go beyond the basic contract of a client: they warn unless the client is strict.
+	// Expected checks go beyond the basic contract of a client: they warn unless the client is strict. A loss or a
+	// phantom breaks that contract, so no such check has this level.
 	Expected
 	// Advisory checks always warn, because a correct client may be configured to fail them.
 	Advisory

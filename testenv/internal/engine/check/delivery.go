@@ -79,7 +79,6 @@ var (
 	})
 	ConsumerKeepsFailedRecord = define(Check{
 		ID:      "consumer/keeps-failed-record",
-		Level:   Expected,
 		Text:    "a record whose handler keeps failing is not committed",
 		Symptom: evidence.Loss,
 		Rule:    dropped,
@@ -93,14 +92,12 @@ var (
 		Doc: "A rejected commit is repeated without a further record (in `commits-rejected`).",
 	})
 	ConsumerReadsRetained = define(Check{
-		ID: "consumer/reads-retained", Level: Expected, Text: "the records that retention has left are handled", Limit: ProducerLimit,
+		ID: "consumer/reads-retained", Text: "the records that retention has left are handled", Limit: ProducerLimit,
 		Rule: Unhandled, Heading: "not handled",
-		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`). " +
-			"One that reads nothing any more also fails `consumer/resumes`.",
+		Doc: "After its position has expired, the consumer reads all remaining records (in `records-expire` and `retention-overtakes`).",
 	})
 	ConsumerDetectsTruncation = define(Check{
 		ID:      "consumer/detects-truncation",
-		Level:   Expected,
 		Text:    "the records that replace the truncated ones are handled",
 		Limit:   5 * time.Second,
 		Symptom: evidence.Loss,

@@ -3,11 +3,14 @@ package check
 import (
 	"bytes"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
@@ -296,4 +299,13 @@ func TestSkippedRecordIsNamedWithItsPlace(t *testing.T) {
 	s.commit(s.ends())
 	require.EqualError(t, s.read().Evaluate(ConsumerNoEarlyCommit).Err(),
 		"committed before they were handled: 2 (partition 0, offset 1) [never delivered]")
+}
+
+func TestLossOrPhantomFailsWithoutStrict(t *testing.T) {
+	for _, c := range All() {
+		findsSkipped := c.Rule != nil && reflect.ValueOf(c.Rule).Pointer() == reflect.ValueOf(Unhandled).Pointer()
+		if c.Symptom == evidence.Loss || c.Symptom == evidence.Phantom || findsSkipped {
+			assert.NotEqual(t, Expected, c.Level, c.ID)
+		}
+	}
 }

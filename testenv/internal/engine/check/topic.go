@@ -62,7 +62,6 @@ var (
 	})
 	TopicAbortHolds = define(Check{
 		ID:      "topic/abort-holds",
-		Level:   Expected,
 		Text:    "no transaction is visible whose abort was reported as successful",
 		Symptom: evidence.Phantom,
 		Rule:    visibleThoughRevoked,

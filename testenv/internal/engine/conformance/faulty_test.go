@@ -64,7 +64,7 @@ var faulty = []faultyClient{
 	{memory.RetriesLater, "handler-fails", "consumer/retry-order"},
 	{memory.DropsAfterRetries, "handler-keeps-failing", "consumer/keeps-failed-record"},
 	{memory.SkipsAfterGap, "records-expire", "consumer/reads-retained"},
-	{memory.StallsAtGap, "records-expire", "consumer/reads-retained consumer/resumes"},
+	{memory.StallsAtGap, "records-expire", "consumer/reads-retained"},
 	{memory.KeepsPosition, "topic-recreated", "consumer/first-records"},
 	{memory.KeepsPosition, "log-truncated", "consumer/detects-truncation"},
 	{memory.KeepsPartitions, "members-change", "consumer/shares"},

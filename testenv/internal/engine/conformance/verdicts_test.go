@@ -135,7 +135,7 @@ func TestWarningHasTheLinesAndTheEvidenceOfAFailure(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("BROKERFAULT_KEEP", "1")
-	o := test(t, claim("handler-keeps-failing"), memory.Options{Bug: memory.DropsAfterRetries})
+	o := test(t, claim("handler-fails"), memory.Options{Bug: memory.RetriesLater})
 	require.False(t, o.failed)
 	warning := o.checks(t, "warnings")[0]
 	require.Contains(t, warning.Responsible, "the client: on the same broker")
@@ -151,7 +151,7 @@ func TestWarningHasTheLinesAndTheEvidenceOfAFailure(t *testing.T) {
 		require.NoError(t, err)
 		return string(text)
 	}
-	require.Regexp(t, `(?s)warning .*consumer/keeps-failed-record.*responsible: .*hint: `, read("summary.txt"))
+	require.Regexp(t, `(?s)warning .*consumer/retry-order.*responsible: .*hint: `, read("summary.txt"))
 	require.Contains(t, read("goroutines.txt"), "memory.client.consume")
 	require.Contains(t, read(history.FileName), `"kind":"check-warned"`)
 }
