@@ -146,8 +146,14 @@ var Table = []Setting{
 		into(func(s *Settings) *string { return &s.ExploreAvoid }, text)},
 }
 
-// FromEnvironment reads the process's environment.
-func FromEnvironment() (Settings, error) { return Parse(os.Environ()) }
+// FromEnvironment reads the process's environment. If a test calls it, go test reuses that test's result only with the
+// same settings.
+func FromEnvironment() (Settings, error) {
+	for _, s := range Table {
+		_ = os.Getenv(s.Name) // go test tracks this call, but not os.Environ.
+	}
+	return Parse(os.Environ())
+}
 
 // Parse reads settings from KEY=VALUE strings. An empty value means the default. The error names
 // every invalid setting; these have their default in the returned settings.
