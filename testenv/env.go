@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/lease"
@@ -66,6 +67,7 @@ func New(t testing.TB, c Case) *Env {
 
 func newEnv(t testing.TB, c Case) *Env {
 	e := &Env{t: t, c: c.private()}
+	e.c.OfUser = built.IsUsersPackage()
 	if suite, is := t.(hooks.Suite); is {
 		e.t = suite.TB
 		e.c.OfSuite = true
@@ -97,7 +99,7 @@ func newEnv(t testing.TB, c Case) *Env {
 	e.record = record.New(e.t, e.c, &e.settings, e.scope, e.leases)
 	e.judge = judge.New(e.t, e.c, &e.settings, e.scope, e.leases, &e.faults, e.record)
 	*owners = hooks.Owners{
-		Env: privateEnv{e}, Test: e.t, Settings: &e.settings,
+		Env: privateEnv{e}, Test: e.t, Case: e.c, Settings: &e.settings,
 		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Judge: e.judge, Record: e.record,
 	}
 	return e
@@ -121,7 +123,10 @@ func (e *Env) begin() {
 		e.NotRun("BROKERFAULT_LIST=1 only lists")
 	}
 	if err := supervisor.Supported(); err != nil {
-		e.NotRun("%v", err)
+		e.endUnsupported(err, testing.Short())
+	}
+	if err := e.record.DisableCache(); err != nil {
+		e.environmentf(evidence.BadSettings, "%v", err)
 	}
 	if e.c.Name == "" {
 		e.Note("the case has no Name: faultgate neither lists nor runs it by name")
@@ -137,6 +142,16 @@ func (e *Env) begin() {
 			e.record.ShowWarning(evidence.Explanation{Headline: "your service may ship older clients than the test has; -v says why"})
 		}
 	}
+}
+
+// endUnsupported ends a test on an operating system without brokers. Only -short skips it, because plain go test would
+// otherwise print ok although no case has run.
+func (e *Env) endUnsupported(reason error, isShort bool) {
+	e.t.Helper()
+	if isShort {
+		e.NotRun("%v", reason)
+	}
+	e.environmentf(evidence.BadSettings, "%v, or skip the cases with go test -short", reason)
 }
 
 // endIf ends the test if reason is not nil. The judge decides whether the test fails or is skipped.

@@ -63,7 +63,7 @@ func SetParallel(tests int) {
 // a client's process-wide files, such as its log. TestMain may call it.
 func ProcessDir() (string, error) {
 	if supervisor.Supported() != nil {
-		return os.MkdirTemp("", "brokerfault-") // TestMain must continue, so that the cases can skip.
+		return os.MkdirTemp("", "brokerfault-") // TestMain must continue, so that the cases can say why they do not run.
 	}
 	session, err := supervisor.Current()
 	if err != nil {

@@ -3,10 +3,12 @@ package testenv
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 func TestConclusiveFailureNamesAnUnsupportedRequest(t *testing.T) {
@@ -20,5 +22,16 @@ func TestConclusiveFailureNamesAnUnsupportedRequest(t *testing.T) {
 		})
 		assert.Contains(t, d.attrs["failed_checks"], `"observed":"it has not; `+rejection)
 		assert.Contains(t, d.attrs["failed_checks"], `"symptom":"`+string(symptom))
+	}
+}
+
+func TestOnlyShortSkipsACaseOnAnUnsupportedSystem(t *testing.T) {
+	t.Setenv("BROKERFAULT_REQUIRE", "0")
+	for _, isShort := range []bool{false, true} {
+		d, _ := scenario(t, func(tb testing.TB) { New(tb, Case{}).endUnsupported(errors.New("run the tests in WSL 2"), isShort) })
+		require.Equal(t, !isShort, d.Failed(), d.text())
+		require.Equal(t, isShort, d.Skipped(), d.text())
+		require.Contains(t, d.attrs["reason"], "WSL")
+		require.Equal(t, !isShort, strings.Contains(d.attrs["reason"], "go test -short"))
 	}
 }

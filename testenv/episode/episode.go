@@ -29,7 +29,8 @@ type API[Cluster any] struct {
 	Consumer func(at Cluster, s Setup, app Application) (Consumer, error)
 	// KnownBad lists known failures of episodes. In each entry, Check is the ID of the failing check, and Fails is a
 	// regular expression for the "CAUSE: SCHEDULE" that the failure prints. A listed failure need not occur, as with
-	// [testenv.Combination.Sometimes]. Explore adds the unfixed bugs of a supported library by itself; Replay does not.
+	// [testenv.Combination.Sometimes]. Explore adds the unfixed bugs of a supported library by itself, except for a
+	// loss, a duplicate or a phantom. Replay adds none.
 	KnownBad []testenv.Combination
 }
 

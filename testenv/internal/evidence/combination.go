@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/mod/semver"
@@ -98,4 +99,17 @@ func (c Combination) FixedIn(client string, bad, good []Combination) string {
 		}
 	}
 	return ""
+}
+
+// Literal returns the entry as an element of a []testenv.Combination in Go source, without its Evidence and Helps.
+func (c Combination) Literal() string {
+	field := func(name, value string) string { return seq.When(value != "", name+": "+strconv.Quote(value)) }
+	symptom := ""
+	if c.Symptom != "" { // Each constant is named after its value.
+		symptom = "Symptom: testenv." + strings.ToUpper(string(c.Symptom[:1])) + string(c.Symptom[1:])
+	}
+	return "{" + seq.Join(", ",
+		field("Client", c.Client), field("Versions", c.Versions), field("Broker", c.Broker), field("Check", c.Check), symptom,
+		field("Fails", c.Fails), field("Open", c.Open), seq.When(c.Sometimes, "Sometimes: true"),
+	) + "}"
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
 
 // Suite marks a test that runs a claim, a trial, an episode or a claim about a service. testenv.New takes it in place of
@@ -31,6 +32,7 @@ type Owners struct {
 	Env
 
 	Test     testing.TB
+	Case     *subject.Case
 	Settings *settings.Settings
 	Leases   *lease.Set
 	Faults   *lifecycle.Faults

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -99,7 +100,7 @@ func asBehind(text string, err error) string {
 // for a fixing upgrade.
 func (j *Judge) nextStep(f failure) (command, fix string) {
 	if !f.Listed {
-		return j.tryUpgrades(f.AtFault), ""
+		return cmp.Or(j.acceptance(f), j.tryUpgrades(f.AtFault)), ""
 	}
 	if b, found := j.findingOf(f); found && b.Side() == j.listedSide(f) {
 		return "", b.Remedy

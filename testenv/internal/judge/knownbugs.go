@@ -82,7 +82,39 @@ func (j *Judge) entryFor(f evidence.FailedCheck) (evidence.Combination, bool) {
 			return bad, true
 		}
 	}
+	if j.c.OfUser && f.Symptom.CorruptsData() {
+		return evidence.Combination{}, false
+	}
 	return j.libraryBug(f)
+}
+
+// AcceptableError is a failure of an episode that matches an open bug of the library, but that only the user can accept.
+type AcceptableError struct {
+	Err error
+	// Entry is the entry of API.KnownBad that would accept it.
+	Entry evidence.Combination
+}
+
+func (e AcceptableError) Error() string { return e.Err.Error() }
+func (e AcceptableError) Unwrap() error { return e.Err }
+
+// acceptance returns the step that accepts an unlisted failure which matches an open bug of the library, or "".
+func (j *Judge) acceptance(f failure) string {
+	const step = "if the library's open bug is the cause, and you accept it, add to "
+	if acceptable, is := errors.AsType[AcceptableError](f.err); is {
+		return step + "API.KnownBad: " + acceptable.Entry.Literal() + ","
+	}
+	entry, isOpen := j.libraryBug(f.FailedCheck)
+	if !isOpen {
+		return ""
+	}
+	_, version := j.c.Library()
+	entry.Client = cmp.Or(j.c.BaseRelease(), version)
+	entry.Check = f.Check
+	entry.Symptom = f.Symptom
+	entry.Fails = ""
+	claim, _ := subject.SplitName(j.c.Name)
+	return fmt.Sprintf("%sClient.KnownBad: %q: {%s},", step, claim, entry.Literal())
 }
 
 // libraryBug returns the open bug of the client's library that explains a failure in a conformance suite. A suite's

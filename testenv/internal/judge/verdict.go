@@ -54,6 +54,9 @@ func (j *Judge) Conclude() (end error) {
 			j.record.ShowWarning(explainWarning(w))
 		}
 	}
+	if j.c.OfUser && j.result.Verdict == evidence.NotRecovered && !j.t.Failed() {
+		j.record.ShowKnownBug(j.explain().Headline)
+	}
 	j.record.Save(o)
 	if j.Continues() && !j.t.Failed() {
 		return ErrStop

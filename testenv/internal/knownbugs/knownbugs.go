@@ -1,6 +1,6 @@
 // Package knownbugs lists the bugs of the supported client libraries and brokers. Suites and episodes tolerate a
-// library's open bugs, so that a wrapper's test need not list them. Any other failure names the finding that [Match]
-// returns. go generate ./testenv/cmd/faultgate writes the lists.
+// library's open bugs, so that a wrapper's test need not list them, unless they lose, duplicate or invent data. Any other
+// failure names the finding that [Match] returns. go generate ./testenv/cmd/faultgate writes the lists.
 package knownbugs
 
 import (

@@ -99,11 +99,28 @@ type double interface{ ExpectsWarnings() }
 
 // ShowWarning prints a warning directly unless -v is set. Without -v, go test hides the log of a passing test.
 func (r *Record) ShowWarning(x evidence.Explanation) {
+	x.Headline = fmt.Sprintf("warning: %s: %s", r.t.Name(), x.Headline)
+	r.show(x)
+}
+
+// ShowKnownBug prints that a known bug has skipped the test, which go test says only with -v.
+func (r *Record) ShowKnownBug(headline string) {
+	r.show(evidence.Explanation{Headline: fmt.Sprintf("skipped for a known bug: %s: %s", r.t.Name(), headline)})
+}
+
+func (r *Record) show(x evidence.Explanation) {
 	if _, isDouble := r.t.(double); isDouble || testing.Verbose() {
 		return
 	}
-	x.Headline = fmt.Sprintf("warning: %s: %s", r.t.Name(), x.Headline)
 	printPastGoTest(x.Fit(evidence.Columns).FitHeadline(evidence.Columns, evidence.Columns).String() + "\n")
+}
+
+// DisableCache keeps go test from reusing the result of a real test.
+func (r *Record) DisableCache() error {
+	if _, isDouble := r.t.(double); isDouble {
+		return nil
+	}
+	return settings.DisableCache()
 }
 
 // printPastGoTest prints to the go command's standard error through /proc, because go test with package arguments

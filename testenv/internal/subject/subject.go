@@ -18,6 +18,8 @@ type Case struct {
 	KnownBad, KnownGood                      []evidence.Combination
 	// OfSuite means that the test belongs to a suite (hooks.Suite).
 	OfSuite bool
+	// OfUser says that the test is outside brokerfault's own packages.
+	OfUser bool
 }
 
 // Client is the internal form of testenv.Client.

@@ -49,7 +49,7 @@ func (r reporter) requireBroker(d Driver) {
 }
 
 // fail reports a failure of an episode as that of a check, and keeps the episode's evidence.
-func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
+func (r reporter) fail(o *outcome, f failure, as check.Check, observed error) {
 	of := r.Reporter
 	of.History = r.keep(o)
 	as.Symptom = f.symptom
@@ -57,7 +57,7 @@ func (r reporter) fail(o *outcome, f failure, as check.Check, observed string) {
 	as.Hint = ""
 	// No other check has used this client, so the failure cannot depend on one.
 	as.Needs = nil
-	of.ConcludeWithResult(as, f.result, judge.SeparateError{Err: errors.New(observed)})
+	of.ConcludeWithResult(as, f.result, judge.SeparateError{Err: observed})
 }
 
 func (r reporter) keep(o *outcome) *history.History {
@@ -117,13 +117,17 @@ func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observatio
 		*observation
 		as   check.Check
 		rank int
+		// acceptance is the entry that the user could add to accept the failure, or nil.
+		acceptance *testenv.Combination
 	}
 	var all []ranked
 	for _, o := range seen {
-		next := ranked{o, o.check.At(check.Required), unknown + slices.Index(evidence.Symptoms, o.symptom)}
+		next := ranked{observation: o, as: o.check.At(check.Required), rank: unknown + slices.Index(evidence.Symptoms, o.symptom)}
 		if bad, listed := e.entry(o.failure, o.example.plan); listed {
 			next.as.Text = listedClaim(bad)
 			next.rank = known
+		} else if bug, isOpen := e.entryAmong(len(e.KnownBad), o.failure, o.example.plan); isOpen {
+			next.acceptance = &bug
 		}
 		if e.warns(o.failure) || o.isAccident() {
 			next.as.Level = check.Advisory
@@ -133,6 +137,10 @@ func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observatio
 	}
 	slices.SortStableFunc(all, func(a, b ranked) int { return cmp.Compare(a.rank, b.rank) })
 	for _, o := range all {
-		r.fail(o.example, o.failure, o.as, o.describe(plan, replays))
+		observed := errors.New(o.describe(plan, replays))
+		if o.acceptance != nil {
+			observed = judge.AcceptableError{Err: observed, Entry: evidence.Combination(*o.acceptance)}
+		}
+		r.fail(o.example, o.failure, o.as, observed)
 	}
 }

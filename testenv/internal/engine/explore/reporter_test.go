@@ -2,10 +2,12 @@ package explore
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -150,5 +152,35 @@ func TestExplorerRejectsAnInvalidScheduleInTheSettings(t *testing.T) {
 			suite.explorer(r)
 		})
 		require.Equal(t, fails, r.failed, avoided)
+	}
+}
+
+func TestOnlyTheUserAcceptsCorruptedDataInAnEpisode(t *testing.T) {
+	const plan = "producer_start.send.response-lost.x1_0ms.send-sync.a.x3"
+	bug := testenv.Combination{Check: check.TopicNoDuplicates.ID, Fails: `send\.response-lost`, Open: "by design"}
+	for name, ofLibrary := range map[string]bool{"the user's entry": false, "the library's entry": true} {
+		b := &fakeBroker{}
+		b.newProducer = duplicating(b, true)
+		e := Suite{
+			Broker: "kafka", Client: claims.Subject{Client: testenv.NoClient, Name: "fake"}, Requests: fakeRequests,
+			Subject: Subject{Kinds: []schedule.Kind{schedule.Producer}}, KnownBad: []testenv.Combination{bug},
+			Start: func(testing.TB, *testenv.Env) Driver { return b },
+		}.explorer(t)
+		if ofLibrary {
+			e.firstOfLibrary = 0
+		}
+		test := &recordedTest{attrs: map[string]string{}}
+		t.Run(name, func(t *testing.T) {
+			test.TB = t
+			e.replay(test, "", parse(t, plan), nil)
+		})
+		require.Equal(t, string(evidence.NotRecovered), test.attrs["verdict"], name)
+		require.Equal(t, ofLibrary, test.failed, name)
+		var failed []evidence.FailedCheck
+		require.NoError(t, json.Unmarshal([]byte(test.attrs["failed_checks"]), &failed))
+		const entry = `API.KnownBad: {Check: "topic/no-duplicates", Fails: "send\\.response-lost", Open: "by design"},`
+		require.Equal(t, ofLibrary, strings.HasSuffix(failed[0].Next, entry), "%s: %s", name, failed[0].Next)
+		_, acceptsStall := e.entry(failure{check: check.TopicNoDuplicates, symptom: evidence.Stall}, parse(t, plan))
+		require.True(t, acceptsStall, name)
 	}
 }

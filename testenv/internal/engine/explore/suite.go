@@ -83,11 +83,14 @@ type explorer struct {
 	// patterns holds the compiled Fails of each KnownBad entry, in the same order.
 	patterns  []*regexp.Regexp
 	knownGood []testenv.Combination
+	// firstOfLibrary is the index in KnownBad from which the entries are open bugs of the library that the user has not
+	// listed. It is the length of KnownBad in brokerfault's own packages.
+	firstOfLibrary int
 }
 
 func (s Suite) explorer(t testing.TB) *explorer {
 	t.Helper()
-	e := &explorer{Suite: s}
+	e := &explorer{Suite: s, firstOfLibrary: len(s.KnownBad)}
 	e.Requests = append(slices.Clip(s.Requests), connections)
 	e.Client.Empty = len(s.Kinds) == 0
 	var settingsErr, err error
@@ -113,6 +116,9 @@ func (s Suite) explorer(t testing.TB) *explorer {
 func (s Suite) Explore(t *testing.T, named []string) {
 	t.Helper()
 	e := s.withLibraryBugs().explorer(t)
+	if built.IsUsersPackage() {
+		e.firstOfLibrary = len(s.KnownBad)
+	}
 	name := path.Join(built.TestPackageName(), sweep.Explore, e.client)
 	var discoveries []*discovery
 	if e.settings.Trials != "" || e.settings.ExploreBudget > 0 {
@@ -220,7 +226,7 @@ func (e *explorer) warmUp(r reporter, s *session, kinds []schedule.Kind) []*outc
 		for _, f := range o.failures {
 			if f.symptom == evidence.Stall && f.check.ID != check.ProducerCloses.ID && f.check.ID != check.ConsumerCloses.ID {
 				claim := fmt.Sprintf("a %s episode without faults passes", o.plan.Kind)
-				r.fail(o, f, f.check.Saying(claim).At(check.Required), f.cause)
+				r.fail(o, f, f.check.Saying(claim).At(check.Required), errors.New(f.cause))
 			}
 		}
 	}
@@ -290,10 +296,18 @@ func (s *search) screenFile(r reporter, dir, name string, budget time.Duration) 
 	r.requireBroker(s.driver)
 }
 
-// entry returns the entry of KnownBad that describes a failure, preferably one for the client's version.
-func (e *explorer) entry(f failure, plan schedule.Schedule) (found testenv.Combination, listed bool) {
+// entry returns the entry of KnownBad that accepts a failure. Only the user's own entries accept corrupted data.
+func (e *explorer) entry(f failure, plan schedule.Schedule) (testenv.Combination, bool) {
+	if f.symptom.CorruptsData() {
+		return e.entryAmong(e.firstOfLibrary, f, plan)
+	}
+	return e.entryAmong(len(e.KnownBad), f, plan)
+}
+
+// entryAmong returns the one of the first n entries that describes a failure, preferably one for the client's version.
+func (e *explorer) entryAmong(n int, f failure, plan schedule.Schedule) (found testenv.Combination, listed bool) {
 	text := f.cause + ": " + plan.String()
-	for i, bad := range e.KnownBad {
+	for i, bad := range e.KnownBad[:n] {
 		if bad.Check == f.check.ID && e.patterns[i].MatchString(text) {
 			found, listed = bad, true
 			if evidence.Combination(bad).Covers(e.Client.Client.Version()) {

@@ -1,0 +1,63 @@
+package pulsartest_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/apache/pulsar-client-go/pulsar"
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+)
+
+// ending records the message with which a case fails, and skips the test instead.
+type ending struct {
+	testing.TB
+	failure string
+}
+
+// ExpectsWarnings keeps the warnings of the case out of the output of go test.
+func (*ending) ExpectsWarnings()    {}
+func (*ending) Attr(string, string) {}
+func (e *ending) Failed() bool      { return e.failure != "" }
+
+func (e *ending) Fatal(args ...any) {
+	e.failure = fmt.Sprint(args...)
+	e.SkipNow()
+}
+
+func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
+	client := testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
+	entry := testenv.Combination{
+		Client: client.Version(), Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss, Open: "no public report was found",
+	}
+	printed := fmt.Sprintf(`Client.KnownBad: "reader-queue": {{Client: %q, Versions: ">=v0.9.0", Check: "consumer/complete", `+
+		`Symptom: testenv.Loss, Open: "no public report was found"}},`, client.Version())
+	for name, tt := range map[string]struct {
+		claim, check  string
+		symptom       testenv.Symptom
+		ofUser, fails bool
+		listed        []testenv.Combination
+	}{
+		"a user's loss":        {"reader-queue", entry.Check, testenv.Loss, true, true, nil},
+		"a user's listed loss": {"reader-queue", entry.Check, testenv.Loss, true, false, []testenv.Combination{entry}},
+		"our own loss":         {"reader-queue", entry.Check, testenv.Loss, false, false, nil},
+		"a user's stall":       {"closed-while-reconnecting", "broker/no-producer", testenv.Stall, true, false, nil},
+	} {
+		end := new(ending)
+		t.Run(name, func(t *testing.T) {
+			end.TB = t
+			c := testenv.Case{Name: "bus/" + tt.claim + "/bus", Broker: "pulsar", Client: client, NoFault: true, KnownBad: tt.listed}
+			env := testenv.New(hooks.Suite{TB: end}, c)
+			hooks.Of(env).Case.OfUser = tt.ofUser
+			env.Named(tt.check).Check("it holds", func(context.Context) error { return testenv.WithSymptom(tt.symptom, errors.New("no")) })
+		})
+		assert.Equal(t, tt.fails, end.Failed(), "%s: %s", name, end.failure)
+		if tt.fails {
+			assert.Contains(t, end.failure, printed)
+		}
+	}
+}
