@@ -21,6 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/sweep"
@@ -95,9 +96,9 @@ func newEnv(t testing.TB, c Case) *Env {
 	e.holder = newHolder(options, e.endIf)
 	e.holder.skip = e.Unsupported
 	e.leases = e.holder.leases
-	e.busy = busy.NewSet(e.scope, e.leases)
 	e.record = record.New(e.t, e.c, &e.settings, e.scope, e.leases)
 	e.judge = judge.New(e.t, e.c, &e.settings, e.scope, e.leases, &e.faults, e.record)
+	e.busy = busy.NewSet(e.scope, e.leases, e.judge.NoteCall)
 	*owners = hooks.Owners{
 		Env: privateEnv{e}, Test: e.t, Case: e.c, Settings: &e.settings,
 		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Judge: e.judge, Record: e.record,
@@ -194,20 +195,17 @@ func (e *Env) ByProfile(fast, full time.Duration) time.Duration {
 	return fast
 }
 
-// Go runs f on a goroutine that the Env waits for. Its context ends with the test.
+// Go runs f on a goroutine that the Env waits for. Its context ends with the test. A panic of f fails the case, as one of
+// the function of [Env.RunService] does.
 func (e *Env) Go(f func(ctx context.Context)) {
 	if f != nil {
-		e.judge.NoteActivity()
-		e.scope.Go(func() {
-			judge.RunGoroutine(e.Context(), f)
-			e.judge.NoteReturn(f)
-		})
+		service.Go(e.scope, e.judge, f)
 	}
 }
 
-// CloseAtEnd registers a client to be closed at the end, before the brokers are stopped. A close that does not return
-// within 10 s is logged and abandoned. A nil function is ignored. A probe may call CloseAtEnd too, so that the probe of
-// [Env.Witness] returns even if its client's Close hangs.
+// CloseAtEnd registers a client to be closed at the end, before the brokers are stopped. A close that has not returned
+// after 75 s fails the check client/closes. A nil function is ignored. A probe may call CloseAtEnd too, so that the probe
+// of [Env.Witness] returns even if its client's Close hangs.
 func (e *Env) CloseAtEnd(name string, closeClient func()) {
 	if closeClient != nil {
 		e.scope.CloseAtEnd(name, closeClient)
@@ -252,5 +250,6 @@ func (e *Env) cleanup() {
 	e.judge.Finish()
 	e.leases.HealAll(&e.faults)
 	e.scope.End(errors.New("the test has ended"))
+	e.judge.JudgeClosing()
 	e.endIf(e.judge.Conclude())
 }

@@ -22,7 +22,7 @@ func TestCaseSaysThatItWaitsForTheMemoryOfAnotherPackage(t *testing.T) {
 		rt := newEchoRuntime(t)
 		rt.machine.Memory = budget
 		second, _ = scenario(t, func(tb testing.TB) {
-			e := New(tb, Case{Shares: true})
+			e := withoutClient(tb, Case{Shares: true})
 			b := rt.start(e, "")
 			e.Inject(b.Cut()).Heal()
 			e.Recovers("the broker responds", time.Minute, responds(b))
@@ -39,7 +39,7 @@ func TestSecondClusterOfACaseStartsAlthoughMemoryIsShort(t *testing.T) {
 	rt := newEchoRuntime(t)
 	rt.machine.Memory = scheduler.Budget{Dir: t.TempDir(), Bytes: 500 << 20}
 	d, _ := scenario(t, func(tb testing.TB) {
-		e := New(tb, Case{})
+		e := withoutClient(tb, Case{})
 		rt.start(e, "first")
 		b := rt.start(e, "second")
 		e.Inject(b.Cut()).Heal()

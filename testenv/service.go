@@ -27,12 +27,6 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	if run == nil {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
-	requireRunning := func() {
-		e.t.Helper()
-		e.endIf(e.judge.RequireRunningService())
-	}
-	e.judge.BeforeEachFault(requireRunning)
-	e.judge.AtEnd(requireRunning)
 	return &Service{service.Start(e.scope, e.leases, e.record, e.judge, run)}
 }
 
@@ -53,9 +47,15 @@ func (s *Service) Redeploy() Fault {
 // Dependency stands for something that a handler needs, such as a database. [Env.Dependency] returns one.
 type Dependency struct{ state *service.Dependency }
 
-// Dependency returns a dependency that is up. name is for messages, such as "the database".
+// Dependency returns a dependency that is up. name is for messages, such as "the database". A service that retries
+// it without a pause fails the check retries/back-off.
 func (e *Env) Dependency(name string) *Dependency {
-	return &Dependency{&service.Dependency{Name: cmp.Or(name, "the dependency")}}
+	state := &service.Dependency{Name: cmp.Or(name, "the dependency")}
+	e.judge.AtEnd(func() {
+		e.t.Helper()
+		e.endIf(state.RequireBackOff(e.judge))
+	})
+	return &Dependency{state}
 }
 
 // Call returns an error while the dependency is down, and nil otherwise. Call it where the handler would use the real

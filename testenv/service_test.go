@@ -78,7 +78,7 @@ func TestServiceThatEndsWronglyFailsItsOwnCheck(t *testing.T) {
 		"it panics when it stops": {panicsAtStop, untilCanceled, returns, "not recovered", "client", []string{"the service panicked"}},
 		"it panics at the end":    {untilCanceled, panicsAtStop, returns, "not recovered", "client", []string{"the service panicked"}},
 		"it does not stop":        {hangs, untilCanceled, returns, "not recovered", "client", []string{hung, "the service waits in"}},
-		"it hangs at the end":     {untilCanceled, hangs, returns, "recovered", "", []string{"close the service", "the service waits in"}},
+		"it hangs at the end":     {untilCanceled, hangs, returns, "not recovered", "client", []string{hung, "the service waits in"}},
 		"a loss outweighs it":     {untilCanceled, fails, loses, "not recovered", "unknown", []string{"message 7 is lost"}},
 		"it does not start":       {fails, untilCanceled, returns, "environment", "", []string{"no such group", "no fault had been"}},
 	} {

@@ -61,14 +61,14 @@ func TestBrokerIsSharedUntilItIsHarmed(t *testing.T) {
 			t.Parallel()
 			rt := newEchoRuntime(t)
 			scenario(t, func(tb testing.TB) {
-				e := New(tb, shares)
+				e := withoutClient(tb, shares)
 				b := rt.start(e, "")
 				e.Inject(b.Cut()).Heal()
 				test.first(e, b)
 				e.Recovers("the client recovers", time.Minute, succeeds)
 			})
 			d, _ := scenario(t, func(tb testing.TB) {
-				e := New(tb, test.next)
+				e := withoutClient(tb, test.next)
 				b := rt.start(e, test.spec)
 				e.Inject(b.Cut()).Heal()
 				e.Recovers("the broker responds", time.Minute, responds(b))
@@ -88,7 +88,7 @@ func TestFailedConcurrentCasesNeitherProbeNorRetireTheCluster(t *testing.T) {
 		for range cases {
 			all.Go(func() {
 				d, _ := scenario(t, func(tb testing.TB) {
-					e := New(tb, Case{Concurrent: true})
+					e := withoutClient(tb, Case{Concurrent: true})
 					b := rt.start(e, "")
 					started.Done()
 					started.Wait()
@@ -126,7 +126,7 @@ func TestBrokerIsNobodysWhileSomethingOfTheTestIsLeftBehind(t *testing.T) {
 			defer close(release)
 			var e *Env
 			d, _ := scenario(t, func(tb testing.TB) {
-				e = New(tb, Case{})
+				e = withoutClient(tb, Case{})
 				e.scope.SetDeadline(time.Now().Add(2 * time.Second)) // this keeps the waits in cleanup short
 				leave(e, release)
 				e.Inject(harmless).Heal()
@@ -220,7 +220,7 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 			for i := range tests {
 				all.Go(func() {
 					d, panicked := scenario(t, func(tb testing.TB) {
-						e := New(tb, c)
+						e := withoutClient(tb, c)
 						b, leads := start(e)
 						brokers[i] = b
 						started.Done()
@@ -260,7 +260,7 @@ func TestTestsAtTheSameTimeHaveOneBrokerAndTheirOwnFaults(t *testing.T) {
 func addressesOf(t *testing.T, c Case, start func(e *Env) (*Broker, Probe)) (b *Broker) {
 	t.Helper()
 	d, panicked := scenario(t, func(tb testing.TB) {
-		e := New(tb, c)
+		e := withoutClient(tb, c)
 		var leads Probe
 		b, leads = start(e)
 		e.Inject(b.Cut()).Heal()

@@ -132,7 +132,7 @@ func ToDo(phase string) Probe {
 func (e *Env) beginWait(claim string, budget time.Duration, probe Probe) {
 	e.t.Helper()
 	e.endIf(checkWait(claim, budget, probe))
-	e.judge.WatchBusyLoops()
+	e.judge.WatchGoroutines()
 	e.healAfterStall()
 }
 

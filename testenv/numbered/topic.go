@@ -205,6 +205,7 @@ func (t *Topic) Append(n int) {
 // message's value, or its number as text. For a value that was never sent, Handled returns zero. Before the first fault,
 // such a value counts as a mistake in the case. Afterward, it fails [Topic.RequireHandled].
 func (t *Topic) Handled(value []byte) int {
+	hooks.Of(t.env).Judge.NoteWork()
 	t.used.Store(true)
 	number := t.form.Value(value)
 	if n := t.limit.findExcess(number); n != 0 {

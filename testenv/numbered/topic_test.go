@@ -248,7 +248,7 @@ func TestRebalanceOfAGroupThatBypassesTheLinksIsNotMet(t *testing.T) {
 	t.Parallel()
 	reported := map[string]string{}
 	t.Run("case", func(t *testing.T) {
-		env := testenv.New(attributes{t, reported}, concurrent)
+		env := testenv.New(skipping{attributes{t, reported}}, concurrent)
 		kafka := env.StartKafka(testenv.KafkaSpec{})
 		topic, group := env.UniqueName("orders"), env.UniqueName("other")
 		require.NoError(t, kafka.CreateTopic(env.Context(), topic, 1))
@@ -260,9 +260,9 @@ func TestRebalanceOfAGroupThatBypassesTheLinksIsNotMet(t *testing.T) {
 		require.NoError(t, err)
 		env.CloseAtEnd("the member", member.Close)
 		env.Inject(kafka.Rebalance(group)).Heal()
-		env.Recovers("the member reaches the broker", time.Minute, member.Ping)
+		env.Recovers("the member reaches the broker", 5*time.Second, member.Ping)
 	})
-	assert.Contains(t, reported["warnings"], "fault/met")
+	assert.Equal(t, "fault-not-met", reported["reason_kind"])
 }
 
 func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {

@@ -51,10 +51,13 @@ type Calls struct {
 }
 
 // run repeats call until ctx ends or an error is permanent. It waits for the last call to return.
-func (c *Calls) run(ctx context.Context, call poll.Probe) {
+func (c *Calls) run(ctx context.Context, call poll.Probe, noteSuccess func()) {
 	for ctx.Err() == nil {
 		if c.begin() {
 			err := callOnce(ctx, call)
+			if err == nil {
+				noteSuccess()
+			}
 			if !c.finish(err, ctx.Err() != nil) {
 				return
 			}

@@ -29,10 +29,15 @@ type Set struct {
 	scope   *scope.Scope
 	leases  *lease.Set
 	clients []*Client
+	// noteSuccess is called after each call that succeeds.
+	noteSuccess func()
 }
 
 // NewSet returns an empty set. Its clients end with life, and their traffic is observed on the links of leases.
-func NewSet(life *scope.Scope, leases *lease.Set) *Set { return &Set{scope: life, leases: leases} }
+// noteSuccess is called after each call that succeeds.
+func NewSet(life *scope.Scope, leases *lease.Set, noteSuccess func()) *Set {
+	return &Set{scope: life, leases: leases, noteSuccess: noteSuccess}
+}
 
 // All returns the clients in the order in which they were added.
 func (s *Set) All() []*Client { return s.clients }
@@ -107,7 +112,7 @@ func (s *Set) starter(open Open, calls *Calls, retire *func(context.Context)) fu
 		}
 		const mayBeSlow = true
 		calls.ObserveFromNow(mayBeSlow)
-		s.scope.Go(func() { calls.run(ctx, call) })
+		s.scope.Go(func() { calls.run(ctx, call, s.noteSuccess) })
 		started = true
 		return nil
 	}

@@ -262,6 +262,8 @@ func (j *Judge) witnessFor(f failure) *Witness {
 		return j.witness
 	case len(j.leases.All()) == 0 || j.faults.AnyActive() || f.Symptom != evidence.Stall:
 		return nil
+	case j.scope.Context().Err() != nil && j.Interrupted(nil) == "": // The test has ended.
+		return nil
 	}
 	return &Witness{Claim: "the readiness probe passes", Probe: Independent(j.leases.Ready), Only: "readiness"}
 }

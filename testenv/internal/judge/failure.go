@@ -128,6 +128,17 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	return nil
 }
 
+// failByAct fails a passing case with an error that shows an act of the client, so that no witness is needed. It does
+// nothing if err is nil.
+func (j *Judge) failByAct(id, claim string, err error) (end error) {
+	j.t.Helper()
+	if err == nil || !j.IsPassing() {
+		return nil
+	}
+	defer j.WithWitness("", nil)()
+	return j.Fail(Check{ID: id, Once: true}, claim, 0, err)
+}
+
 // addRoot completes and records a failure that no earlier one explains.
 func (j *Judge) addRoot(c Check, f failure) (end error) {
 	j.t.Helper()

@@ -23,6 +23,15 @@ func runProbe(ctx context.Context, probe poll.Probe) error { return probe(ctx) }
 // RunGoroutine calls the function of Env.Go, and marks its stack as [RunCall] does.
 func RunGoroutine(ctx context.Context, f func(context.Context)) { f(ctx) }
 
+// IsUsersPanic reports whether the goroutine is panicking in a function of [RunGoroutine] that is not the harness's. Call
+// it from a deferred function.
+func IsUsersPanic() bool {
+	_, panics := panicking.Where()
+	frames := ownFrames()
+	mark := slices.IndexFunc(frames, func(f runtime.Frame) bool { return f.Function == panicking.FunctionName(RunGoroutine) })
+	return panics && (mark <= 0 || !isHarness(frames[mark-1]))
+}
+
 // ErrCallHangs is the error of a busy client whose call is still in progress.
 var ErrCallHangs = errors.New("a call has not returned")
 

@@ -58,7 +58,9 @@ type Judge struct {
 	control                control
 	beforeEachFault, atEnd []func()
 	requests               requests
-	loops                  busyLoops
+	goroutines             goroutines
+	// leavesNodeDown says that the clean-up may not heal a fault, so a correct client may not finish its work.
+	leavesNodeDown bool
 
 	// probeBegan is when the latest probe of a wait was called.
 	probeBegan atomic.Pointer[time.Time]
@@ -100,14 +102,17 @@ func (j *Judge) AtEnd(step func()) { j.atEnd = append(j.atEnd, step) }
 // PrepareFault runs the checks that are due before a fault.
 func (j *Judge) PrepareFault() (end error) {
 	j.t.Helper()
-	j.WatchBusyLoops()
+	j.WatchGoroutines()
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
 	for _, step := range j.beforeEachFault {
 		step()
 	}
-	return nil
+	if j.faults.Latest() == nil {
+		j.goroutines.beforeFaults = j.census()
+	}
+	return j.RequireRunningService()
 }
 
 // RunFinalChecks runs the checks that end every case, before its faults are healed and its clients closed.
@@ -116,6 +121,7 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if _, panics := panicking.Where(); panics || !j.IsPassing() {
 		return nil
 	}
+	j.goroutines.loops.Close() // A deferred Close may make a loop spin from now on.
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
@@ -124,10 +130,16 @@ func (j *Judge) RunFinalChecks() (end error) {
 			step()
 		}
 	}
+	if end := j.RequireRunningService(); end != nil {
+		return end
+	}
 	if end := j.RequireRequests(j.faults.Clock.Start, j.Budget()); end != nil {
 		return end
 	}
-	if end := j.warnOfZombie(); end != nil {
+	if end := j.failByAct(evidence.RejoinsCheck, rejoinsClaim, j.zombie()); end != nil {
+		return end
+	}
+	if end := j.judgeBackOff(); end != nil {
 		return end
 	}
 	return j.judgeBusyLoops()
@@ -140,9 +152,9 @@ func (j *Judge) Finish() {
 		j.preserve()
 	}
 	j.judgeMeetings()
-	j.judgeSilence()
+	j.warnOfSilence()
 	j.warnBesideFailure()
-	j.judgeStrictness()
+	j.prepareClosing()
 	j.endControl()
 }
 

@@ -14,8 +14,11 @@ import (
 // JudgesClient reports whether each fault must be seen to affect the client. That applies to a case with a client and a
 // broker, but not to a suite, which has its own rules.
 func (j *Judge) JudgesClient() bool {
-	return !j.c.OfSuite && !j.c.Client.IsNone && len(j.leases.All()) > 0
+	return j.hasClient() && len(j.leases.All()) > 0
 }
+
+// hasClient reports whether the case has a client under test, and no suite that checks it.
+func (j *Judge) hasClient() bool { return !j.c.OfSuite && !j.c.Client.IsNone }
 
 // IsCutOff reports whether an active fault leaves the client no broker to connect to.
 func (j *Judge) IsCutOff() bool { return j.faults.AnyActive() && j.leases.IsUnreachable() }
@@ -24,9 +27,8 @@ func (j *Judge) IsCutOff() bool { return j.faults.AnyActive() && j.leases.IsUnre
 // faults were applied at the proxies, and no client used them.
 func (j *Judge) isBypassed() bool {
 	hitsMoreThanLinks := j.faults.Any(func(i *lifecycle.Injection) bool { return !i.OfLinks })
-	isClientCase := !j.c.OfSuite && !j.c.Client.IsNone
 	hadOnlyLinkFaults := !j.faults.AnyActive() && !hitsMoreThanLinks
-	return isClientCase && hadOnlyLinkFaults && j.leases.SeemsBypassed()
+	return j.hasClient() && hadOnlyLinkFaults && j.leases.SeemsBypassed()
 }
 
 // MeetLimit is how long a client that is in use gets to notice a fault. It covers three heartbeats of a Kafka consumer.

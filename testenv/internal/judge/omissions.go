@@ -4,6 +4,8 @@ import (
 	"sync"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // omissions holds what the checks of a test have left out. A probe may add to it.
@@ -27,7 +29,8 @@ func (j *Judge) Omissions() evidence.Omissions {
 	return j.omissions.all
 }
 
-// NotChecked records that a check is skipped, and why. The result names it. Any goroutine may call NotChecked.
+// NotChecked records that a check is skipped, and why. The result names it, and go test prints it for a
+// user's case. Any goroutine may call NotChecked.
 func (j *Judge) NotChecked(id, why string) {
 	j.t.Helper()
 	j.omissions.add(evidence.Omission{Check: id, Reason: why})
@@ -63,4 +66,10 @@ func (j *Judge) reportOmissions() {
 	}
 	j.record.AttrJSON(evidence.OmissionsAttr, all)
 	j.record.Say("unchecked", "%v", all)
+	// The cases of this repository skip checks on purpose, and faultgate lists those.
+	if skips := seq.Filter(all, evidence.Omission.IsSkip); len(skips) > 0 && !j.t.Failed() && built.IsUsersPackage() {
+		x := evidence.Explanation{Headline: "not every check has run"}
+		x.Add("unchecked", evidence.Omissions(skips).String())
+		j.record.ShowWarning(x)
+	}
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // ThenAdvice is the hint for a case whose Then function has waited for the client.
@@ -238,10 +237,9 @@ func (j *Judge) recordRecovery(r Reading, hasOwnClock bool) {
 	clock.Record(r.Claim, took, r.Limit)
 }
 
-// judgeSilence checks that a passing case has seen its client use the broker since the last fault was over. Silence is
-// only a warning, because it is correct in a case that requires nothing but Close or an error. A case that claims a
-// recovery which the client's traffic does not prove ends as environment.
-func (j *Judge) judgeSilence() {
+// warnOfSilence warns of a case that passes although its client has not used the broker since the last fault was over.
+// That is correct in a case that only requires Close or an error, and for a client that has nothing more to send.
+func (j *Judge) warnOfSilence() {
 	j.t.Helper()
 	hasRecovered := j.faults.Clock.Tightest.Budget > 0
 	neverOver := j.faults.AwaitsHealing() || (j.IsCutOff() && !hasRecovered)
@@ -249,26 +247,20 @@ func (j *Judge) judgeSilence() {
 		return
 	}
 	confirm := j.confirmation(lifecycle.ReportedRecovery{})
-	if missing := confirm(); missing != nil {
-		j.warnOfSilence(missing)
+	missing := confirm()
+	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
+	if missing == nil && hasRecovered {
+		missing = j.unseenRecovery()
+		hint = "check the messages with a numbered topic"
+	}
+	if missing == nil {
 		return
 	}
-	if !hasRecovered {
-		return
-	}
-	if unseen := j.unseenRecovery(); unseen != nil {
-		reason := fmt.Sprintf("%v, so the case proves no recovery; check the messages with a numbered topic", unseen)
-		j.recordEnding(verdict.Environment(evidence.RecoveryNotSeen, reason))
-	}
-}
-
-func (j *Judge) warnOfSilence(missing error) {
-	j.t.Helper()
 	const claim = "the client works with the broker again"
 	j.addWarning(evidence.FailedCheck{
 		Check: evidence.RecoverySeenCheck, Symptom: evidence.Violation, Warning: true, Claim: claim,
 		Reason: fmt.Sprintf("%s: %v", claim, missing),
 		Fault:  j.faults.Recovering().Name, Expected: claim, Observed: missing.Error() + ", so the case proves no recovery",
-		Responsible: "the case", Hint: "that is expected if the case only requires Close or an error; otherwise " + awaitResponse,
+		Responsible: "the case", Hint: hint,
 	})
 }

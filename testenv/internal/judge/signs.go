@@ -44,6 +44,8 @@ func Unexplained(why string, err error) error { return WithSigns(verdict.Signs{U
 // circumstances are what the rules need to know about a case and its faults.
 type circumstances struct {
 	ofSuite bool
+	// hasNoClient says that the case has no client under test.
+	hasNoClient bool
 	// mixesClients says that the links also carry the requests of other cases.
 	mixesClients bool
 	// mayReplay says that a fault may have made the broker forget acknowledgements.
@@ -60,6 +62,7 @@ type circumstances struct {
 func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs {
 	c := circumstances{
 		ofSuite:           j.c.OfSuite,
+		hasNoClient:       j.c.Client.IsNone,
 		mixesClients:      j.c.Generated().MixesClients,
 		mayReplay:         j.faults.MayForget() || !j.faults.AreKnown(),
 		awaitsHealing:     j.faults.AwaitsHealing(),
@@ -126,6 +129,10 @@ func (c circumstances) signsOfStall(f failure, r tally.Reading, w tally.Window) 
 		s.Unexplained = r.Rejection(w)
 	default:
 		s.Unexplained = cmp.Or(r.Rejection(w), r.Throttling(w), r.Silence(w))
+	}
+	wasNeverAsked := !r.Unreadable && r.Polled(w.Now).IsZero() && s.Unexplained == ""
+	if c.hasNoClient && f.component == "consumer" && wasNeverAsked {
+		s.CaseOmission = "the links have seen no consumer ask the broker for a message"
 	}
 	// A suite's witness reads the log without joining the client's group, so it cannot show that the group works.
 	awaitsMessages := c.ofSuite && (f.Check == "consumer/resumes" || f.Check == "service/resumes")

@@ -98,3 +98,24 @@ func TestOverdueCommitsAccuseAGroupOnlyIfTheFetchesAreItsOwn(t *testing.T) {
 		assert.Equal(t, verdict.Signs{Omission: tt.want}, signsOfDebt(tt.streams), name)
 	}
 }
+
+func TestBrokerThatWasNeverAskedForAMessageIsNotBlamed(t *testing.T) {
+	now := time.Now()
+	heartbeat := tally.Entry{Kind: tally.Kind{Name: "HEART_BEAT", Role: tally.Heartbeat}, Asked: now, Succeeded: now}
+	pull := tally.Entry{Kind: tally.Kind{Name: "PULL_MESSAGE", Role: tally.Receive}, Asked: now, Succeeded: now}
+	for name, tt := range map[string]struct {
+		component string
+		reading   tally.Reading
+		want      evidence.Blame
+	}{
+		"the consumer never asks":     {"consumer", tally.Reading{Entries: []tally.Entry{heartbeat}}, evidence.Unknown},
+		"the consumer asks":           {"consumer", tally.Reading{Entries: []tally.Entry{heartbeat, pull}}, evidence.Broker},
+		"the links cannot read it":    {"consumer", tally.Reading{Unreadable: true}, evidence.Broker},
+		"the check is not a consumer": {"producer", tally.Reading{Entries: []tally.Entry{heartbeat}}, evidence.Broker},
+	} {
+		f := failure{component: tt.component}
+		f.Symptom = evidence.Stall
+		signs := circumstances{hasNoClient: true}.signs(f, tt.reading, tally.Window{Now: now})
+		assert.Equal(t, tt.want, verdict.Blame(verdict.FailedWait{Signs: signs}).AtFault, name)
+	}
+}

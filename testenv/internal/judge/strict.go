@@ -12,6 +12,7 @@ import (
 // ownChecks are the checks that the judge adds to every case.
 var ownChecks = []string{
 	evidence.FaultMetCheck, evidence.RecoverySeenCheck, evidence.RequestsCheck, evidence.RejoinsCheck, evidence.BusyLoopCheck, commits.ID,
+	evidence.BackOffCheck, evidence.BoundedCheck, evidence.ClosesCheck, serviceStopsCheck,
 }
 
 // strictness holds the checks that may neither warn nor be skipped.
@@ -33,9 +34,6 @@ func (j *Judge) MakeStrict(ids ...string) (end error) {
 		if err := (Check{ID: id}).Validate(); err != nil {
 			return err
 		}
-	}
-	if slices.Contains(ids, evidence.BusyLoopCheck) && !j.hasClientCode() {
-		return evidence.Environmentf(evidence.BadScenario, "ForbidBusyLoops needs a Case.Client that is a Go library or a wrapper")
 	}
 	j.strictness.isTotal = j.strictness.isTotal || len(ids) == 0
 	j.strictness.ids = append(j.strictness.ids, ids...)

@@ -52,7 +52,7 @@ func (j *Judge) hasWarned(id string) bool {
 	return slices.ContainsFunc(j.warnings, func(w evidence.FailedCheck) bool { return w.Check == id })
 }
 
-// warnBesideFailure adds the warnings that the final checks would have given, as far as they need no wait. The failure
+// warnBesideFailure adds as warnings what the final checks would have found, as far as they need no wait. The failure
 // has prevented those checks, but such a warning often names its cause.
 func (j *Judge) warnBesideFailure() {
 	j.t.Helper()
@@ -68,5 +68,5 @@ func (j *Judge) warnBesideFailure() {
 		}
 	}
 	warn(evidence.RejoinsCheck, rejoinsClaim, j.zombie())
-	warn(evidence.BusyLoopCheck, noBusyLoopClaim, busyLoopError(j.loops.own.Found(), nil))
+	warn(evidence.BusyLoopCheck, noBusyLoopClaim, j.busyLoopError())
 }

@@ -10,19 +10,8 @@ import (
 
 const rejoinsClaim = "a rejected member rejoins its group"
 
-// warnOfZombie warns of a member that has kept working with a rejected generation, even if it has rejoined since.
-func (j *Judge) warnOfZombie() (end error) {
-	j.t.Helper()
-	err := j.zombie()
-	if err == nil || !j.IsPassing() {
-		return nil
-	}
-	defer j.WithWitness("", nil)()
-	_, end = j.Report(Check{ID: evidence.RejoinsCheck, Advisory: true}, rejoinsClaim, err)
-	return end
-}
-
-// zombie describes the requests of a member that has kept a rejected generation. It returns nil if there is none.
+// zombie describes the requests of a member that has kept a rejected generation, even if it has rejoined since. It
+// returns nil if there is none.
 func (j *Judge) zombie() error {
 	use := j.leases.Tally().Read().Stale
 	if !j.JudgesClient() || !use.IsPersistent() {

@@ -92,6 +92,9 @@ func (s *Set) ReadsDefaultTLS(configs ...map[string]string) bool {
 func (s *Set) Watch(hit *Selection) func() lifecycle.Reading {
 	return func() lifecycle.Reading {
 		r := lifecycle.Reading{All: s.ClientCounts(), Traffic: s.Meter().Traffic(), Published: s.Tally().Sent(), At: time.Now()}
+		for _, l := range s.Links() {
+			r.Connections += l.Open()
+		}
 		r.Hit = r.All
 		if hit != nil {
 			r.Hit = hit.ClientCounts()

@@ -18,54 +18,34 @@ func TestBusyLoopShowsInACase(t *testing.T) {
 	const check, where = `\[check goroutines/no-busy-loop\]`, `last seen in spintest.\(\*Buffer\).Reserve at spintest.go`
 	runRows(t,
 		row{
-			name: "a call loops during the outage",
-			run:  looping{}.run,
-			says: patterns("warning", check, "a call of spintest", where, "ForbidBusyLoops"),
+			name:    "a call loops during the outage",
+			run:     looping{}.run,
+			atFault: "client",
+			says:    patterns(check, "a call of spintest", where),
 		},
 		row{
-			name:    "the case forbids that",
-			run:     looping{forbids: true}.run,
+			name:    "a goroutine loops from then on",
+			run:     looping{start: (*spintest.Buffer).ReserveInBackground}.run,
 			atFault: "client",
 			says:    patterns(check, where),
 		},
 		row{
-			name: "a goroutine loops from then on",
-			run:  looping{start: (*spintest.Buffer).ReserveInBackground}.run,
-			says: patterns("warning", check, where),
-		},
-		row{
-			name:  "the loop may be the case's",
-			run:   looping{start: reserveInHandler}.run,
-			omits: patterns("warning"),
-		},
-		row{
-			name:    "the case forbids that too",
-			run:     looping{start: reserveInHandler, forbids: true}.run,
-			atFault: "unknown",
-			says:    patterns(check, "the case's call of"),
-		},
-		row{
-			name:  "the case sends without a pause",
-			run:   sendsWithoutAPause,
-			omits: patterns("warning"),
+			name:    "the case sends without a pause",
+			run:     sendsWithoutAPause,
+			atFault: "client",
+			says:    patterns(check, "sendsWithoutAPause"),
 		},
 	)
 }
 
-func reserveInHandler(b *spintest.Buffer) { b.Handle(func() { b.Reserve() }) }
-
 // looping is a case whose client's buffer is full from the fault on.
 type looping struct {
 	// start starts a loop that outlasts the fault. With nil, the calls of the busy client loop until the fault is over.
-	start   func(*spintest.Buffer)
-	forbids bool
+	start func(*spintest.Buffer)
 }
 
 func (l looping) run(t testing.TB) {
 	env := testenv.Incident(t, "", testenv.Client{Module: spintest.Module, Symbol: (*spintest.Buffer).Close}, concurrent)
-	if l.forbids {
-		env.ForbidBusyLoops()
-	}
 	k := env.StartKafka(testenv.KafkaSpec{})
 	var ofCalls, ofOthers spintest.Buffer
 	env.CloseAtEnd("the buffer", ofOthers.Close)

@@ -132,8 +132,8 @@ type Reading struct {
 	Polled time.Time
 	// Hit holds the counters of the links to the fault's target nodes, and All those of every broker of the test.
 	Hit, All link.Clients
-	// Open is the number of open connections on the links that Hit counts.
-	Open int
+	// Open is the number of open connections on the links that Hit counts, and Connections that on all links.
+	Open, Connections int
 	// BehindOthers says that clients reach those nodes only through other nodes.
 	BehindOthers bool
 	// BusyClients counts the clients of Env.Busy, and FailedCalls and SlowCalls count their calls.

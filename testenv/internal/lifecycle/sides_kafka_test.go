@@ -388,9 +388,10 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 			says: patterns("commits is not checked: the group"),
 		},
 		row{
-			name: "a member keeps its rejected generation",
-			run:  zombieMember{keeps: 10 * time.Second}.run,
-			says: patterns(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`),
+			name:    "a member keeps its rejected generation",
+			run:     zombieMember{keeps: 10 * time.Second}.run,
+			atFault: "client",
+			says:    patterns(zombie, `sent OffsetCommit \d+ times in \d+s with a generation that the broker had rejected`),
 		},
 		row{
 			name:  "a member drops its rejected generation soon",
@@ -398,14 +399,7 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 			omits: patterns(zombie),
 		},
 		row{
-			name:    "a strict case forbids that",
-			run:     zombieMember{keeps: 10 * time.Second, isStrict: true}.run,
-			atFault: "client",
-			says:    patterns(zombie),
-			omits:   patterns(`\(warning\)`),
-		},
-		row{
-			name:    "the warning stays beside a failure",
+			name:    "it is named beside another failure",
 			run:     zombieMember{keeps: 10 * time.Second, fails: true}.run,
 			atFault: "unknown",
 			says:    patterns(`also: +zombie member \(warning\).*stop handling the buffered ones`),
@@ -434,15 +428,12 @@ func topicIsQuiet(commits bool) func(testing.TB) {
 
 // zombieMember is a case whose member commits with its first generation for some time after its eviction.
 type zombieMember struct {
-	keeps           time.Duration
-	isStrict, fails bool
+	keeps time.Duration
+	fails bool
 }
 
 func (z zombieMember) run(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
-	if z.isStrict {
-		env.Strict("consumer/rejoins")
-	}
 	k := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, k, numbered.Spec{Repeats: true})
 	var first int32

@@ -21,6 +21,8 @@ type BusyLoops struct {
 	// found describes the functions whose score reached busySamples.
 	found   map[string]string
 	excused bool
+	// isClosed says that only the functions that have a score can gain further points.
+	isClosed bool
 }
 
 // Excuse discards all samples, also later ones. The goroutines of a retry storm are running in some
@@ -54,11 +56,29 @@ func (b *BusyLoops) Sample(running map[string]string) {
 		}
 	}
 	for function, innermost := range running {
+		if b.isClosed && b.scores[function] == 0 {
+			continue
+		}
 		b.scores[function]++
 		if b.scores[function] >= busySamples {
 			b.found[function] = fmt.Sprintf("%s (last seen in %s)", function, innermost)
 		}
 	}
+}
+
+// Forget resets the scores of the functions that have done work, which explains why they were running.
+func (b *BusyLoops) Forget(hasWorked func(function string) bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	maps.DeleteFunc(b.scores, func(function string, _ int) bool { return hasWorked(function) })
+}
+
+// Close limits the further samples to the functions that are suspects now.
+func (b *BusyLoops) Close() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.isClosed = true
+	maps.DeleteFunc(b.scores, func(_ string, score int) bool { return score <= 1 })
 }
 
 // Has reports whether a sampled function or instance is in a busy loop.

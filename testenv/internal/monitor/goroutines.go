@@ -154,8 +154,8 @@ func (o Owner) RunningInstances(profile string) map[string]string {
 }
 
 // Census returns the number of the owner's goroutines for each entry function.
-func (o Owner) Census(profile string) map[string]int {
-	counts := map[string]int{}
+func (o Owner) Census(profile string) Census {
+	counts := Census{}
 	for _, s := range o.Stacks(profile) {
 		counts[s.Function] += s.count
 	}

@@ -1,6 +1,7 @@
 package monitor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -31,6 +32,8 @@ type Window struct {
 	RoundTrip time.Duration
 	// Extends says that the previous window looked like a loop.
 	Extends bool
+	// Unit names the attempts. Empty means "connections and requests".
+	Unit string
 }
 
 func (w Window) isStorm() bool { return w.Attempts > w.Limit }
@@ -38,7 +41,8 @@ func (w Window) isStorm() bool { return w.Attempts > w.Limit }
 // NoStorm returns an error if the client has exceeded the limit.
 func (w Window) NoStorm(context.Context) error {
 	if w.isStorm() {
-		return fmt.Errorf("%d connections and requests in %v; the limit is %d", w.Attempts, w.Took.Round(time.Millisecond), w.Limit)
+		unit := cmp.Or(w.Unit, "connections and requests")
+		return fmt.Errorf("%d %s in %v; the limit is %d", w.Attempts, unit, w.Took.Round(time.Millisecond), w.Limit)
 	}
 	return nil
 }

@@ -29,6 +29,8 @@ type Scope struct {
 	work   sync.WaitGroup
 	// hasLeftovers means that a goroutine, or the function that closes a client, has not returned.
 	hasLeftovers bool
+	// abandoned has the closes that did not return within closeLimit.
+	abandoned []Closing
 	// deadline is the deadline of go test, or zero. alarm cancels the context shortly before it.
 	deadline time.Time
 	alarm    *time.Timer
@@ -39,8 +41,27 @@ type Scope struct {
 }
 
 type closer struct {
-	name  string
-	close func()
+	name      string
+	close     func()
+	isService bool
+}
+
+// Closing is a call that closes a client or stops a service.
+type Closing struct {
+	Name      string
+	IsService bool
+	Began     time.Time
+	done      chan struct{}
+}
+
+// HasReturned reports whether the call has ended.
+func (c Closing) HasReturned() bool {
+	select {
+	case <-c.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // New returns a scope that reports each step of its clean-up. helper is the Helper method of the test, if there is one.
@@ -65,13 +86,22 @@ func (s *Scope) Pause(d time.Duration) bool { return poll.Sleep(s.ctx, d) }
 // CloseAtEnd registers a client to be closed when the scope ends. If the scope has already ended, which can happen to an
 // abandoned probe, the client is closed immediately.
 func (s *Scope) CloseAtEnd(name string, closeClient func()) {
+	s.add(closer{name: name, close: closeClient})
+}
+
+// StopAtEnd is like [Scope.CloseAtEnd], for an instance of a service.
+func (s *Scope) StopAtEnd(name string, stop func()) {
+	s.add(closer{name: name, close: stop, isService: true})
+}
+
+func (s *Scope) add(c closer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.isOver {
-		go closeClient()
+		go c.close()
 		return
 	}
-	s.closers = append(s.closers, closer{name, closeClient})
+	s.closers = append(s.closers, c)
 }
 
 // CloseClients closes the registered clients in reverse order, and forgets them.
@@ -84,8 +114,20 @@ func (s *Scope) CloseClients() {
 	s.mu.Unlock()
 	slices.Reverse(closers) // With slices.Backward, the loop body would be a stack frame that is not marked as a test helper.
 	for _, c := range closers {
-		s.await("close "+c.name, func() { RunClose(c.close) })
+		call := Closing{Name: c.name, IsService: c.isService, Began: time.Now(), done: make(chan struct{})}
+		s.await("close "+c.name, func() {
+			defer close(call.done)
+			RunClose(c.close)
+		})
+		if !call.HasReturned() {
+			s.abandoned = append(s.abandoned, call)
+		}
 	}
+}
+
+// Unclosed returns the calls of [Scope.CloseClients] that are still running.
+func (s *Scope) Unclosed() []Closing {
+	return slices.DeleteFunc(slices.Clone(s.abandoned), Closing.HasReturned)
 }
 
 // RunClose closes a client. Its stack frame identifies that call in a goroutine profile.
@@ -144,6 +186,9 @@ func (s *Scope) StopAlarm() {
 		s.alarm.Stop()
 	}
 }
+
+// IsOutOfTime reports whether the rest of the clean-up needs the time that is left until the deadline of go test.
+func (s *Scope) IsOutOfTime() bool { return !s.deadline.IsZero() && time.Until(s.deadline) < maxGrace }
 
 // Cap shortens a limit of the clean-up, so that the later steps also have time before the deadline.
 func (s *Scope) Cap(limit time.Duration) time.Duration {

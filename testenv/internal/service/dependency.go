@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 )
 
 // Dependency is something that a handler calls, and that can be down. It is safe for concurrent use.
@@ -15,10 +18,61 @@ type Dependency struct {
 	Name string
 	// down is nil while the dependency is up.
 	down atomic.Pointer[outage]
+
+	mu      sync.Mutex
+	outages []*outage
 }
 
+// A service may call the dependency once for each message of a batch before it pauses. So only the calls beyond maxBatch
+// count as retries, until no call arrives for minPause.
+const (
+	maxBatch = 10_000
+	minPause = 5 * time.Millisecond
+)
+
 // outage counts the calls that one injection has failed.
-type outage struct{ failed atomic.Int64 }
+type outage struct {
+	failed atomic.Int64
+
+	mu            sync.Mutex
+	began, latest time.Time
+	// streak counts the calls since the latest pause.
+	streak, retries int
+}
+
+func (o *outage) noteCall() {
+	o.failed.Add(1)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := time.Now()
+	if now.Sub(o.latest) >= minPause {
+		o.streak = 0
+	}
+	o.latest = now
+	o.streak++
+	if o.streak > maxBatch {
+		o.retries++
+	}
+}
+
+func (o *outage) countRetries() (retries int, took time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.retries, max(0, o.latest.Sub(o.began))
+}
+
+// RequireBackOff checks that the callers have paused between their retries in each outage.
+func (d *Dependency) RequireBackOff(j *judge.Judge) (end error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, o := range d.outages {
+		retries, took := o.countRetries()
+		if end := j.RequireBackOffOfCalls(d.Name+" is down", retries, took); end != nil {
+			return end
+		}
+	}
+	return nil
+}
 
 // Call returns an error while the dependency is down.
 func (d *Dependency) Call() error {
@@ -26,7 +80,7 @@ func (d *Dependency) Call() error {
 	if o == nil {
 		return nil
 	}
-	o.failed.Add(1)
+	o.noteCall()
 	return errors.New(d.Name + " is down")
 }
 
@@ -36,11 +90,14 @@ func (d *Dependency) Down() fault.Steps {
 	latest.Store(new(outage))
 	return fault.Steps{
 		Apply: func(context.Context) error {
-			o := new(outage)
+			o := &outage{began: time.Now()}
 			if !d.down.CompareAndSwap(nil, o) {
 				return fmt.Errorf("%s is down already: heal that fault first", d.Name)
 			}
 			latest.Store(o)
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.outages = append(d.outages, o)
 			return nil
 		},
 		Proof: func(context.Context) error {

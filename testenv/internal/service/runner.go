@@ -72,7 +72,7 @@ func (r *Runner) start() {
 		r.serve(i.ctx)
 	}()
 	<-running
-	r.scope.CloseAtEnd("the service", func() { r.finish(i) })
+	r.scope.StopAtEnd("the service", func() { r.finish(i) })
 }
 
 // serve calls the service's function, and tells the judge if it panics or returns too early.

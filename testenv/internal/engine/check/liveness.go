@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 )
 
 // The usual limits. A wait fails when the client has made no progress for this long, so a slow client passes.
@@ -12,8 +13,7 @@ const (
 	ProducerLimit = 45 * time.Second
 	// ConsumerLimit lets a rebalance wait for a lost member: 45 to 60 s with default settings.
 	ConsumerLimit = 75 * time.Second
-	// LingerLimit lets a request that was pending at Close time out (30 s by default), and its back-off end.
-	LingerLimit = 75 * time.Second
+	LingerLimit   = monitor.LingerLimit
 )
 
 // BeforeFault ends the texts of the checks of a client's start. A claim without a fault leaves it out.
@@ -216,7 +216,7 @@ var (
 		Doc: "An unordered RocketMQ remoting consumer reads the replica while the master is down (in `master-killed`).",
 	})
 	RetriesBackOff = define(Check{
-		ID: "retries/back-off", Level: Expected, Text: "the client backs off between retries", Needs: []string{"retries/back-off"},
+		ID: evidence.BackOffCheck, Level: Expected, Text: "the client backs off between retries", Needs: []string{evidence.BackOffCheck},
 		Act: storms,
 		Doc: "During a fault, each producer and consumer makes at most 100 connections and lookups a second, " +
 			"plus 5 for each of the first four records of a call.",
@@ -231,7 +231,7 @@ var (
 // The checks of what a client holds and leaves behind.
 var (
 	ClientCloses = define(Check{
-		ID: "client/closes", Level: Expected, Text: "the client closes", Limit: LingerLimit,
+		ID: evidence.ClosesCheck, Level: Expected, Text: "the client closes", Limit: LingerLimit,
 		Act: hangs,
 		Doc: "The functions given to `CloseAtEnd` return.",
 	})
@@ -260,7 +260,7 @@ var (
 		Doc:     "Open connections do not add up over restarts (in `repeated-restarts`).",
 	})
 	ResourcesBounded = define(Check{
-		ID:      "resources/bounded",
+		ID:      evidence.BoundedCheck,
 		Level:   Expected,
 		Text:    "no connections or goroutines pile up",
 		Limit:   LingerLimit,

@@ -89,7 +89,7 @@ func (r *Run) fewerConnections(limit int) Goal {
 const pileUpRounds = 8
 
 // resources counts the client's goroutines by entry function, and its connections until it closes them.
-func (r *Run) resources() map[string]int {
+func (r *Run) resources() monitor.Census {
 	counts := r.shared.Owner.Census(r.instruments.Profile())
 	_, open := r.instruments.ConnectionCounts()
 	held := r.instruments.HeldSockets()
@@ -118,11 +118,9 @@ func withoutPileUp(n int, steps ...Step) Step {
 			var found []string
 			now := r.resources()
 			total := 0
-			for _, name := range slices.Sorted(maps.Keys(now)) {
-				if now[name] >= base[name]+rounds {
-					found = append(found, fmt.Sprintf("%s (%d, then %d)", name, base[name], now[name]))
-					total += now[name]
-				}
+			for _, kind := range now.Grown(base, rounds) {
+				found = append(found, now.DescribeGrowth(base, kind))
+				total += now[kind]
 			}
 			return total, check.Listing(fmt.Sprintf("grown over %d outages", rounds), found)
 		}

@@ -1,4 +1,4 @@
-// Package spintest stands for a client library with a busy loop. Tests cannot have that loop themselves, because the
+// Package spintest stands for a client library with a busy loop or a leak. Tests cannot have those themselves, because the
 // monitor tells a client's code from a test's.
 package spintest
 
@@ -32,4 +32,27 @@ func (b *Buffer) Handle(handler func()) { b.workers.Go(func() { handler() }) }
 func (b *Buffer) Close() {
 	b.IsFull.Store(false)
 	b.workers.Wait()
+}
+
+// Client has a goroutine until it is closed.
+type Client struct {
+	// Close ends that goroutine. It may be called again.
+	Close func()
+}
+
+// Open returns a client whose goroutine has started.
+func Open() *Client {
+	events := make(chan struct{})
+	go serve(events)
+	events <- struct{}{}
+	return &Client{Close: sync.OnceFunc(func() {
+		events <- struct{}{}
+		<-events
+	})}
+}
+
+func serve(events chan struct{}) {
+	defer close(events)
+	<-events
+	<-events
 }

@@ -1,0 +1,275 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor/spintest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// requireCheck requires that a case has failed one check with the client at fault, or has passed if id is empty.
+func (d *double) requireCheck(t *testing.T, id string) {
+	t.Helper()
+	if id == "" {
+		d.requireVerdict(t, "recovered")
+		assert.False(t, d.Failed(), d.text())
+		return
+	}
+	d.requireVerdict(t, "not recovered")
+	assert.True(t, d.Failed())
+	assert.Contains(t, d.text(), "[check "+id+"]")
+	assert.Equal(t, "client", d.attrs["at_fault"], d.text())
+}
+
+func TestCloseThatHangsAtTheEndFailsTheCase(t *testing.T) {
+	closesIn := func(d time.Duration) func(*Env) {
+		return func(e *Env) { e.CloseAtEnd("the consumer", func() { time.Sleep(d) }) }
+	}
+	stopsIn := func(d time.Duration) func(*Env) {
+		return func(e *Env) {
+			e.RunService(func(ctx context.Context) error { <-ctx.Done(); time.Sleep(d); return nil })
+		}
+	}
+	down := harmless
+	down.endsUnhealed = true
+	for name, tt := range map[string]struct {
+		c     Case
+		steps func(*Env)
+		check string
+	}{
+		"Close hangs":         {steps: closesIn(10 * time.Minute), check: "client/closes"},
+		"Close is slow":       {steps: closesIn(time.Minute)},
+		"the service hangs":   {steps: stopsIn(time.Minute), check: "service/closes"},
+		"the service is slow": {steps: stopsIn(25 * time.Second)},
+		"no client is tested": {c: Case{Client: NoClient}, steps: closesIn(10 * time.Minute)},
+		"the broker stays down": {steps: func(e *Env) {
+			closesIn(10 * time.Minute)(e)
+			e.Inject(down.Lasting())
+		}},
+		"a later Close ends it": {steps: func(e *Env) {
+			closed := make(chan struct{})
+			e.CloseAtEnd("the client", func() { close(closed) })
+			e.CloseAtEnd("its consumer", func() { <-closed })
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			timedScenario(t, func(tb testing.TB) {
+				e := New(tb, tt.c)
+				e.Inject(harmless).Heal()
+				tt.steps(e)
+				e.Recovers("it works", time.Minute, succeeds)
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+func TestKnownHangOfCloseCanBeListed(t *testing.T) {
+	d := timedScenario(t, func(tb testing.TB) {
+		e := New(tb, Case{KnownBad: []Combination{{Check: "client/closes", Symptom: Stall, Open: "on purpose"}}})
+		e.CloseAtEnd("the consumer", func() { time.Sleep(10 * time.Minute) })
+		e.Inject(harmless).Heal()
+		e.Recovers("it works", time.Minute, succeeds)
+	})
+	d.requireVerdict(t, "not recovered")
+	assert.True(t, d.Skipped() && !d.Failed(), d.text())
+}
+
+func TestDependencyMustBeRetriedWithAPause(t *testing.T) {
+	for name, tt := range map[string]struct {
+		workers, batch int
+		pause          time.Duration
+		check          string
+	}{
+		"no pause":                     {workers: 1, batch: 1_000, pause: time.Millisecond, check: "retries/back-off"},
+		"no pause, and slow logging":   {workers: 1, batch: 50, pause: time.Millisecond, check: "retries/back-off"},
+		"a short pause":                {workers: 1, batch: 1, pause: 10 * time.Millisecond},
+		"a large batch before a pause": {workers: 1, batch: 5_000, pause: 10 * time.Millisecond},
+		"a pool":                       {workers: 100, batch: 1, pause: 10 * time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// The virtual clock only advances in a sleep, so a millisecond stands for the time that the calls take.
+			timedScenario(t, func(tb testing.TB) {
+				e := New(tb, Case{})
+				db := e.Dependency("the database")
+				for worker := range tt.workers {
+					e.Go(func(ctx context.Context) {
+						time.Sleep(time.Duration(worker) * tt.pause / time.Duration(tt.workers))
+						for poll.Sleep(ctx, tt.pause) {
+							for range tt.batch {
+								_ = db.Call()
+							}
+						}
+					})
+				}
+				e.Inject(db.Down().For(2 * time.Second))
+				e.Recovers("it works", time.Minute, succeeds)
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+// ofSpintest is a case whose client library is package spintest.
+var ofSpintest = Case{Client: Client{Module: spintest.Module, Symbol: (*spintest.Buffer).Close}}
+
+// duringCut runs a case whose client loses its connection, and calls steps during the cut.
+func duringCut(t *testing.T, before func(*Env), steps func(*Env)) *double {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := New(tb, ofSpintest)
+		b := echoBroker(t, e, "one")
+		connected(t, b, "one")
+		before(e)
+		call := roundTrip(b.nodes.Links()["one/client"])
+		cut := e.Inject(b.Cut())
+		steps(e)
+		cut.Heal()
+		e.Recovers("it works", time.Minute, call)
+	})
+	return d
+}
+
+// A busy machine slows a real loop down to any rate, so the test adds the attempts to the counts of the links.
+func TestBrokerMustBeRetriedWithAPause(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		perSecond link.Clients
+		workers   int
+		check     string
+	}{
+		"dials without a pause":    {perSecond: link.Clients{FailedDials: 2_000}, check: "retries/back-off"},
+		"resets without a pause":   {perSecond: link.Clients{Lost: 2_000}, check: "retries/back-off"},
+		"requests without a pause": {perSecond: link.Clients{Errors: 2_000}, check: "retries/back-off"},
+		"a pause of 10 ms":         {perSecond: link.Clients{Lost: 100, Errors: 100}},
+		"a pool with that pause":   {perSecond: link.Clients{Lost: 2_000}, workers: 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			startPool := func(e *Env) {
+				for range tt.workers {
+					e.Go(func(ctx context.Context) { <-ctx.Done() })
+				}
+			}
+			duringCut(t, startPool, func(e *Env) {
+				cut := e.faults.Latest()
+				read := cut.Read
+				cut.Read = func() lifecycle.Reading {
+					r := read()
+					for range time.Since(cut.Began) / time.Second {
+						r.All = r.All.Plus(tt.perSecond)
+					}
+					return r
+				}
+				e.scope.Pause(3 * time.Second)
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+func TestClientsMustNotPileUp(t *testing.T) {
+	t.Parallel()
+	const errorsInCut = 5
+	for name, tt := range map[string]struct {
+		closesFormer, isPool bool
+		check                string
+	}{
+		"it abandons a client at each error": {check: "resources/bounded"},
+		"it closes the former client":        {closesFormer: true},
+		"its pool grows":                     {isPool: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var current *spintest.Client
+			open := func(e *Env) {
+				current = spintest.Open()
+				t.Cleanup(current.Close)
+				if tt.isPool {
+					e.CloseAtEnd("a client of the pool", current.Close)
+				}
+			}
+			duringCut(t, func(e *Env) {
+				open(e)
+				e.CloseAtEnd("the client", func() {
+					current.Close()
+					e.settings.Scale = 0.01 // This shortens the wait for the goroutines that are left.
+				})
+			}, func(e *Env) {
+				for range errorsInCut {
+					if tt.closesFormer {
+						current.Close()
+					}
+					open(e)
+				}
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+func TestServiceMustNotSpin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it keeps a CPU busy for 15 s")
+	}
+	for name, tt := range map[string]struct {
+		handles, spinsOnlyAtEnd bool
+		check                   string
+	}{
+		"a goroutine spins":                  {check: "goroutines/no-busy-loop"},
+		"a handler computes":                 {handles: true},
+		"a loop spins after a deferred call": {spinsOnlyAtEnd: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var turns atomic.Int64
+			duringCut(t, func(*Env) {}, func(e *Env) {
+				start := make(chan struct{})
+				e.Go(func(ctx context.Context) {
+					<-start
+					for ctx.Err() == nil {
+						if turns.Add(1)%1_000_000 == 0 && tt.handles {
+							e.judge.NoteWork()
+						}
+					}
+				})
+				if tt.spinsOnlyAtEnd {
+					e.judge.AtEnd(func() { close(start); e.scope.Pause(3 * time.Second) })
+					return
+				}
+				close(start)
+				e.scope.Pause(4 * time.Second)
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+func TestPanicInAGoroutineOfTheCaseGetsAVerdict(t *testing.T) {
+	stalls := func(context.Context) error { return errors.New("no message") }
+	for name, tt := range map[string]struct {
+		after time.Duration
+		probe Probe
+	}{
+		"before the fault":   {0, succeeds},
+		"during a wait":      {time.Minute, stalls},
+		"no wait notices it": {1500 * time.Millisecond, succeeds},
+		"when the test ends": {time.Hour, succeeds},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := timedScenario(t, func(tb testing.TB) {
+				e := New(tb, Case{})
+				e.Go(func(ctx context.Context) {
+					poll.Sleep(ctx, tt.after)
+					panic("the handler panics")
+				})
+				time.Sleep(time.Second)
+				e.Inject(harmless.For(time.Second))
+				e.Recovers("it works", 10*time.Minute, tt.probe)
+			})
+			d.requireVerdict(t, "not recovered")
+			assert.Equal(t, "panic", d.attrs["reason_kind"])
+			assert.Regexp(t, `the function of env.Go panicked at conduct_test.go:\d+: the handler panics`, d.attrs["reason"])
+		})
+	}
+}

@@ -1,0 +1,78 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+const backOffClaim = "the client backs off between retries"
+
+// judgeBackOff checks the rate of the client's failed connections and requests during each fault.
+func (j *Judge) judgeBackOff() (end error) {
+	j.t.Helper()
+	requests := j.leases.Tally().Read()
+	messages := int(requests.Confirmed + requests.Deliveries.Count())
+	callers := int(j.goroutines.callers.Load())
+	for _, i := range j.faults.All() {
+		if i.Read == nil {
+			continue
+		}
+		for _, w := range attemptsOf(i.Observe(), callers, messages) {
+			if end := j.requireBackOff(i.Name, w); end != nil {
+				return end
+			}
+		}
+	}
+	return nil
+}
+
+// attemptsOf returns a window of the failed connections during a fault, and one of the error responses. The links cannot
+// count the clients, so each connection and each of the service's goroutines stands for one. Each message that the clients
+// have sent or received may get its own error, as when a consumer commits its backlog message by message.
+func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window {
+	end := o.Now
+	if o.End != nil {
+		end = *o.End
+	}
+	took := end.At.Sub(o.Start.At)
+	during := end.All.Since(o.Start.All)
+	clients := max(1, o.Start.Connections, callers)
+	calls := int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity)
+	dials := monitor.Window{Unit: "failed connections", Took: took, Attempts: int(during.Lost + during.FailedDials)}
+	dials.Limit = monitor.AttemptLimit(took, clients, calls)
+	requests := monitor.Window{Unit: "error responses", Took: took, Attempts: int(during.Errors)}
+	requests.Limit = monitor.AttemptLimit(took, clients, calls+messages)
+	return []monitor.Window{dials, requests}
+}
+
+// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit allows for a pool of
+// workers, and for one worker for each message that has arrived.
+func (j *Judge) RequireBackOffOfCalls(fault string, retries int, took time.Duration) (end error) {
+	j.t.Helper()
+	if !j.hasClient() {
+		return nil
+	}
+	const usualPool = 100
+	workers := max(usualPool, int(j.goroutines.callers.Load()), int(j.leases.Tally().Read().Deliveries.Count()))
+	limit := monitor.AttemptLimit(took, workers, 0)
+	return j.requireBackOff(fault, monitor.Window{Unit: "calls without a pause", Took: took, Attempts: retries, Limit: limit})
+}
+
+func (j *Judge) requireBackOff(fault string, w monitor.Window) (end error) {
+	j.t.Helper()
+	if w.Attempts >= monitor.MinLoop {
+		j.record.Note("%s: %d %s; the limit is %d", fault, w.Attempts, w.Unit, w.Limit)
+	}
+	err := w.NoStorm(j.scope.Context())
+	if err == nil {
+		return nil
+	}
+	err = &evidence.HintedError{Err: fmt.Errorf("%s: %w", fault, err), Hint: "pause for at least 10 ms after each error"}
+	signs := verdict.Signs{ClientAct: "the pace of its retries is its own"}
+	return j.failByAct(evidence.BackOffCheck, backOffClaim, WithSigns(signs, WithSymptom(evidence.Violation, err)))
+}
