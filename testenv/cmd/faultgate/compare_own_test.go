@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
+	"github.com/brokerfault/brokerfault/testenv/internal/cluster/supervisor"
 )
 
 const retryModule, unusedModule = "example.com/retry", "example.com/unused"
@@ -62,7 +63,7 @@ type ownService struct {
 }
 
 // newOwnService creates the repository, and changes to the directory of its tests. That is a module of its own unless
-// testsDir is ".".
+// testsDir is ".". The repository and the temporary files are behind a symbolic link, as on macOS.
 func newOwnService(t *testing.T, testsDir string) ownService {
 	t.Helper()
 	cases(t)
@@ -70,7 +71,8 @@ func newOwnService(t *testing.T, testsDir string) ownService {
 		publish(t, retryModule, version, "", map[string]string{"retry.go": "package retry\n\nconst Version = \"" + version + "\"\n"})
 		publish(t, unusedModule, version, "", map[string]string{"unused.go": "package unused\n"})
 	}
-	t.Chdir(t.TempDir())
+	t.Setenv("TMPDIR", behindLink(t))
+	t.Chdir(behindLink(t))
 	requires := "\ngo 1.26\n\nrequire example.com/client v1.0.0\nrequire example.com/retry v1.0.0\nrequire example.com/unused v1.0.0\n"
 	writeFiles(t, map[string]string{
 		"go.mod": "module example.com/svc\n" + requires, "bus/bus.go": busSource,
@@ -89,6 +91,17 @@ func newOwnService(t *testing.T, testsDir string) ownService {
 	s.git = repositoryIn(t, workingDirectory(t))
 	t.Chdir(testsDir)
 	return s
+}
+
+// behindLink returns the path of a new directory that leads through a symbolic link.
+func behindLink(t *testing.T) string {
+	t.Helper()
+	_, err := supervisor.Current() // The session of this process must not begin in a directory that ends with a test.
+	require.NoError(t, err)
+	dir := t.TempDir()
+	require.NoError(t, os.MkdirAll(dir+"/private/var/T", 0o700))
+	require.NoError(t, os.Symlink("private/var", dir+"/var"))
+	return dir + "/var/T"
 }
 
 func (s ownService) goCommand(args ...string) {
@@ -220,4 +233,13 @@ func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {
 	s.goCommand("mod", "tidy")
 	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
 	assert.Contains(t, out, "allow: go.mod\n", "the tests run, but not with a release that only the tests module has")
+}
+
+func TestRevisionAsTheHeadIsComparedByItsCode(t *testing.T) {
+	s := newOwnService(t, ".")
+	s.replace("bus/bus.go", "broken = false", "broken = true")()
+	s.commitAll()
+	s.git("tag", "broken")
+	s.git("reset", "-q", "--hard", "HEAD~")
+	says(t, results.ExitFailed, "compare", "-own", "-base", "HEAD", "-head", "broken", "-packages", "./b")
 }

@@ -15,7 +15,8 @@ import (
 const tempLink = "temp-"
 
 // TempDir creates a directory in parent that is removed with the session of this process, even after a kill -9. remove
-// deletes it earlier. An empty parent means the directory for temporary files.
+// deletes it earlier. An empty parent means the directory for temporary files. The path is absolute and has no symbolic
+// link, so that it can be compared with the paths that git and the go command print.
 func TempDir(parent, pattern string) (dir string, remove func(), err error) {
 	s, err := Current()
 	if err != nil {
@@ -23,6 +24,9 @@ func TempDir(parent, pattern string) (dir string, remove func(), err error) {
 	}
 	if dir, err = os.MkdirTemp(parent, pattern); err == nil {
 		dir, err = filepath.Abs(dir)
+	}
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir)
 	}
 	if err != nil {
 		return "", nil, fmt.Errorf("make a temporary directory: %w", err)
