@@ -82,7 +82,9 @@ func (sc *Scope) addHeadBugs(b bump) {
 			return f.Explains(run, failed, cases.Entry(run.Case).KnownBad)
 		}
 		acceptedBy := sc.Known.Ignored.Accepts(f, b.name, b.origin)
-		sc.Known.OfHead = append(sc.Known.OfHead, gate.HeadBug{KnownBug: knownBug(f), AcceptedBy: acceptedBy, Explains: explains})
+		isOnBase := b.base != "" && f.Affects(b.base).Known()
+		bug := gate.HeadBug{KnownBug: knownBug(f), AcceptedBy: acceptedBy, IsOnBase: isOnBase, Explains: explains}
+		sc.Known.OfHead = append(sc.Known.OfHead, bug)
 	}
 }
 

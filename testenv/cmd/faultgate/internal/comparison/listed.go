@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // listedAsBad reports whether a case is known to fail with the set's version of its client or its broker.
@@ -102,13 +103,29 @@ func (p *Plan) listedForBoth() map[string]bool {
 		return names
 	}
 	for _, e := range p.Cases {
-		all := slices.Concat(slices.Collect(maps.Values(e.KnownTrials))...)
-		isOnlyForHead := func(bad results.Combination) bool {
-			one := e
-			one.KnownBad = []results.Combination{bad}
-			return listedAsBad(one, p.Head.Set) && !listedAsBad(one, p.Base.Set)
-		}
-		names[e.Case] = !e.IsExploration() && !slices.ContainsFunc(append(all, e.KnownBad...), isOnlyForHead)
+		names[e.Case] = !e.IsExploration() && !listsOnlyForHead(e, p.Base.Set, p.Head.Set)
 	}
 	return names
+}
+
+// listsNewBug returns the cases that list a failure for the head and not for the base. Explorations do not report their
+// known failures, so the findings stand in for those.
+func (p *Plan) listsNewBug() map[string]bool {
+	names := map[string]bool{}
+	// A client that the change adds has no base, and may fail with its open bugs.
+	hasBase := func(e results.Entry) bool { return slices.Contains(p.Base.Modules(), e.Client) }
+	for _, e := range slices.Concat(p.Cases, seq.Filter(p.Added, hasBase)) {
+		names[e.Case] = slices.Contains(p.Findings.Added, e.Case) || listsOnlyForHead(e, p.Base.asReleases(), p.Head.asReleases())
+	}
+	return names
+}
+
+// listsOnlyForHead reports whether a case, or one of its trials, lists a failure for the head and not for the base.
+func listsOnlyForHead(e results.Entry, base, head suite.Set) bool {
+	ofTrials := slices.Concat(slices.Collect(maps.Values(e.KnownTrials))...)
+	return slices.ContainsFunc(append(ofTrials, e.KnownBad...), func(bad results.Combination) bool {
+		one := e
+		one.KnownBad = []results.Combination{bad}
+		return listedAsBad(one, head) && !listedAsBad(one, base)
+	})
 }

@@ -264,6 +264,12 @@ func (m *machine) outcome(c *results.Cell, letter byte) {
 	switch letter {
 	case 'l':
 		c.FailedChecks = []evidence.FailedCheck{{Check: "topic/no-loss", Symptom: evidence.Loss}}
+	case 'p':
+		c.FailedChecks = []evidence.FailedCheck{{Check: "topic/no-phantom", Symptom: evidence.Phantom}}
+	case 'k':
+		c.Omissions = evidence.Omissions{{Check: "consumer/commits", Reason: "the group has no commits"}}
+	case 'e':
+		c.Omissions = evidence.Omissions{{Check: "consumer/complete", Messages: 2, Reason: "the topic was deleted"}}
 	case 's':
 		c.FailedChecks = []evidence.FailedCheck{stall}
 	case 'c':

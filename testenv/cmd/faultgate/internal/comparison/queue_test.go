@@ -54,8 +54,8 @@ func TestDecisionWithinALimit(t *testing.T) {
 		"no time to confirm": {
 			&machine{scripts: onHead("core-a"), takes: durations{"core-a": 110 * time.Second}}, "undecided", "1 unconfirmed",
 		},
-		"a loss that does not recur": {
-			&machine{scripts: map[string]script{"core-a": {head: "l."}}}, "allow", "1 seen once",
+		"a stall that does not recur": {
+			&machine{scripts: map[string]script{"core-a": {head: "s."}}}, "allow", "1 flaky",
 		},
 		"a limit of seconds": {&machine{flags: func(p *Plan) { p.Within = 20 * time.Second }, takes: durations{"feature-codecs": time.Minute}}, "undecided", "needs about --within 6m"},
 		"claims that do not apply": {

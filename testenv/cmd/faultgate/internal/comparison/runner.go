@@ -73,6 +73,7 @@ func (p *Plan) newRunner(ctx context.Context) *runner {
 	policy.Quick = p.Quick
 	policy.ListedForBoth = p.listedForBoth()
 	policy.ListedForHead = p.listedForHead()
+	policy.ListsNewBug = p.listsNewBug()
 	policy.Shared = p.sharedBugs()
 	policy.AddedBugs = p.Findings.Added
 	policy.Forked = p.hasFork()

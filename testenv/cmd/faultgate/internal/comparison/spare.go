@@ -15,11 +15,11 @@ const (
 	spareShare = 0.5
 )
 
-// queueSpareRuns queues the spare runs of the cases that have passed a first run on the head. Spare runs are optional
-// repeats of the user's own cases, which use the time that a limit leaves.
+// queueSpareRuns queues the spare runs of the cases that have passed a first run on the head. Spare runs repeat the
+// user's own cases. With a time limit, they use only the time that the other cases leave.
 func (r *runner) queueSpareRuns(first *job) {
 	times := ownRuns - first.runs
-	if !r.plan.Policy.Own || r.plan.Within == 0 || first.side != &r.plan.Head || times <= 0 || r.isDecided() {
+	if !r.plan.Policy.Own || first.side != &r.plan.Head || times <= 0 || len(r.announced) > 0 {
 		return
 	}
 	passed := seq.Filter(first.cases, func(e results.Entry) bool { return !e.IsSweep() && !e.IsFeature() && first.passes(e) })

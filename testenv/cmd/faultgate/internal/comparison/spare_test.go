@@ -46,8 +46,9 @@ func TestLossInHalfOfTheRunsOfAnOwnCaseIsMostlyNotAllowed(t *testing.T) {
 		flags func(*Plan)
 		want  map[string]int
 	}{
-		"brokerfault's cases": {nil, map[string]int{"allow": 17, "undecided": 4, "block": 11}},
-		"own cases":           {ownCodeChanged, map[string]int{"allow": 7, "undecided": 9, "block": 16}},
+		"brokerfault's cases":       {nil, map[string]int{"allow": 16, "undecided": 5, "block": 11}},
+		"own cases":                 {ownCodeChanged, map[string]int{"allow": 4, "undecided": 12, "block": 16}},
+		"own cases without a limit": {func(p *Plan) { ownCodeChanged(p); p.Within = 0 }, map[string]int{"allow": 4, "undecided": 12, "block": 16}},
 	} {
 		decisions := map[string]int{}
 		for _, head := range allScripts() {
@@ -97,7 +98,8 @@ func TestOnlyPassingOwnCasesWithAFaultGetSpareRuns(t *testing.T) {
 		"one run at a time":  {&machine{flags: own(func(p *Plan) { p.Parallel = 1 })}, "core-a", [2]int{0, 3}, "allow"},
 		"-count=2":           {&machine{flags: own(func(p *Plan) { p.GoTest = p.GoTest.WithCount(2) })}, "core-a", [2]int{0, 3}, "allow"},
 		"-count=4":           {&machine{flags: own(func(p *Plan) { p.GoTest = p.GoTest.WithCount(4) })}, "core-a", [2]int{0, 4}, "allow"},
-		"no time limit":      {&machine{flags: own(func(p *Plan) { p.Within = 0 })}, "core-a", [2]int{1, 1}, "allow"},
+		"no time limit":      {&machine{flags: own(func(p *Plan) { p.Within = 0 })}, "core-a", [2]int{1, 3}, "allow"},
+		"-quick":             {&machine{flags: own(baseModes["-quick"])}, "core-a", [2]int{0, 3}, "allow"},
 		"brokerfault's case": {&machine{}, "core-a", [2]int{0, 1}, "allow"},
 		"no fault":           {&machine{flags: ownCodeChanged}, "feature-codecs", [2]int{1, 1}, "allow"},
 		"episodes":           {&machine{flags: ownCodeChanged}, "explore", [2]int{0, 1}, "allow"},
@@ -109,7 +111,7 @@ func TestOnlyPassingOwnCasesWithAFaultGetSpareRuns(t *testing.T) {
 		"not applicable":       {ownCase("n", "n"), "core-a", [2]int{1, 1}, "allow"},
 		"fails on both sides":  {ownCase("l", "l"), "core-a", [2]int{1, 1}, "allow"},
 		"flaky on both sides":  {ownCase("l", "..l"), "core-a", [2]int{1, 3}, "allow"},
-		"one late loss":        {ownCase(".", "..l."), "core-a", [2]int{5, 5}, "allow"},
+		"one late loss":        {ownCase(".", "..l."), "core-a", [2]int{5, 5}, "undecided"},
 		"late losses":          {ownCase(".", "..l"), "core-a", [2]int{5, 5}, "block"},
 		"a late harness error": {ownCase(".", ".h"), "core-a", [2]int{0, 3}, "allow"},
 		"a late set-up error":  {ownCase(".", ".b."), "core-a", [2]int{0, 3}, "allow"},
@@ -140,11 +142,7 @@ func TestSpareRunsThatRunOutOfTimeAreNamedAndDoNotAffectTheDecision(t *testing.T
 }
 
 func TestOwnCaseThatOnlyTheHeadSkipsIsNotAllowedInAnyMode(t *testing.T) {
-	for mode, flags := range map[string]func(*Plan){
-		"every run": func(p *Plan) { p.Within = 0 },
-		"-quick":    func(p *Plan) { p.Within, p.Quick = 0, true },
-		"-within":   func(*Plan) {},
-	} {
+	for mode, flags := range baseModes {
 		for s, want := range map[script]string{{".", "n"}: "undecided", {"l", "n"}: "undecided", {"n", "n"}: "allow", {"n", "."}: "allow"} {
 			m := &machine{flags: func(p *Plan) { ownCodeChanged(p); flags(p) }, scripts: map[string]script{"core-a": s}}
 			assert.Equal(t, want, compared(t, m).Decision(), "%s: %+v", mode, s)

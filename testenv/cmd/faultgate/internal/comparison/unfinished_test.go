@@ -87,7 +87,7 @@ func TestFirstRunOfEachSideHasAllChecks(t *testing.T) {
 
 // The repeats that end at a flaky stall say nothing about the loss that follows it in the first run.
 func TestShortenedRepeatPassesNoLaterCheck(t *testing.T) {
-	for head, want := range map[string]string{"x": "block", "xss.": "allow"} {
+	for head, want := range map[string]string{"x": "block", "xss.": "undecided"} {
 		synctest.Test(t, func(t *testing.T) {
 			m := stalling("core-a", script{".s", head}, time.Second)
 			m.flags = func(p *Plan) { p.Within = time.Hour }

@@ -13,6 +13,8 @@ type HeadBug struct {
 	KnownBug
 	// AcceptedBy is the value of --ignore that accepts the bug, or empty.
 	AcceptedBy string
+	// IsOnBase reports whether the base is known to have the bug too.
+	IsOnBase bool
 	// Explains reports whether the bug is recorded with a failure of a run.
 	Explains func(*results.Cell, evidence.FailedCheck) bool
 }

@@ -28,7 +28,7 @@ func TestAcceptedBugHidesNoOtherFailureOfItsCase(t *testing.T) {
 			Head:  &results.Report{Cells: slices.Repeat([]results.Cell{fails}, maxRuns)},
 			Ended: true, HeadCompleted: map[string]bool{"p/a": true},
 		}
-		known := Known{Ignored: ignore.New(value), OfHead: []HeadBug{{bug, value, explains}}}
+		known := Known{Ignored: ignore.New(value), OfHead: []HeadBug{{KnownBug: bug, AcceptedBy: value, Explains: explains}}}
 		return Decide(r, Policy{Known: known, Own: listing != nil, Listing: listing})
 	}
 	for _, listing := range []*Listing{nil, {Base: cases, Head: cases, Selected: cases}} {
@@ -46,5 +46,20 @@ func TestAcceptedBugHidesNoOtherFailureOfItsCase(t *testing.T) {
 			assert.Equal(t, other.String(), c.Changes[0].heaviest().example.String())
 			assert.Empty(t, c.Blocking, "no flag accepts that failure")
 		}
+	}
+}
+
+func TestRareLossIsAllowedOnlyIfItsBugIsKnownForTheBaseOrAccepted(t *testing.T) {
+	explains := func(*results.Cell, evidence.FailedCheck) bool { return true }
+	for _, test := range []struct {
+		bug      HeadBug
+		decision string
+	}{
+		{HeadBug{Explains: explains}, "undecided"},
+		{HeadBug{Explains: explains, IsOnBase: true}, "allow"},
+		{HeadBug{Explains: explains, AcceptedBy: "p/bug"}, "allow"},
+	} {
+		c, _ := settleWith(Policy{Known: Known{OfHead: []HeadBug{test.bug}}}, ".....", "l....")
+		assert.Equal(t, test.decision, c.Decision(), c.Closing())
 	}
 }

@@ -37,6 +37,8 @@ type CheckCount struct {
 	// followsShared reports whether the failure is a consequence of a failure that the base also has, and adds no new
 	// symptom.
 	followsShared bool
+	// isNewLoss reports whether the failure is a loss or a phantom of the head alone, and no known bug of both sides.
+	isNewLoss bool
 }
 
 func (n CheckCount) String() string {

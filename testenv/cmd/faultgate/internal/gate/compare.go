@@ -35,18 +35,19 @@ const (
 	Changed Kind = "changed"
 )
 
-// Human-readable reports show failingOnBoth and flaky instead of Unchanged, and failingWithoutBase instead of
-// Environment. See [Change.Label].
+// Human-readable reports show failingOnBoth and flaky instead of Unchanged, failingWithoutBase instead of
+// Environment, and checkSkipped for a case that lacks a check and has no worse result. See [Change.Label].
 const (
 	failingOnBoth      Kind = "failing on both sides"
 	flaky              Kind = "flaky"
 	failingWithoutBase Kind = "failing without a base"
+	checkSkipped       Kind = "check skipped"
 )
 
 // labels lists the kinds in the order of reports, the most urgent first.
 var labels = []Kind{
-	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, Environment, Changed, flaky, Slower, Fixed, failingOnBoth,
-	KnownFailure, Unchanged, Holds, NotTested, NotRun,
+	Regressed, Unconfirmed, SeenOnce, failingWithoutBase, Environment, checkSkipped, Changed, flaky, Slower, Fixed,
+	failingOnBoth, KnownFailure, Unchanged, Holds, NotTested, NotRun,
 }
 
 // Change is the outcome of one test of a case on both the base and the head.
@@ -69,7 +70,13 @@ type Change struct {
 	// Optional marks an unconfirmed failure that does not affect the decision: the time limit ended the repeats of an
 	// optional test, and there is no evidence yet that only the head keeps failing.
 	Optional bool `json:"optional,omitempty"`
+	// SkippedChecks are the checks that the base has passed, and that the head has skipped in every passing run.
+	SkippedChecks evidence.Omissions `json:"skipped_checks,omitempty"`
 
+	// skipsWithoutBase reports whether the head has skipped a check, and the base has yet to run.
+	skipsWithoutBase bool
+	// isOfOtherRelease reports whether the case emulates another release of a broker than the one that the user has named.
+	isOfOtherRelease bool
 	// showsKnownBug reports whether the case reproduces a known bug that only the head has.
 	showsKnownBug bool
 	// listedForBoth and forked are copied from the [Policy].
@@ -123,7 +130,7 @@ type Comparison struct {
 	tentative []string
 }
 
-// Untested is a changed client or broker for which no case reached a verdict.
+// Untested is a changed client, dependency or broker for which no case reached a verdict.
 type Untested struct {
 	// Module is the client's module path, or the broker's name.
 	Module string `json:"module"`
@@ -204,7 +211,9 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 			ch.Kind = ch.kind()
 		}
 		c.creditBugs(ch)
-		if ch.Kind == Unchanged && ch.bound().Cost != "" {
+		c.findSkippedChecks(ch, p)
+		ch.markNewLosses(p)
+		if ch.Kind == Unchanged && ch.bound().Cost != "" && !ch.hasNewLoss() {
 			continue // That bound is only the comparison's estimate.
 		}
 		if ch.Kind == Unchanged {
@@ -364,7 +373,8 @@ func (c *Comparison) has(kind Kind) bool {
 
 // Undecided reports whether this result is inconclusive, so that it prevents "allow" but does not cause "block".
 func (ch Change) Undecided() bool {
-	return (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost() && !ch.Optional
+	lacksVerdict := (ch.Kind == Environment || ch.Kind == Unconfirmed) && !ch.isOnlyCost() && !ch.Optional
+	return lacksVerdict || ch.hasNewLoss() || ch.Kind != Regressed && ch.lacksChecks()
 }
 
 // ExitCode returns 1 to block and 0 to allow. If nothing blocks, it returns 3 if a verdict is missing or nothing

@@ -48,6 +48,8 @@ type Policy struct {
 	ListedForBoth map[string]bool
 	// ListedForHead holds the cases known to fail always with the head, and not with the base.
 	ListedForHead map[string]bool
+	// ListsNewBug holds the cases that list a failure, even an intermittent one, for the head and not for the base.
+	ListsNewBug map[string]bool
 	// AddedBugs holds the cases that reproduce the known bugs that only the head has.
 	AddedBugs []string
 	// Forked reports whether a side is built from a fork or a directory. Such code may have fixed or added any bug, so
@@ -66,7 +68,8 @@ type Policy struct {
 
 // Needs lists the runs that are still required for a decision.
 type Needs struct {
-	// Base has the cases that have not run on the base, and that the head fails, skips or lists as failing.
+	// Base has the cases that have not run on the base, and that the head fails, skips, lists as failing, or passes
+	// without one of their checks.
 	Base []string
 	// Repeats has the cases that need one more run on both sides.
 	Repeats []string
@@ -102,6 +105,7 @@ func Decide(r Results, p Policy) *Comparison {
 	if r.Stopped {
 		c.stop()
 	}
+	c.excuseSkipsWithoutBase(p.Limit)
 	c.accountForBase(r, p)
 	if p.Untested != nil {
 		c.Untested = p.Untested(c)
@@ -135,6 +139,11 @@ func (c *Comparison) needs(r Results, p Policy) Needs {
 		}
 		if cell.Trial() != "" && !slices.Contains(sweeps, cell.SweepCase()) {
 			sweeps = append(sweeps, cell.SweepCase())
+		}
+	}
+	for _, ch := range c.Changes {
+		if ch.skipsWithoutBase {
+			n.Base = append(n.Base, ch.Case)
 		}
 	}
 	n.Base = seq.Set(n.Base, c.gapsWithoutBase())

@@ -99,10 +99,13 @@ const protocolPrefix = "feature-protocol-"
 // has specified the release that matters.
 func (c *Comparison) excuseOtherReleases(brokers []string) {
 	for i, ch := range c.Changes {
-		if ch.Kind != Regressed || !slices.Contains(brokers, ch.Head.Broker) {
+		isNamed := slices.Contains(brokers, ch.cell().Broker)
+		release, emulates := strings.CutPrefix(ch.cell().ClaimID, protocolPrefix)
+		c.Changes[i].isOfOtherRelease = isNamed && emulates
+		if ch.Kind != Regressed || !isNamed {
 			continue
 		}
-		if release, is := strings.CutPrefix(ch.Head.ClaimID, protocolPrefix); is {
+		if emulates {
 			c.Changes[i].Kind = Changed
 			failure := cmp.Or(ch.heaviest().failure().String(), "no start")
 			c.addDifference(ch, "with the request versions of "+release, "working", "failing ("+failure+")")

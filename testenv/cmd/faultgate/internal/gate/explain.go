@@ -69,6 +69,8 @@ func (ch Change) Urgent() bool {
 // Label returns the kind to display. Unlike Kind, it shows whether a case that does not block has failed.
 func (ch Change) Label() Kind {
 	switch {
+	case ch.lacksChecks() && slices.Contains([]Kind{Unchanged, Holds, Slower, Fixed}, ch.Kind):
+		return checkSkipped
 	case ch.FailsOnBoth:
 		return failingOnBoth
 	case ch.Flaky:
@@ -81,7 +83,12 @@ func (ch Change) Label() Kind {
 
 // Reason explains the outcome with the head's reason, or else the base's. A side without a verdict takes precedence.
 func (ch Change) Reason() string {
+	loss, isLost := ch.newLoss()
 	switch n := ch.heaviest(); {
+	case isLost && ch.Kind != Unconfirmed && !ch.Base.IsNotRun():
+		return "only the head has shown this, but too rarely to block (compare this case with -- -count=20): " + loss.example.Reason
+	case ch.Label() == checkSkipped:
+		return ch.describeSkips()
 	case (ch.Kind == Regressed || ch.Kind == Unconfirmed || ch.Kind == SeenOnce) && n.example.Reason != "":
 		return n.example.Reason
 	case ch.Label() == failingWithoutBase:
@@ -133,6 +140,9 @@ func (c *Comparison) Closing() string {
 	for _, u := range c.Uncompiled {
 		parts = append(parts, u.Summary())
 	}
+	if !c.Blocks() {
+		parts = append(parts, c.doubts()...)
+	}
 	if c.NothingPassed() {
 		parts = append(parts, nothingPassed)
 	}
@@ -167,6 +177,18 @@ func (c *Comparison) Closing() string {
 			"this broker, compare that case again with -- -count=3")
 	}
 	return strings.Join(parts, "; ")
+}
+
+// doubts returns the parts of the closing line that name the cases with a new loss, and those with a skipped check.
+func (c *Comparison) doubts() (parts []string) {
+	if lost := seq.Filter(c.Changes, Change.hasNewLoss); len(lost) > 0 {
+		parts = append(parts, "only the head has a loss or a phantom in "+briefNames(seq.Map(lost, Change.ShortName)))
+	}
+	if skipping := seq.Filter(c.Changes, func(ch Change) bool { return len(ch.SkippedChecks) > 0 }); len(skipping) > 0 {
+		names := briefNames(seq.Map(skipping, Change.ShortName))
+		parts = append(parts, "only the head skips a check in "+names+", which -ignore CASE can accept")
+	}
+	return parts
 }
 
 // DecisiveCheck returns the check and symptom that count most against head, or "" if no check failed on the head.

@@ -119,7 +119,7 @@ func (c *Comparison) leftOutCounts() string {
 		}
 		count := fmt.Sprintf("%d %s", len(group), group[0].Why)
 		if refused := seq.Filter(group, func(o LeftOut) bool { return o.Required && o.Why.isByHead() }); len(refused) > 0 {
-			count += " (" + briefNames(refused) + ")"
+			count += " (" + briefNames(seq.Map(refused, func(o LeftOut) string { return o.Case })) + ")"
 		}
 		counts = append(counts, count)
 	}
@@ -127,9 +127,9 @@ func (c *Comparison) leftOutCounts() string {
 }
 
 // briefNames names the first few cases, and counts the others.
-func briefNames(all []LeftOut) string {
+func briefNames(all []string) string {
 	const shown = 3
-	cases := seq.Distinct(seq.Map(all, func(o LeftOut) string { return o.Case }))
+	cases := seq.Distinct(all)
 	if more := len(cases) - shown; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(cases[:shown], ", "), more)
 	}

@@ -38,7 +38,7 @@ func (ch Change) unsettled() bool {
 	case ch.runsLeft() <= 0: // Only a failure that partial runs have not checked can have runs left.
 	case !ch.hasEnoughEarlyFailures() && ch.neverReachesFault():
 		return true
-	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry():
+	case ch.mayNotWork(), ch.BaseRuns.needsRetry(), ch.HeadRuns.needsRetry(), len(ch.SkippedChecks) > 0:
 		return true
 	}
 	return slices.ContainsFunc(ch.Checks, func(n CheckCount) bool {

@@ -85,10 +85,10 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"sometimes becomes always":           {"~~~~", "ssss", "block", "1 regressed"},
 		"sometimes stays sometimes":          {"~~~", "s..", "allow", "1 flaky"},
 		"loss":                               {"...", "lll", "block", "1 regressed"},
-		"a single loss":                      {".....", "l....", "allow", "1 seen once"},
+		"a single loss":                      {".....", "l....", "undecided", "1 seen once; only the head has a loss or a phantom in orders/one"},
 		"a single panic":                     {".....", "p....", "allow", "1 seen once"},
 		"a rare loss of both":                {"..l", "l..", "allow", "1 failing on both sides"},
-		"a loss that recurs once":            {".....", "l.l..", "undecided", "1 environment"},
+		"a loss that recurs once":            {".....", "l.l..", "undecided", "1 environment; only the head has a loss or a phantom in orders/one"},
 		"the harness fails once":             {"..", "h.", "allow", "1 unchanged"},
 		"the harness keeps failing":          {"...", "hhh", "undecided", "1 environment"},
 		"the set-up fails once":              {"..", "a.", "allow", "1 unchanged"},
@@ -133,6 +133,8 @@ func TestLossThatBothVersionsAreKnownForBlocksOnlyIfItIsMoreFrequent(t *testing.
 	}{
 		{SharedBug{Check: "topic/no-loss"}, "ll.l.", "allow"},
 		{SharedBug{Check: "topic/no-loss"}, "lllll", "block"},
+		{SharedBug{Check: "topic/no-loss"}, "l....", "allow"},
+		{SharedBug{Check: "consumer/complete"}, "l....", "undecided"},
 		{SharedBug{Check: "consumer/complete"}, "ll.l.", "block"},
 		{SharedBug{Check: "topic/no-loss", Client: "another"}, "ll.l.", "block"},
 	} {
@@ -185,7 +187,7 @@ func TestLossThatDoesNotRecurIsShownAndBlocksOnlyIfStrict(t *testing.T) {
 		b.Cells, h.Cells = append(b.Cells, runOfLetter('k')), append(h.Cells, runOfLetter(letter))
 	}
 	c := Compare("old", "new", b, h)
-	require.Equal(t, "allow", c.Decision())
+	require.Equal(t, "undecided", c.Decision())
 	c.Strict = true
 	require.Equal(t, "block", c.Decision())
 	require.Contains(t, c.Changes[0].Reason(), "5 records are lost")

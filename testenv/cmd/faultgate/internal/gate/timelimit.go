@@ -96,14 +96,14 @@ func (c *Comparison) endAtLimit(l Limit) {
 	for i := range c.Changes {
 		ch := &c.Changes[i]
 		switch {
-		case ch.Base == nil && ch.Head.Accepted() && !ch.forked:
+		case ch.Base == nil && ch.Head.Accepted() && !ch.forked && !ch.hasNewLoss():
 			ch.Kind = KnownFailure
 		case ch.Base == nil && ch.Head.NeedsBase(), ch.Kind == Environment && ch.unsettled():
 			ch.Kind = Unconfirmed
 		}
 		// A base that has no result by now probably stalls too, and a head that has passed since is flaky.
 		inconclusive := ch.Base == nil || ch.heaviest().Head == 1 && ch.heaviest().HeadRuns > 1
-		isUnconfirmedOptional := ch.Kind == Unconfirmed && l.isOptional(*ch)
+		isUnconfirmedOptional := ch.Kind == Unconfirmed && l.isOptional(*ch) && !ch.hasNewLoss()
 		ch.Optional = isUnconfirmedOptional && inconclusive && !c.Strict && !ch.isOnlyCost()
 	}
 	c.sort()
@@ -112,7 +112,8 @@ func (c *Comparison) endAtLimit(l Limit) {
 // timeToConfirm estimates how long the repeats of the unconfirmed failures take. It is zero if there are none.
 func (c *Comparison) timeToConfirm() (longest time.Duration) {
 	for _, ch := range c.Changes {
-		if ch.Kind == Unconfirmed && ch.Undecided() {
+		awaitsChecks := ch.skipsWithoutBase || len(ch.SkippedChecks) > 0 && ch.unsettled()
+		if ch.Kind == Unconfirmed && ch.Undecided() || awaitsChecks {
 			longest = max(longest, time.Second, confirmations*time.Duration(ch.Head.ElapsedMS)*time.Millisecond)
 		}
 	}

@@ -67,7 +67,7 @@ func TestTrialBlocksOnlyOnceItIsConfirmed(t *testing.T) {
 		"not reached on head":      {firstTrial(pass), firstTrial(unreached), "allow", 0},
 		"fails on both":            {firstTrial(fail), firstTrial(fail), "allow", 1},
 		"not reached once on base": {firstTrial(unreached, fail), firstTrial(fail), "allow", 4},
-		"fails once":               {firstTrial(pass), firstTrial(fail, pass), "allow", 9},
+		"fails once":               {firstTrial(pass), firstTrial(fail, pass), "undecided", 9},
 		"new failure":              {firstTrial(pass), firstTrial(fail), "block", 9},
 		"new flaky failure":        {firstTrial(pass), firstTrial(fail, pass, fail, pass, fail), "block", 19},
 		"new request that fails":   {firstTrial(unreached), firstTrial(fail), "block", 9},

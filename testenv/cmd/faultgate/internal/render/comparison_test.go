@@ -75,7 +75,7 @@ func TestLargeComparisonFitsAScreenWithEachCauseOnce(t *testing.T) {
 }
 
 func TestFailureThatWasSeenOnceIsShownWithItsEvidence(t *testing.T) {
-	require.Regexp(t, `(?s)^allow: .*p/claim-00/bus: seen once: lost: .*replay: .*head 1 of 5`, ComparisonText(upgrade(1, 1)))
+	require.Regexp(t, `(?s)^undecided: .*p/claim-00/bus: seen once: lost: .*replay: .*head 1 of 5`, ComparisonText(upgrade(1, 1)))
 }
 
 func TestLongScheduleHasAShortID(t *testing.T) {
