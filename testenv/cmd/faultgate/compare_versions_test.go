@@ -252,11 +252,15 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 
 	result := decision(t, results.ExitFailed, "-base", base, "-head", gomod("head.mod", "v1.1.0", "v1.2.0"))
 	require.Equal(t, clientModule+" v1.0.0, "+codec+" v1.1.0", result.Head)
-	require.Contains(t, strings.Join(result.Notes, "\n"),
-		"not tested: "+hash+" v1.1.0 to v1.2.0, which example.com/client imports: the head: compile the tests: ")
+	require.Len(t, result.Untested, 1)
+	require.Equal(t, hash+" v1.1.0 to v1.2.0", result.Untested[0].String())
+	require.Contains(t, result.Untested[0].Reason, "example.com/client imports it: the head: compile the tests: ")
 	require.NotContains(t, strings.Join(result.Notes, "\n"), unrelated)
 
-	result = decision(t, results.ExitOK, "-base", base, "-head", "head.mod", "-ignore", codec)
+	result = decision(t, results.ExitEnvironment, "-base", base, "-head", "head.mod", "-ignore", codec)
+	require.Contains(t, result.Untested[0].Reason, "-ignore "+hash+"@v1.2.0")
+
+	result = decision(t, results.ExitOK, "-base", base, "-head", "head.mod", "-ignore", codec+","+hash+"@v1.2.0")
 	require.Empty(t, result.Changes)
 	require.Contains(t, result.Notes, "not tested: "+codec+" v1.2.0 to v1.1.0, which example.com/client imports: --ignore names it")
 

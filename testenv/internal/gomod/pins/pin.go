@@ -63,11 +63,14 @@ func (m *Module) RequireHarness(from Source, commit string) error {
 	return m.save()
 }
 
-// Directives returns the module's replace directives and its requirement of brokerfault, as lines of go.mod.
+// Directives returns the module's godebug and replace directives and its requirement of brokerfault, as lines of go.mod.
 func (m *Module) Directives() []string {
 	var lines []string
 	if version := m.required(Harness); version != "" && version != "v0.0.0" {
 		lines = append(lines, "require "+Harness+" "+version)
+	}
+	for _, g := range m.file.Godebug {
+		lines = append(lines, "godebug "+g.Key+"="+g.Value)
 	}
 	words := func(v module.Version) string { return strings.TrimSpace(modfile.AutoQuote(v.Path) + " " + v.Version) }
 	for _, r := range m.file.Replace {

@@ -56,8 +56,8 @@ func selected(a pins.Listed) string {
 }
 
 // Versions returns the versions that the module is built with, by module path. Modules that are
-// not in the build are omitted.
-func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Version, error) {
+// not in the build are omitted. With upgrades, the versions are those that the module would have after them.
+func (m *Module) Versions(ctx context.Context, modules []string, upgrades ...pins.Dependency) (map[string]Version, error) {
 	if m.IsNew {
 		return map[string]Version{}, nil
 	}
@@ -68,6 +68,9 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 	defer remove()
 	l := layout{dir: dir, read: m.readFile(ctx), at: map[string]string{}}
 	in, work, err := l.copyModule(m)
+	if err == nil {
+		err = m.upgrade(ctx, &l, in, work, upgrades)
+	}
 	if err != nil {
 		return nil, unresolved("read the versions of %s: %w", m.Name, err)
 	}
@@ -100,7 +103,7 @@ func (m *Module) Versions(ctx context.Context, modules []string) (map[string]Ver
 	}
 	versions := map[string]Version{}
 	for _, path := range modules {
-		if work == "" && m.leavesOut(path) {
+		if work == "" && len(upgrades) == 0 && m.leavesOut(path) { // An upgrade may import further modules.
 			continue
 		}
 		a, isListed := listed[path]

@@ -33,6 +33,11 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 		return err
 	}
 	files, err := sc.inputs(ctx, changed)
+	if err != nil {
+		return err
+	}
+	goLines, err := sc.changedGoLines(ctx, changed)
+	files = seq.Distinct(append(files, goLines...))
 	if len(files) == 0 || err != nil {
 		return err
 	}

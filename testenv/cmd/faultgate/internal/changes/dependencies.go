@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/suite"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/library"
@@ -28,11 +29,15 @@ type importChange struct {
 
 func (ch importChange) String() string {
 	versions := build{ch.base, ch.head}.clients()
-	users := "your tests are built from"
-	if ch.clients != nil {
-		users = strings.Join(ch.clients, " and ") + " imports"
+	return fmt.Sprintf("%s %s to %s, which %s", ch.head.module, versions[0].Version, versions[1].Version, ch.users())
+}
+
+// users returns a subject and a verb, whose object is the module.
+func (ch importChange) users() string {
+	if ch.clients == nil {
+		return "your tests are built from"
 	}
-	return fmt.Sprintf("%s %s to %s, which %s", ch.head.module, versions[0].Version, versions[1].Version, users)
+	return strings.Join(ch.clients, " and ") + " imports"
 }
 
 // isLocal reports whether both sides take the module from the same directory.
@@ -163,8 +168,8 @@ func (sc *Scope) addImports(ctx context.Context, s service, client clientChange,
 	}
 	imported, err := sc.Suite.Imports(ctx, client.head.clients())
 	if err != nil {
-		sc.isPartial = true
-		sc.Note(fmt.Sprintf("not tested: the modules that %s imports, because they cannot be listed: %v", client.module(), err))
+		const format = "other modules have changed, and those that it imports cannot be listed: %v; to accept that, pass %s"
+		sc.untested = append(sc.untested, client.untested(fmt.Sprintf(format, err, client.ignoreFlag())))
 		return ctx.Err()
 	}
 	changes, err := s.changesOf(ctx, seq.Filter(imported, func(m string) bool { return slices.Contains(candidates, m) }))
@@ -184,7 +189,8 @@ func (sc *Scope) addChanges(changes []importChange) error {
 		switch i := slices.IndexFunc(sc.imports, func(other importChange) bool { return other.head.module == ch.head.module }); {
 		case ignoredBy != "":
 			sc.Known.Ignored.Hide(ignoredBy, "the untested change of "+ch.String())
-			sc.noteUntested(ch, "--ignore names it")
+			sc.isPartial = true
+			sc.Note(fmt.Sprintf("not tested: %v: --ignore names it", ch))
 		case ch.base.Err != nil || ch.head.Err != nil:
 			return cmp.Or(ch.base.Err, ch.head.Err)
 		case i < 0:
@@ -196,9 +202,14 @@ func (sc *Scope) addChanges(changes []importChange) error {
 	return nil
 }
 
-func (sc *Scope) noteUntested(ch importChange, reason any) {
-	sc.isPartial = true
-	sc.Note(fmt.Sprintf("not tested: %v: %v", ch, reason))
+// leaveUntested records that a changed module gets no verdict, so that the comparison cannot allow the change.
+func (sc *Scope) leaveUntested(ch importChange, reason any) {
+	versions := build{ch.base, ch.head}.clients()
+	flag := ignore.Flag(ignore.At(ch.head.module, build{ch.head}.version()))
+	sc.untested = append(sc.untested, gate.Untested{
+		Module: ch.head.module, Base: versions[0].Version, Head: versions[1].Version,
+		Reason: fmt.Sprintf("%s it: %v; to accept the change, pass %s", ch.users(), reason, flag),
+	})
 }
 
 func (sc *Scope) importsChanged(client string) bool {
@@ -224,7 +235,7 @@ func (sc *Scope) casesOfImporters() (cases results.Catalogue) {
 	return cases
 }
 
-// keepBuildableImports removes and reports the changed modules that the tests cannot be built with. The harness shares
+// keepBuildableImports moves the changed modules that the tests cannot be built with to sc.untested. The harness shares
 // many of them with the clients, and may need newer versions than a service has.
 func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 	if len(sc.imports) == 0 || sc.IsBlocked() {
@@ -233,7 +244,7 @@ func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 	sc.imports = slices.DeleteFunc(sc.imports, func(ch importChange) bool {
 		lacksCases := ch.clients != nil && len(sc.cases.Of(ch.clients...)) == 0
 		if lacksCases {
-			sc.noteUntested(ch, "no selected case tests that client")
+			sc.leaveUntested(ch, "no selected case tests that client")
 		}
 		return lacksCases
 	})
@@ -252,7 +263,7 @@ func (sc *Scope) keepBuildableImports(ctx context.Context) error {
 		if err := sc.compile(ctx, append(slices.Clone(kept), ch)); err == nil {
 			kept = append(kept, ch)
 		} else if ctx.Err() == nil {
-			sc.noteUntested(ch, err)
+			sc.leaveUntested(ch, err)
 		}
 	}
 	sc.imports = kept

@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"path/filepath"
@@ -9,11 +10,19 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/buildlist"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/internal/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// replacementsOf implements gobuild.ServiceReplacements. The go command applies only the directives of the main module, and
+// directivesOf implements [gobuild.ServiceDirectives].
+func directivesOf(ctx context.Context, dir string) (gobuild.Directives, error) {
+	replace, errReplace := replacementsOf(ctx, dir)
+	godebug, errGodebug := GodebugOf(ctx, dir)
+	return gobuild.Directives{Replace: replace, Godebug: godebug}, cmp.Or(errReplace, errGodebug)
+}
+
+// replacementsOf returns [gobuild.Directives.Replace]. The go command applies only the directives of the main module, and
 // the tests module's copies of the service's directives may be out of date. Every module that either of them takes from
 // a fork or a directory therefore gets the source that it has in the service's build.
 func replacementsOf(ctx context.Context, dir string) (map[string]string, error) {

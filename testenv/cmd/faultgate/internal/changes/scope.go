@@ -63,7 +63,7 @@ type Scope struct {
 	changed, same []clientChange
 	// imports are the changed modules that those clients import, or that the user's own tests are built from.
 	imports []importChange
-	// untested are the changed clients that cannot get a verdict.
+	// untested are the changed clients and imported modules that cannot get a verdict.
 	untested []gate.Untested
 	// ignored are the changed clients that --ignore accepts.
 	ignored []clientChange

@@ -167,7 +167,7 @@ func WithServiceOf(ctx context.Context, s suite.Suite, dir string) (suite.Suite,
 func withServices(
 	ctx context.Context, s suite.Suite, here *buildlist.Module, dirs []string, side *buildlist.Module,
 ) (suite.Suite, ShippedClients, error) {
-	s = s.WithService(shippedBy(dirs, side), replacementsOf).WithUntidyModule()
+	s = s.WithService(shippedBy(dirs, side), directivesOf).WithUntidyModule()
 	inSource, _ := s.ClientsInSource(ctx)
 	withoutAdapter := slices.DeleteFunc(here.Requires(), func(m string) bool {
 		return !gobuild.IsBrokerClient(m) || ownerOf(m, library.Paths()) != ""
@@ -178,15 +178,22 @@ func withServices(
 
 // shippedBy returns a function that looks up which module versions the services in dirs use on one side.
 func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
-	return func(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
+	return func(ctx context.Context, modules []string, upgrades ...suite.ModuleVersion) (map[string]string, map[string]error, error) {
 		versions, unknown := map[string]string{}, map[string]error{}
 		services, err := pairServices(ctx, dirs, nil, side)
 		if err != nil {
 			return nil, nil, err
 		}
 		for _, s := range services {
+			// A service that only has a module in its graph must not contradict another that is built from it.
+			concerns := func(m string) bool {
+				lists := func(one service) bool { return one.head.Required(m) != "" }
+				return lists(s) || !slices.ContainsFunc(services, lists)
+			}
+			own := seq.Filter(upgrades, func(c suite.ModuleVersion) bool { return concerns(c.Module) })
 			// A library can pass for a service. Its own directory must not contradict the service that takes it from elsewhere.
-			found, err := s.head.Versions(ctx, seq.Filter(modules, func(m string) bool { return m != s.head.Path() }))
+			asked := seq.Filter(modules, func(m string) bool { return m != s.head.Path() && concerns(m) })
+			found, err := s.head.Versions(ctx, asked, seq.Map(own, suite.ModuleVersion.Dependency)...)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -214,7 +221,7 @@ func shippedBy(dirs []string, side *buildlist.Module) gobuild.ServiceVersions {
 func (sc *Scope) followHead() error {
 	dirs, err := servicesOf(sc.Head, true)
 	if dirs != nil {
-		sc.Suite = sc.Suite.WithService(shippedBy(dirs, sc.Head), replacementsOf)
+		sc.Suite = sc.Suite.WithService(shippedBy(dirs, sc.Head), directivesOf)
 	}
 	return err
 }

@@ -143,23 +143,14 @@ func (d *dependencySearch) runByService() []string {
 func (d *dependencySearch) differing(ctx context.Context, modules []string) (more []ModuleVersion, err error) {
 	modules = seq.Filter(modules, func(module string) bool {
 		isDecided := OneOf(d.kept, module) || d.rejected[module] != ""
-		return !isDecided && !overrides(d.clients, module) && !pins.IsBrokerfault(module)
+		return !isDecided && !OneOf(d.clients, module) && !pins.IsBrokerfault(module)
 	})
 	if len(modules) == 0 {
 		return nil, nil
 	}
-	libraries := d.libraries()
-	wanted, unknown, err := d.module.Shipped.versions(ctx, slices.Concat(modules, Paths(libraries)))
+	wanted, unknown, err := d.wanted(ctx, modules)
 	if err != nil {
 		return nil, err
-	}
-	for _, c := range seq.Filter(libraries, func(c ModuleVersion) bool { return c.Version != wanted[c.Module] }) {
-		// An upgrade of the service to this version of the client would raise these too.
-		for module, least := range d.build.requirementsOf(c.Module) {
-			if semver.IsValid(wanted[module]) && semver.Compare(wanted[module], least) < 0 {
-				wanted[module] = least
-			}
-		}
 	}
 	present := d.build.versions()
 	for _, module := range modules {
@@ -175,6 +166,17 @@ func (d *dependencySearch) differing(ctx context.Context, modules []string) (mor
 		}
 	}
 	return more, nil
+}
+
+// wanted returns the versions that the service would have after an upgrade to the clients of the search.
+func (d *dependencySearch) wanted(ctx context.Context, modules []string) (map[string]string, map[string]error, error) {
+	versions := d.module.Shipped.versions
+	shipped, unknown, err := versions(ctx, seq.Set(modules, Paths(d.clients)))
+	upgrades := seq.Filter(d.clients, func(c ModuleVersion) bool { return c.Version != shipped[c.Module] })
+	if err != nil || len(upgrades) == 0 {
+		return shipped, unknown, err
+	}
+	return versions(ctx, modules, upgrades...)
 }
 
 // restoreNeeded selects the service's versions that its failing packages most likely need, and reports whether there

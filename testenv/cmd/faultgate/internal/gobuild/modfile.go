@@ -98,6 +98,11 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 	}
 	root := filepath.Dir(gomod)
 	provideHarness(f, root)
+	ofService, err := m.Shipped.directivesFor(ctx, root)
+	if err != nil {
+		return nil, err
+	}
+	ofService.setGodebug(f)
 	copied := modCopy{m.Runner, filepath.Join(dir, "go.mod")}
 	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(root, "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
 		return nil, err
@@ -110,11 +115,7 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 			return nil, err
 		}
 	}
-	ofService, err := m.Shipped.replacementsFor(ctx, root)
-	if err != nil {
-		return nil, err
-	}
-	replaced = append(replaced, seq.Filter(ofService, func(c ModuleVersion) bool { return !overrides(clients, c.Module) })...)
+	replaced = append(replaced, ofService.replacementsBesides(clients)...)
 	if err := m.replace(ctx, copied, replaced); err != nil {
 		return nil, err
 	}

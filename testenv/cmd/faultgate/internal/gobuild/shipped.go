@@ -9,13 +9,16 @@ import (
 	"strings"
 	"sync"
 
+	"golang.org/x/mod/semver"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // ServiceVersions returns the version of each given module that a service is built with, in the form of
 // [ModuleVersion.Version], and an error for each module whose version is unknown. It omits the modules that the service does
-// not use.
-type ServiceVersions func(ctx context.Context, modules []string) (versions map[string]string, unknown map[string]error, err error)
+// not use. With upgrades, the versions are those that the service would have after them.
+type ServiceVersions func(ctx context.Context, modules []string, upgrades ...ModuleVersion,
+) (versions map[string]string, unknown map[string]error, err error)
 
 // Shipped builds the modules that a service and its clients run in the versions that the service uses. The harness shares
 // many of those modules, and would otherwise raise their versions.
@@ -29,7 +32,7 @@ type Shipped struct {
 	byBuild map[string][]ModuleVersion
 	noted   map[string]bool
 
-	replacements *replacementCache
+	directives *directiveCache
 }
 
 // NewShipped returns a Shipped that builds the packages with a service's versions, as far as the packages compile with
@@ -45,6 +48,23 @@ func (m Module) WithShipped(ctx context.Context, clients []ModuleVersion) (env [
 		return nil, nil, err
 	}
 	return m.WithClients(ctx, slices.Concat(clients, dependencies))
+}
+
+// RaisePinned returns the pinned versions that the chosen ones do not override. It raises those that the service would have
+// in a newer release after an upgrade to the chosen versions, such as the library below a wrapper.
+func (m Module) RaisePinned(ctx context.Context, chosen, pinned []ModuleVersion) ([]ModuleVersion, error) {
+	kept := WithPinned(chosen, pinned)[len(chosen):]
+	upgrades := seq.Filter(chosen, func(c ModuleVersion) bool { return !slices.Contains(pinned, c) })
+	if m.Shipped == nil || len(upgrades) == 0 || len(kept) == 0 {
+		return kept, nil
+	}
+	after, _, err := m.Shipped.versions(ctx, Paths(kept), upgrades...)
+	for i, c := range kept {
+		if semver.IsValid(c.Version) && semver.Compare(c.Version, after[c.Module]) < 0 {
+			kept[i].Version = after[c.Module]
+		}
+	}
+	return kept, err
 }
 
 // DependenciesToPin returns the dependencies that [Module.WithShipped] would select. It always compiles the tests, and

@@ -40,7 +40,7 @@ func testsOfService(t *testing.T, service, harness string) (Module, *strings.Bui
 
 	m := newModule(t, "require (\n"+client+" v1.0.0\nexample.com/orders v1.0.0\n"+pins.Harness+" v0.1.0\n)",
 		client, "example.com/orders", pins.Harness+"/testenv")
-	versions := func(context.Context, []string) (map[string]string, map[string]error, error) {
+	versions := func(context.Context, []string, ...ModuleVersion) (map[string]string, map[string]error, error) {
 		return map[string]string{client: "v1.0.0", codec: "v1.0.0", metrics: "v1.0.0"}, nil, nil
 	}
 	notes := &strings.Builder{}

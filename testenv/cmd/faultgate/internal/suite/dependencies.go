@@ -30,6 +30,13 @@ func ParseDependencies(given []string) ([]ModuleVersion, error) {
 	return all, nil
 }
 
+// complete returns the set with the suite's pinned clients added, as the service would have them beside the set's versions.
+func (s Suite) complete(ctx context.Context, set Set) (Set, error) {
+	pinned, err := s.Module().RaisePinned(ctx, set.modules(), s.Pinned)
+	set.Clients = slices.Concat(set.Clients, pinned)
+	return set, err
+}
+
 // inModuleOf calls use with the suite of the module that has a client's cases, and with the set reduced to that
 // module's clients.
 func (s Suite) inModuleOf(ctx context.Context, client string, set Set, use func(Suite, Set) error) error {
@@ -69,7 +76,10 @@ func (s Suite) Compile(ctx context.Context, client string, cases results.Catalog
 		} else if !s.embeds(client) {
 			one.Packages = packagesOf(cases)
 		}
-		set.Clients = gobuild.WithPinned(set.Clients, one.Pinned)
+		set, err := one.complete(ctx, set)
+		if err != nil {
+			return err
+		}
 		env, done, err := one.Module().WithShipped(ctx, set.modules())
 		if err != nil {
 			return err

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/escape"
-	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gobuild"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/progress"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/cluster/runtime/auto"
@@ -28,13 +27,17 @@ type moduleRun struct {
 
 // report runs the tests, and reports the cases without a result too.
 func (r moduleRun) report(ctx context.Context) *results.Report {
-	r.set.Clients = gobuild.WithPinned(r.set.Clients, r.Suite.Pinned)
+	var err error
+	r.set, err = r.Suite.complete(ctx, r.set)
 	set := r.set
 	if r.Begin != nil {
 		defer r.Begin((len(r.cases) - r.sweep.skippedSurveys(r.cases)) * r.Runs())()
 	}
 	r.announce()
-	report, err := r.test(ctx)
+	var report *results.Report
+	if err == nil {
+		report, err = r.test(ctx)
+	}
 	if report != nil && r.cases != nil && !r.partial && report.Refused() == nil {
 		report.AddMissingTrials(r.cases, r.sweep.Trials)
 		report.AddMissingTests(r.cases, r.Runs(), len(set.Brokers) > 0)

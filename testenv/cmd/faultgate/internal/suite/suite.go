@@ -115,9 +115,9 @@ func (s Suite) WithRevision(commit string, clients []ModuleVersion) Suite {
 	return s.WithEnv(evidence.RevisionSetting + "=" + commit)
 }
 
-// WithService returns the suite that is built with the versions and the replacements of a service.
-func (s Suite) WithService(versions gobuild.ServiceVersions, replacements gobuild.ServiceReplacements) Suite {
+// WithService returns the suite that is built with the versions and the directives of a service.
+func (s Suite) WithService(versions gobuild.ServiceVersions, directives gobuild.ServiceDirectives) Suite {
 	s.shipped = gobuild.NewShipped(versions, s.Packages, s.Stderr)
-	s.shipped.FollowReplacements(replacements)
+	s.shipped.FollowDirectives(directives)
 	return s
 }

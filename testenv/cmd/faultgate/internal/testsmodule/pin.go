@@ -99,7 +99,24 @@ func (e Editor) followServices(ctx context.Context, tests *pins.Module, services
 	if err := s.Module().Complete(ctx); err != nil { // The pinned dependencies may require a module from before its split.
 		return err
 	}
-	return runInModule(ctx, tests, tests.UpdateCommands("./...")...)
+	if err := runInModule(ctx, tests, tests.UpdateCommands("./...")...); err != nil {
+		return err
+	}
+	return pinGodebug(ctx, tests.Dir)
+}
+
+// pinGodebug gives the tests module in dir the GODEBUG defaults of its service. It has to come last, because the go command
+// may raise the module's go line.
+func pinGodebug(ctx context.Context, dir string) error {
+	settings, err := changes.GodebugOf(ctx, dir)
+	if err != nil {
+		return err
+	}
+	tests, err := pins.Load(dir)
+	if err != nil {
+		return err
+	}
+	return tests.PinGodebug(settings)
 }
 
 // pinClients updates the existing client pins first, and then pins the clients that the tests import, because the

@@ -52,3 +52,20 @@ func TestPinRejectsTheServiceItself(t *testing.T) {
 	e, _, _ := newEditor()
 	require.ErrorContains(t, e.Pin(t.Context(), ".", ""), "example.com/orders is not the tests module of a service")
 }
+
+func TestPinFollowsTheGodebugDefaultsOfTheService(t *testing.T) {
+	enterService(t, pinnedTests)
+	hermetic.Files{testsGoMod: pinnedTests[testsGoMod] + "\ngodebug tlsrsakex=1\n"}.Write(t, ".")
+	const mark = " // faultgate pin: as in the service\n"
+	hermetic.Files{"go.mod": serviceGoMod("v0.4.1") + "\ngodebug (\ndefault=go1.21\npanicnil=1\n)\n"}.Write(t, ".")
+	e, stdout, _ := newEditor()
+	require.NoError(t, e.Pin(t.Context(), "brokertests", ""))
+	assert.Contains(t, stdout.String(), "  + godebug default=go1.21\n")
+	assert.Contains(t, read(t, testsGoMod), "default=go1.21"+mark)
+	assert.Contains(t, read(t, testsGoMod), "panicnil=1"+mark)
+
+	hermetic.Files{"go.mod": serviceGoMod("v0.4.1")}.Write(t, ".")
+	require.NoError(t, e.Pin(t.Context(), "brokertests", ""))
+	assert.NotContains(t, read(t, testsGoMod), mark)
+	assert.Contains(t, read(t, testsGoMod), "tlsrsakex=1", "the user's own setting stays")
+}
