@@ -54,7 +54,7 @@ linters:
             - {pkg: github.com/brokerfault/brokerfault/testenv$, desc: a package that needs Env belongs in internal/engine}
         owners:
           files:
-            - "**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,service}/**"
+            - "**/testenv/internal/{busy,judge,lease,lifecycle,record,scope,service}/**"
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/sweep, desc: &seam ask package subject}
@@ -63,12 +63,11 @@ linters:
           files:
             - "**/testenv/internal/**"
             - "!**/testenv/internal/{engine,hooks}/**"
-            - "!**/testenv/internal/{busy,commits,judge,lease,lifecycle,record,scope,service,subject}/**"
+            - "!**/testenv/internal/{busy,judge,lease,lifecycle,record,scope,service,subject}/**"
             - "!**/testenv/internal/**/{framingtest,linktest}/**"
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/busy, desc: &owners the owners lie above this layer}
-            - {pkg: github.com/brokerfault/brokerfault/testenv/internal/commits, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/judge, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/lease, desc: *owners}
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/lifecycle, desc: *owners}

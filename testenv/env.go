@@ -38,12 +38,13 @@ type Env struct {
 
 	// Each of these components owns a part of the test's state. None of them can end the test: they return the reason,
 	// and Env passes it to endIf.
-	scope  *scope.Scope
-	leases *lease.Set
-	faults lifecycle.Faults
-	busy   *busy.Set
-	judge  *judge.Judge
-	record *record.Record
+	scope    *scope.Scope
+	leases   *lease.Set
+	faults   lifecycle.Faults
+	busy     *busy.Set
+	services service.Set
+	judge    *judge.Judge
+	record   *record.Record
 
 	holder *holder
 }
@@ -101,7 +102,7 @@ func newEnv(t testing.TB, c Case) *Env {
 	e.busy = busy.NewSet(e.scope, e.leases, e.judge.NoteCall)
 	*owners = hooks.Owners{
 		Env: privateEnv{e}, Test: e.t, Case: e.c, Settings: &e.settings,
-		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Judge: e.judge, Record: e.record,
+		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Services: &e.services, Judge: e.judge, Record: e.record,
 	}
 	return e
 }

@@ -28,7 +28,7 @@ func (e *Env) Inject(f Fault) *Injected {
 	e.t.Helper()
 	f.Name = cmp.Or(f.Name, "a fault without a name")
 	e.endIf(f.checkFor(e.c))
-	e.prepareForFault()
+	e.prepareForFault(f)
 	defer e.record.Announce("the injection of a fault (" + f.Name + ")")()
 	i := e.applyAndProve(f)
 	if f.duration != 0 {
@@ -59,10 +59,10 @@ func (f Fault) checkFor(c *subject.Case) error {
 }
 
 // prepareForFault finishes the checks of the earlier faults, or observes the clients before the first one.
-func (e *Env) prepareForFault() {
+func (e *Env) prepareForFault(f Fault) {
 	e.t.Helper()
 	e.healAfterStall()
-	e.endIf(e.judge.PrepareFault())
+	e.endIf(e.judge.PrepareFault(e.holder.stepsOf(f)))
 	if e.faults.Latest() == nil {
 		e.busy.FindProducers()
 		e.busy.FindConsumer()

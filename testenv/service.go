@@ -27,19 +27,24 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	if run == nil {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
-	return &Service{service.Start(e.scope, e.leases, e.record, e.judge, run)}
+	return &Service{e.services.Start(e.scope, e.leases, e.record, e.judge, run)}
 }
 
 // Redeploy returns the fault of a graceful restart. It cancels the context of the running instance, and takes effect once
 // that instance has returned. A second later, a new instance starts, and [Env.Inject] returns. [Fault.For] changes that
 // downtime. With For(0), the service stays down until [Injected.Heal].
 //
+// If the service consumes a numbered topic, it is stopped at work: it gets a burst of messages, and the topic's Handled
+// blocks until half a second after the cancellation. Once the function has returned, its goroutines can no longer save
+// a message that it has committed, because a real process would have ended.
+//
 // An instance that has not returned within [Fault.BitesWithin], by default 30 s, fails the check service/closes.
 //
 // The client has met the fault once it opens a connection, joins its group or subscribes after the restart. The fault
 // leaves the broker alone, so it excuses no loss, replay or reordering, and a [Case.Concurrent] case can inject it.
 //
-// A restart also repairs a service that an earlier fault has broken, so check the recovery from that fault first.
+// A restart would repair a service that an earlier fault has broken, so a numbered topic first requires the recovery
+// from that fault, unless the case has checked it.
 func (s *Service) Redeploy() Fault {
 	return Fault{Name: "the service is redeployed", ofClient: true, restartsClient: true, duration: usualDowntime}.with(s.runner.Redeploy())
 }

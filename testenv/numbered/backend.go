@@ -59,9 +59,24 @@ type backend struct {
 	failsOver bool
 	// hasReplicas says that a Kafka cluster has several brokers.
 	hasReplicas bool
+	// queues is the number of partitions on each RocketMQ master, and otherwise zero.
+	queues int
 	// kafka and pulsar are the store of a topic on that broker, and otherwise zero.
 	kafka  store.Kafka
 	pulsar store.Pulsar
+}
+
+// partitionOf returns the partition of a move, and reports whether that is known.
+func (b backend) partitionOf(m tally.Move) (partition int, isKnown bool) {
+	if b.queues == 0 || b.queues == b.partitions {
+		return m.Partition, m.Partition >= 0 && m.Partition < b.partitions
+	}
+	for master := range b.partitions / b.queues {
+		if m.Broker == rocketmq.BrokerName(master+1) {
+			return master*b.queues + m.Partition, m.Partition < b.queues
+		}
+	}
+	return 0, false
 }
 
 func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
@@ -242,6 +257,6 @@ func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form cli
 	}
 	return backend{
 		kind: onRocketMQ, store: s, retention: s.Retention,
-		partitions: len(masters) * topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: hides,
+		partitions: len(masters) * topic.Queues, queues: topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: hides,
 	}, err
 }

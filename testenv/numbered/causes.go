@@ -3,7 +3,9 @@ package numbered
 import (
 	"fmt"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -14,12 +16,10 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 	if f.kind != onKafka || f.hides || !p.isCommitted {
 		return err
 	}
-	o := t.observe(p.topic)
 	for _, messages := range seq.Group(p.messages, partitionOf) {
 		m := messages[0]
-		position, isEarly := o.EarlyCommit(m.Partition, m.Offset)
-		isOfClient := f.partitions[m.Partition].demand.Highest >= position
-		if isEarly && isOfClient && f.trail(m).IsHeld {
+		position := check.Query(p.topic, func(v *check.View) int64 { return earlyCommit(v, m) })
+		if position > 0 && f.partitions[m.Partition].demand.Highest >= position && f.trail(m).IsHeld {
 			const format = "%w; the client has committed offset %d of partition %d while message #%d, at offset %d, was not handled"
 			return &evidence.CausedError{
 				Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
@@ -28,6 +28,20 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 		}
 	}
 	return err
+}
+
+// earlyCommit returns the first committed position beyond an unhandled message. It returns zero if the consumer had handled
+// a later message by then, because it has then skipped the message, and the commit is not the cause of the loss.
+func earlyCommit(v *check.View, m check.Placed) int64 {
+	passing := seq.Find(v.Moves, func(move history.Move) bool {
+		return (move.IsConfirmed || move.Kind == history.Committed) && move.Partition == m.Partition && move.Offset > m.Offset
+	})
+	for p := range v.Deliverable() {
+		if p.Partition == m.Partition && p.Offset > m.Offset && len(p.Deliveries) > 0 && p.Deliveries[0].At < passing.At {
+			return 0
+		}
+	}
+	return passing.Offset
 }
 
 // ofDeparture returns the evidence about a Kafka consumer that has left its group and has not rejoined.

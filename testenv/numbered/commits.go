@@ -2,201 +2,203 @@ package numbered
 
 import (
 	"context"
-	"errors"
-	"slices"
+	"fmt"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
-	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// judgeAtEnd checks the group for the faults and redeliveries that no RequireHandled has covered.
-func (t *Topic) judgeAtEnd() {
+// maxQuiet bounds the part of a budget in which the topic is not fed.
+const maxQuiet = 15 * time.Second
+
+const commitAdvice = "if the consumer keeps its offsets elsewhere, set OwnOffsets in the topic's Spec; " +
+	"if it commits only when it closes, set CommitsAtClose; if it commits rarely, raise the budget"
+
+// debt is the outcome of a wait for commits. err is nil if the group has committed.
+type debt struct {
+	result check.Result
+	err    error
+}
+
+// awaitFirstCommit gives the consumer time to commit the handled messages of a read, so that a later rewind shows. A consumer
+// without commits has that time to store its position elsewhere.
+func (t *Topic) awaitFirstCommit(topic *check.Topic) {
 	t.report.T.Helper()
-	g, owners := &t.group, hooks.Of(t.env)
-	hasNewFaults := len(g.Faults()) > g.judgedFaults
-	hasNewRepeats := len(g.Faults()) > 0 && g.repeats.Load() > g.judgedRepeats
-	if (hasNewFaults || hasNewRepeats) && history.Query(t.history, hasDeliveries) {
-		restoreWitness := t.takeWitness()
-		defer restoreWitness()
-		if hasNewFaults {
-			t.requireCommits(g.Injections.Clock.Start, owners.Judge.Budget())
-		}
-		if topic, err := t.readWithoutAppending(bestEffortLimit); err != nil {
-			for _, c := range []check.Check{check.ConsumerNoStaleCommit, check.ConsumerNoRewind, check.ConsumerNoReplay} {
-				owners.Judge.NotChecked(c.ID, err.Error())
+	if t.spec.CommitsAtClose || t.spec.Repeats && !t.feeding {
+		return
+	}
+	commits := !t.spec.OwnOffsets && t.hasJoined()
+	if t.appended && (commits || countStored(topic, isUnhandled) > 0) {
+		return
+	}
+	t.env.Note("the fault waits for the consumer to commit what it has handled")
+	handled := t.onlyHandled(topic)
+	if commits {
+		t.awaitCommitted(handled, t.scaled(judge.CommitLimit))
+		return
+	}
+	floor := handledUpTo(topic)
+	poll.Sleep(t.env.Context(), t.scaled(judge.CommitLimit))
+	t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
+}
+
+// onlyHandled returns a read without the messages that are not handled yet.
+func (t *Topic) onlyHandled(topic *check.Topic) *check.Topic {
+	partitions := make([][]history.Stored, t.backend.partitions)
+	for _, p := range placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 }) {
+		partitions[p.Partition] = append(partitions[p.Partition], p.Stored)
+	}
+	return check.Record(t.history, 0, partitions)
+}
+
+// handledUpTo returns the offset in each partition below which all messages are handled.
+func handledUpTo(topic *check.Topic) []int64 {
+	return check.Query(topic, func(v *check.View) []int64 {
+		offsets := make([]int64, len(v.Read.Partitions))
+		ended := map[int]bool{}
+		for p := range v.Deliverable() {
+			switch {
+			case ended[p.Partition]:
+			case p.Handled == 0:
+				// The messages of a Pulsar batch share an offset.
+				offsets[p.Partition] = min(offsets[p.Partition], p.Offset)
+				ended[p.Partition] = true
+			default:
+				offsets[p.Partition] = p.Offset + 1
 			}
-		} else {
-			t.judgeDuplicates(t.restoreHandled(topic))
-			t.judgeAcknowledgements(topic, owners.Judge.Budget())
 		}
-	}
-	if t.used.Load() && !t.checked && !owners.Judge.HasFailures() {
-		owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
-	}
+		return offsets
+	})
 }
 
-// requireCommits waits until the group has committed a message that it handled after since, in each partition in which
-// it committed before the fault, and until the client's other requests work again. If a [Spec.WatchFor] period ended
-// after since, the group has to commit a message that it handled after that period. A case with NoFault has no
-// such point in time, so its group has to commit what it had handled when the watch ended.
-func (t *Topic) requireCommits(since time.Time, budget time.Duration) {
+// awaitCommitted waits until the handled messages of a read are committed, and returns the latest result.
+func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Result {
 	t.report.T.Helper()
-	g, owners := &t.group, hooks.Of(t.env)
-	g.judgedFaults = len(g.Faults())
-	awaitsFault := g.judgedFaults == 0 && !owners.Judge.IsFaultless()
-	if awaitsFault || owners.Judge.HasFailures() {
-		return
-	}
-	if !commits.ArePossible(g.Injections) || t.isReadOnly() {
-		owners.Judge.NotChecked(commits.ID, "the lasting fault may stop the commits of any client")
-		return
-	}
-	if err := g.Err(); err != nil {
-		owners.Judge.NotChecked(commits.ID, err.Error())
-		return
-	}
-	stopFeeding := t.feedUntilCommitted()
-	defer stopFeeding()
-	if g.judgedFaults == 0 {
-		t.requireFaultlessCommits(budget)
-		return
-	}
-	afterWatch := tally.Later(since, g.watchedUntil)
-	if !t.backend.hidesDelivered() { // Otherwise only the links show the acknowledgements.
-		// AwaitCommits polls readDebts at least once, so afterwards latest is the observation that ended the wait.
-		var latest commits.Observation
-		readDebts := func() []commits.Debt {
-			latest = t.observeCommits()
-			return latest.Debts(afterWatch)
-		}
-		debt, isOverdue := owners.Judge.AwaitCommits(afterWatch, budget, readDebts)
-		if isOverdue {
-			t.reportDebt(commits.Claim, debt)
-		} else if latest.IsUnproven(since) {
-			const why = "the group had no pattern of commits before the fault, and has committed no new message"
-			owners.Judge.NotChecked(commits.ID, why)
-		}
-	}
-	owners.EndIf(owners.Judge.RequireRequests(afterWatch, budget))
+	t.await(limit, func() bool {
+		t.noteAcknowledgements(topic)
+		return len(topic.Evaluate(check.ConsumerCommits).Violations) == 0
+	})
+	t.updatePosition()
+	return topic.Evaluate(check.ConsumerCommits)
 }
 
-func (t *Topic) reportDebt(claim string, debt commits.Debt) {
+// awaitCommits waits until the group has committed all that it has handled so far. It returns nil if that is not required.
+//
+// The topic is quiet at first, because new messages would hide that a consumer stays one behind. Afterward it is fed, because
+// a consumer may commit only after a number of messages.
+func (t *Topic) awaitCommits(limit time.Duration) *debt {
 	t.report.T.Helper()
-	c := check.ConsumerCommits.Saying(claim)
-	c.Symptom = evidence.Stall
-	t.report.Conclude(c, judge.WithSigns(t.signsOfDebt(debt), errors.New(debt.String())))
-}
-
-// requireFaultlessCommits waits until the group has committed what it had handled when the watch ended. A group without a
-// pattern of commits cannot fail, so it gets the whole budget only if the case forbids skipping the check.
-func (t *Topic) requireFaultlessCommits(budget time.Duration) {
-	t.report.T.Helper()
-	owners := hooks.Of(t.env)
-	handledBy := t.group.settledAt
-	limit := owners.Settings.Scaled(judge.CommitLimit)
-	if owners.Judge.IsStrict(commits.ID) {
-		limit = max(limit, budget)
+	if !t.owesCommits() {
+		return nil
 	}
-	deadline := handledBy.Add(limit)
-	if t.backend.hidesDelivered() {
-		t.awaitOwed(deadline)
-		return
+	if t.spec.CommitsAtClose {
+		return t.debtOf(t.deployments.handledAtStop, "when the service had stopped")
 	}
-	var isUnproven bool
-	readDebts := func() (debts []commits.Debt) {
-		debts, isUnproven = t.observeCommits().FaultlessDebts(handledBy)
-		return debts
-	}
-	for {
-		debt, isOverdue := owners.Judge.AwaitCommits(handledBy, budget, readDebts)
-		switch {
-		case isOverdue:
-			t.reportDebt(commits.FaultlessClaim, debt)
-			return
-		case !isUnproven:
-			return
-		case time.Now().After(deadline), !poll.Sleep(t.env.Context(), time.Second):
-			owners.Judge.NotChecked(commits.ID, "the group has no pattern of commits, and has not committed all that it has handled")
-			return
-		}
-	}
-}
-
-// awaitOwed waits until a group that acknowledges single messages has tried to acknowledge those that it has handled so
-// far. It leaves to consumer/acknowledges the messages that are behind acknowledged ones.
-func (t *Topic) awaitOwed(deadline time.Time) {
-	t.report.T.Helper()
+	defer t.owners.Record.Announce(commitsClaim)()
+	began := time.Now()
+	shortest := t.scaled(judge.CommitLimit)
+	quiet := max(shortest, min(limit/2, t.scaled(maxQuiet)))
+	resume := t.pauseFeed()
+	defer resume()
 	topic := t.readNow()
 	if topic == nil {
-		return
+		return nil
 	}
-	handled := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 })
-	isPaid := func() bool {
-		owed := t.owed()
-		return !slices.ContainsFunc(handled, func(p check.Placed) bool {
-			m, isOwed := owed[t.unitOf(p)]
-			return isOwed && !m.IsBehind
-		})
+	if owed := t.awaitCommitted(topic, quiet).Violations; len(owed) > 0 {
+		if behind := t.confirmOneBehind(topic, max(limit, quiet)); behind != nil {
+			return t.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
+		}
+		resume()
+		t.noteWrite("feeds %q until the group has committed")
+		defer t.startFeed()()
+		t.awaitCommitted(topic, max(shortest, limit-quiet))
 	}
-	t.await(max(time.Until(deadline), hooks.Of(t.env).Settings.Scaled(judge.CommitLimit)), isPaid)
-	if !isPaid() {
-		hooks.Of(t.env).Judge.NotChecked(commits.ID, "the group has not acknowledged the latest messages that it has handled")
-	}
+	return t.debtOf(topic, fmt.Sprint("after ", time.Since(began).Round(time.Second)))
 }
 
-// feedUntilCommitted feeds the topic until stop is called, because a consumer may commit only after a number of messages.
-func (t *Topic) feedUntilCommitted() (stop func()) {
-	ctx, stop := context.WithCancel(t.env.Context())
-	if !t.feeding {
-		t.env.Go(func(context.Context) {
-			if poll.Sleep(ctx, time.Second) {
-				hooks.Of(t.env).Record.Timeline().Add("note", "the reference client feeds %q until the group has committed", t.Name)
-				t.feed(ctx)
-			}
-		})
-	}
-	return stop
-}
-
-// observeCommits returns an observation whose last reading is new. It is zero if the broker cannot be read.
-func (t *Topic) observeCommits() commits.Observation {
+// owesCommits reports whether the consumer has to commit, and whether the run can show that.
+func (t *Topic) owesCommits() bool {
 	t.report.T.Helper()
-	topic := t.readNow()
-	if topic == nil {
-		return commits.Observation{}
-	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
-	defer cancel()
-	read := t.backend.store.Committed
-	if t.backend.kind == onPulsar && !t.hasReconnected() {
-		read = t.backend.pulsar.Acknowledged
-	}
-	offsets, err := read(ctx, t.messages.Partitions())
-	if err != nil {
-		hooks.Of(t.env).Judge.NotChecked(commits.ID, err.Error())
-		return commits.Observation{}
-	}
-	o := t.observe(t.restoreHandled(topic))
-	o.Readings = append(o.Readings, commits.Reading{At: time.Now(), Offsets: offsets})
-	return o
-}
-
-// hasReconnected reports whether the latest fault has closed the client's connections. The broker then redelivers every
-// message whose acknowledgement was lost, so a correct consumer leaves no gap.
-func (t *Topic) hasReconnected() bool {
-	i := t.group.Injections.Recovering()
-	if i == nil || i.Read == nil {
+	if t.spec.OwnOffsets {
 		return false
 	}
-	o := i.Observe()
-	hitsAllNodes := o.HitsNodes && !o.SparesNodes
-	hasLostConnections := o.Now.Hit.Lost > o.Start.Hit.Lost // Hit counts the connections to the fault's target nodes.
-	return hitsAllNodes && hasLostConnections
+	requests := t.owners.Leases.Tally().Read()
+	isJoined := t.hasJoined()
+	others := seq.Filter(t.owners.Leases.Tally().GroupsOf(t.topicOnTheWire()), func(name string) bool { return name != t.Group })
+	switch err := t.group.err.Load(); {
+	case t.hidesAcknowledgements() && (requests.Unreadable || requests.Forgets):
+		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, "the links have not followed every delivery and acknowledgement")
+	case t.position() == nil && err != nil && *err != nil:
+		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error())
+	case !isJoined && len(others) > 0:
+		t.owners.Reject("the consumer of %q uses the group %q, and not %q, so its commits cannot be checked: "+
+			"set Group in the topic's Spec, or OwnOffsets if it keeps no position in a group", t.Name, others[0], t.Group)
+	default:
+		return isJoined && (!t.spec.CommitsAtClose || t.deployments.handledAtStop != nil)
+	}
+	return false
+}
+
+func (t *Topic) topicOnTheWire() string {
+	if t.backend.kind == onPulsar {
+		return t.backend.pulsar.Partition(0)
+	}
+	return t.Name
+}
+
+// confirmOneBehind tests a group that owes exactly the last message of a partition. If it commits that message once it has
+// a further one, and then owes the further one for the whole limit, confirmOneBehind returns the read that shows this.
+func (t *Topic) confirmOneBehind(topic *check.Topic, limit time.Duration) *check.Topic {
+	t.report.T.Helper()
+	partitions := seq.Group(placedWhere(topic, (*check.View).IsOwed), partitionOf)
+	alone := seq.Find(partitions, func(owed []check.Placed) bool {
+		records := topic.Read.Partitions[owed[0].Partition]
+		return owed[0].ID == records[len(records)-1].ID
+	})
+	if alone == nil {
+		return nil
+	}
+	t.noteWrite("appends a message to %q, to see whether the group stays one behind")
+	t.withReference(func(ctx context.Context) error {
+		return t.messages.AppendTo(ctx, alone[0].Partition, t.messages.Issue(history.Reference, 1))
+	})
+	later := t.readNow()
+	if later == nil {
+		return nil
+	}
+	t.awaitCommitted(later, limit)
+	stillOwed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == alone[0].Partition && v.IsOwed(p) })
+	if len(stillOwed) == 1 && stillOwed[0].ID != alone[0].ID {
+		return later
+	}
+	return nil
+}
+
+const commitsClaim = "the group commits what it has handled"
+
+// debtOf applies the rules of commits to a read. when begins the description of a failure.
+func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
+	t.noteAcknowledgements(topic)
+	result := topic.Evaluate(check.ConsumerAcknowledges)
+	if len(result.Violations) == 0 {
+		c := check.ConsumerCommits.Saying(commitsClaim)
+		c.Symptom = evidence.Stall
+		c.Hint = seq.When(!t.spec.CommitsAtClose, commitAdvice)
+		result = topic.Evaluate(c)
+	}
+	owed := placedWhere(topic, (*check.View).IsOwed)
+	if len(result.Violations) == 0 || len(owed) == 0 {
+		return &debt{result: topic.Evaluate(result.Check)}
+	}
+	err := fmt.Errorf("%s, %w", when, t.report.Describe(result))
+	if inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset }); inBatch > 1 && t.backend.kind == onPulsar {
+		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
+	}
+	signs := t.aboutMessage(t.facts(topic).ofDebt(owed), topic, owed[0].ID)
+	return &debt{result, judge.WithSigns(t.withHandled(signs), err)}
 }

@@ -1,9 +1,9 @@
 package numbered
 
 import (
-	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -102,23 +101,11 @@ func (t *Topic) mayCompact() bool {
 func (t *Topic) keyed(s *history.State, id history.ID) keyed {
 	r := s.Record(id)
 	_, acknowledged := s.Outcome(id)
-	return keyed{id: id, key: t.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: r.Caller == queuing && !t.spec.AnyOrder}
+	return keyed{id: id, key: t.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: r.Caller == check.Queuing && !t.spec.AnyOrder}
 }
 
 func (t *Topic) allKeyed(s *history.State, messages []history.ID) []keyed {
 	return seq.Map(messages, func(id history.ID) keyed { return t.keyed(s, id) })
-}
-
-func idsOf(messages []check.Violation) []history.ID {
-	return seq.Map(messages, func(m check.Violation) history.ID { return m.ID })
-}
-
-func setOf(messages []history.ID) map[history.ID]bool {
-	set := map[history.ID]bool{}
-	for _, id := range messages {
-		set[id] = true
-	}
-	return set
 }
 
 // remaining yields the records of a read. It includes those that are not numbered messages, such as tombstones, because
@@ -177,12 +164,23 @@ func (t *Topic) findSuperseded(v *check.View, messages []history.ID) []history.I
 	return seq.Map(found, func(m keyed) history.ID { return m.id })
 }
 
-// survey is a read of a Kafka topic with its missing offsets, and with the fetches that the links had seen by then.
+// demands returns what the links have seen of the group's fetches in each partition of a Kafka topic.
+func (t *Topic) demands() []tally.Demand {
+	all := make([]tally.Demand, t.backend.partitions)
+	for p := range all {
+		all[p] = t.owners.Leases.Tally().Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(p)})
+	}
+	return all
+}
+
+// survey is a read of a Kafka topic that may be compacted.
 type survey struct {
 	*check.Topic
-	gaps    gaps
-	demands []tally.Demand
-	earlier earlierDemands
+	// gaps has the offsets without a record. Each message that compaction has removed has left one, whereas a message that was
+	// never stored has not.
+	gaps map[location]bool
+	// absent has the acknowledged messages that the read lacks.
+	absent []history.ID
 }
 
 // survey reads a topic that may be compacted. It returns nil for any other topic, and if the read fails.
@@ -191,11 +189,11 @@ func (t *Topic) survey() *survey {
 	if !mayCompact {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
 	asOf := t.history.Now()
 	partitions := make([][]history.Stored, t.backend.partitions)
-	s := &survey{gaps: make(gaps, len(partitions))}
+	s := &survey{gaps: map[location]bool{}}
 	for p := range partitions {
 		layout, err := t.backend.kafka.Survey(ctx, p, func(r store.Record) {
 			record := t.history.Stored(r.Offset, r.Value)
@@ -210,196 +208,111 @@ func (t *Topic) survey() *survey {
 		}
 		t.history.Promises().Sort(partitions[p])
 		if !mayDelete && layout.Start > 0 { // Some implementations move the start when they compact.
-			s.gaps[p] = []reference.Gap{{From: 0, To: layout.Start}}
+			layout.Gaps = append(layout.Gaps, reference.Gap{To: layout.Start})
 		}
-		s.gaps[p] = append(s.gaps[p], layout.Gaps...)
+		for _, gap := range layout.Gaps {
+			for offset := gap.From; offset < gap.To; offset++ {
+				s.gaps[location{p, offset}] = true
+			}
+		}
 	}
 	s.Topic = check.Peek(t.history, asOf, partitions)
-	s.demands = t.demands()
-	s.earlier = t.excuses.earlierDemands
+	s.absent = idsOf(check.Query(s.Topic, func(v *check.View) []check.Violation {
+		return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) })
+	}))
 	return s
 }
 
-// demands returns what the links have seen of the group's fetches in each partition of a Kafka topic.
-func (t *Topic) demands() []tally.Demand {
-	all := make([]tally.Demand, t.backend.partitions)
-	for p := range all {
-		all[p] = hooks.Of(t.env).Leases.Tally().Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(p)})
-	}
-	return all
-}
-
-// earlierDemands has the group's fetches as the links knew them before each fault. They are saved because a restarted
-// service may add a second reader, after which the links cannot tell which fetches are the group's.
-type earlierDemands [][]tally.Demand
-
-// hasConsumed reports whether the group had received and committed an offset before a fault. Receiving it is not
-// enough, because the group may fetch an uncommitted offset again, and find it compacted.
-func (e earlierDemands) hasConsumed(at location) bool {
-	return slices.ContainsFunc(e, func(demands []tally.Demand) bool {
-		d := demands[at.partition]
-		return at.offset < d.Confirmed && d.Holds(at.offset)
-	})
-}
-
-func (t *Topic) keepDemands() {
-	if t.isCompactable() {
-		t.excuses.earlierDemands = append(t.excuses.earlierDemands, t.demands())
-	}
-}
-
-func anyOffset(location) bool { return true }
-
-// mayBeUndelivered reports whether an offset may have been missing when the consumer reached it.
-func (s *survey) mayBeUndelivered(at location) bool {
-	if s.earlier.hasConsumed(at) {
-		return false
-	}
-	d := s.demands[at.partition]
-	return len(d.Runs) == 0 || at.offset < d.Offset && !d.HasMet(at.offset)
-}
-
-// reasonAt returns why a compacted message is excused. at is nil if the message may have been in any partition.
-func (s *survey) reasonAt(at *location) reason {
-	for p, d := range s.demands {
-		if len(d.Runs) == 0 && (at == nil || at.partition == p) {
-			return byUnseenCompaction
-		}
-	}
-	return byCompaction
-}
-
-// findAbsent returns all acknowledged messages that a survey lacks, since they compete for its missing offsets. choose
-// selects those that the caller asks about.
-func (t *Topic) findAbsent(s *survey, choose func(*check.View, []history.ID) []history.ID) []absent {
-	return check.Query(s.Topic, func(v *check.View) []absent {
-		isMissing := func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) }
-		missing := idsOf(v.WhereSent(isMissing))
-		isReplaced := setOf(t.findReplaced(v, choose(v, missing)))
-		partitionsOfKey := map[string][]int{}
-		for m := range t.remaining(v) {
-			if !slices.Contains(partitionsOfKey[m.key], m.partition) {
-				partitionsOfKey[m.key] = append(partitionsOfKey[m.key], m.partition)
-			}
-		}
-		return seq.Map(missing, func(id history.ID) absent {
-			return absent{id: id, at: t.pace.locationOf(id), partitions: partitionsOfKey[t.keyOfID(id)], isReplaced: isReplaced[id]}
-		})
-	})
-}
-
-func allMessages(_ *check.View, messages []history.ID) []history.ID { return messages }
-
-// explainUnstored returns the messages that compaction has removed. excess is the minimum number of messages whose keys
-// fit a compaction, but for which no offset is missing.
-func (t *Topic) explainUnstored(s *survey) (explained []history.ID, excess int) {
-	return s.gaps.explain(t.findAbsent(s, allMessages), anyOffset)
-}
-
-// explainUndelivered is like explainUnstored for the messages that compaction has removed before the consumer fetched them.
-func (t *Topic) explainUndelivered(s *survey) (explained []history.ID, excess int) {
-	messages := t.findAbsent(s, func(v *check.View, missing []history.ID) []history.ID {
-		return t.findSuperseded(v, seq.Filter(missing, func(id history.ID) bool { return len(v.Record(id).Deliveries) == 0 }))
-	})
-	return s.gaps.explain(messages, s.mayBeUndelivered)
-}
-
-// findOmitted returns the unhandled messages that the topic still has, and that the broker has left out of its responses.
-// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
-func (t *Topic) findOmitted(s *survey) []history.ID {
-	if !t.backend.hasReplicas {
-		return nil
-	}
-	return check.Query(s.Topic, func(v *check.View) []history.ID {
-		omitted := v.Where(func(p check.Placed) bool { return isUnhandled(p) && s.demands[p.Partition].Omits(p.Offset) })
-		return t.findSuperseded(v, idsOf(omitted))
-	})
-}
-
-// markCompacted records the missing messages that were stored, and that compaction has removed since.
+// markCompacted records the missing messages that were stored, and that compaction has removed since. If too few offsets
+// are missing, nothing shows which of them those are, so it records none.
 func (t *Topic) markCompacted() {
 	s := t.survey()
 	if s == nil {
 		return
 	}
-	explained, _ := t.explainUnstored(s)
-	fresh := check.Query(s.Topic, func(v *check.View) []history.ID {
-		return seq.Filter(explained, func(id history.ID) bool { return !v.Record(id).Compacted })
-	})
-	for _, id := range fresh {
-		t.history.Append(history.Event{Kind: history.Compacted, Span: history.One(id)})
+	replaced := check.Query(s.Topic, func(v *check.View) []history.ID { return t.findReplaced(v, s.absent) })
+	if len(replaced) > len(s.gaps) {
+		return
+	}
+	for _, id := range replaced {
+		t.noteOnce(history.Compacted, id, func(r *history.Record) bool { return r.Compacted })
 	}
 }
 
 // releaseCompacted excuses the consumer from the messages that compaction removed before it fetched them. It does so
-// only once the consumer has moved past an unhandled message. It rereads the topic, because the cleaner keeps working.
-func (t *Topic) releaseCompacted(topic *check.Topic, unhandled []check.Violation) {
+// only once the consumer has handled a later message with the key. It rereads the topic, because the cleaner keeps working.
+func (t *Topic) releaseCompacted(topic *check.Topic) {
+	t.report.T.Helper()
 	if t.readsCompacted() {
 		t.release(check.ConsumerComplete, byView, t.findLeftOut(topic))
 	}
-	if !t.isCompactable() {
+	if !t.isCompactable() || len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 {
 		return
 	}
-	passed := check.Query(topic, func(v *check.View) []history.ID { return t.findSuperseded(v, idsOf(unhandled)) })
-	if len(passed) == 0 && len(check.Query(topic, passedOver)) == 0 {
+	s := t.survey()
+	if s == nil {
 		return
 	}
-	if s := t.survey(); s != nil {
-		explained, _ := t.explainUndelivered(s)
-		for _, id := range slices.Concat(explained, t.findOmitted(s)) {
-			t.release(check.ConsumerComplete, s.reasonAt(t.pace.locationOf(id)), []history.ID{id})
-		}
+	demands := t.demands()
+	isUnreceived := func(at location) bool {
+		return demands[at.partition].Omits(at.offset) || at.offset < demands[at.partition].Start()
 	}
+	var omitted, passed []history.ID
+	hasUnhandled := check.Query(s.Topic, func(v *check.View) bool {
+		undelivered := seq.Filter(s.absent, func(id history.ID) bool { return len(v.Record(id).Deliveries) == 0 })
+		passed = t.findSuperseded(v, t.findReplaced(v, undelivered))
+		// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
+		omitted = t.findSuperseded(v, idsOf(v.Where(func(p check.Placed) bool {
+			return t.backend.hasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
+		})))
+		return slices.ContainsFunc(passed, func(id history.ID) bool { return v.Record(id).Handled == 0 })
+	})
+	if hasUnhandled && slices.ContainsFunc(demands, func(d tally.Demand) bool { return len(d.Runs) == 0 }) {
+		t.owners.Reject("compaction has removed unhandled messages of %q, and the links cannot tell whether the consumer had "+
+			"received them: set Keys in the topic's Spec so high that no key repeats", t.Name)
+	}
+	// A message of the reference client needs its own offset. The others share the offsets that the consumer has not received.
+	passed = seq.Filter(passed, func(id history.ID) bool {
+		at := t.pace.locationOf(id)
+		return at == nil || s.gaps[*at] && isUnreceived(*at)
+	})
+	if len(passed) > seq.Count(slices.Collect(maps.Keys(s.gaps)), isUnreceived) {
+		passed = nil
+	}
+	t.release(check.ConsumerComplete, byCompaction, append(passed, omitted...))
 }
 
-// considerUnstored adds to the failure of topic/no-loss why compaction does not explain the missing messages.
-func (t *Topic) considerUnstored(missing []check.Violation, err error) error {
+// awaitsReplacement reports whether compaction has removed one of the messages for a later one that is unhandled too.
+func (t *Topic) awaitsReplacement(topic *check.Topic, gone []check.Violation) bool {
+	return check.Query(topic, func(v *check.View) bool {
+		replaced := t.findReplaced(v, idsOf(gone))
+		return len(t.findSuperseded(v, replaced)) < len(replaced)
+	})
+}
+
+// considerCompaction adds to the error about missing messages why compaction does not explain them. It ends the case without
+// a verdict if tombstones would. The cleaner also removes a tombstone after delete.retention.ms, so its only trace is one more
+// missing offset.
+func (t *Topic) considerCompaction(missing []check.Violation, err error) error {
 	t.report.T.Helper()
 	s := t.survey()
 	if s == nil {
 		return err
 	}
-	t.rejectDeletedKeys(s, missing, anyOffset)
-	if _, excess := t.explainUnstored(s); excess > 0 {
+	remains := map[string]bool{}
+	replaced := check.Query(s.Topic, func(v *check.View) []history.ID {
+		for m := range t.remaining(v) {
+			remains[m.key] = true
+		}
+		return t.findReplaced(v, s.absent)
+	})
+	hasNoKey := func(m check.Violation) bool { return !remains[t.keyOfID(m.ID)] }
+	if seq.All(missing, hasNoKey) && len(s.gaps) > len(s.absent) {
+		t.owners.Reject("%q no longer has the key %q, and a tombstone that compaction has removed too would explain that: "+
+			"raise the topic's delete.retention.ms, so that the checks can see tombstones", t.Name, t.keyOfID(missing[0].ID))
+	}
+	if excess := len(replaced) - len(s.gaps); excess > 0 {
 		return fmt.Errorf("%w; compaction has not removed at least %d of them, because too few offsets are missing", err, excess)
 	}
 	return err
-}
-
-// considerUndelivered is like considerUnstored for consumer/complete.
-func (t *Topic) considerUndelivered(unhandled []check.Violation, err error) error {
-	t.report.T.Helper()
-	s := t.survey()
-	if s == nil {
-		return err
-	}
-	t.rejectDeletedKeys(s, unhandled, s.mayBeUndelivered)
-	if _, excess := t.explainUndelivered(s); excess > 0 {
-		return fmt.Errorf("%w; compaction had not removed at least %d of them when the consumer reached their offsets", err, excess)
-	}
-	return err
-}
-
-// rejectDeletedKeys ends the case without a verdict if tombstones would explain all missing messages. The cleaner also
-// removes a tombstone after delete.retention.ms, so its only trace is one more missing offset.
-func (t *Topic) rejectDeletedKeys(s *survey, missing []check.Violation, isUsable func(location) bool) {
-	t.report.T.Helper()
-	isMissing := setOf(idsOf(missing))
-	all := t.findAbsent(s, allMessages)
-	keys := map[string]bool{}
-	for _, m := range all {
-		hasOffset := m.at == nil || s.gaps.has(*m.at) && isUsable(*m.at)
-		if isMissing[m.id] && len(m.partitions) == 0 && hasOffset {
-			keys[t.keyOfID(m.id)] = true
-			delete(isMissing, m.id)
-		}
-	}
-	spare := -len(all)
-	for p := range s.gaps {
-		spare += s.gaps.count(p, anyOffset)
-	}
-	if len(isMissing) == 0 && spare >= len(keys) {
-		hooks.Of(t.env).Reject("%q no longer has the key %q, and a tombstone that compaction has removed too would explain that: "+
-			"raise the topic's delete.retention.ms, so that the checks can see tombstones", t.Name, t.keyOfID(missing[0].ID))
-	}
 }

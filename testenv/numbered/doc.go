@@ -22,8 +22,8 @@
 // counts against the broker. Its success says nothing about the client, which is blamed for what the links have seen it
 // do. If that leaves the side of a stall unknown, a [testenv.Env.Witness] can decide it.
 //
-// The checks have the same IDs as in the conformance suites. Message checks also use the same rules, but commit checks do
-// not.
+// By default, a case requires what an ordinary at-least-once service promises. A program that is correct in another way
+// declares that in the [Spec]. The checks have the same IDs as in the conformance suites.
 //
 // A topic takes at most 2,000,000 messages. It keeps their numbers and not their values, which takes a few hundred bytes
 // per message. A producer that exceeds the limit ends the case with the verdict environment: immediately if it runs on

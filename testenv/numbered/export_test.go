@@ -4,4 +4,7 @@ package numbered
 func (t *Topic) SetLimit(messages int) { t.limit.messages = messages }
 
 // HasSeenCommit reports whether the topic's latest reading of the group's position covers an offset of partition 0.
-func (t *Topic) HasSeenCommit(offset int64) bool { return t.group.Reaches([]int64{offset + 1}) }
+func (t *Topic) HasSeenCommit(offset int64) bool {
+	position := t.position()
+	return position != nil && position[0] > offset
+}

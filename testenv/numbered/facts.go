@@ -5,10 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
@@ -17,7 +15,7 @@ import (
 
 // facts gathers the input of the rules of blame. Without a read of the topic, it has nothing about single messages.
 func (t *Topic) facts(topic *check.Topic) facts {
-	owners := hooks.Of(t.env)
+	owners := t.owners
 	f := facts{kind: t.backend.kind, group: t.Group, hides: t.backend.hidesDelivered()}
 	f.isUndisturbed = !owners.Faults.AnyActive() && owners.Faults.AreKnown()
 	f.requests, f.window = owners.Judge.Requests()
@@ -41,7 +39,7 @@ func (t *Topic) facts(topic *check.Topic) facts {
 	f.firstGone = check.Query(topic, firstGone)
 	f.lastStored = seq.Map(f.requests.Deletions, func(d tally.Deletion) (last history.ID) {
 		for e := range t.history.EventsOf(history.Acknowledged) {
-			if t.group.began.Add(e.At).Before(d.Recreated) {
+			if t.began.Add(e.At).Before(d.Recreated) {
 				last = max(last, e.First+history.ID(e.N-1))
 			}
 		}
@@ -52,7 +50,7 @@ func (t *Topic) facts(topic *check.Topic) facts {
 
 func (t *Topic) dispatched() map[int64]tally.Message {
 	all := map[int64]tally.Message{}
-	for _, m := range hooks.Of(t.env).Leases.Tally().Messages(t.Group) {
+	for _, m := range t.owners.Leases.Tally().Messages(t.Group) {
 		if m.Body != nil {
 			m.ID = int64(t.find(t.form.Value(m.Body)))
 		}
@@ -69,18 +67,6 @@ func firstGone(v *check.View) history.ID {
 		}
 	}
 	return 0
-}
-
-// placedWhere returns the stored messages that meet a condition. Their records may change afterward.
-func placedWhere(topic *check.Topic, meets func(*check.View, check.Placed) bool) []check.Placed {
-	return check.Query(topic, func(v *check.View) (found []check.Placed) {
-		for p := range v.Deliverable() {
-			if meets(v, p) {
-				found = append(found, p)
-			}
-		}
-		return found
-	})
 }
 
 func (t *Topic) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict.Signs) {
@@ -106,26 +92,10 @@ func (t *Topic) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
 	return s
 }
 
-func (t *Topic) signsOfDebt(debt commits.Debt) verdict.Signs {
-	var uncommitted []check.Placed
-	topic, err := t.readWithoutAppending(bestEffortLimit)
-	if err == nil {
-		position := t.group.Position()
-		uncommitted = placedWhere(topic, func(_ *check.View, p check.Placed) bool {
-			return p.Partition == debt.Partition && p.Handled > 0 && !p.Below(position)
-		})
-	}
-	s := t.facts(topic).ofDebt(uncommitted)
-	if len(uncommitted) > 0 {
-		s = t.aboutMessage(s, topic, uncommitted[0].ID)
-	}
-	return t.withHandled(s)
-}
-
 // awaitSigns returns the first evidence that a rule finds within settleFor. Sends in flight can hide a difference
 // between two counts, but they do not last.
 func (t *Topic) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs {
-	counted := hooks.Of(t.env).Leases.Tally()
+	counted := t.owners.Leases.Tally()
 	var found atomic.Pointer[verdict.Signs]
 	found.Store(new(verdict.Signs))
 	t.await(settleFor, func() bool {
@@ -153,7 +123,7 @@ func (t *Topic) signsOfRepeatedSends(*check.Topic, history.ID) verdict.Signs {
 // watchProducer returns a function with the evidence against a producer that has stopped sending. Any goroutine may call
 // it.
 func (t *Topic) watchProducer() func() verdict.Signs {
-	counted := hooks.Of(t.env).Leases.Tally()
+	counted := t.owners.Leases.Tally()
 	atStart := t.facts(nil)
 	hasReconnected := t.hasReconnected()
 	return func() verdict.Signs {
@@ -166,12 +136,25 @@ func (t *Topic) watchProducer() func() verdict.Signs {
 }
 
 // judgeWith is like the reporter's Judge, and adds the evidence about the first violation.
-func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.Topic, history.ID) verdict.Signs) {
+func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.Topic, history.ID) verdict.Signs) bool {
 	t.report.T.Helper()
 	result := topic.Evaluate(c)
 	err := t.report.Describe(result)
 	if err != nil {
 		err = judge.WithSigns(signs(topic, result.Violations[0].ID), err)
 	}
-	t.report.ConcludeWithResult(c, &result, err)
+	return t.report.ConcludeWithResult(c, &result, err)
+}
+
+// hasReconnected reports whether the latest fault has closed the client's connections. The broker then redelivers every
+// message whose acknowledgement was lost, so a correct consumer leaves no gap.
+func (t *Topic) hasReconnected() bool {
+	i := t.owners.Faults.Recovering()
+	if i == nil || i.Read == nil {
+		return false
+	}
+	o := i.Observe()
+	hitsAllNodes := o.HitsNodes && !o.SparesNodes
+	hasLostConnections := o.Now.Hit.Lost > o.Start.Hit.Lost // Hit counts the connections to the fault's target nodes.
+	return hitsAllNodes && hasLostConnections
 }

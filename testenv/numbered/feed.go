@@ -15,7 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -24,8 +23,7 @@ import (
 // consumer waits for full batches. It adds few messages during an outage. For a large backlog, call [Topic.Append].
 //
 // Network faults do not affect the reference client. Injecting the first fault blocks until Handled has seen a message of
-// every partition. The messages before that one are not required, because a consumer may begin at the end. If some of them
-// are those of Append, the case gets a warning.
+// every partition. The messages before that one are not required, because a consumer may begin at the end.
 func (t *Topic) Feed() {
 	t.report.T.Helper()
 	if !t.feeding {
@@ -40,32 +38,42 @@ func (t *Topic) feed(ctx context.Context) {
 	for p := range t.messages.Partitions() {
 		feeders.Go(func() {
 			for ; ctx.Err() == nil; poll.Sleep(ctx, feedInterval) {
-				if t.pace.wants(p, time.Now()) {
+				t.feeders.Add(1)
+				if !t.isFeedPaused.Load() && t.pace.wants(p, time.Now()) {
 					// The broker may be down, so the checks rely on what is stored. pacedStore keeps the error for
 					// awaitConsumer.
-					_ = t.messages.AppendTo(ctx, p, t.messages.Issue(history.Reference, 1))
+					_ = t.messages.AppendTo(t.env.Context(), p, t.messages.Issue(history.Reference, 1))
 				}
+				t.feeders.Add(-1)
 			}
 		})
 	}
 	feeders.Wait()
 }
 
+// startFeed feeds the topic until stop is called, unless Feed does so already.
+func (t *Topic) startFeed() (stop func()) {
+	ctx, stop := context.WithCancel(t.env.Context())
+	if !t.feeding {
+		t.env.Go(func(context.Context) { t.feed(ctx) })
+	}
+	return stop
+}
+
 // feedFor watches the consumer for a time, during which the topic is fed.
 func (t *Topic) feedFor(d time.Duration) {
 	t.report.T.Helper()
-	if d == 0 {
-		return
-	}
 	t.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, t.Name)
-	ctx, cancel := context.WithTimeout(t.env.Context(), d)
-	defer cancel()
-	if t.feeding {
-		<-ctx.Done()
-	} else {
-		t.feed(ctx)
-	}
-	t.group.watchedUntil = time.Now()
+	defer t.startFeed()()
+	poll.Sleep(t.env.Context(), d)
+}
+
+// pauseFeed returns once the feed's appends have ended.
+func (t *Topic) pauseFeed() (resume func()) {
+	t.report.T.Helper()
+	t.isFeedPaused.Store(true)
+	t.await(t.scaled(bestEffortLimit), func() bool { return t.feeders.Load() == 0 })
+	return func() { t.isFeedPaused.Store(false) }
 }
 
 // maxEncoded is how many values of a partition are in memory during an append.
@@ -152,7 +160,7 @@ func (l *appendLog) check(partition int, limit time.Duration) error {
 // awaitConsumer waits until the consumer reads every partition, and has caught up with what was fed before its start.
 func (t *Topic) awaitConsumer() {
 	t.report.T.Helper()
-	limit := hooks.Of(t.env).Settings.Scaled(check.ConsumerLimit)
+	limit := t.scaled(check.ConsumerLimit)
 	hasUnknown := func() bool { return history.Query(t.history, hasUnknownValues) }
 	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
 		if hasUnknown() {
@@ -167,16 +175,16 @@ func (t *Topic) awaitConsumer() {
 		// The case has stored these values itself.
 		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
 	}
-	poll.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
 	// The backlog of Append should still exist when the fault begins.
 	if !t.appended {
+		poll.Sleep(t.env.Context(), time.Second) // The check of duplicates needs more than the first message.
 		t.await(limit, t.pace.isSettled)
 	}
 }
 
 func (t *Topic) reachesAllPartitions(context.Context) error {
 	if p := t.pace.firstUnreached(); p >= 0 {
-		if err := t.appends.check(p, hooks.Of(t.env).Settings.Scaled(check.UsualLimit)); err != nil {
+		if err := t.appends.check(p, t.scaled(check.UsualLimit)); err != nil {
 			return err
 		}
 		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it; %s", p, t.Name, formatAdvice)

@@ -2,110 +2,61 @@ package numbered
 
 import (
 	"context"
-	"maps"
-	"sync"
+	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
-	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
-// readLimit is how long a handler waits for the group's position and members. The broker may be down.
+// readLimit is how long a case waits for a new reading of the group's position. The broker may be down.
 const readLimit = time.Second
 
-// group is what a topic has observed of its consumer group.
+// group records in the history what the broker and the links show of a topic's consumer group.
 type group struct {
-	*commits.Log
-	commits.Timeline
-	// began is when the topic's history began.
-	began time.Time
-	// earlier is how often the latest handled message had been handled before, and repeats counts all redeliveries.
-	earlier atomic.Int64
-	repeats atomic.Int64
-	// unresponsive says that a handler's read of the position failed, and no read has succeeded since.
-	unresponsive atomic.Bool
-	// shared says that the group was seen with more than one of the case's consumers.
-	shared atomic.Bool
-	// judgedFaults and judgedRepeats count the faults and redeliveries that have been checked.
-	judgedFaults  int
-	judgedRepeats int64
-	// watchedUntil is when the latest [Spec.WatchFor] period ended.
-	watchedUntil time.Time
-	// settledAt is when the latest RequireHandled had watched the consumer for WatchFor and settleFor.
-	settledAt time.Time
-	// warnedSetbacks counts the small setbacks that have been reported.
-	warnedSetbacks int
-	// hasGap says that unacknowledged messages have been reported.
-	hasGap bool
-	// hasSurplus says that messages have been reported that were handled more often than they were delivered.
-	hasSurplus bool
-	arrears    []arrears
-	// excused has the numbers of the messages that the result counts as excused.
-	excused map[int]bool
-
-	mu sync.Mutex
-	// unconfirmed has the times at which redeliveries began while the client's latest commit had no successful response.
-	// unread has the times at which they began while the group's position could not be read.
-	unconfirmed, unread []time.Time
-	// reads has the periods in which a handler waited for the group's state to be read.
-	reads []commits.Read
-	// runs has the runs of redeliveries, by the message with which each began.
-	runs map[history.ID][]redeliveryRun
+	poller *workload.Commits
+	// err is the error of the latest reading.
+	err atomic.Pointer[error]
+	// isAtRisk says that a fault has begun which may undo the group's commits.
+	isAtRisk atomic.Bool
 }
 
-// redeliveryRun says when a run of redeliveries began, and what the group's position was at that time.
-type redeliveryRun struct {
-	at       time.Time
-	position []int64
-}
-
-// noteRedeliveryRun records that a run of redeliveries begins with a message. isRead says that the position was just read.
-func (g *group) noteRedeliveryRun(id history.ID, isRead bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !isRead {
-		g.unread = append(g.unread, time.Now())
+// watchGroup records the group's position and its commits until the test ends.
+func (t *Topic) watchGroup() {
+	t.group.poller = workload.NewCommits(t.history, t.readPosition)
+	t.group.poller.WatchClosely()
+	t.env.Go(t.group.poller.Run)
+	counted := t.owners.Leases.Tally()
+	if t.backend.kind != onPulsar {
+		counted.Watch(tally.Source{Group: t.Group, Topic: t.Name}, t.noteMove)
 		return
 	}
-	if g.runs == nil {
-		g.runs = map[history.ID][]redeliveryRun{}
-	}
-	g.runs[id] = append(g.runs[id], redeliveryRun{at: time.Now(), position: g.Position()})
-}
-
-// noteRead records that a handler has waited for a read since began.
-func (g *group) noteRead(began time.Time) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.reads = append(g.reads, commits.Read{Began: began, Ended: time.Now()})
-}
-
-func (g *group) redeliveryRuns() map[history.ID][]redeliveryRun {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return maps.Clone(g.runs)
-}
-
-// noteRedeliveries records the time at which redeliveries begin, if the client's latest commit has no successful
-// response.
-func (g *group) noteRedeliveries(requests tally.Reading) {
-	if commit := requests.Of(tally.Acknowledge); commit.Asked.After(commit.Succeeded) {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		g.unconfirmed = append(g.unconfirmed, time.Now())
+	for p := range t.backend.partitions {
+		counted.Watch(t.sourceOf(p), func(m tally.Move) func() {
+			m.Partition = p
+			if position := t.position(); position != nil {
+				m.Offset = position[p]
+			}
+			return t.noteMove(m)
+		})
 	}
 }
 
+// readPosition returns the group's position, or nil if that says nothing about the consumer.
 func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
+	if !t.used.Load() || t.spec.OwnOffsets || t.hidesAcknowledgements() {
+		return nil, nil
+	}
 	offsets, err := t.Committed(ctx)
+	t.group.err.Store(&err)
 	if err != nil || t.backend.keepsCommits {
 		return offsets, err
 	}
-	for p, former := range t.group.Position() {
+	for p, former := range t.position() {
 		if offsets[p] < 0 { // A subscription is not listed while its topic loads.
 			offsets[p] = former
 		}
@@ -113,62 +64,142 @@ func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
 	return offsets, nil
 }
 
-func (t *Topic) watchPosition(ctx context.Context) {
-	for ; ctx.Err() == nil; poll.Sleep(ctx, commits.Interval) {
-		if !t.used.Load() {
-			continue
+// position returns the latest reading of the group's position, or nil.
+func (t *Topic) position() []int64 { return history.Query(t.history, (*history.State).Committed) }
+
+func (t *Topic) updatePosition() {
+	ctx, cancel := t.limited(readLimit)
+	defer cancel()
+	t.group.poller.Observe(ctx)
+}
+
+// noteMove is the [tally.Watcher] of the group.
+func (t *Topic) noteMove(m tally.Move) (confirm func()) {
+	partition, isKnown := t.backend.partitionOf(m)
+	// The case's own fault may reset the offsets through the links. The readings show what it has done.
+	mayBeFault := m.IsAnonymous && t.group.isAtRisk.Load()
+	if !isKnown || mayBeFault || t.spec.OwnOffsets {
+		return nil
+	}
+	kinds := [...]history.Kind{tally.Commit: history.CommitSent, tally.Position: history.Positioned, tally.Seek: history.Sought}
+	sent := t.history.Append(history.Event{
+		Kind: kinds[m.Kind], Actor: partition, Offsets: []int64{m.Offset}, Name: seq.When(m.IsTentative, history.Tentative),
+	})
+	return func() { t.history.Append(history.Event{Kind: history.CommitConfirmed, Ref: sent}) }
+}
+
+// noteFloor records that the messages which are committed by now must not come again.
+func (t *Topic) noteFloor() {
+	t.updatePosition()
+	if t.hidesAcknowledgements() {
+		for id, m := range t.dispatched() {
+			// A late acknowledgement may succeed although the broker is about to deliver the message again.
+			if id > 0 && !m.Acknowledged.IsZero() && m.Due.Sub(m.Acknowledged) > settleFor {
+				t.noteOnce(history.AckConfirmed, history.ID(id), func(r *history.Record) bool { return r.AckConfirmed > 0 })
+			}
 		}
-		if err := t.group.Update(ctx); err == nil { // The broker may be down.
-			t.group.unresponsive.Store(false)
-		}
+	}
+	t.history.Append(history.Event{Kind: history.Floor})
+}
+
+// noteOnce appends an event about a message, unless its record shows that the history has one.
+func (t *Topic) noteOnce(kind history.Kind, id history.ID, isNoted func(*history.Record) bool) {
+	if !history.Query(t.history, func(s *history.State) bool { return isNoted(s.Record(id)) }) {
+		t.history.Append(history.Event{Kind: kind, Span: history.One(id)})
 	}
 }
 
-// beforeHandled reads the group's position when a run of redeliveries begins, since a redelivery can follow a commit
-// within microseconds. A second read at the end of the run shows whether the consumer commits messages before handling
-// them.
-func (t *Topic) beforeHandled(id history.ID) {
-	g := &t.group
-	earlier := history.Query(t.history, func(s *history.State) int64 { return int64(len(s.Record(id).Deliveries)) })
-	if earlier > 0 {
-		g.repeats.Add(1)
-	}
-	if t.spec.Repeats {
+// noteAcknowledgements records which of a read's uncommitted messages the client has tried to acknowledge.
+func (t *Topic) noteAcknowledgements(topic *check.Topic) {
+	if len(topic.Evaluate(check.ConsumerCommits).Violations) == 0 {
 		return
 	}
-	previous := g.earlier.Swap(earlier)
-	if previous == earlier { // No run of redeliveries begins or ends with this message.
-		return
-	}
-	defer g.noteRead(time.Now())
-	owners := hooks.Of(t.env)
-	if earlier > 0 {
-		g.noteRedeliveries(owners.Leases.Tally().Read())
-	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), owners.Settings.Scaled(readLimit))
-	defer cancel()
-	isRead := false
-	if !g.unresponsive.Load() {
-		err := g.Update(ctx)
-		isRead = err == nil
-	}
-	g.unresponsive.Store(!isRead)
-	if earlier > 0 {
-		g.noteRedeliveryRun(id, isRead)
-	}
-	if isRead {
-		t.noteIfShared(ctx)
+	for _, id := range t.readDeliveries().acknowledged(topic, t.position()) {
+		t.noteOnce(history.AckSent, id, func(r *history.Record) bool { return r.AckSent })
 	}
 }
 
-// noteIfShared asks Kafka for the group's members, and marks the group as shared if it has more than one.
-func (t *Topic) noteIfShared(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, hooks.Of(t.env).Settings.Scaled(readLimit))
-	defer cancel()
-	if t.backend.kind != onKafka {
-		return
+// deliveries has what the links have seen of the messages that the broker has dispatched to the group. A Kafka consumer
+// group and a remoting consumer of RocketMQ have none, because they choose their messages.
+type deliveries struct {
+	// byPlace is indexed by partition and offset. RocketMQ's proxy names neither, so its messages are in byNumber.
+	byPlace  map[location]tally.Message
+	byNumber map[int64]tally.Message
+	// worked is the time of the latest successful acknowledgement.
+	worked time.Time
+}
+
+func (t *Topic) readDeliveries() (d deliveries) {
+	if t.backend.kind == onRocketMQ {
+		d.byNumber = t.dispatched()
+		for _, m := range d.byNumber {
+			d.worked = tally.Later(d.worked, m.Acknowledged)
+		}
+		return d
 	}
-	if members := t.backend.members(ctx); members > 1 {
-		t.group.shared.Store(true)
+	d.byPlace = map[location]tally.Message{}
+	for p := range t.backend.partitions {
+		for _, m := range t.owners.Leases.Tally().MessagesOf(t.sourceOf(p)) {
+			d.byPlace[location{p, m.ID}] = m
+		}
 	}
+	return d
+}
+
+func (d deliveries) of(p check.Placed) tally.Message {
+	if d.byNumber != nil {
+		return d.byNumber[int64(p.ID)]
+	}
+	return d.byPlace[location{p.Partition, p.Offset}]
+}
+
+// acknowledged returns the messages at or beyond a position that the client has tried to acknowledge. A failed attempt
+// counts if the client's acknowledgements have worked since.
+func (d deliveries) acknowledged(topic *check.Topic, position []int64) []history.ID {
+	var previous check.Placed
+	index := 0 // The messages of a Pulsar batch share an offset.
+	return idsOf(check.Query(topic, func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool {
+			index++
+			if previous.ID == 0 || p.Partition != previous.Partition || p.Offset != previous.Offset {
+				index = 0
+			}
+			previous = p
+			m := d.of(p)
+			if d.byNumber != nil {
+				return !m.Acknowledged.IsZero() || m.IsInDoubt && d.worked.After(m.Delivered)
+			}
+			return m.Deliveries > 0 && !m.Owes(index) && !p.Below(position)
+		})
+	}))
+}
+
+// sourceOf returns the name by which the links know a partition of a group that acknowledges single messages.
+func (t *Topic) sourceOf(partition int) tally.Source {
+	switch t.backend.kind {
+	case onKafka:
+		return tally.Partition{Topic: t.Name, Number: int64(partition)}.Source(t.Group)
+	case onPulsar:
+		return tally.Source{Group: t.Group, Topic: t.backend.pulsar.Partition(partition)}
+	case onRocketMQ: // All queues have one source.
+	}
+	return tally.Source{Group: t.Group, Topic: t.Name}
+}
+
+// hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's
+// proxy. The position of a Kafka share group does not, because it waits for the acknowledgements.
+func (t *Topic) hidesAcknowledgements() bool {
+	return t.backend.kind == onRocketMQ && t.backend.hidesDelivered()
+}
+
+// hasJoined reports whether the consumer is a member of the topic's group, or has a position in it.
+func (t *Topic) hasJoined() bool {
+	t.updatePosition()
+	if slices.ContainsFunc(t.position(), func(offset int64) bool { return offset >= 0 }) {
+		return true
+	}
+	if t.backend.kind == onKafka {
+		return t.countConsumers() > 0
+	}
+	return slices.Contains(t.owners.Leases.Tally().GroupsOf(t.sourceOf(0).Topic), t.Group)
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -28,11 +27,11 @@ func (t *Topic) withHandled(s verdict.Signs) verdict.Signs {
 // describeHandled returns the line "handled". missing has the messages that were not handled at the time limit, in order.
 // It leaves them out of the handled ones even if they have arrived since, so that all lines of a failure agree.
 func (t *Topic) describeHandled(missing []history.ID) string {
-	p := period{name: "in all", shift: t.group.began.Sub(hooks.Of(t.env).Record.Timeline().Started())}
-	if faults := t.group.Faults(); len(faults) > 0 {
+	p := period{name: "in all", shift: t.began.Sub(t.owners.Record.Timeline().Started())}
+	if !t.firstFault.IsZero() {
 		p.name = "since the fault"
-		p.from = faults[0].Began.Sub(t.group.began)
-		if len(faults) > 1 {
+		p.from = t.firstFault.Sub(t.began)
+		if len(t.owners.Faults.All()) > 1 {
 			p.name = "since the first fault"
 		}
 	}

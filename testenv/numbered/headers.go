@@ -6,7 +6,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // formatAdvice is for a consumer that may reject the reference client's messages, which differ from its producer's.
@@ -53,10 +52,10 @@ func (t *Topic) considerFormat(c check.Check, topic *check.Topic, unhandled []ch
 	if !from.mayRejectReference() {
 		return c
 	}
-	position := t.group.Position()
+	position := t.position()
 	isCommitted := func(p check.Placed) bool { return isUnhandled(p) && p.Below(position) }
 	if c.Symptom == evidence.Loss || !t.backend.hidesDelivered() && countStored(topic, isCommitted) > 0 {
-		hooks.Of(t.env).Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
+		t.owners.Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
 			"appended (%v): %s; otherwise call Feed before the fault, so that they count", err, formatAdvice)
 	}
 	if !from.handledReference {

@@ -5,8 +5,6 @@ import (
 	"runtime"
 	"strconv"
 	"sync/atomic"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 const (
@@ -62,7 +60,7 @@ func (t *Topic) issueExcess() []byte {
 func (t *Topic) rejectExcess() {
 	if t.limit.isExceeded() {
 		t.report.T.Helper()
-		hooks.Of(t.env).Reject("the producer has exceeded the limit of %d messages for the numbered topic %q: slow it down, "+
+		t.owners.Reject("the producer has exceeded the limit of %d messages for the numbered topic %q: slow it down, "+
 			"for example by waiting for a time.Ticker of one millisecond before each call of Send or Next", t.limit.messages, t.Name)
 	}
 }

@@ -7,12 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -47,15 +45,13 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 		switch {
 		case id < e.First || int(id-e.First) >= e.N:
 		case e.Kind == history.Sent:
-			steps = append(steps, step{t.group.began.Add(e.At), sentStep})
+			steps = append(steps, step{t.began.Add(e.At), sentStep})
 		default:
-			steps = append(steps, step{t.group.began.Add(e.At), "handled"})
+			steps = append(steps, step{t.began.Add(e.At), "handled"})
 		}
 	}
-	if !t.hidesAcknowledgements() {
-		steps = append(steps, stepsOfPosition(t.group.Readings(), m, t.history.Promises().Position)...)
-	}
-	s.Message = report.NumberOf(id) + " " + describeSteps(steps, hooks.Of(t.env).Record.Timeline().Started())
+	steps = append(steps, t.stepsOfPosition(m)...)
+	s.Message = report.NumberOf(id) + " " + describeSteps(steps, t.owners.Record.Timeline().Started())
 	return s
 }
 
@@ -105,17 +101,18 @@ func stepsOfFetches(d tally.Demand, offset int64) (steps []step) {
 }
 
 // stepsOfPosition returns the readings at which the group's position had passed a message, or had gone back behind it.
-func stepsOfPosition(readings []commits.Reading, m check.Placed, format func(int64) string) (steps []step) {
+func (t *Topic) stepsOfPosition(m check.Placed) (steps []step) {
+	format := t.history.Promises().Position
 	isCommitted := false
-	for _, r := range readings {
+	for r := range t.history.EventsOf(history.Committed) {
 		position := r.Offsets[m.Partition]
 		switch {
 		case position < 0, m.Below(r.Offsets) == isCommitted:
 			continue
 		case isCommitted:
-			steps = append(steps, step{r.At, "position back to " + format(position)})
+			steps = append(steps, step{t.began.Add(r.At), "position back to " + format(position)})
 		default:
-			steps = append(steps, step{r.At, "position moved to " + format(position)})
+			steps = append(steps, step{t.began.Add(r.At), "position moved to " + format(position)})
 		}
 		isCommitted = !isCommitted
 	}

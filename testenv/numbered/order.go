@@ -5,8 +5,6 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -33,7 +31,7 @@ func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 	switch {
 	case t.spec.Keys == 0:
 	case t.backend.kind != onKafka:
-		hooks.Of(t.env).Judge.NotApplicable(check.TopicKeyAffinity.ID, "it is a check of Kafka's producers")
+		t.owners.Judge.NotApplicable(check.TopicKeyAffinity.ID, "it is a check of Kafka's producers")
 	default:
 		affinity := check.TopicKeyAffinity
 		affinity.Act = "it has chosen several partitions for one key"
@@ -61,7 +59,7 @@ func (t *Topic) judgeHandledOrder(topic *check.Topic) {
 
 func (t *Topic) skipOrder(c check.Check, why string) {
 	t.report.T.Helper()
-	hooks.Of(t.env).Judge.NotChecked(c.ID, why+"; set Ordered or AnyOrder")
+	t.owners.Judge.NotPromised(c.ID, why+"; set Ordered or AnyOrder")
 }
 
 // judgeOrder checks the order. relax says how to turn the check off. It becomes the hint only if the order was already
@@ -77,45 +75,9 @@ func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	}
 	if c.ID == check.ConsumerOrder.ID {
 		t.judgeWith(topic, c, t.signsOfOrder)
-		t.countStaleRepeats(topic)
 	} else {
 		t.report.Judge(topic, c)
 	}
-	repeated := placedWhere(topic, func(v *check.View, p check.Placed) bool {
-		isJudged := c.ID == check.ConsumerOrder.ID || p.Caller != history.Reference
-		return isJudged && v.Copies(p.ID) > 1
-	})
-	t.countExcused(c, storedTwice, seq.Map(repeated, func(p check.Placed) history.ID { return p.ID }))
-}
-
-// countStaleRepeats counts the messages whose last delivery has followed that of a later message, since consumer/order
-// compares only first deliveries. A correct consumer gets such a repeat if a fault drops a single acknowledgement.
-func (t *Topic) countStaleRepeats(topic *check.Topic) {
-	t.report.T.Helper()
-	if t.spec.Ordered || !t.spec.Repeats {
-		t.countExcused(check.ConsumerOrder, staleRepeat, check.Query(topic, staleRepeats))
-	}
-}
-
-func staleRepeats(v *check.View) (stale []history.ID) {
-	for _, records := range v.Read.Partitions {
-		// earliest has, for each key, the earliest of the last deliveries of the later messages.
-		earliest := map[string]int{}
-		for _, r := range slices.Backward(records) {
-			if r.ID == 0 || v.Copies(r.ID) > 1 || len(v.Record(r.ID).Deliveries) == 0 {
-				continue
-			}
-			deliveries := v.Record(r.ID).Deliveries
-			last := deliveries[len(deliveries)-1].At
-			key := r.Texts().OrderKey
-			if later, exists := earliest[key]; !exists || last < later {
-				earliest[key] = last
-			} else if len(deliveries) > 1 {
-				stale = append(stale, r.ID)
-			}
-		}
-	}
-	return stale
 }
 
 // unordered returns why the broker does not guarantee the order of this group's deliveries, or "".
@@ -151,7 +113,7 @@ func (t *Topic) modesOf(subscription string) (modes []tally.Mode) {
 	}
 	for p := range t.backend.partitions {
 		source := tally.Source{Group: subscription, Topic: t.backend.pulsar.Partition(p)}
-		modes = append(modes, hooks.Of(t.env).Leases.Tally().Modes(source)...)
+		modes = append(modes, t.owners.Leases.Tally().Modes(source)...)
 	}
 	return modes
 }

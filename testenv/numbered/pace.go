@@ -62,6 +62,12 @@ type place struct {
 	offset int64
 }
 
+// location is an offset of a partition.
+type location struct {
+	partition int
+	offset    int64
+}
+
 // progress is how far the feed and the consumer have got in one partition.
 type progress struct {
 	// appended and handled are the highest indexes of the partition's appended and handled messages.
@@ -150,6 +156,13 @@ func (p *pace) backlog() (sum int) {
 		sum += at.backlog()
 	}
 	return sum
+}
+
+// load returns the consumer's speed and its backlog.
+func (p *pace) load() (speed, backlog int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.topSpeed, p.backlog()
 }
 
 // noteAppended records an append. Call it before the broker gets the message, because the consumer may be faster than

@@ -16,7 +16,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
@@ -33,11 +32,10 @@ func passes(t *testing.T, name string, client any, steps func(*testenv.Env), ver
 	})
 }
 
-func namesExcuse(excuse commits.Excuse) func(*testing.T, map[string]string) {
-	return func(t *testing.T, reported map[string]string) {
-		assert.Contains(t, reported[evidence.OmissionsAttr], excuse.String())
-		assert.Empty(t, reported["warnings"])
-	}
+func isSilent(t *testing.T, reported map[string]string) {
+	t.Helper()
+	assert.Empty(t, reported[evidence.OmissionsAttr])
+	assert.Empty(t, reported["warnings"])
 }
 
 // ownFault returns a one-shot fault about which the harness knows nothing.
@@ -117,8 +115,8 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 			orders.RequireHandled(30 * time.Second)
 		}
 	}
-	passes(t, "the offsets are reset", kgo.NewClient, restart(resetTo(3)), namesExcuse(commits.Anonymous))
-	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), namesExcuse(commits.Undone))
+	passes(t, "the offsets are reset", kgo.NewClient, restart(resetTo(3)), isSilent)
+	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), isSilent)
 	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
 	setBack.run(t, "the consumer replays", kgo.NewClient, concurrent, restart(keep, fromStart))
 }
@@ -181,5 +179,5 @@ func TestOwnFaultThatResetsACursorExcusesTheReplay(t *testing.T) {
 			return broker.Admin(ctx, http.MethodPost, path, nil, nil)
 		}))
 		orders.RequireHandled(30 * time.Second)
-	}, namesExcuse(commits.Undone))
+	}, isSilent)
 }

@@ -1,12 +1,10 @@
 package numbered
 
 import (
-	"context"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -34,7 +32,7 @@ func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
 	if len(passed) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
 	isLeftOut := map[history.ID]bool{}
 	for p := range t.backend.partitions {
@@ -46,7 +44,7 @@ func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
 			isLeftOut[t.find(value)] = true
 		}
 	}
-	requests := hooks.Of(t.env).Leases.Tally().Read()
+	requests := t.owners.Leases.Tally().Read()
 	dispatched := t.dispatched()
 	inEntry := map[int64]int{}
 	for _, records := range topic.Read.Partitions {
@@ -86,7 +84,7 @@ func (t *Topic) rejectUnseenMode(topic *check.Topic, unhandled []check.Violation
 		return
 	}
 	if len(t.findLeftOut(topic)) == len(unhandled) {
-		hooks.Of(t.env).Reject("the consumer lacks only messages that the compacted view of %q leaves out, and the links have not seen "+
+		t.owners.Reject("the consumer lacks only messages that the compacted view of %q leaves out, and the links have not seen "+
 			"whether it uses ReadCompacted: leave out TLS, or set Spec.Keys so high that no key repeats", t.Name)
 	}
 }

@@ -1,7 +1,6 @@
 package numbered
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -21,10 +19,6 @@ import (
 type removals struct {
 	// askedUpTo is the latest message that DeleteTopic or ElectUnclean may have removed.
 	askedUpTo atomic.Int64
-	// beforeFault has the messages that remained when the first fault began, of those that were acknowledged by the event
-	// beforeFaultAsOf. The case's set-up has removed the others.
-	beforeFault     check.Census
-	beforeFaultAsOf int
 }
 
 func (t *Topic) noteRemoval(how kafka.Removal) {
@@ -37,63 +31,65 @@ func (t *Topic) noteRemoval(how kafka.Removal) {
 
 func (r *removals) isDiscarded(id history.ID) bool { return int64(id) <= r.askedUpTo.Load() }
 
-func (r *removals) leftBeforeFault(v *check.View, id history.ID) bool {
-	_, acknowledged := v.Outcome(id)
-	return acknowledged <= r.beforeFaultAsOf && r.beforeFault.Copies(id) == 0
-}
-
-// wasStored reports whether the reference client has written or read an acknowledged message, or has found the missing
-// offset that its compaction has left. An acknowledgement reported by the producer under test is not proof.
-func (t *Topic) wasStored(v *check.View, id history.ID) bool {
-	r := v.Record(id)
-	return r.Caller == history.Reference || r.Compacted || t.storedAtFault.Copies(id) > 0
-}
-
 // watchReceived returns a function that reports whether the links had seen, by the time of this call, that a Kafka
-// consumer holds one of the reference client's messages, or had consumed it before a fault.
+// consumer holds one of the reference client's messages.
 func (t *Topic) watchReceived() func(history.ID) bool {
 	demands := t.demands()
 	return func(id history.ID) bool {
 		at := t.pace.locationOf(id)
-		return at != nil && (demands[at.partition].Holds(at.offset) || t.excuses.earlierDemands.hasConsumed(*at))
+		return at != nil && demands[at.partition].Holds(at.offset)
 	}
 }
 
-// reachesEnd reports whether each partition of a read has a message that was sent after the read began. A read may stop
-// early on Pulsar, where an open transaction hides the later messages.
-func reachesEnd(v *check.View) bool {
-	isNew := func(r history.Stored) bool { return r.ID != 0 && v.Record(r.ID).Call > v.Read.AsOf }
-	hasNew := func(records []history.Stored) bool { return slices.ContainsFunc(records, isNew) }
-	return seq.All(v.Read.Partitions, hasNew)
+// findAbsent returns the messages that were acknowledged before a read, are missing from it, and meet a condition.
+func findAbsent(topic *check.Topic, meets func(*history.Record) bool) []history.ID {
+	return idsOf(check.Query(topic, func(v *check.View) []check.Violation {
+		return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && meets(v.Record(id)) })
+	}))
 }
 
-// findRemoved returns the unhandled messages that are known to have been stored, and that a read lacks although the case
-// has not asked for that.
-func (t *Topic) findRemoved(topic *check.Topic) []check.Violation {
-	isReceived := t.watchReceived()
-	missing := check.Query(topic, func(v *check.View) []check.Violation {
-		if !reachesEnd(v) {
-			return nil
+// releaseDiscarded excuses the consumer from the messages that a fault has removed on purpose.
+func (t *Topic) releaseDiscarded(topic *check.Topic) {
+	if t.removals.askedUpTo.Load() > 0 {
+		unhandled := findAbsent(topic, func(r *history.Record) bool { return r.Handled == 0 })
+		t.release(check.ConsumerComplete, byDiscard, seq.Filter(unhandled, t.removals.isDiscarded))
+	}
+}
+
+// releaseRemovedInSetUp excuses the consumer from the appended messages that had left the topic at the first fault, unless it
+// had received them.
+func (t *Topic) releaseRemovedInSetUp(topic *check.Topic) {
+	unhandled := findAbsent(topic, func(r *history.Record) bool { return r.Caller == history.Reference && r.Handled == 0 })
+	t.release(check.ConsumerComplete, bySetUp, slices.DeleteFunc(unhandled, t.watchReceived()))
+}
+
+// findGone returns those of the messages that have left the topic. A message that is newer than all of a read has not, because
+// an open transaction hides the later messages on Pulsar.
+func findGone(topic *check.Topic, messages []check.Violation) []check.Violation {
+	var newest history.ID
+	for _, records := range topic.Read.Partitions {
+		if len(records) > 0 {
+			newest = max(newest, records[len(records)-1].ID)
 		}
-		return v.WhereSent(func(id history.ID) bool {
-			if v.Record(id).Handled > 0 || !v.IsDue(id) || v.Copies(id) > 0 {
-				return false
-			}
-			isOfSetUp := t.removals.leftBeforeFault(v, id) && !isReceived(id)
-			return !isOfSetUp && !t.removals.isDiscarded(id)
+	}
+	return seq.Filter(messages, func(m check.Violation) bool { return topic.Copies(m.ID) == 0 && (m.ID < newest || newest == 0) })
+}
+
+// onceStored returns those of the missing messages that the reference client has written or read. An acknowledgement
+// reported by the producer under test is not proof.
+func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []check.Violation {
+	return check.Query(topic, func(v *check.View) []check.Violation {
+		return seq.Filter(missing, func(m check.Violation) bool {
+			return v.Record(m.ID).Caller == history.Reference || t.storedAtFault.Copies(m.ID) > 0
 		})
 	})
-	if len(t.onceStored(topic, missing)) < len(missing) {
-		t.markCompacted()
-	}
-	return t.onceStored(topic, missing)
 }
 
 // restoreHandled returns a read with the handled messages that had left the topic before it, so that neither compaction nor
 // retention hides what the consumer has done with them. It restores only those whose location is known.
 func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
 	restored := map[int][]history.Stored{}
-	for _, id := range check.Query(topic, handledAndAbsent) {
+	for _, id := range findAbsent(topic, func(r *history.Record) bool { return len(r.Deliveries) > 0 }) {
 		at := t.pace.locationOf(id)
 		if at == nil || t.removals.isDiscarded(id) {
 			continue
@@ -112,53 +108,12 @@ func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
 		partitions[p] = slices.Concat(records, partitions[p])
 		t.history.Promises().Sort(partitions[p])
 	}
-	return check.Peek(t.history, topic.Read.AsOf, partitions)
-}
-
-func handledAndAbsent(v *check.View) (found []history.ID) {
-	for id := range v.All().IDs() {
-		if len(v.Record(id).Deliveries) > 0 && v.Copies(id) == 0 {
-			found = append(found, id)
-		}
-	}
-	return found
-}
-
-func (t *Topic) unhandledOf(messages []check.Violation) []check.Violation {
-	return history.Query(t.history, func(s *history.State) []check.Violation {
-		return slices.DeleteFunc(slices.Clone(messages), func(m check.Violation) bool { return s.Record(m.ID).Handled > 0 })
-	})
-}
-
-// onceStored returns those of the missing messages that are known to have been stored.
-func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []check.Violation {
-	return check.Query(topic, func(v *check.View) []check.Violation {
-		return slices.DeleteFunc(slices.Clone(missing), func(m check.Violation) bool { return !t.wasStored(v, m.ID) })
-	})
-}
-
-// stillOwed returns the messages of a read that the consumer can still handle to make up for the unhandled ones: those
-// messages themselves, and the later ones for which compaction has removed them.
-func (t *Topic) stillOwed(topic *check.Topic, unhandled []check.Violation) []check.Violation {
-	messages := idsOf(unhandled)
-	ids := setOf(messages)
-	return check.Query(topic, func(v *check.View) []check.Violation {
-		isSuperseded := setOf(t.findSuperseded(v, messages))
-		keys := map[string]bool{}
-		for _, id := range t.findReplaced(v, messages) {
-			if !isSuperseded[id] {
-				keys[t.keyOfID(id)] = true
-			}
-		}
-		return v.Where(func(p check.Placed) bool {
-			return ids[p.ID] || len(keys) > 0 && isUnhandled(p) && keys[t.keyOfID(p.ID)]
-		})
-	})
+	return check.Record(t.history, topic.Read.AsOf, partitions)
 }
 
 // retention returns the settings by which messages leave the topic, as far as the broker reports them.
 func (t *Topic) retention() map[string]string {
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
 	return t.backend.retention(ctx)
 }
@@ -177,7 +132,7 @@ func (t *Topic) signsOfRemoval(gone []check.Violation) verdict.Signs {
 // causeOfRemoval says why no side is named for messages that have left the topic. A setting, an operator and a bug of the
 // broker all look the same to the reference client.
 func (t *Topic) causeOfRemoval() string {
-	requests := hooks.Of(t.env).Leases.Tally().Read()
+	requests := t.owners.Leases.Tally().Read()
 	for _, request := range []string{"DeleteRecords", "DeleteTopics"} {
 		if requests.HasSucceeded(request, time.Time{}) {
 			return "a client of the case has sent " + request

@@ -2,9 +2,9 @@ package numbered
 
 import (
 	"context"
-	"io"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -30,20 +30,26 @@ func TestProducerHasToResumeWholly(t *testing.T) {
 	}
 }
 
-func TestOnlyALoopInTheBackgroundCanHaveGivenUp(t *testing.T) {
-	endsWithFailure := func() bool {
+func TestOnlyALoopThatIsAtWorkInTheBackgroundIsSteady(t *testing.T) {
+	isSteady := func(pause, beforeFault time.Duration) bool {
 		var log sendLog
 		for range loopSends {
-			log.finish(log.begin(), io.EOF)
+			time.Sleep(pause)
+			log.finish(log.begin(), nil)
 		}
-		return log.read().hasGivenUp(time.Now())
+		time.Sleep(beforeFault)
+		log.noteFault(false, false)
+		return log.read().wasSteady
 	}
-	assert.False(t, endsWithFailure(), "the test's goroutine")
-	_, _ = poll.Until(t.Context(), poll.Options{Budget: time.Minute}, func(context.Context) error {
-		assert.False(t, endsWithFailure(), "a probe")
-		return nil
+	assert.False(t, isSteady(50*time.Millisecond, 0), "the test's goroutine")
+	synctest.Test(t, func(t *testing.T) {
+		_, _ = poll.Until(t.Context(), poll.Options{Budget: time.Minute}, func(context.Context) error {
+			assert.False(t, isSteady(time.Second, 0), "a probe")
+			return nil
+		})
+		var loops sync.WaitGroup
+		loops.Go(func() { assert.True(t, isSteady(time.Second, time.Second), "a loop in its usual pause") })
+		loops.Go(func() { assert.False(t, isSteady(time.Millisecond, time.Second), "a batch that has ended") })
+		loops.Wait()
 	})
-	var loop sync.WaitGroup
-	loop.Go(func() { assert.True(t, endsWithFailure()) })
-	loop.Wait()
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
@@ -188,9 +187,9 @@ func (f facts) ofRepeat(m check.Placed, handled int) verdict.Signs {
 	return omission("it has handled message #%d again, and no acknowledgement of its earlier delivery had succeeded", m.ID)
 }
 
-// ofSetback returns the evidence about a committed position that went back.
-func (f facts) ofSetback(s commits.Setback) verdict.Signs {
-	if f.kind != onKafka || f.requests.Unreadable || !f.requests.Groups[f.group] || f.requests.Rewound.After(s.At) {
+// ofSetback returns the evidence about the first of the moves that have taken the committed position back.
+func ofSetback(setbacks []check.Setback) verdict.Signs {
+	if len(setbacks) == 0 || setbacks[0].Kind != history.CommitSent {
 		return verdict.Signs{}
 	}
 	return act("it has sent a commit of an offset below an earlier one")
@@ -216,14 +215,14 @@ func (f facts) ofOrder(m check.Placed, overtaken []check.Placed) verdict.Signs {
 func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 	r := f.requests
 	awaitsResponse := func(e tally.Entry) bool { return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) }
-	// The acknowledgement of a part of a batch, or one in a transaction, may be cumulative.
+	// An acknowledgement in a transaction may be cumulative.
 	hasPartial := false
 	for _, m := range f.dispatched {
 		hasPartial = hasPartial || !m.IsOwed && m.Acknowledged.IsZero()
 	}
 	switch asked := r.Of(tally.Acknowledge).Asked; {
-	case r.Unreadable, asked.IsZero(), slices.ContainsFunc(r.Entries, awaitsResponse):
-	case f.idleSince(asked) >= judge.CommitLimit:
+	case r.Unreadable, slices.ContainsFunc(r.Entries, awaitsResponse):
+	case !asked.IsZero() && f.idleSince(asked) >= judge.CommitLimit:
 		return omission("it keeps handling messages, and has sent no commit for %v", f.idleSince(asked))
 	case hasPartial, f.kind == onPulsar && r.HasFailed(f.window, tally.Acknowledge):
 	case len(uncommitted) > 0 && f.trail(uncommitted[0]).IsOwed:

@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
@@ -229,16 +228,9 @@ func TestRepeatIsTheClientsIfItHasCausedIt(t *testing.T) {
 	}.run(t, func(f facts) verdict.Signs { return f.ofRepeat(placed(5)[0], 2) })
 }
 
-func TestSetbackIsTheClientsIfItsOwnGroupHasAskedForIt(t *testing.T) {
-	rewound := func(group string, second int) change {
-		return func(f *facts) { f.requests.Groups, f.requests.Rewound = map[string]bool{group: true}, at(second) }
-	}
-	accusations{
-		"it has asked":            {factsOf(onKafka, rewound("billing", 24)), "it has sent a commit of an offset below an earlier one"},
-		"it has followed later":   {factsOf(onKafka, rewound("billing", 26)), ""},
-		"another group has asked": {factsOf(onKafka, rewound("audit", 24)), ""},
-		"nobody has asked":        {factsOf(onKafka), ""},
-	}.run(t, func(f facts) verdict.Signs { return f.ofSetback(commits.Setback{At: at(25)}) })
+func TestSetbackIsTheClientsIfTheLinksHaveSeenItsCommit(t *testing.T) {
+	assert.NotEmpty(t, ofSetback([]check.Setback{{Move: history.Move{Kind: history.CommitSent}}}).ClientAct)
+	assert.Zero(t, ofSetback([]check.Setback{{Move: history.Move{Kind: history.Committed}}}))
 }
 
 func TestOrderIsTheClientsIfItHasReceivedTheMessagesInOrder(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
@@ -18,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 )
 
 // maxPartitions and maxAppend bound the work of the reference client.
@@ -39,19 +39,27 @@ type Spec struct {
 	AnyOrder bool
 	// Ordered requires order even where the broker promises none: in a Kafka share group, in a Shared subscription, in a
 	// Key_Shared one if Keys is zero, and on RocketMQ without FIFO. With neither Ordered nor AnyOrder, the check of order
-	// is skipped there, and the result says so.
+	// does not apply there.
 	Ordered bool
 	// WatchFor is how much longer [Topic.RequireHandled] watches a consumer that has recovered, for a bug that shows late.
-	// The topic is fed meanwhile, and the consumer must handle those messages too. A group that committed before the fault
-	// must still commit afterward. Zero adds nothing to the usual two seconds.
+	// The topic is fed meanwhile, and the consumer must handle and commit those messages too. Zero adds nothing to the usual two seconds.
 	WatchFor time.Duration
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
 	// handle a message again only if it was not committed, or if the fault has undone its commit.
 	Repeats bool
-	// ExactlyOnce allows no duplicates, and no handled message that stays unacknowledged while later ones are acknowledged.
+	// ExactlyOnce allows no duplicates.
 	ExactlyOnce bool
+	// OwnOffsets says that the consumer keeps its position elsewhere, such as in its database. The group's commits and
+	// acknowledgements are then not checked. A consumer that never joins the group does not need it.
+	OwnOffsets bool
+	// CommitsAtClose says that the consumer commits only when it closes or loses its partitions. Its commits are then
+	// required only after a [testenv.Service.Redeploy].
+	CommitsAtClose bool
+	// Finite says that the producer may end during a fault, because it is a batch or because the case stops it. Otherwise a
+	// producer that sent steadily until a fault must send after it.
+	Finite bool
 	// OnlyQueues says that the function given to [Topic.Send] returns once the producer has queued the message. The message
-	// must still be stored, but [Topic.RequireStored] waits up to 45 seconds for that, and gives no warning.
+	// must still be stored, but [Topic.RequireStored] waits up to 45 seconds for that.
 	// Order is required as of a single queue, so set AnyOrder too if several producers each have their own.
 	OnlyQueues bool
 	// Encode converts a message's number to its value, and Decode converts it back. If both are nil, the value is the
@@ -82,26 +90,31 @@ type Topic struct {
 	// Name and Group are the topic and the consumer group that the client under test must use.
 	Name, Group string
 
-	env      *testenv.Env
-	spec     Spec
-	form     clientcall.Form
-	backend  backend
-	history  *history.History
-	messages *workload.Topic
-	report   report.Reporter
-	group    group
-	pace     *pace
-	appends  appendLog
-	limit    *limit
-	removals removals
-	excuses  excuses
-	coverage coverage
+	env         *testenv.Env
+	owners      *hooks.Owners
+	spec        Spec
+	form        clientcall.Form
+	backend     backend
+	history     *history.History
+	messages    *workload.Topic
+	report      report.Reporter
+	group       group
+	deployments deployments
+	pace        *pace
+	appends     appendLog
+	limit       *limit
+	removals    removals
+	excuses     excuses
+	coverage    coverage
 
-	callers callers
-	// feeding, appended and checked say that the case has called Feed, Append and a check.
-	feeding, appended, checked bool
-	// beforeBacklog is the latest message before the first call of Append.
-	beforeBacklog history.ID
+	// began is when the history began, and firstFault when the first fault did, or zero.
+	began, firstFault time.Time
+	callers           callers
+	// feeding and appended say that the case has called Feed and Append.
+	feeding, appended bool
+	// feeders counts the feed's appends in progress.
+	feeders      atomic.Int64
+	isFeedPaused atomic.Bool
 	// subscriptionTypes has the types that Pulsar has reported for the subscription so far.
 	subscriptionTypes []string
 	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
@@ -111,18 +124,18 @@ type Topic struct {
 	preventsWrites *lifecycle.Injection
 	// storedAtFault has the producer's messages that were read before the first fault.
 	storedAtFault check.Census
-	// positionAtFault is the group's committed position when the first fault began.
-	positionAtFault []int64
 	// issuedAtFault is the latest message from before the first fault, or zero.
 	issuedAtFault history.ID
 	// used says that the client under test has sent or handled a message.
-	used  atomic.Bool
-	sends sendLog
+	used atomic.Bool
+	// handlings counts the calls of Handled.
+	handlings atomic.Int64
+	sends     sendLog
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, each fault must affect the client, as in a
 // [testenv.Incident]. The case must end with [Topic.RequireHandled] for a consumer, and [Topic.RequireStored] for a
-// producer. If it uses both and checks one, or injects a fault after the check, the result names what was not checked.
+// producer. A client that no such call has checked since the last fault is checked when the test function returns.
 func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners := hooks.Of(env)
 	test := owners.Test
@@ -130,7 +143,10 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	spec.Name = cmp.Or(spec.Name, env.UniqueName("orders"))
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
+	t.owners = owners
 	t.limit = newLimit()
+	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}
+	t.deployments = deployments{topic: t, consumers: map[*service.Runner]bool{}, stops: map[*service.Instance]*stop{}}
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
 		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
@@ -142,6 +158,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		owners.Reject("Spec.Ordered and Spec.AnyOrder contradict each other: set one of them")
 	case spec.Repeats && spec.ExactlyOnce:
 		owners.Reject("Spec.Repeats and Spec.ExactlyOnce contradict each other: set one of them")
+	case spec.OwnOffsets && spec.CommitsAtClose:
+		owners.Reject("Spec.OwnOffsets and Spec.CommitsAtClose contradict each other: set one of them")
 	case t.form.Value(t.form.Stored("17")) != "17":
 		owners.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
 	}
@@ -155,8 +173,9 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	}
 	t.history = history.New(history.Promises{
 		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.kind == onPulsar,
-		SharedOrder: true,
+		SharedOrder: true, AtLeastOnce: true,
 	})
+	t.began = time.Now()
 	if k, is := any(broker).(*testenv.Kafka); is {
 		hooks.OnRemoval(k, t.Name, t.noteRemoval)
 	}
@@ -164,17 +183,11 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
-	t.group = group{Log: commits.NewLog(t.readPosition), Timeline: commits.Timeline{Injections: owners.Faults}, began: time.Now()}
 	owners.Record.KeepHistory(t.history)
-	owners.Judge.BeforeEachFault(t.rejectExcess)
-	owners.Judge.BeforeFault(t.prepareForFault)
-	owners.Judge.BeforeEachFault(t.noteFault)
-	owners.Judge.BeforeEachFault(t.keepDemands)
-	owners.Judge.AtEnd(t.rejectExcess)
+	owners.Services.Add(&t.deployments)
+	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
-	owners.Judge.AtEnd(t.noteUnwritten)
-	owners.Judge.AtEnd(t.noteUncovered)
-	env.Go(t.watchPosition)
+	t.watchGroup()
 	return t
 }
 
@@ -183,17 +196,14 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 func (t *Topic) Append(n int) {
 	t.report.T.Helper()
 	if n < 1 || n > maxAppend {
-		hooks.Of(t.env).Reject("Append(%d): it takes 1 to %d", n, maxAppend)
+		t.owners.Reject("Append(%d): it takes 1 to %d", n, maxAppend)
 	}
 	t.rejectExcess()
 	if total := t.history.Len() + n*t.messages.Partitions(); total > t.limit.messages {
-		hooks.Of(t.env).Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
+		t.owners.Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
 			n, t.Name, total, t.limit.messages)
 	}
-	if !t.appended {
-		t.appended = true
-		t.beforeBacklog = history.ID(t.history.Len())
-	}
+	t.appended = true
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
 	t.withReference(func(ctx context.Context) error {
 		_, err := t.messages.AppendToAll(ctx, n)
@@ -204,15 +214,18 @@ func (t *Topic) Append(n int) {
 // Handled records that the handler under test has processed a message, and returns the message's number. value is the
 // message's value, or its number as text. For a value that was never sent, Handled returns zero. Before the first fault,
 // such a value counts as a mistake in the case. Afterward, it fails [Topic.RequireHandled].
+//
+// Handled returns immediately, except while [testenv.Service.Redeploy] keeps the service at work.
 func (t *Topic) Handled(value []byte) int {
-	hooks.Of(t.env).Judge.NoteWork()
+	t.owners.Judge.NoteWork()
 	t.used.Store(true)
 	number := t.form.Value(value)
 	if n := t.limit.findExcess(number); n != 0 {
 		return n
 	}
-	if id := t.find(number); id != 0 {
-		t.beforeHandled(id)
+	t.handlings.Add(1)
+	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
+		return int(id)
 	}
 	id, _ := t.history.Deliver(0, number)
 	if id == 0 {
@@ -235,9 +248,12 @@ func (t *Topic) Send(send func(value []byte) error) error {
 	began := time.Now()
 	err := send(value)
 	done(err)
-	if err == nil {
-		t.sends.update(func(s *sends) { s.sentAt = began })
-	}
+	t.sends.update(func(s *sends) {
+		s.activeAt = time.Now()
+		if err == nil {
+			s.sentAt = began
+		}
+	})
 	return err
 }
 
@@ -245,7 +261,7 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // As with [Topic.Send], acknowledged messages must be stored, in the order of the calls of Next. Their order is not
 // compared with that of the messages of Send.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	return t.issue(queuing, t.sends.begin())
+	return t.issue(check.Queuing, t.sends.begin())
 }
 
 // issue returns the message of a call, and the function that records the result of sending it.
@@ -291,9 +307,6 @@ func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
 	}
 	return offsets, nil
 }
-
-// queuing is the caller of the messages of Next. It is outside the order that the callers of Send share.
-const queuing = 0
 
 // callers numbers the concurrent calls of Send from 1. A number is reused once its call has returned.
 type callers struct {

@@ -1,7 +1,6 @@
 package numbered
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -55,7 +53,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 // messages and its handler has not reported them. It ends the case if the handler has never reported any message.
 func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err error) error {
 	t.report.T.Helper()
-	owners := hooks.Of(t.env)
+	owners := t.owners
 	// An unknown value may mean that the broker has changed a message, so the broker is not cleared then.
 	if owners.Judge.JudgesClient() || p.topic == nil || history.Query(t.history, hasUnknownValues) {
 		return err
@@ -65,7 +63,7 @@ func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err e
 			return err
 		}
 	}
-	if !t.facts(p.topic).hasConsumed(p.messages, t.group.Position()) {
+	if !t.facts(p.topic).hasConsumed(p.messages, t.position()) {
 		return err
 	}
 	if !history.Query(t.history, hasDeliveries) {
@@ -94,7 +92,7 @@ func (t *Topic) explainStall(p overtaking, err error) error {
 // countConsumers returns how many consumers the broker reports for the group, or zero. Unlike the links, the broker also
 // knows those that are not the case's.
 func (t *Topic) countConsumers() (n int) {
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(bestEffortLimit))
+	ctx, cancel := t.limited(bestEffortLimit)
 	defer cancel()
 	switch t.backend.kind {
 	case onKafka:
@@ -111,7 +109,7 @@ func (t *Topic) withholding() string {
 	if t.backend.kind == onRocketMQ {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(check.UsualLimit))
+	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
 	for began := time.Now(); ; poll.Sleep(ctx, workload.PollInterval) {
 		switch why, err := t.backend.withholds(ctx); {
@@ -145,7 +143,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	if !t.isReadOnly() {
 		limit = check.UsualLimit
 		t.noteWrite("appends a message to each partition of %q, to see whether the consumer has skipped the earlier ones")
-		ctx, cancel := context.WithTimeout(t.env.Context(), hooks.Of(t.env).Settings.Scaled(bestEffortLimit))
+		ctx, cancel := t.limited(bestEffortLimit)
 		if _, err := t.messages.AppendToAll(ctx, 1); err != nil { // The broker may be the reason that messages are missing.
 			t.env.Note("the reference client: %v", err)
 		}
@@ -163,7 +161,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 			if missing[m.ID] && m.Handled == 0 {
 				hasGap[m.Partition] = true
 				p.messages = append(p.messages, m)
-				p.isCommitted = p.isCommitted || m.Below(t.group.Position())
+				p.isCommitted = p.isCommitted || m.Below(v.Committed())
 			}
 			handlesNewest[m.Partition] = m.Handled > 0
 			p.isSkipped = p.isSkipped || hasGap[m.Partition] && m.Handled > 0
@@ -173,13 +171,13 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 		}
 		return p
 	}
-	t.await(hooks.Of(t.env).Settings.Scaled(settleFor), func() bool { return check.Query(topic, look).isCaughtUp })
+	t.await(t.scaled(settleFor), func() bool { return check.Query(topic, look).isCaughtUp })
 	return check.Query(topic, look)
 }
 
 // hasAcknowledged reports whether a RocketMQ consumer has acknowledged a missing message. Only the links show that.
 func (t *Topic) hasAcknowledged(p overtaking) bool {
-	return slices.ContainsFunc(hooks.Of(t.env).Leases.Tally().Messages(t.Group), func(m tally.Message) bool {
+	return slices.ContainsFunc(t.owners.Leases.Tally().Messages(t.Group), func(m tally.Message) bool {
 		id := t.find(t.form.Value(m.Body))
 		isSettled := !m.Acknowledged.IsZero() && time.Since(m.Acknowledged) > settleFor
 		if m.IsInDoubt && time.Since(m.Due) > redeliveryDelay/2 { // Otherwise it would have been redelivered.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
@@ -79,21 +78,18 @@ func (t *Topic) withoutTombstones(unknown []check.Violation) []check.Violation {
 // judgePhantoms checks that Handled has got only values that were sent, or that the topic has.
 func (t *Topic) judgePhantoms(topic *check.Topic) {
 	t.report.T.Helper()
-	c := withHint(check.ConsumerNoPhantoms, "pass Handled the value of a message of this topic, or "+t.decodingAdvice())
-	unknown := topic.Evaluate(c).Violations
-	if len(unknown) == 0 || len(t.withoutTombstones(unknown)) > 0 {
+	c := check.ConsumerNoPhantoms
+	c.Hint = "pass Handled the value of a message of this topic, or " + t.decodingAdvice()
+	if unknown := topic.Evaluate(c).Violations; len(unknown) == 0 || len(t.withoutTombstones(unknown)) > 0 {
 		t.report.Judge(topic, c)
-		return
 	}
-	hooks.Of(t.env).Judge.Excused(c.ID, len(unknown)-t.excuses.tombstones, string(likeTombstone))
-	t.excuses.tombstones = max(t.excuses.tombstones, len(unknown))
 }
 
 // rejectUnknownHandled ends the case if Handled has got a value that is not in the topic.
 func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
 	t.report.T.Helper()
 	if unknown := t.withoutTombstones(topic.Evaluate(check.ConsumerNoPhantoms).Violations); len(unknown) > 0 {
-		hooks.Of(t.env).Reject("Handled has got %s, which is no message of %q: pass it the message's value, or %s",
+		t.owners.Reject("Handled has got %s, which is no message of %q: pass it the message's value, or %s",
 			unknown[0], t.Name, t.decodingAdvice())
 	}
 }
@@ -104,7 +100,7 @@ func (t *Topic) rejectUnknownStored(topic *check.Topic) {
 	unknown := t.withoutTombstones(check.Query(topic, check.NeverSent))
 	known := countStored(topic, func(p check.Placed) bool { return p.Caller != history.Reference })
 	if len(unknown) > 0 && known == 0 {
-		hooks.Of(t.env).Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",
+		t.owners.Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",
 			t.Name, unknown[0], t.decodingAdvice())
 	}
 }
@@ -114,17 +110,4 @@ func (t *Topic) decodingAdvice() string {
 		return "set Spec.Decode to a function that returns the number in such a value"
 	}
 	return "correct Spec.Decode, which has to return the message's number"
-}
-
-// checkSentValues records what the producer has stored so far, and applies rejectUnknownStored. It appends nothing, and
-// does not delay the fault for long.
-func (t *Topic) checkSentValues() {
-	t.report.T.Helper()
-	if t.history.AcknowledgedSends() == 0 {
-		return
-	}
-	if topic, err := t.readWithoutAppending(bestEffortLimit); err == nil { // RequireStored looks again.
-		t.rejectUnknownStored(topic)
-		t.storedAtFault = topic.Census
-	}
 }

@@ -103,6 +103,9 @@ const FaultMetCheck = "fault/met"
 // case, not the client.
 const RecoverySeenCheck = "fault/recovery-seen"
 
+// CommitsCheck is the ID of the check that a group commits what it handles.
+const CommitsCheck = "consumer/commits"
+
 // RequestsCheck is the ID of the check that the requests which worked before a fault work again.
 const RequestsCheck = "requests/work-again"
 

@@ -17,6 +17,8 @@ type Omission struct {
 	// Messages is how many messages the check has excused. Zero means that the whole check was skipped.
 	Messages int    `json:"messages,omitempty"`
 	Reason   string `json:"reason"`
+	// OfBroker says that the check is skipped because the broker does not promise it.
+	OfBroker bool `json:"of_broker,omitempty"`
 }
 
 // IsSkip reports whether the whole check was skipped.

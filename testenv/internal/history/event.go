@@ -99,13 +99,31 @@ const (
 	// Resumed says that Actor joins an empty group whose committed offsets are Offsets.
 	Resumed
 	// Floor says that the group must never rewind to before Offsets or, if Offsets is nil, to before the latest
-	// Committed event.
+	// Committed event. It also covers the records with an earlier AckConfirmed event.
 	Floor
+	// Steady begins a period in which no record that was sent after the event AsOf has a reason to come again.
+	Steady
 	// HandledElsewhere says that a group member run by the harness has handled Span.
 	HandledElsewhere
 	// CommittedElsewhere says that a group member run by the harness has committed Span, so the client might never
 	// fetch those records.
 	CommittedElsewhere
+
+	// CommitSent says that the links have seen the client commit the offset Offsets[0] of the partition Actor. Name is
+	// [Tentative] or empty.
+	CommitSent
+	// CommitConfirmed says that the broker has accepted the commit of the event Ref.
+	CommitConfirmed
+	// Positioned says that the client has asked for the committed offset of the partition Actor, and has got Offsets[0].
+	Positioned
+	// Sought says that the client has moved by itself in the partition Actor, which was committed up to Offsets[0].
+	Sought
+	// AckSent says that the links have seen the client try to acknowledge Span, whatever the outcome.
+	AckSent
+	// AckConfirmed says that the broker has accepted the acknowledgement of Span before those records were due again.
+	AckConfirmed
+	// Redelivered says that the broker has chosen to deliver Span as often as it was handled.
+	Redelivered
 
 	// Read holds the topic's records in Partitions. They must include every record acknowledged up to the event AsOf.
 	Read
@@ -131,6 +149,13 @@ const (
 	// Injected and Healed bracket the fault Name.
 	Injected
 	Healed
+	// CommitsAtRisk says that a fault begins which may undo the group's commits.
+	CommitsAtRisk
+	// Started and Stopped bracket the life of the instance Actor of a service.
+	Started
+	Stopped
+	// Outlived says that the instance Actor has reported Span as handled after it had stopped.
+	Outlived
 	// Called says that Actor begins the call Name, such as "Flush" or "SIGTERM".
 	Called
 	// Returned ends the call or callback of the event Ref, with the error Text if it has one.
@@ -148,10 +173,17 @@ const (
 	Concluded
 )
 
+// Tentative is the Name of a [CommitSent] event whose confirmation does not show that the group has reached its offset.
+// A transaction may still be aborted, and a RocketMQ pull may be held while later commits are stored.
+const Tentative = "tentative"
+
 var kindNames = [...]string{
 	Sent: "sent", Acknowledged: "acknowledged", Failed: "failed", Aborted: "aborted", Abandoned: "abandoned", Revoked: "revoked",
 	Delivered: "delivered", Handled: "handled", Rejected: "rejected", Committed: "committed", Resumed: "resumed", Floor: "floor",
 	HandledElsewhere: "handled-elsewhere", CommittedElsewhere: "committed-elsewhere",
+	Steady: "steady", CommitSent: "commit-sent", CommitConfirmed: "commit-confirmed", Positioned: "positioned", Sought: "sought",
+	AckSent: "ack-sent", AckConfirmed: "ack-confirmed", Redelivered: "redelivered",
+	CommitsAtRisk: "commits-at-risk", Started: "started", Stopped: "stopped", Outlived: "outlived",
 	Read: "read", PartitionsAdded: "partitions-added", TopicDeleted: "topic-deleted", Expired: "expired", Truncated: "truncated",
 	Compacted: "compacted", Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
 	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted",
@@ -200,6 +232,9 @@ type Promises struct {
 	Reader bool `json:"reader,omitempty"`
 	// Once says that each record comes once, also to a group.
 	Once bool `json:"once,omitempty"`
+	// AtLeastOnce judges a consumer only by its results. It may commit a record before handling it, and it has to handle
+	// even a record that has left the topic.
+	AtLeastOnce bool `json:"at_least_once,omitempty"`
 	// Ledgers says that the offsets encode Pulsar positions (see [LedgerSize]).
 	Ledgers bool `json:"ledgers,omitempty"`
 }

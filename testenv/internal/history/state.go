@@ -1,7 +1,9 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -11,8 +13,14 @@ type State struct {
 	Promises
 	// Commits are the committed offsets observed since the latest [OffsetsReset], in order.
 	Commits []Commit
-	// Floor is the commit that the group must never go back behind. It has no offsets if there is none.
-	Floor Commit
+	// Floors are the commits that the group must never go back behind, in order.
+	Floors []Commit
+	// Moves has what was seen of the group's position since the latest [OffsetsReset], in order.
+	Moves []Move
+	// AtRisk is the time of the first [CommitsAtRisk] event.
+	AtRisk int
+	// SteadyAt is the time of the latest [Steady] event, and SteadyAsOf is its AsOf.
+	SteadyAt, SteadyAsOf int
 	// Resumed has the committed offsets at the start of each member that joined an empty group.
 	Resumed map[int][]int64
 	// Foreign are the delivered values that nobody sent.
@@ -35,6 +43,16 @@ type Commit struct {
 	Offsets []int64
 }
 
+// Move is an event about the group's position in one partition.
+type Move struct {
+	// Kind is [Committed], [CommitSent], [Positioned] or [Sought].
+	Kind          Kind
+	At, Partition int
+	Offset        int64
+	// IsConfirmed and IsTentative describe a commit.
+	IsConfirmed, IsTentative bool
+}
+
 // Record is what has happened to one record.
 type Record struct {
 	// Caller sent the record, and Call is the Seq of the Sent event.
@@ -52,10 +70,17 @@ type Record struct {
 	Compacted bool
 	// Elsewhere says that a group member run by the harness committed the record before the client could fetch it.
 	Elsewhere bool
+	// Failed, AckSent and Redelivered say that an event of that kind has named the record.
+	Failed, AckSent, Redelivered bool
+	// AckConfirmed is the time of the first such event.
+	AckConfirmed int
 
 	outcome  Kind
 	resolved int
 }
+
+// HasResult reports whether the record's send has ended.
+func (r *Record) HasResult() bool { return r.Failed || r.resolved > 0 }
 
 // Delivery is one call of a handler.
 type Delivery struct{ At, Member int }
@@ -79,6 +104,19 @@ func (s *State) Find(value string) ID {
 		return 0
 	}
 	return ID(n)
+}
+
+// Committed returns the offsets of the latest [Committed] event, or nil.
+func (s *State) Committed() []int64 { return latest(s.Commits).Offsets }
+
+// Floor returns the latest floor. It has no offsets if there is none.
+func (s *State) Floor() Commit { return latest(s.Floors) }
+
+func latest(commits []Commit) Commit {
+	if len(commits) == 0 {
+		return Commit{}
+	}
+	return commits[len(commits)-1]
 }
 
 // Outcome returns [Acknowledged], [Aborted], [Abandoned] or [Revoked], and the time of that event. It returns
@@ -125,21 +163,14 @@ func (s *State) Apply(e Event) {
 		s.update(e.Span, func(r *Record) { r.Compacted = true })
 	case CommittedElsewhere:
 		s.update(e.Span, func(r *Record) { r.Elsewhere = len(r.Deliveries) == 0 })
-	case Committed:
-		s.Commits = append(s.Commits, Commit{e.Seq, e.Offsets})
-	case Floor:
-		if e.Offsets != nil {
-			s.Floor = Commit{e.Seq, e.Offsets}
-		} else if n := len(s.Commits); n > 0 {
-			s.Floor = Commit{e.Seq, s.Commits[n-1].Offsets}
-		}
-	case Resumed:
-		if s.Resumed == nil {
-			s.Resumed = map[int][]int64{}
-		}
-		s.Resumed[e.Actor] = e.Offsets
-	case OffsetsReset:
-		s.Commits = nil
+	case Failed:
+		s.update(e.Span, func(r *Record) { r.Failed = true })
+	case AckSent:
+		s.update(e.Span, func(r *Record) { r.AckSent = true })
+	case AckConfirmed:
+		s.update(e.Span, func(r *Record) { r.AckConfirmed = cmp.Or(r.AckConfirmed, e.Seq) })
+	case Redelivered:
+		s.update(e.Span, func(r *Record) { r.Redelivered = true })
 	case Waived:
 		if s.Waived == nil {
 			s.Waived = map[string]bool{}
@@ -150,11 +181,52 @@ func (s *State) Apply(e Event) {
 	case TopicDeleted, Expired, Truncated:
 		s.deleted = e.Seq
 		s.backlog = 0
-		s.Floor = Commit{}
+		s.Floors = nil
 		s.Truncated = s.Truncated || e.Kind == Truncated
 		if e.Kind == Expired {
 			s.expired = e.Seq
 		}
+	default:
+		s.applyToGroup(e)
+	}
+}
+
+// applyToGroup applies an event about the group's position.
+func (s *State) applyToGroup(e Event) {
+	switch e.Kind {
+	case Committed:
+		earlier := s.Committed()
+		for p, offset := range e.Offsets {
+			if p >= len(earlier) || earlier[p] != offset {
+				s.Moves = append(s.Moves, Move{Kind: Committed, At: e.Seq, Partition: p, Offset: offset})
+			}
+		}
+		s.Commits = append(s.Commits, Commit{e.Seq, e.Offsets})
+	case CommitSent, Positioned, Sought:
+		s.Moves = append(s.Moves, Move{Kind: e.Kind, At: e.Seq, Partition: e.Actor, Offset: e.Offsets[0], IsTentative: e.Name == Tentative})
+	case CommitConfirmed:
+		if i, found := slices.BinarySearchFunc(s.Moves, e.Ref, func(m Move, at int) int { return m.At - at }); found {
+			s.Moves[i].IsConfirmed = true
+		}
+	case Floor:
+		floor := Commit{e.Seq, e.Offsets}
+		if e.Offsets == nil {
+			floor.Offsets = s.Committed()
+		}
+		s.Floors = append(s.Floors, floor)
+	case Resumed:
+		if s.Resumed == nil {
+			s.Resumed = map[int][]int64{}
+		}
+		s.Resumed[e.Actor] = e.Offsets
+	case OffsetsReset:
+		s.Commits = nil
+		s.Moves = nil
+	case CommitsAtRisk:
+		s.AtRisk = cmp.Or(s.AtRisk, e.Seq)
+	case Steady:
+		s.SteadyAt = e.Seq
+		s.SteadyAsOf = e.AsOf
 	}
 }
 
@@ -185,6 +257,8 @@ func (s *State) validate(e Event) error {
 		return fmt.Errorf("event %d has no kind", e.Seq)
 	case !isEarlier(e.Ref) || !isEarlier(e.AsOf):
 		return fmt.Errorf("event %d refers to an event that does not precede it", e.Seq)
+	case (e.Kind == CommitSent || e.Kind == Positioned || e.Kind == Sought) && (len(e.Offsets) != 1 || e.Actor < 0):
+		return fmt.Errorf("event %d needs a partition and one offset", e.Seq)
 	case e.Kind == Sent && (int(e.First) != sent+1 || e.N < 0):
 		return fmt.Errorf("event %d sends %d records from %d, but the next record is %d", e.Seq, e.N, e.First, sent+1)
 	case e.Kind != Sent && e.N != 0 && !spanWasSent:

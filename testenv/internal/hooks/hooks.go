@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/subject"
 )
@@ -37,6 +38,7 @@ type Owners struct {
 	Leases   *lease.Set
 	Faults   *lifecycle.Faults
 	Busy     *busy.Set
+	Services *service.Set
 	Judge    *judge.Judge
 	Record   *record.Record
 }

@@ -55,10 +55,11 @@ type Judge struct {
 	// unconfirmed holds the recoveries that probes have reported, and that the traffic at the proxies has yet to confirm.
 	unconfirmed []*Recovery
 
-	control                control
-	beforeEachFault, atEnd []func()
-	requests               requests
-	goroutines             goroutines
+	control         control
+	beforeEachFault []func(next lifecycle.Fault)
+	atEnd           []func()
+	requests        requests
+	goroutines      goroutines
 	// leavesNodeDown says that the clean-up may not heal a fault, so a correct client may not finish its work.
 	leavesNodeDown bool
 
@@ -81,18 +82,8 @@ func New(t Test, c *subject.Case, s *settings.Settings, life *scope.Scope, lease
 }
 
 // BeforeEachFault registers a step to run before every later fault.
-func (j *Judge) BeforeEachFault(step func()) { j.beforeEachFault = append(j.beforeEachFault, step) }
-
-// BeforeFault registers a step to run before the next fault.
-func (j *Judge) BeforeFault(step func()) {
-	done := false
-	j.BeforeEachFault(func() {
-		j.t.Helper()
-		if !done {
-			done = true
-			step()
-		}
-	})
+func (j *Judge) BeforeEachFault(step func(next lifecycle.Fault)) {
+	j.beforeEachFault = append(j.beforeEachFault, step)
 }
 
 // AtEnd registers a step to run after the test function returns, if the case has passed so far. The faults are not yet
@@ -100,14 +91,14 @@ func (j *Judge) BeforeFault(step func()) {
 func (j *Judge) AtEnd(step func()) { j.atEnd = append(j.atEnd, step) }
 
 // PrepareFault runs the checks that are due before a fault.
-func (j *Judge) PrepareFault() (end error) {
+func (j *Judge) PrepareFault(next lifecycle.Fault) (end error) {
 	j.t.Helper()
 	j.WatchGoroutines()
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
 	for _, step := range j.beforeEachFault {
-		step()
+		step(next)
 	}
 	if j.faults.Latest() == nil {
 		j.goroutines.beforeFaults = j.census()

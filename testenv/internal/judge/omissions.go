@@ -37,6 +37,13 @@ func (j *Judge) NotChecked(id, why string) {
 	j.NotApplicable(id, why)
 }
 
+// NotPromised is like [Judge.NotChecked] for a check that the broker does not promise in this setup. go test does not print it.
+func (j *Judge) NotPromised(id, why string) {
+	j.t.Helper()
+	j.omissions.add(evidence.Omission{Check: id, Reason: why, OfBroker: true})
+	j.NotApplicable(id, why)
+}
+
 // NotApplicable notes in the timeline that a check cannot apply to the broker. The result does not name it.
 func (j *Judge) NotApplicable(id, why string) {
 	j.t.Helper()
@@ -67,7 +74,8 @@ func (j *Judge) reportOmissions() {
 	j.record.AttrJSON(evidence.OmissionsAttr, all)
 	j.record.Say("unchecked", "%v", all)
 	// The cases of this repository skip checks on purpose, and faultgate lists those.
-	if skips := seq.Filter(all, evidence.Omission.IsSkip); len(skips) > 0 && !j.t.Failed() && built.IsUsersPackage() {
+	skips := seq.Filter(all, func(o evidence.Omission) bool { return o.IsSkip() && !o.OfBroker })
+	if len(skips) > 0 && !j.t.Failed() && built.IsUsersPackage() {
 		x := evidence.Explanation{Headline: "not every check has run"}
 		x.Add("unchecked", evidence.Omissions(skips).String())
 		j.record.ShowWarning(x)

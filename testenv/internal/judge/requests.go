@@ -2,18 +2,13 @@ package judge
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -59,7 +54,7 @@ func (j *Judge) Requests() (tally.Reading, tally.Window) { return j.leases.Tally
 // failing or a commit is due, and fails the case when the budget expires.
 func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end error) {
 	j.t.Helper()
-	hasWarned := j.hasWarned(evidence.RequestsCheck) || j.hasWarned(commits.ID)
+	hasWarned := j.hasWarned(evidence.RequestsCheck) || j.hasWarned(evidence.CommitsCheck)
 	switch {
 	case j.faults.Clock.Start.IsZero(), !j.JudgesClient(), !j.IsPassing(), hasWarned:
 		return nil
@@ -69,7 +64,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 	case j.leases.Tally().Read().Unreadable:
 		j.NotChecked(evidence.RequestsCheck, unreadable)
 		if len(j.requests.skippedGroups) == 0 {
-			j.NotChecked(commits.ID, unreadable)
+			j.NotChecked(evidence.CommitsCheck, unreadable)
 		}
 		return nil
 	case j.faults.Clock.Tightest.Budget == 0:
@@ -84,23 +79,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 			return j.failRequests(broken, onlyWarns)
 		}
 	}
-	if !commits.ArePossible(j.faults) {
-		if len(j.leases.Tally().Streams()) > 0 {
-			j.NotChecked(commits.ID, "the lasting fault may stop the commits of any client")
-		}
-		return nil
-	}
-	began := time.Now()
-	debt, isOverdue := j.AwaitCommits(since, budget, func() []commits.Debt { return j.debts(since, began) })
-	if !isOverdue {
-		return nil
-	}
-	streams := j.leases.Tally().Streams()
-	check := Check{ID: commits.ID, Advisory: mixesFetches(streams)}
-	err := errors.New(debt.String())
-	defer j.WithWitness("", nil)() // No witness repeats a commit.
-	_, end = j.Report(check, commits.Claim, WithSigns(signsOfDebt(streams), WithSymptom(evidence.Stall, err)))
-	return end
+	return j.requireCommits(since, budget)
 }
 
 // awaitRequests waits until the client's requests work again. If a request has never succeeded since the fault, it
@@ -111,7 +90,7 @@ func (j *Judge) awaitRequests(budget time.Duration) (broken tally.Errors, isOver
 	for {
 		w := j.window()
 		progress, broken := j.leases.Tally().Read().Progress(w, budget)
-		mustFollow := broken.Code.Redirects && commits.ArePossible(j.faults)
+		mustFollow := broken.Code.Redirects && j.faults.AllowWork()
 		isExplained := j.faults.AnyActive() && !mustFollow
 		switch {
 		case progress == tally.Working:
@@ -138,85 +117,6 @@ func (j *Judge) failRequests(broken tally.Errors, warns bool) (end error) {
 	}
 	_, end = j.Report(Check{ID: evidence.RequestsCheck, Advisory: warns}, requestsClaim, WithSymptom(evidence.Stall, err))
 	return end
-}
-
-// AwaitCommits waits until no commit is outstanding, the consumer has stopped, or a commit is overdue.
-func (j *Judge) AwaitCommits(since time.Time, budget time.Duration, debts func() []commits.Debt) (_ commits.Debt, isOverdue bool) {
-	j.t.Helper()
-	defer j.record.Announce(commits.Claim)()
-	began := time.Now()
-	usual := j.settings.Scaled(CommitLimit)
-	deadline := since.Add(max(budget, usual))
-	// asked is when the debts were requested. They are judged as of that time, however long the broker takes to respond.
-	var asked time.Time
-	mayBeAtWork := func(d commits.Debt) bool {
-		recently := asked.Add(-max(usual, d.Rhythm.Patience()))
-		isInTime := time.Since(began) < budget+d.Rhythm.Patience()+commits.LongestInterval
-		return isInTime && (began.After(recently) || d.Last.After(recently))
-	}
-	for {
-		asked = time.Now()
-		owed := debts()
-		overdue := slices.IndexFunc(owed, func(d commits.Debt) bool { return d.IsOverdue(deadline) })
-		switch {
-		case overdue >= 0:
-			return owed[overdue], true
-		case len(owed) > 0 && !slices.ContainsFunc(owed, mayBeAtWork):
-			j.NotChecked(commits.ID, "the consumer has got too few messages of "+owed[0].Of+" to show whether it still commits")
-			return commits.Debt{}, false
-		case len(owed) == 0, !j.scope.Pause(time.Second):
-			return commits.Debt{}, false
-		}
-	}
-}
-
-// debts returns the outstanding commits of the groups that the links saw commit before a fault. A consumer that gets no
-// more messages need not commit unless it already has enough for a commit. A Kafka group's backlog counts only from the
-// start of the wait.
-func (j *Judge) debts(since, began time.Time) (debts []commits.Debt) {
-	faults := seq.Map(j.faults.All(), func(i *lifecycle.Injection) commits.Fault {
-		return commits.Fault{Began: i.Began, Ended: i.Ended}
-	})
-	r := j.leases.Tally().Read()
-	for _, s := range j.leases.Tally().Streams() {
-		d := commits.Debt{Of: fmt.Sprintf("group %q", s.Group), Rhythm: commits.RhythmOf(s, r.Began, faults), First: began}
-		isPaid := s.Acknowledged.Latest().At.After(since) && s.Acknowledged.Count() > s.Delivered.Until(since).Count()
-		if isPaid || d.Rhythm.Commits == 0 || slices.Contains(j.requests.skippedGroups, s.Group) {
-			continue
-		}
-		delivered := r.Delivered
-		polled := r.Of(tally.Receive).Asked
-		if got := s.Delivered.Since(since); len(got) > 0 {
-			d.Messages = got.Count()
-			d.First = got[0].At
-			delivered = got.Latest().At
-			d.Redeliveries = s.Repeated.Since(since).Count()
-		} else if s.Topic == "" {
-			d.Messages = j.backlog(s.Group)
-		}
-		d.Last = tally.Later(delivered, polled)
-		isStillReceiving := d.Messages > 0 && time.Since(delivered) < 2*time.Second
-		if d.Rhythm.IsEnough(d.Messages) || isStillReceiving {
-			debts = append(debts, d)
-		}
-	}
-	return debts
-}
-
-// backlog returns how many records a Kafka group with a member has yet to commit.
-func (j *Judge) backlog(group string) (records int64) {
-	ctx, cancel := context.WithTimeout(j.scope.Context(), j.settings.Scaled(lease.ResponseLimit))
-	defer cancel()
-	for _, l := range j.leases.All() {
-		if read := l.Plan().Backlog; read != nil {
-			n, err := read(ctx, group)
-			records += int64(n)
-			if err != nil {
-				j.NotChecked(commits.ID, fmt.Sprintf("read the backlog of %q: %v", group, err))
-			}
-		}
-	}
-	return records
 }
 
 // unseenRecovery returns why traffic between client and broker does not prove a recovery, or nil. A case with a history

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
@@ -81,17 +79,6 @@ func (c circumstances) signsOfSetting(f failure) (s verdict.Signs) {
 		s.ClientAct = "its requests have the setting " + c.setting
 	}
 	return s
-}
-
-// signsOfDebt returns the evidence about a group whose commits are overdue, in a case without a numbered topic.
-func signsOfDebt(streams []tally.Stream) verdict.Signs {
-	return verdict.Signs{Omission: seq.When(!mixesFetches(streams), commits.Omission)}
-}
-
-// mixesFetches reports whether several Kafka groups have committed. Their fetches then cannot be told apart, because a
-// fetch does not name its group.
-func mixesFetches(streams []tally.Stream) bool {
-	return seq.Count(streams, func(s tally.Stream) bool { return s.Topic == "" }) > 1
 }
 
 func (c circumstances) signs(f failure, r tally.Reading, w tally.Window) (s verdict.Signs) {

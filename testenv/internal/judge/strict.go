@@ -4,15 +4,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // ownChecks are the checks that the judge adds to every case.
 var ownChecks = []string{
-	evidence.FaultMetCheck, evidence.RecoverySeenCheck, evidence.RequestsCheck, evidence.RejoinsCheck, evidence.BusyLoopCheck, commits.ID,
-	evidence.BackOffCheck, evidence.BoundedCheck, evidence.ClosesCheck, serviceStopsCheck,
+	evidence.FaultMetCheck, evidence.RecoverySeenCheck, evidence.RequestsCheck, evidence.RejoinsCheck, evidence.BusyLoopCheck,
+	evidence.CommitsCheck, evidence.BackOffCheck, evidence.BoundedCheck, evidence.ClosesCheck, serviceStopsCheck,
 }
 
 // strictness holds the checks that may neither warn nor be skipped.

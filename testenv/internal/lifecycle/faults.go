@@ -102,6 +102,14 @@ func (fs *Faults) AwaitsHealing() bool {
 	return fs.Any(func(i *Injection) bool { return i.IsActive() && !i.Lasting })
 }
 
+// AllowWork reports whether a correct client can write and commit under the faults that are active.
+func (fs *Faults) AllowWork() bool {
+	return !fs.Any(func(i *Injection) bool {
+		failsOver := i.Lasting && i.OfBroker && i.SparesNodes
+		return i.IsActive() && !failsOver && !i.Slows
+	})
+}
+
 // MayDelayCalls reports whether an active fault may slow down the calls of a correct client. A node that is down does not
 // count, because a client can use other nodes.
 func (fs *Faults) MayDelayCalls() bool {

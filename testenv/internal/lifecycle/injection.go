@@ -123,9 +123,9 @@ func (i *Injection) NoteEnd() {
 
 // IsOpaque reports whether the harness does not know what the fault does. Such a fault is the case's own, or changes what a
 // cluster stores.
-func (i *Injection) IsOpaque() bool {
-	hasKnownTarget := i.OfLinks || i.OfClient || i.HitsNodes
-	hasKnownEffect := i.CausesErrors || i.Effect != nil
+func (f Fault) IsOpaque() bool {
+	hasKnownTarget := f.OfLinks || f.OfClient || f.HitsNodes
+	hasKnownEffect := f.CausesErrors || f.Effect != nil
 	return !hasKnownTarget && !hasKnownEffect
 }
 

@@ -28,7 +28,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/commits"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -155,7 +154,7 @@ func workersCommit(t testing.TB) {
 		}
 		for _, finished := range []*kgo.Record{r, batch[5]} {
 			_ = client.CommitRecords(env.Context(), finished) // The next batch makes up for a failure.
-			poll.Sleep(env.Context(), 3*commits.Interval)
+			poll.Sleep(env.Context(), 450*time.Millisecond)
 		}
 		batch = nil
 	}, kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.DisableAutoCommit())

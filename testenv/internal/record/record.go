@@ -242,9 +242,9 @@ func (r *Record) History() *history.History {
 	return r.histories[len(r.histories)-1]
 }
 
-// NoteInHistory appends an event about a fault to the latest history, if the test has one.
+// NoteInHistory appends an event about a fault to the histories of the test.
 func (r *Record) NoteInHistory(kind history.Kind, fault string) {
-	if h := r.History(); h != nil {
+	for _, h := range r.histories {
 		h.Append(history.Event{Kind: kind, Name: fault})
 	}
 }

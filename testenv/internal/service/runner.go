@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/record"
 	"github.com/brokerfault/brokerfault/testenv/internal/scope"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // Runner runs the instances of a service, one after another. It is safe for concurrent use.
@@ -27,46 +27,37 @@ type Runner struct {
 	leases *lease.Set
 	record *record.Record
 	judge  *judge.Judge
+	set    *Set
 	run    func(context.Context) error
 
-	mu      sync.Mutex
-	current *instance
-}
-
-// instance is one call of the service's function.
-type instance struct {
-	ctx    context.Context
-	cancel context.CancelFunc
-	done   chan struct{}
-}
-
-func (i *instance) hasReturned() bool {
-	select {
-	case <-i.done:
-		return true
-	default:
-		return false
-	}
+	current atomic.Pointer[Instance]
 }
 
 // Start starts the first instance. Each instance ends with the scope.
-func Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j *judge.Judge, run func(context.Context) error) *Runner {
-	r := &Runner{scope: life, leases: leases, record: rec, judge: j, run: run}
+func (s *Set) Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j *judge.Judge, run func(context.Context) error) *Runner {
+	r := &Runner{scope: life, leases: leases, record: rec, judge: j, set: s, run: run}
 	r.start()
 	return r
 }
 
 // start returns once the goroutine of a new instance runs.
 func (r *Runner) start() {
-	i := &instance{done: make(chan struct{})}
+	i := &Instance{Runner: r, done: make(chan struct{})}
 	i.ctx, i.cancel = context.WithCancel(r.scope.Context())
-	r.mu.Lock()
-	r.current = i
-	r.mu.Unlock()
+	r.current.Store(i)
 	r.judge.NoteActivity()
 	running := make(chan struct{})
 	go func() {
 		defer close(i.done)
+		r.set.adopt(i)
+		for _, t := range r.set.allTopics() {
+			t.Starting(i)
+		}
+		defer func() {
+			for _, t := range r.set.allTopics() {
+				t.Stopped(i)
+			}
+		}()
 		r.record.Timeline().Add("service", "an instance starts")
 		close(running)
 		r.serve(i.ctx)
@@ -103,7 +94,7 @@ func (r *Runner) noteExit(err error) {
 
 // finish stops an instance when the clients are closed. If the service has panicked and no check has reported that,
 // finish panics too, so that the clean-up reports it.
-func (r *Runner) finish(i *instance) {
+func (r *Runner) finish(i *Instance) {
 	i.cancel()
 	<-i.done
 	if crashed := r.judge.TakeServicePanic(); crashed != nil {
@@ -135,13 +126,13 @@ type restart struct {
 	connected int64
 }
 
-// Redeploy returns a fault that stops the running instance. Healing it starts the next one.
+// Redeploy returns a fault that stops the running instance at work. Healing it starts the next one.
 func (r *Runner) Redeploy() fault.Steps {
-	var stopped atomic.Pointer[instance]
+	var stopped atomic.Pointer[Instance]
 	var restarted atomic.Pointer[restart]
 	return fault.Steps{
-		Apply: func(context.Context) error {
-			i, err := r.cancelCurrent()
+		Apply: func(ctx context.Context) error {
+			i, err := r.cancelCurrent(ctx)
 			stopped.Store(i)
 			restarted.Store(nil)
 			return err
@@ -164,18 +155,26 @@ func (r *Runner) Redeploy() fault.Steps {
 	}
 }
 
-func (r *Runner) cancelCurrent() (*instance, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	switch i := r.current; {
+// cancelCurrent cancels the context of the running instance. If it consumes a workload's topic, it first gets messages to hold.
+func (r *Runner) cancelCurrent(ctx context.Context) (*Instance, error) {
+	i := r.current.Load()
+	switch {
 	case i.ctx.Err() != nil:
 		return nil, errors.New("the service is stopped already: heal that fault first")
 	case i.hasReturned():
 		return nil, errors.New("the service is not running")
-	default:
-		i.cancel()
-		return i, nil
 	}
+	if topics := seq.Filter(r.set.allTopics(), func(t Topic) bool { return t.Supplies(i) }); len(topics) > 0 {
+		release, err := i.fill(ctx, topics)
+		if err != nil {
+			release()
+			return nil, err
+		}
+		r.record.Timeline().Add("service", "the instance holds messages that it has received and not finished")
+		defer i.releaseAfterCancel(release)
+	}
+	i.cancel()
+	return i, nil
 }
 
 // effectSince returns what the links have seen of a new client, or "". If a function only uses a consumer that was opened

@@ -66,8 +66,8 @@ var (
 		Stage:   Consumed,
 		Rule:    rewound,
 		When:    func(v *View) bool { return len(replayed(v)) == 0 }, // a replay is also a rewind
-		Doc: "Records that were committed before the fault are not delivered again, and stay committed. " +
-			"It applies to claims that start with one member, on Kafka, and on Pulsar unless a process fails.",
+		Doc: "Records that were committed before a fault, a restart or a seek are not handled again, unless a fault is seen to " +
+			"undo their commit. Claims apply it if they start with one member, on Kafka, and on Pulsar unless a process fails.",
 	})
 	ConsumerRetryOrder = define(Check{
 		ID: "consumer/retry-order", Level: Expected, Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
@@ -108,14 +108,27 @@ var (
 	})
 )
 
-// Outstanding returns the records that the consumer still has to handle. It omits committed records, which will not be
-// redelivered: [ConsumerNoEarlyCommit] reports them.
+// Outstanding returns the records that the consumer still has to handle. Without [history.Promises.AtLeastOnce], it omits
+// committed records, which will not be redelivered: [ConsumerNoEarlyCommit] reports them.
 func Outstanding(v *View) []Violation {
+	if v.AtLeastOnce {
+		return append(removedUnhandled(v), Unhandled(v)...)
+	}
 	return v.Where(func(p Placed) bool {
 		if v.Reader {
 			return len(p.Deliveries) == 0
 		}
 		return p.Handled == 0 && v.CommittedAt(p) == 0
+	})
+}
+
+// removedUnhandled returns the unhandled records that are known to have been stored, and that the topic no longer has. If
+// only a client under test says that a record was stored, [TopicNoLoss] reports it.
+func removedUnhandled(v *View) []Violation {
+	return v.WhereSent(func(id history.ID) bool {
+		r := v.Record(id)
+		wasStored := r.Caller == history.Reference || r.Compacted
+		return wasStored && r.Handled == 0 && v.IsDue(id) && v.Copies(id) == 0
 	})
 }
 
@@ -211,18 +224,5 @@ func replayed(v *View) []Violation {
 		}
 		wasCommitted := func(d history.Delivery) bool { return p.Elsewhere || p.Below(v.Resumed[d.Member]) }
 		return !v.Replays && v.Copies(p.ID) == 1 && slices.ContainsFunc(p.Deliveries, wasCommitted)
-	})
-}
-
-// rewound returns the records that were committed before the fault and later delivered again, or seen to be
-// uncommitted.
-func rewound(v *View) []Violation {
-	return v.Where(func(p Placed) bool {
-		if !p.Below(v.Floor.Offsets) || v.Copies(p.ID) != 1 {
-			return false
-		}
-		redelivered := len(p.Deliveries) > 1 && p.Deliveries[len(p.Deliveries)-1].At > v.Floor.At
-		showsUncommitted := func(c history.Commit) bool { return c.At > v.Floor.At && !p.Below(c.Offsets) }
-		return redelivered || slices.ContainsFunc(v.Commits, showsUncommitted)
 	})
 }

@@ -41,7 +41,8 @@ var (
 	})
 	ProducerReturns = define(Check{
 		ID: "producer/returns", Text: "every call of Send returns", Limit: ConsumerLimit,
-		Doc: "Every call returns after the fault.",
+		Rule: unreported, Heading: "neither stored nor reported, although later messages were acknowledged",
+		Doc: "Every call returns after the fault. In a case, each message of `Next` is stored or gets a result.",
 	})
 	ProducerWithholdsAck = define(Check{
 		ID:      "producer/withholds-ack",
@@ -108,7 +109,8 @@ var (
 	})
 	ConsumerCommits = define(Check{
 		ID: "consumer/commits", Text: "the group commits every partition", Limit: ProducerLimit,
-		Doc: "The committed offset of every partition advances after a fault of the coordinator.",
+		Rule: owed, Heading: "handled, and not committed",
+		Doc: "After a fault, the group commits or acknowledges what it handles, in every partition.",
 	})
 	ConsumerFirstRecords = define(Check{
 		ID:    "consumer/first-records",
@@ -135,7 +137,8 @@ var (
 	})
 	ConsumerDeliversOnce = define(Check{
 		ID: "consumer/delivers-once", Level: Expected, Text: "a settled group gets each record once", Limit: UsualLimit,
-		Doc: "A settled group gets each new record once.",
+		Rule: repeatedWhileSteady, Heading: "handled again while nothing disturbed the consumer",
+		Doc: "A group that has recovered does not keep handling new records more than once.",
 	})
 	ConsumerKeepsRunning = define(Check{
 		ID:    "consumer/keeps-running",
@@ -176,22 +179,24 @@ var (
 		Needs:   []string{"consumer/closes"},
 		Doc:     "A consumer that is closed commits what it has handled, in at least two of four stops (in `repeated-restarts`).",
 	})
-	// By default this check only warns, because the broker delivers an unacknowledged message again, which
-	// at-least-once delivery allows.
 	ConsumerAcknowledges = define(Check{
-		ID: "consumer/acknowledges", Level: Advisory, Text: "a handled message is acknowledged if later ones are",
-		Symptom: evidence.Violation, Hint: "acknowledge the message on every path of the handler",
+		ID: "consumer/acknowledges", Text: "a handled message is acknowledged if later ones are", Symptom: evidence.Violation,
+		Rule: passedOver, Heading: "handled, and not acknowledged although later ones are",
+		Hint: "acknowledge the message on every path of the handler",
 		Doc: "No handled message stays unacknowledged while later ones are acknowledged (in a case with a numbered topic, on Pulsar, " +
-			"in a share group and with RocketMQ's proxy). With `Spec.ExactlyOnce` it fails the case.",
+			"in a share group and with RocketMQ's proxy).",
 	})
-	// This check only warns, because some libraries leave it to the caller to drop the records of a lost partition.
+	// In a claim this check only warns, because some libraries leave it to the caller to drop the records of a lost partition.
 	ConsumerNoStaleCommit = define(Check{
 		ID:      "consumer/no-stale-commit",
 		Level:   Advisory,
 		Text:    "an evicted member does not take back its successor's commit",
 		Symptom: evidence.Duplicates,
-		Doc: "An evicted member does not commit below its successor's offset (in `member-evicted`). kafka-go gets this warning, " +
-			"as does franz-go with `CommitRecords` and without `BlockRebalanceOnPoll`.",
+		Rule:    staleCommits,
+		Heading: "the group's committed position went back",
+		Doc: "No commit takes the group's position back, unless it reports records that the group has read again. It fails a case. " +
+			"In the claim `member-evicted`, kafka-go gets the warning, as does franz-go with `CommitRecords` and without " +
+			"`BlockRebalanceOnPoll`.",
 	})
 )
 

@@ -173,3 +173,21 @@ func torn(v *View) []Violation {
 		return (outcome == 0 || outcome == history.Revoked) && visible[v.Record(id).Call] && v.Copies(id) == 0
 	})
 }
+
+// Queuing is the caller of a case's asynchronous sends. It is outside the order that the other callers share.
+const Queuing = 0
+
+// unreported returns the asynchronous sends that have no result and are not stored, although a later one was acknowledged
+// before the read.
+func unreported(v *View) []Violation {
+	var latest history.ID
+	for id := range v.All().IDs() {
+		if v.Record(id).Caller == Queuing && v.IsDue(id) {
+			latest = id
+		}
+	}
+	return v.WhereSent(func(id history.ID) bool {
+		r := v.Record(id)
+		return r.Caller == Queuing && id < latest && !r.HasResult() && r.Handled == 0 && v.Copies(id) == 0
+	})
+}

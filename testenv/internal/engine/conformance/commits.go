@@ -65,7 +65,7 @@ func markFloor(r *Run) {
 	r.Allow(Period, Until(func() bool {
 		r.group.Commits.Observe(r.env.Context())
 		r.history.Append(history.Event{Kind: history.Floor})
-		offsets := history.Query(r.history, func(s *history.State) []int64 { return s.Floor.Offsets })
+		offsets := history.Query(r.history, func(s *history.State) []int64 { return s.Floor().Offsets })
 		complete := len(offsets) > 0 && slices.Min(offsets) > 0
 		if !complete {
 			r.Sleep(200 * time.Millisecond)

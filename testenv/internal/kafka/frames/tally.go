@@ -243,15 +243,13 @@ func errorsOf(parts []reflect.Value) (codes []int16) {
 func noteCommit(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Response)) {
 	source := tally.Source{Group: fieldsOf(request).FieldByName("Group").String()}
 	confirmations := map[tally.Partition][]func(){}
-	isOfMember := generationOf(request).number > 0
+	move := tally.Move{Kind: tally.Commit, IsTentative: request.Key() != int16(kmsg.OffsetCommit)}
+	move.IsAnonymous = generationOf(request).number <= 0
 	for at, p := range partitionsIn(c, fieldsOf(request)) {
-		offset := p.FieldByName("Offset").Int()
-		confirmations[at] = []func(){c.Commit(source, fmt.Sprint(at), offset)}
-		settle := c.CommitOffset(source.Group, at, offset, isOfMember)
-		// A TxnOffsetCommit does not settle the offset, because its transaction may still be aborted.
-		if request.Key() == int16(kmsg.OffsetCommit) {
-			confirmations[at] = append(confirmations[at], settle)
-		}
+		move.Source = tally.Source{Group: source.Group, Topic: at.Topic}
+		move.Partition = int(at.Number)
+		move.Offset = p.FieldByName("Offset").Int()
+		confirmations[at] = []func(){c.Commit(source, fmt.Sprint(at), move.Offset), c.CommitOffset(move)}
 	}
 	return func(response kmsg.Response) {
 		for at, p := range partitionsIn(c, fieldsOf(response)) {

@@ -4,6 +4,7 @@ package protobuf
 
 import (
 	"iter"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -74,6 +75,17 @@ func (f Fields) HasUint(field Field) bool { return f.find(field, protowire.Varin
 func (f Fields) Uint(field Field) uint64 {
 	value, _ := protowire.ConsumeVarint(f.find(field, protowire.VarintType))
 	return value
+}
+
+// Uints returns all values of a repeated integer field, packed or not.
+func (f Fields) Uints(field Field) (all []uint64) {
+	for _, encoded := range append(slices.Collect(f.values(field, protowire.VarintType)), f.Nested(field)) {
+		for value, size := protowire.ConsumeVarint(encoded); size > 0; value, size = protowire.ConsumeVarint(encoded) {
+			all = append(all, value)
+			encoded = encoded[size:]
+		}
+	}
+	return all
 }
 
 // Nested returns a message field, or nil.

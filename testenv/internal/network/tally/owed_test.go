@@ -1,85 +1,74 @@
-package tally
+package tally_test
 
 import (
-	"strconv"
-	"strings"
+	"slices"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	kafkaframes "github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
+	pulsarframes "github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
-var billing = Source{Group: "billing", Topic: "orders"}
-
-// playDebts runs a script: "a3" and "b3" deliver message 3 on one of two connections, "k3" acknowledges it, "w5" waits for five
-// seconds, and "x" closes the first connection.
-func playDebts(script string) *Tally {
-	counted := new(Tally)
-	a, b := counted.connect(link.Condition{}), counted.connect(link.Condition{})
-	for step := range strings.FieldsSeq(script) {
-		n, _ := strconv.ParseInt(step[1:], 10, 64)
-		switch step[0] {
-		case 'a':
-			a.Push(billing, n)
-		case 'b':
-			b.Push(billing, n)
-		case 'k':
-			b.TryToAcknowledge(billing, n, n)
-		case 'w':
-			time.Sleep(time.Duration(n) * time.Second)
-		case 'x':
-			a.end()
+func TestShareAcknowledgementCountsAsAnAttemptWithoutItsResponse(t *testing.T) {
+	fetch := func(offsets ...int64) []byte {
+		var p kmsg.ShareFetchRequestTopicPartition
+		for _, offset := range offsets {
+			batch := kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{FirstOffset: offset, LastOffset: offset}
+			batch.AcknowledgeTypes = []int8{1}
+			p.AcknowledgementBatches = append(p.AcknowledgementBatches, batch)
 		}
+		topics := []kmsg.ShareFetchRequestTopic{{Partitions: []kmsg.ShareFetchRequestTopicPartition{p}}}
+		return kafkaRequest(&kmsg.ShareFetchRequest{Version: 1, GroupID: new("billing"), Topics: topics})
 	}
-	return counted
+	p := kmsg.ShareFetchResponseTopicPartition{AcquiredRecords: []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{{LastOffset: 2}}}
+	topics := []kmsg.ShareFetchResponseTopic{{Partitions: []kmsg.ShareFetchResponseTopicPartition{p}}}
+	acquired := kafkaResponse(&kmsg.ShareFetchResponse{Version: 1, Topics: topics})
+	named := &kmsg.MetadataResponse{Version: 10, Topics: []kmsg.MetadataResponseTopic{{Topic: new(orders.Topic)}}}
+
+	counted := exchange(t, kafkaframes.Tally,
+		kafkaRequest(&kmsg.MetadataRequest{Version: 10}), kafkaResponse(named), fetch(), acquired, fetch(1))
+	isOwed := map[int64]bool{}
+	for _, m := range counted.MessagesOf(orders.Source("billing")) {
+		isOwed[m.ID] = m.Owes(0)
+	}
+	assert.Equal(t, map[int64]bool{0: true, 1: false, 2: true}, isOwed)
 }
 
-func firstOwed(counted *Tally) Owed {
-	return seq.Find(counted.Owed(billing), func(m Owed) bool { return m.ID == 1 })
-}
-
-func TestDebtIsMeasuredAgainstTheOtherConnections(t *testing.T) {
-	for script, want := range map[string]Owed{
-		"a1 a2 k2":                   {IsBehind: true, IsPassedOver: true},
-		"a1 a2 k2 x":                 {},
-		"a1 b2 a3 w9":                {},
-		"b2 a1 k2 a3 w9":             {},
-		"b1 a2 k2 b3 x w9":           {},
-		"a1 b2 k2 a3 w9":             {IsBehind: true, IsNeglected: true},
-		"a1 b2 k2 w9":                {IsBehind: true},
-		"a1 b2 w5 k2 a3 w5":          {IsBehind: true},
-		"a1 b2 w5 k2 a3 w9":          {IsBehind: true, IsNeglected: true},
-		"a1 b2 b3 k2 k3 a4 a5 w9":    {IsBehind: true},
-		"a1 b2 b3 k2 k3 a4 a5 a6 w9": {IsBehind: true, IsNeglected: true},
+func TestEachMessageOfAPulsarBatchIsOwedUntilAnAckSetClearsIt(t *testing.T) {
+	const ackType, messageIDs, ackSet = 2, 3, 5
+	command := func(kind int, fields wire.Fields) []byte { return wire.Command{Type: kind, Fields: fields}.Frame() }
+	id := func(entry uint64) wire.Fields { return wire.Fields{}.WithUint(wire.IDEntry, entry) }
+	message := func(entry uint64) []byte {
+		return command(wire.Message, wire.Fields{}.WithBytes(wire.MessageID, id(entry)))
+	}
+	ack := func(kind uint64, id wire.Fields) []byte {
+		return command(wire.Ack, wire.Fields{}.WithUint(ackType, kind).WithBytes(messageIDs, id))
+	}
+	leaving := func(bits uint64) []byte { return ack(0, id(2).WithUint(ackSet, bits)) }
+	subscribe := command(wire.Subscribe, wire.Fields{}.WithText(wire.SubscribeName, "billing").WithUint(5, 9))
+	for name, tt := range map[string]struct {
+		acks []byte
+		// owed has entry 1, and the three messages of entry 2.
+		owed [4]bool
+	}{
+		"a whole batch":       {ack(0, id(2)), [4]bool{true, false, false, false}},
+		"its first message":   {leaving(0b110), [4]bool{true, false, true, true}},
+		"all but one":         {slices.Concat(leaving(0b110), leaving(0b011)), [4]bool{true, false, true, false}},
+		"each by itself":      {slices.Concat(leaving(0b110), leaving(0b101), leaving(0b011)), [4]bool{true, false, false, false}},
+		"a packed set":        {ack(0, id(2).WithBytes(ackSet, []byte{0b010})), [4]bool{true, false, true, false}},
+		"up to its first one": {ack(1, id(2).WithUint(ackSet, 0b110)), [4]bool{false, false, true, true}},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			got := firstOwed(playDebts(script))
-			assert.Equal(t, want, Owed{IsBehind: got.IsBehind, IsPassedOver: got.IsPassedOver, IsNeglected: got.IsNeglected}, script)
-		})
-	}
-}
-
-func TestDebtLapsesOnlyWithoutAnAttemptToPayIt(t *testing.T) {
-	for _, hasTried := range []bool{false, true} {
-		counted := playDebts("a1 a2 k2")
-		debt := firstOwed(counted)
-		next := counted.connect(link.Condition{})
-		if hasTried {
-			next.TryToAcknowledge(billing, 1, 1)
+		var owed [4]bool
+		for _, m := range exchange(t, pulsarframes.Tally, subscribe, slices.Concat(message(1), message(2)), tt.acks).Messages("billing") {
+			if m.ID == 1 {
+				owed[0] = m.Owes(0)
+			} else {
+				copy(owed[1:], []bool{m.Owes(0), m.Owes(1), m.Owes(2)})
+			}
 		}
-		assert.False(t, counted.HasLapsed(debt))
-		next.Push(billing, 1)
-		assert.Equal(t, !hasTried, counted.HasLapsed(debt))
+		assert.Equal(t, tt.owed, owed, name)
 	}
-}
-
-func TestMessageThatAFaultDropsIsNotDelivered(t *testing.T) {
-	counted := new(Tally)
-	counted.connect(link.Condition{DropsResponses: true}).Push(billing, 1)
-	assert.Empty(t, counted.Messages(billing.Group))
-	assert.Empty(t, counted.Owed(billing))
 }

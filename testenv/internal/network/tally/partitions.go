@@ -1,17 +1,27 @@
 package tally
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
 
-// maxRuns bounds the memory for the fetches of all partitions.
-const maxRuns = 100_000
+const (
+	// maxRuns bounds the memory for the fetches of all partitions.
+	maxRuns = 100_000
+	// maxBatches is how many deliveries of a partition keep their time.
+	maxBatches = 1000
+)
 
 // Partition identifies a partition of a Kafka topic.
 type Partition struct {
 	Topic  string
 	Number int64
+}
+
+// Source returns the source of a share group's messages in the partition.
+func (p Partition) Source(group string) Source {
+	return Source{Group: group, Topic: fmt.Sprintf("%s/%d", p.Topic, p.Number)}
 }
 
 // partitions has the offsets that Kafka's consumers have fetched and committed.
@@ -36,8 +46,6 @@ type partitionLog struct {
 	thinned []Run
 	// batches has the latest deliveries, each with its time.
 	batches []Run
-	// end is one more than the highest offset that was delivered.
-	end int64
 	// asked is the time of the latest fetch, apart from those of the sessions that still have the partition.
 	asked   time.Time
 	fetcher *Conn
@@ -78,6 +86,25 @@ func (c *Conn) updateLog(p Partition, change func(*Tally, *partitionLog)) {
 		change(t, l)
 		k.runs += len(l.runs) + len(l.thinned) - before
 	})
+}
+
+// position has a group's commits of a partition.
+type position struct {
+	// confirmed is the latest successful commit, and highest is the highest one that the group has asked for.
+	confirmed, highest int64
+	// known is the latest committed offset that the client has learned of, from a commit or from OffsetFetch.
+	known int64
+	// returned is the latest OffsetFetch response until a fetch uses it.
+	returned *int64
+}
+
+// noteFetch reports whether a fetch asks for committed records, although the broker has not told the consumer to begin there.
+func (p *position) noteFetch(offset int64) (isBehind bool) {
+	if p.returned != nil && (*p.returned < 0 || *p.returned == offset) {
+		p.returned = nil
+		p.known = min(p.known, offset)
+	}
+	return offset < p.known
 }
 
 func (l *partitionLog) position(group string) *position {
@@ -121,10 +148,14 @@ func (c *Conn) Fetch(p Partition, offset int64) {
 		l.asked = time.Now()
 		l.fetcher = c
 		t.kafka.fetchers[c] = true
-		for _, at := range l.groups {
-			at.noteFetch(offset, l.end)
+		isJump := l.latest() == nil || l.latest().To != offset
+		for group, at := range l.groups {
+			// A fetch does not name its group, so it counts only if nobody else reads the partition.
+			if at.noteFetch(offset) && isJump && !hasRival && len(l.groups) == 1 {
+				t.report(Move{Kind: Seek, Source: Source{group, p.Topic}, Partition: int(p.Number), Offset: at.known})
+			}
 		}
-		if r := l.latest(); r == nil || r.To != offset {
+		if isJump {
 			l.runs = append(l.runs, Run{From: offset, To: offset, Began: l.asked, IsAsked: true})
 		}
 	})
@@ -140,7 +171,7 @@ func (l *partitionLog) noteBatch(batch Run) {
 		l.batches[n].To = batch.To
 		return
 	}
-	l.batches = appendBounded(l.batches, batch)
+	l.batches = append(l.batches[max(0, len(l.batches)-maxBatches+1):], batch)
 }
 
 // hasLeftGroup reports whether the clients have sent LeaveGroup, and no JoinGroup since.
@@ -168,7 +199,6 @@ func (c *Conn) DeliverRange(p Partition, first, last int64) {
 			l.runs = append(l.runs, Run{From: first, To: first, Began: time.Now()})
 		}
 		l.latest().To = max(l.latest().To, last+1)
-		l.end = max(l.end, last+1)
 		l.noteBatch(Run{From: first, To: last + 1, Began: time.Now()})
 	})
 }
@@ -193,23 +223,35 @@ func (c *Conn) EndLog(p Partition, offset int64) {
 	})
 }
 
-// CommitOffset notes a request to commit an offset. isOfMember says that it names a generation of the group. Call confirm
-// once the commit is final.
-func (c *Conn) CommitOffset(group string, p Partition, offset int64, isOfMember bool) (confirm func()) {
-	asked := &commit{Move: Move{Offset: offset, At: time.Now()}, conn: c, isOfMember: isOfMember}
-	c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteCommit(asked) })
+// CommitOffset notes a request to commit an offset. Call confirm if it succeeds. The commit of a transaction is
+// tentative, because the transaction may still be aborted.
+func (c *Conn) CommitOffset(m Move) (confirm func()) {
+	p := Partition{m.Topic, int64(m.Partition)}
+	c.updateLog(p, func(_ *Tally, l *partitionLog) {
+		at := l.position(m.Group)
+		at.highest = max(at.highest, m.Offset)
+	})
+	report := c.Move(m)
 	return func() {
-		c.updateLog(p, func(_ *Tally, l *partitionLog) { l.position(group).noteSuccess(asked, time.Now()) })
+		report()
+		if m.IsTentative {
+			return
+		}
+		c.updateLog(p, func(_ *Tally, l *partitionLog) {
+			at := l.position(m.Group)
+			at.confirmed = m.Offset
+			at.known = m.Offset
+		})
 	}
 }
 
 // ReturnOffset notes the committed offset that the broker has returned, which is negative if there is none.
 func (c *Conn) ReturnOffset(group string, p Partition, offset int64) {
+	c.Move(Move{Kind: Position, Source: Source{group, p.Topic}, Partition: int(p.Number), Offset: offset})
 	c.updateLog(p, func(_ *Tally, l *partitionLog) {
 		at := l.position(group)
-		at.latest = offset
-		at.returned = &Move{Offset: offset, At: time.Now()}
-		at.peak = &peak{Move: *at.returned}
+		at.known = offset
+		at.returned = &offset
 		switch {
 		case len(l.runs) == 0:
 			at.confirmed = offset
@@ -266,6 +308,14 @@ func (d Demand) Holds(offset int64) bool {
 
 // HasMet reports whether the consumer holds an offset, or has chosen to jump over it.
 func (d Demand) HasMet(offset int64) bool { return d.Holds(offset) || d.Trail(offset).To > 0 }
+
+// Start returns the offset of the consumer's first fetch, or zero.
+func (d Demand) Start() int64 {
+	if len(d.Runs) == 0 {
+		return 0
+	}
+	return d.Runs[0].From
+}
 
 // Omits reports whether the broker's responses have taken the consumer past an offset, and may have lacked it.
 func (d Demand) Omits(offset int64) bool {

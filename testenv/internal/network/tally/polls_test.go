@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 )
 
 func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
@@ -30,4 +32,10 @@ func TestConsumerWithNothingToAskForCountsAsPolling(t *testing.T) {
 	} {
 		assert.Equal(t, tt.want, tt.Polled(now), name)
 	}
+}
+
+func TestMessageThatAFaultDropsIsNotDelivered(t *testing.T) {
+	counted := new(Tally)
+	counted.connect(link.Condition{DropsResponses: true}).Push(Source{Group: "billing"}, 1)
+	assert.Empty(t, counted.Messages("billing"))
 }

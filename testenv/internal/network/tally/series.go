@@ -38,6 +38,14 @@ func (s Series) Latest() Mark {
 	return s[len(s)-1]
 }
 
+// LargestStep returns the greatest rise from one mark to the next.
+func (s Series) LargestStep() (step int64) {
+	for i, m := range s {
+		step = max(step, m.Count-s[:i].Count())
+	}
+	return step
+}
+
 // Until returns the part up to a time.
 func (s Series) Until(t time.Time) Series {
 	return s[:sort.Search(len(s), func(i int) bool { return s[i].At.After(t) })]

@@ -51,15 +51,16 @@ type Message struct {
 	IsOwed bool
 	// IsRepeatedUnasked says that the broker has delivered it again although it was acknowledged, or was not due.
 	IsRepeatedUnasked bool
+
+	// left is the message's value in [debts].
+	left []uint64
 }
 
 type stream struct {
 	Stream
 	// open and acknowledged map IDs to messages.
 	open, acknowledged map[int64]Message
-	debts
-	// seeks has the requests to move or delete a Pulsar subscription.
-	seeks []Move
+	owed               debts
 	// asked and committed hold each partition's highest requested and confirmed commit offset.
 	asked, committed map[string]int64
 	highest          int64
@@ -73,8 +74,8 @@ func (t *Tally) stream(source Source) *stream {
 	}
 	if t.streams[source] == nil {
 		t.streams[source] = &stream{
-			Stream: Stream{Source: source},
-			open:   map[int64]Message{}, acknowledged: map[int64]Message{}, asked: map[string]int64{}, committed: map[string]int64{},
+			Stream: Stream{Source: source}, owed: debts{},
+			open: map[int64]Message{}, acknowledged: map[int64]Message{}, asked: map[string]int64{}, committed: map[string]int64{},
 		}
 	}
 	return t.streams[source]
@@ -103,16 +104,25 @@ func (t *Tally) findGroups() map[string]bool {
 }
 
 // Messages returns the messages that a group has received, unordered.
-func (t *Tally) Messages(group string) (all []Message) {
+func (t *Tally) Messages(group string) []Message {
+	return t.messagesWhere(func(s Source) bool { return s.Group == group })
+}
+
+// MessagesOf is like [Tally.Messages] for one source.
+func (t *Tally) MessagesOf(source Source) []Message {
+	return t.messagesWhere(func(s Source) bool { return s == source })
+}
+
+func (t *Tally) messagesWhere(isWanted func(Source) bool) (all []Message) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for source, s := range t.streams {
-		if source.Group != group {
+		if !isWanted(source) {
 			continue
 		}
 		for _, messages := range []map[int64]Message{s.open, s.acknowledged} {
 			for id, m := range messages {
-				m.IsOwed = s.owes(id)
+				m.left, m.IsOwed = s.owed[id]
 				all = append(all, m)
 			}
 		}
@@ -172,7 +182,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			earlier.Deliveries++
 			earlier.IsRepeatedUnasked = true
 			s.acknowledged[id] = earlier
-			s.owe(c, id, now)
+			s.owed[id] = nil
 			return
 		}
 		earlier, again := s.open[id]
@@ -195,10 +205,11 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			m.Due = now.Add(hidden)
 			isDue = earlier.Due.Sub(now) < settleFor
 		}
-		isUnsettled := s.owes(id) || earlier.IsInDoubt
+		_, isOwed := s.owed[id]
+		isUnsettled := isOwed || earlier.IsInDoubt
 		m.IsRepeatedUnasked = earlier.IsRepeatedUnasked || again && (!isDue || !isUnsettled)
 		s.open[id] = m
-		s.owe(c, id, now)
+		s.owed[id] = nil
 	})
 }
 
@@ -222,7 +233,9 @@ func (c *Conn) Acknowledge(source Source, first, last int64) {
 		s := t.stream(source)
 		s.catchUp(now)
 		ids := slices.Values([]int64{first})
-		s.pay(first, last, now)
+		if first <= last {
+			s.owed.pay(first, last)
+		}
 		if first < last {
 			ids = maps.Keys(s.open)
 		}
@@ -238,12 +251,12 @@ func (c *Conn) Acknowledge(source Source, first, last int64) {
 
 // FailToAcknowledge notes an acknowledgement of a message that has got an error, or no response.
 func (c *Conn) FailToAcknowledge(source Source, id int64) {
-	c.update(func(t *Tally, now time.Time) {
+	c.update(func(t *Tally, _ time.Time) {
 		if m, open := t.stream(source).open[id]; open {
 			m.IsInDoubt = true
 			t.stream(source).open[id] = m
 		}
-		t.stream(source).pay(id, id, now)
+		t.stream(source).owed.pay(id, id)
 	})
 }
 

@@ -86,9 +86,6 @@ func (c *Conn) forgetConsumers() {
 		defer c.tally.mu.Unlock()
 		delete(c.tally.kafka.fetchers, c)
 		maps.DeleteFunc(c.tally.consumers, func(at consumer, _ *consumerState) bool { return at.conn == c })
-		for _, s := range c.tally.streams {
-			s.closeAccount(c)
-		}
 	}
 }
 

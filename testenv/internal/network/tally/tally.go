@@ -158,6 +158,7 @@ type Tally struct {
 	sent      map[string]int64
 	consumers map[consumer]*consumerState
 	modes     map[Source][]Mode
+	watchers  map[Source]Watcher
 	kafka     partitions
 	// deadline is that of the test's latest wait, and cutShort counts the errors that such deadlines have caused.
 	deadline time.Time

@@ -137,12 +137,10 @@ func describeAcknowledgement(command wire.Command) (options string, highest requ
 	return options, highestOf(command, messageIDs)
 }
 
-// isPartOfBatch reports whether a message ID has an ack_set, the bitset that leaves some messages of its batch
-// unacknowledged.
-func isPartOfBatch(id wire.Fields) bool {
-	const bitSet = 5
-	return id.HasUint(bitSet) || id.Nested(bitSet) != nil
-}
+// ackSet is the field of a message ID with a bit for each message of its batch that stays unacknowledged.
+const ackSet = 5
+
+func isPartOfBatch(id wire.Fields) bool { return id.HasUint(ackSet) || id.Nested(ackSet) != nil }
 
 // describePush returns what a broker's command is about, and what it says.
 func (known subjects) describePush(name string, command wire.Command) (s requestlog.Subject, r requestlog.Result) {

@@ -234,7 +234,7 @@ func (c *counter) noteSend(command wire.Command) {
 func (c *counter) noteSeek(command wire.Command) {
 	c.MovePosition()
 	if s, isKnown := c.consumers[command.Uint(wire.Handle)]; isKnown {
-		c.Seek(s.Source)
+		c.Move(tally.Move{Kind: tally.Seek, Source: s.Source})
 	}
 }
 
@@ -287,8 +287,8 @@ func (c *counter) noteReceipt(command wire.Command) {
 	delete(c.unconfirmed, id)
 }
 
-// acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with an ack_set
-// covers only part of a batch, so neither acknowledges its entry.
+// acknowledgement returns the function that notes an ACK. A transactional ACK may be undone, and an ACK with an ack_set may
+// leave a part of its batch, so neither need acknowledge its entry.
 func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
 	const ackType, messageIDs, transaction = 2, 3, 6
 	s, isKnown := c.consumers[command.Uint(wire.Handle)]
@@ -296,17 +296,25 @@ func (c *counter) acknowledgement(command wire.Command) (confirm func()) {
 		return func() {}
 	}
 	cumulative := command.Uint(ackType) == 1
+	if cumulative && s.shared {
+		return func() {}
+	}
 	var ranges [][2]int64
 	for _, id := range command.Repeated(messageIDs) {
 		first, last := positionOf(id), positionOf(id)
-		switch {
-		case command.HasUint(transaction), isPartOfBatch(id), cumulative && s.shared:
-			last = -1
-		case cumulative:
+		if isPartOfBatch(id) && !c.TryToAcknowledgePart(s.Source, last, id.Uints(ackSet)) {
+			last--
+		}
+		if cumulative {
 			first = math.MinInt64
 		}
+		if first <= last {
+			c.TryToAcknowledge(s.Source, first, last)
+		}
+		if command.HasUint(transaction) {
+			last = math.MinInt64
+		}
 		ranges = append(ranges, [2]int64{first, last})
-		c.TryToAcknowledge(s.Source, first, last)
 	}
 	return func() {
 		for _, r := range ranges {

@@ -15,13 +15,15 @@ var roles = map[string]tally.Role{
 	send: tally.Send, pullMessage: tally.Receive, "LITE_PULL_MESSAGE": tally.Receive, "POP_MESSAGE": tally.Receive,
 	"UPDATE_CONSUMER_OFFSET": tally.Acknowledge, "ACK_MESSAGE": tally.Acknowledge, "BATCH_ACK_MESSAGE": tally.Acknowledge,
 	"HEART_BEAT": tally.Heartbeat, "END_TRANSACTION": tally.Transaction,
-	"QUERY_CONSUMER_OFFSET": tally.Start, "GET_MAX_OFFSET": tally.Start, "GET_MIN_OFFSET": tally.Start,
+	queryOffset: tally.Start, "GET_MAX_OFFSET": tally.Start, "GET_MIN_OFFSET": tally.Start,
 	route: tally.Lookup, "GET_CONSUMER_LIST_BY_GROUP": tally.Lookup, "NOTIFY_CONSUMER_IDS_CHANGED": tally.Lookup,
 	lockQueues: tally.Lookup, "QUERY_ASSIGNMENT": tally.Lookup, "CHECK_CLIENT_CONFIG": tally.Lookup, "NOTIFICATION": tally.Lookup,
 }
 
 // directing lists the requests that decide which queues a consumer may read.
 var directing = []string{"GET_CONSUMER_LIST_BY_GROUP", lockQueues, "QUERY_ASSIGNMENT"}
+
+const queryOffset = "QUERY_CONSUMER_OFFSET"
 
 // sendBatch is the code of SEND_BATCH_MESSAGE.
 const sendBatch = 320
@@ -74,6 +76,7 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	if name == pullMessage || name == "UPDATE_CONSUMER_OFFSET" {
 		confirm = noteProgress(c, name, h.ExtFields)
 	}
+	position, hasQueue := moveOf(h.ExtFields)
 	if name == send { // A batch counts as one message.
 		fields := h.ExtFields
 		c.Send(cmp.Or(fields["topic"], fields["b"]), 1)
@@ -98,6 +101,11 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		case h.Code == 0:
 			c.Succeed(kind)
 			confirm()
+			if offset, err := strconv.ParseInt(h.ExtFields["offset"], 10, 64); err == nil && hasQueue && name == queryOffset {
+				position.Kind = tally.Position
+				position.Offset = offset
+				c.Move(position)
+			}
 		case slices.Contains(harmless, h.Code), name == route: // Clients also look up topics that need not exist.
 			c.Succeed(kind)
 		default:
@@ -114,18 +122,40 @@ func noteRequest(c *tally.Conn, frame []byte) {
 	}
 }
 
+// moveOf returns the group and the queue of a request, and reports whether it names them. A binary header has no fields.
+func moveOf(fields map[string]string) (m tally.Move, hasQueue bool) {
+	queue, err := strconv.Atoi(fields["queueId"])
+	m = tally.Move{Source: tally.Source{Group: fields["consumerGroup"], Topic: fields["topic"]}, Broker: fields["bname"], Partition: queue}
+	return m, err == nil && queue >= 0 && m.Topic != ""
+}
+
 // noteProgress returns a function that records a pull or a commit once it has succeeded. The client chooses the offsets
-// that it pulls, so individual messages are not tracked. A binary header has no fields.
+// that it pulls, so individual messages are not tracked.
 func noteProgress(c *tally.Conn, request string, fields map[string]string) (confirm func()) {
-	source := tally.Source{Group: fields["consumerGroup"], Topic: fields["topic"]}
+	const commitFlag = 1 // PullSysFlag.java
+	commit, hasQueue := moveOf(fields)
 	offset, err := strconv.ParseInt(fields["commitOffset"], 10, 64)
-	switch {
-	case source.Topic != "" && request == pullMessage:
-		return func() { c.DeliverBatch(source) }
-	case source.Topic != "" && err == nil:
-		return c.Commit(source, fields["bname"]+"/"+fields["queueId"], offset) // Each broker numbers its own queues.
+	flags, _ := strconv.Atoi(fields["sysFlag"]) // Only a pull has flags.
+	isPull := request == pullMessage
+	commits := err == nil && (!isPull || flags&commitFlag != 0)
+	var steps []func()
+	if commits && hasQueue {
+		commit.Offset = offset
+		commit.IsTentative = isPull
+		steps = append(steps, c.Move(commit))
 	}
-	return func() {}
+	switch {
+	case commit.Topic == "":
+	case isPull:
+		steps = append(steps, func() { c.DeliverBatch(commit.Source) })
+	case commits:
+		steps = append(steps, c.Commit(commit.Source, commit.Broker+"/"+fields["queueId"], offset))
+	}
+	return func() {
+		for _, step := range steps {
+			step()
+		}
+	}
 }
 
 // otherErrors has the codes of ResponseCode.java that clients get, and that no fault injects.

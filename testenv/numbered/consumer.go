@@ -1,0 +1,208 @@
+package numbered
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+)
+
+// RequireHandled checks the consumer of the topic:
+//
+//   - [Topic.Handled] sees every stored message within the budget, including a new one in each partition.
+//   - It also sees those of the next two seconds and of [Spec.WatchFor], because one success is not a recovery.
+//   - If the consumer has joined the group, it commits or acknowledges all of them within another budget.
+//   - The messages are in order, the group's position has not gone back, and no message is repeated without a reason.
+//
+// If the case has a producer, every message that it has reported as sent must be stored, and it must still work if it sent
+// steadily until a fault. If the latest fault has not affected the client yet, RequireHandled first waits up to ten seconds
+// for that.
+//
+// A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
+// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. Nor is a
+// message required that compaction has replaced before the consumer fetched it.
+//
+// The new messages come from the reference client, so they have only the headers of [Spec.Headers]. If the consumer passes
+// over them, and handles all that the case has sent itself, the case ends with the verdict environment.
+//
+// If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
+func (t *Topic) RequireHandled(budget time.Duration) {
+	t.report.T.Helper()
+	if budget <= 0 {
+		t.owners.Reject("RequireHandled(%v): the budget must be positive", budget)
+	}
+	t.requireHandled(t.scaled(budget))
+}
+
+func (t *Topic) requireHandled(limit time.Duration) {
+	t.report.T.Helper()
+	t.rejectExcess()
+	t.coverage.isChecked = true
+	t.owners.Judge.SkipGroup(t.Group)
+	t.owners.Judge.AwaitMeeting()
+	began := time.Now()
+	if t.feeding && t.firstFault.IsZero() {
+		t.await(limit, func() bool { return t.pace.firstUnreached() < 0 })
+		t.excuseMessagesBeforeStart(t.readNow())
+	}
+	topic := t.readForConsumer()
+	took, isComplete := t.awaitHandled(topic, limit)
+	canWork := t.owners.Faults.AllowWork() && !t.isReadOnly()
+	t.coverage.consumerIsDue = !canWork
+	var debt *debt
+	if isComplete {
+		t.owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: time.Now(), Counted: took, Limit: limit})
+		topic, debt = t.watchConsumer(topic, limit, canWork)
+	}
+	if topic == nil {
+		return
+	}
+	defer t.takeWitness()()
+	t.countReleased()
+	t.judgePhantoms(topic)
+	topic = t.restoreHandled(topic)
+	t.judgeRepeats(topic)
+	t.judgeHandledOrder(topic)
+	if !canWork || t.owners.Judge.HasFailures() {
+		return
+	}
+	// Each of the checks above names a cause for which commits can be missing, so they come first.
+	if debt != nil {
+		t.report.ConcludeWithResult(debt.result.Check, &debt.result, debt.err)
+	}
+	t.requireSteadiness(topic, limit)
+	t.owners.EndIf(t.owners.Judge.RequireRequests(began, limit))
+	t.noteFloor()
+}
+
+// watchConsumer checks that a consumer which has handled all messages of topic handles later ones too. It returns the
+// latest read, which is nil if it has failed, and the outcome of the wait for commits.
+func (t *Topic) watchConsumer(topic *check.Topic, limit time.Duration, canCommit bool) (_ *check.Topic, owed *debt) {
+	t.report.T.Helper()
+	if t.isReadOnly() {
+		poll.Sleep(t.env.Context(), t.spec.WatchFor)
+		return topic, nil
+	}
+	if t.mustResume() {
+		t.requireResumption()
+	}
+	t.coverage.producerIsDue = !canCommit
+	t.history.Append(history.Event{Kind: history.Steady, AsOf: t.history.Now()})
+	t.feedFor(settleFor + t.spec.WatchFor)
+	if canCommit && !t.owners.Judge.HasFailures() {
+		owed = t.awaitCommits(limit)
+	}
+	return t.requireNewRead(limit), owed
+}
+
+// requireNewRead checks that a new read has the producer's messages, and that the consumer handles all of it. It returns
+// that read, or nil if it has failed.
+func (t *Topic) requireNewRead(limit time.Duration) *check.Topic {
+	t.report.T.Helper()
+	topic := t.appendAndRead(t.messages.Read)
+	if _, isComplete := t.awaitHandled(topic, limit); isComplete {
+		t.requireSentStored(topic)
+		t.awaitHandled(topic, limit) // Compaction may have removed a message of the producer that the consumer has skipped.
+	}
+	return topic
+}
+
+// readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
+// the messages from before that fault.
+func (t *Topic) readForConsumer() *check.Topic {
+	t.report.T.Helper()
+	owners := t.owners
+	faults := owners.Faults.All()
+	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
+	t.preventsWrites = nil
+	if i < 0 {
+		return t.appendAndRead(t.messages.Read)
+	}
+	limit := bestEffortLimit
+	if t.backend.failsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
+		limit = check.ConsumerLimit
+	}
+	t.noteWrite("appends a message to each partition of %q, to see whether the fault prevents writes")
+	wait := poll.Options{Budget: owners.Settings.Scaled(limit), Every: time.Second}
+	_, err := poll.Until(t.env.Context(), wait, func(ctx context.Context) error {
+		_, err := t.messages.AppendToAll(ctx, 1)
+		return err
+	})
+	if err == nil || t.env.Context().Err() != nil {
+		return t.appendAndRead(t.messages.Read)
+	}
+	t.preventsWrites = faults[i]
+	if t.backlogErr != nil {
+		defer owners.Judge.WithWitness("", nil)()
+		t.report.Conclude(check.ReferenceWorks, evidence.OfHarness(fmt.Errorf("read the backlog before the fault: %w", t.backlogErr)))
+		return nil
+	}
+	if t.backlog == nil {
+		owners.Reject("the active fault %q prevents writes to %q, and the consumer had no backlog: "+
+			"heal the fault before RequireHandled, or call Append before the fault; %v", faults[i].Name, t.Name, err)
+	}
+	t.env.Note("%s: that prevents writes, so only the messages from before the fault are required", faults[i].Name)
+	return check.Record(t.history, 0, t.backlog.Read.Partitions)
+}
+
+// isReadOnly reports whether the fault that prevented the reference client's writes is still active.
+func (t *Topic) isReadOnly() bool { return t.preventsWrites != nil && t.preventsWrites.IsActive() }
+
+// awaitHandled checks that all messages of topic are handled within the limit. It returns false if topic is nil.
+func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time.Duration, isComplete bool) {
+	t.report.T.Helper()
+	if topic == nil {
+		return 0, false
+	}
+	began := time.Now()
+	isDone := func() bool { return len(topic.Evaluate(check.ConsumerComplete).Violations) == 0 }
+	for left := limit; left > 0 && !isDone() && t.env.Context().Err() == nil; left = limit - time.Since(began) {
+		t.releaseDiscarded(topic)
+		t.releaseOutlived(topic)
+		t.await(min(left, time.Second), isDone)
+		t.releaseCompacted(topic)
+	}
+	took = min(limit, time.Since(began))
+	result := topic.Evaluate(check.ConsumerComplete)
+	if len(result.Violations) == 0 {
+		return took, t.report.ConcludeWithResult(check.ConsumerComplete, &result, nil)
+	}
+	if !history.Query(t.history, hasDeliveries) {
+		t.rejectUnknownHandled(topic)
+	}
+	return took, t.reportUnhandled(topic, result, limit)
+}
+
+// reportUnhandled fails the case, and reports whether the check has passed nevertheless.
+func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, limit time.Duration) bool {
+	t.report.T.Helper()
+	c := check.ConsumerComplete
+	unhandled := result.Violations
+	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	t.rejectUnseenMode(topic, unhandled)
+	if t.readsCompacted() && t.spec.Keys == 0 {
+		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: set Keys in the topic's Spec"
+	}
+	latest := t.reread(topic)
+	gone := findGone(latest, unhandled)
+	err := t.considerCompaction(unhandled, fmt.Errorf("after %v, %w", limit, t.report.Describe(result)))
+	err = t.explainRemoved(latest, len(unhandled), gone, err)
+	if len(gone) < len(unhandled) || t.awaitsReplacement(latest, gone) {
+		c, err = t.explainUnhandled(c, result, err)
+		err = t.considerOutlived(unhandled, err)
+		defer t.takeWitness()()
+	} else {
+		c.Symptom = evidence.Loss
+		err = judge.WithSigns(t.signsOfRemoval(gone), err)
+		defer t.owners.Judge.WithWitness("", nil)()
+	}
+	return t.report.ConcludeWithResult(t.considerFormat(c, latest, unhandled, err), &result, err)
+}

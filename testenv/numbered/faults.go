@@ -1,0 +1,96 @@
+package numbered
+
+import (
+	"math"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+)
+
+// beforeFault records what the checks need to know about the time before a fault. It appends nothing, because a bug may
+// need a quiet topic or an old commit.
+func (t *Topic) beforeFault(next lifecycle.Fault) {
+	t.report.T.Helper()
+	t.rejectExcess()
+	if next.RestartsClient {
+		t.prepareRedeploy()
+	}
+	if t.firstFault.IsZero() {
+		t.prepareFirstFault()
+		t.firstFault = time.Now()
+		t.issuedAtFault = history.ID(t.history.Len())
+		t.pace.freezeBatchSize()
+	}
+	if t.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
+		t.backlog, t.backlogErr = t.readWithoutAppending(bestEffortLimit)
+		if t.backlogErr == nil && countStored(t.backlog, isUnhandled) == 0 {
+			t.backlog = nil
+		}
+	}
+	if history.Query(t.history, hasDeliveries) {
+		t.owners.Judge.SkipGroup(t.Group)
+	}
+	// After an unchecked fault, a second delivery of a committed message may still be on its way.
+	isCalm := !t.coverage.consumerIsDue && !t.owners.Faults.AnyActive()
+	t.deployments.isCalm.Store(isCalm && next.RestartsClient)
+	t.deployments.canReceive.Store(t.owners.Faults.AllowWork())
+	if isCalm {
+		t.noteFloor()
+	}
+	if next.IsOpaque() || next.MayForget && !t.backend.keepsCommits {
+		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
+		t.group.isAtRisk.Store(true)
+	}
+	t.sends.noteFault(t.callers.hasCallUpTo(math.MaxInt64), t.coverage.producerIsDue)
+	t.coverage.consumerIsDue = true
+	t.coverage.producerIsDue = true
+}
+
+// prepareFirstFault ensures that the clients are running, and lets the consumer commit unless that would use up a backlog.
+func (t *Topic) prepareFirstFault() {
+	t.report.T.Helper()
+	t.prepareProducer()
+	if t.feeding {
+		t.awaitConsumer()
+	}
+	if t.history.Len() == 0 {
+		return
+	}
+	asOf := t.history.Now()
+	topic, err := t.readWithoutAppending(bestEffortLimit)
+	if err != nil {
+		return // The checks read the topic again.
+	}
+	t.storedAtFault = topic.Census
+	t.rejectUnknownHandled(topic)
+	if t.history.AcknowledgedSends() > 0 {
+		t.rejectUnknownStored(topic)
+	}
+	if t.appended {
+		t.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
+	}
+	if !history.Query(t.history, hasDeliveries) {
+		return
+	}
+	t.noteSubscriptionType()
+	if t.feeding {
+		t.excuseMessagesBeforeStart(topic)
+	}
+	t.awaitFirstCommit(topic)
+}
+
+// excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default.
+func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
+	if topic == nil {
+		return
+	}
+	started := map[int]bool{}
+	t.release(check.ConsumerStarts, beforeStart, idsOf(check.Query(topic, func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool {
+			started[p.Partition] = started[p.Partition] || len(p.Deliveries) > 0
+			return !started[p.Partition] && isUnhandled(p)
+		})
+	})))
+}

@@ -1,0 +1,181 @@
+package numbered
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+)
+
+const (
+	// bestEffortLimit is the timeout of the reference client's best-effort reads and appends.
+	bestEffortLimit = 5 * time.Second
+	// settleFor is the wait for acknowledgements and duplicates that are in flight.
+	settleFor = 2 * time.Second
+)
+
+// scaled returns a time limit as BROKERFAULT_SCALE extends it.
+func (t *Topic) scaled(limit time.Duration) time.Duration { return t.owners.Settings.Scaled(limit) }
+
+// limited returns the context for a request of the reference client.
+func (t *Topic) limited(limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(t.env.Context(), t.scaled(limit))
+}
+
+// await returns when a condition holds or the limit has passed. A timeout is not a failure.
+func (t *Topic) await(limit time.Duration, holds func() bool) {
+	t.report.T.Helper()
+	isOver := poll.That("not yet", func() bool { return t.limit.isExceeded() || holds() })
+	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: workload.PollInterval}, isOver)
+	t.rejectExcess()
+}
+
+// noteWrite puts into the timeline what the reference client does to the topic. The format takes the topic's name.
+func (t *Topic) noteWrite(format string) {
+	t.report.T.Helper()
+	t.env.Note("the reference client "+format, t.Name)
+}
+
+// appendAndRead is readBack for a read that first appends a message to each partition.
+func (t *Topic) appendAndRead(read func(context.Context) (*check.Topic, error)) *check.Topic {
+	t.report.T.Helper()
+	t.noteWrite("appends a message to each partition of %q, and reads up to it")
+	return t.readBack(read)
+}
+
+// readBack retries read until it succeeds. It returns nil if the reference client has failed and the case continues.
+func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *check.Topic {
+	t.report.T.Helper()
+	var topic atomic.Pointer[check.Topic]
+	t.withReference(func(ctx context.Context) error {
+		result, err := read(ctx)
+		topic.Store(result)
+		return err
+	})
+	t.rejectExcess()
+	return topic.Load()
+}
+
+// readWithoutAppending reads all partitions. It may miss the latest messages, so its result marks no message as required.
+func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
+	partitions := make([][]history.Stored, t.messages.Partitions())
+	shared := history.SharedTexts{}
+	for p := range partitions {
+		ctx, cancel := t.limited(limit)
+		err := t.backend.store.Scan(ctx, p, "", func(r store.Record) {
+			record := t.history.Stored(r.Offset, r.Value)
+			if t.spec.Keys > 0 && record.ID != 0 {
+				record = shared.Add(record, history.Texts{OrderKey: t.keyOfID(record.ID)})
+			}
+			partitions[p] = append(partitions[p], record)
+		})
+		cancel()
+		if err != nil {
+			return nil, fmt.Errorf("read partition %d of %q: %w", p, t.Name, err)
+		}
+		t.history.Promises().Sort(partitions[p])
+	}
+	return check.Peek(t.history, 0, partitions), nil
+}
+
+// readNow is readBack for a read that appends nothing. It is kept in the history, so that it can decide a check.
+func (t *Topic) readNow() *check.Topic {
+	t.report.T.Helper()
+	return t.readBack(func(context.Context) (*check.Topic, error) {
+		topic, err := t.readWithoutAppending(check.ConsumerLimit)
+		if err != nil {
+			return nil, err
+		}
+		return check.Record(t.history, 0, topic.Read.Partitions), nil
+	})
+}
+
+// reread returns a new read without appending, or the earlier one if that fails.
+func (t *Topic) reread(earlier *check.Topic) *check.Topic {
+	topic, _ := t.readWithoutAppending(bestEffortLimit)
+	return cmp.Or(topic, earlier)
+}
+
+// withReference retries a step of the reference client until it succeeds. A failure says nothing about the client under
+// test.
+func (t *Topic) withReference(step func(context.Context) error) {
+	t.report.T.Helper()
+	limit := poll.Options{Budget: t.scaled(check.ConsumerLimit), Every: workload.PollInterval}
+	if _, err := poll.Until(t.env.Context(), limit, step); err != nil {
+		defer t.owners.Judge.WithWitness("", nil)()
+		t.report.Conclude(check.ReferenceWorks, evidence.OfHarness(err))
+	}
+}
+
+// takeWitness makes the reference client the witness until restore is called. Its failure blames the broker, but its
+// success says nothing about the client under test. While a fault prevents writes, there is no witness.
+func (t *Topic) takeWitness() (restore func()) {
+	if t.isReadOnly() {
+		return t.owners.Judge.WithWitness("", nil)
+	}
+	return t.owners.Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
+		t.owners.Record.Timeline().Add("note",
+			"the reference client appends a message to each partition of %q, to see whether the broker works", t.Name)
+		if _, err := t.messages.Peek(ctx); err != nil {
+			return err
+		}
+		_, err := t.Committed(ctx)
+		return err
+	})
+}
+
+// countStored returns how many stored messages meet a condition. Unlike a rule, it does not describe each of them.
+func countStored(topic *check.Topic, meets func(check.Placed) bool) int {
+	return check.Query(topic, func(v *check.View) (n int) {
+		for p := range v.Deliverable() {
+			if meets(p) {
+				n++
+			}
+		}
+		return n
+	})
+}
+
+func isUnhandled(p check.Placed) bool { return p.Handled == 0 }
+
+func hasDeliveries(s *history.State) bool {
+	for id := range s.All().IDs() {
+		if len(s.Record(id).Deliveries) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// placedWhere returns the stored messages that meet a condition. Their records may change afterward.
+func placedWhere(topic *check.Topic, meets func(*check.View, check.Placed) bool) []check.Placed {
+	return check.Query(topic, func(v *check.View) (found []check.Placed) {
+		for p := range v.Deliverable() {
+			if meets(v, p) {
+				found = append(found, p)
+			}
+		}
+		return found
+	})
+}
+
+func idsOf(messages []check.Violation) []history.ID {
+	return seq.Map(messages, func(m check.Violation) history.ID { return m.ID })
+}
+
+func setOf(messages []history.ID) map[history.ID]bool {
+	set := map[history.ID]bool{}
+	for _, id := range messages {
+		set[id] = true
+	}
+	return set
+}

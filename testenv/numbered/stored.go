@@ -1,0 +1,168 @@
+package numbered
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+)
+
+// lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
+const lingerLimit = 10 * time.Second
+
+// RequireStored reads the topic back, and checks that each acknowledged message of [Topic.Send] and [Topic.Next] is
+// stored, in order, and no more often than the [Spec] allows. Pulsar and RocketMQ may store a retry twice, so duplicates
+// count there only with ExactlyOnce. A message may arrive up to ten seconds after its acknowledgement. To find the end of
+// the topic, each read appends a message to each partition.
+//
+// Before the read, a producer that is still sending, or that sent steadily until a fault, must get a new message
+// acknowledged within 45 seconds. In the same time, a message of Next must be stored or get a result if later ones do.
+//
+// On a compacted Kafka topic, a message may be missing if only later messages with its key or a tombstone remain, and
+// the topic lacks an offset for it. The result counts such messages.
+func (t *Topic) RequireStored() {
+	t.report.T.Helper()
+	t.rejectExcess()
+	t.coverage.isChecked = true
+	t.requireResumption()
+	t.coverage.producerIsDue = false
+	topic := t.appendAndRead(t.messages.Read)
+	if topic == nil {
+		return
+	}
+	acknowledged := countAcknowledged(topic)
+	if acknowledged == 0 && !t.owners.Judge.HasFailures() {
+		t.owners.Reject("no message of %q was acknowledged, so there is nothing to check: send with Send or Next", t.Name)
+	}
+	t.env.RecordCount("acknowledged", acknowledged)
+	defer t.takeWitness()()
+	topic = t.awaitStored(topic, lost)
+	t.judgeLoss(topic)
+	t.judgeStoredDuplicates(topic)
+	t.judgeStoredOrder(topic)
+	t.judgeUnreported(topic)
+}
+
+// requireSentStored is the part of the producer's checks that every case gets. A message that the consumer has handled was
+// stored, even if the topic no longer has it.
+func (t *Topic) requireSentStored(topic *check.Topic) {
+	t.report.T.Helper()
+	missing := func(topic *check.Topic) []check.Violation {
+		all := lost(topic)
+		return history.Query(t.history, func(s *history.State) []check.Violation {
+			return seq.Filter(all, func(m check.Violation) bool {
+				return s.Record(m.ID).Caller != history.Reference && s.Record(m.ID).Handled == 0
+			})
+		})
+	}
+	if topic = t.awaitStored(topic, missing); len(missing(topic)) > 0 {
+		defer t.takeWitness()()
+		t.judgeLoss(topic)
+		t.release(check.TopicNoLoss, "", idsOf(missing(topic)))
+	}
+}
+
+func lost(topic *check.Topic) []check.Violation { return topic.Evaluate(check.TopicNoLoss).Violations }
+
+// countAcknowledged returns how many of the producer's messages a read must have.
+func countAcknowledged(topic *check.Topic) int {
+	return check.Query(topic, func(v *check.View) int {
+		return len(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Record(id).Caller != history.Reference }))
+	})
+}
+
+// awaitStored rereads the topic while messages are missing, and returns the latest read. They may still be in the
+// producer's buffer, or the read may have overlapped a compaction. Messages acknowledged since the first read are not required.
+func (t *Topic) awaitStored(topic *check.Topic, missing func(*check.Topic) []check.Violation) *check.Topic {
+	t.report.T.Helper()
+	first := topic
+	deadline := time.Now().Add(t.scaled(t.lingerLimit()))
+	for len(missing(topic)) > 0 {
+		t.markCompacted()
+		if len(missing(topic)) == 0 || time.Now().After(deadline) || !poll.Sleep(t.env.Context(), time.Second) {
+			break
+		}
+		if read := t.appendAndRead(t.messages.Peek); read != nil {
+			topic = check.Peek(t.history, first.Read.AsOf, read.Read.Partitions)
+		}
+	}
+	if topic == first {
+		return first
+	}
+	return check.Record(t.history, first.Read.AsOf, topic.Read.Partitions)
+}
+
+// lingerLimit returns how long the producer gets to store a message that it has reported as sent.
+func (t *Topic) lingerLimit() time.Duration {
+	if t.spec.OnlyQueues {
+		return check.ProducerLimit
+	}
+	return lingerLimit
+}
+
+// judgeLoss checks that the acknowledged messages are stored.
+func (t *Topic) judgeLoss(topic *check.Topic) {
+	t.report.T.Helper()
+	t.rejectUnknownStored(topic)
+	result := topic.Evaluate(check.TopicNoLoss)
+	err := t.report.Describe(result)
+	if err == nil {
+		t.countExcused(check.TopicNoLoss, byCompaction, idsOf(check.Query(topic, func(v *check.View) []check.Violation {
+			return v.WhereSent(func(id history.ID) bool { return v.Record(id).Compacted })
+		})))
+	} else {
+		err = t.considerCompaction(result.Violations, err)
+		if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
+			err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
+		}
+		err = judge.WithSigns(t.signsOfLostSends(countAcknowledged(topic), len(result.Violations)), err)
+	}
+	t.report.ConcludeWithResult(check.TopicNoLoss, &result, err)
+}
+
+func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
+	t.report.T.Helper()
+	c := check.TopicNoDuplicates
+	c.Hint = "" // The default hint is for conformance suites, and names a field that a case does not have.
+	switch {
+	case t.spec.Repeats:
+		return
+	case !t.backend.deduplicates && !t.spec.ExactlyOnce:
+		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
+		return
+	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):
+		c.Hint = "make the producer idempotent, and leave retries to it"
+	}
+	t.judgeWith(topic, c, t.signsOfRepeatedSends)
+}
+
+// judgeUnreported checks that each message of Next is stored or gets a result. The producer owes no result if an active
+// fault may block a partition, or if a fault of the service or a custom fault may have ended it.
+func (t *Topic) judgeUnreported(topic *check.Topic) {
+	t.report.T.Helper()
+	c := check.ProducerReturns.Saying("each message of Next is stored, or gets a result")
+	c.Symptom = evidence.Loss
+	c.Hint = "call done for each message, also if its send has failed"
+	isPending := func() bool { return len(topic.Evaluate(c).Violations) > 0 }
+	if t.owners.Judge.HasFailures() || !isPending() {
+		return
+	}
+	faults := t.owners.Faults
+	if !faults.AreKnown() || faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() || i.RestartsClient }) {
+		t.countExcused(c, withoutResult, idsOf(topic.Evaluate(c).Violations))
+		return
+	}
+	t.await(t.scaled(check.ProducerLimit), func() bool { return !isPending() })
+	topic = check.Record(t.history, topic.Read.AsOf, t.reread(topic).Read.Partitions)
+	t.judgeWith(topic, c, func(*check.Topic, history.ID) verdict.Signs {
+		return verdict.Signs{Unexplained: "the producer may have dropped them, or the case may have ignored their errors"}
+	})
+}
