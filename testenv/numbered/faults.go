@@ -87,6 +87,11 @@ func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
 		return
 	}
 	started := map[int]bool{}
+	for p := range t.backend.partitions { // The message with which the consumer began may have left the topic.
+		first := t.pace.firstHandled(p)
+		records := topic.Read.Partitions[p]
+		started[p] = first != 0 && len(records) > 0 && first < records[0].ID
+	}
 	t.release(check.ConsumerStarts, beforeStart, idsOf(check.Query(topic, func(v *check.View) []check.Violation {
 		return v.Where(func(p check.Placed) bool {
 			started[p.Partition] = started[p.Partition] || len(p.Deliveries) > 0

@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"sync"
@@ -75,6 +76,8 @@ type progress struct {
 	// failed counts the failed appends since handled last advanced.
 	failed     int
 	appendedAt time.Time
+	// first is the first message that was handled, or zero.
+	first history.ID
 }
 
 func (p progress) backlog() int { return max(0, p.appended-p.handled-p.failed) }
@@ -194,6 +197,7 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 		p.endRound(now)
 	}
 	if at := &p.partitions[message.partition]; message.index > at.handled {
+		at.first = cmp.Or(at.first, id)
 		at.handled = message.index
 		at.failed = 0
 	}
@@ -246,6 +250,13 @@ func (p *pace) firstUnreached() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.IndexFunc(p.partitions, func(at progress) bool { return at.handled == 0 })
+}
+
+// firstHandled returns the first handled message of a partition, or zero.
+func (p *pace) firstHandled(partition int) history.ID {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.partitions[partition].first
 }
 
 func (p *pace) placeOf(id history.ID) (place, bool) {
