@@ -18,9 +18,13 @@ var (
 	assignment = regexp.MustCompile(`(?s)^(--?[A-Za-z][\w.:-]*=|[A-Z_]+=|[a-z][a-z._-]*=)([^=].*)$`)
 	// namesCredential matches the name of a flag or a header whose value is secret, whatever it looks like.
 	namesCredential = regexp.MustCompile(`(?i)pass|pwd|secret|token|key|auth|credential|cookie|\bpin\b`)
+	// namesTopic matches a flag whose value is a topic or a group, and topicOrGroup matches such a value.
+	namesTopic   = regexp.MustCompile(`(?i)(^-+(in|out)|topics?|group([._-]?id)?|subscription)=?$`)
+	topicOrGroup = regexp.MustCompile(`^[\w.,-]+$`)
 
 	// pathOfFile matches a path in {dir}, or that of a script or a configuration, which may exist only in an image.
-	pathOfFile = regexp.MustCompile(`^\{dir\}/[\w./{}*-]*$|^[\w./-]+\.(py|jar|m?js|ts|rb|php|pl|dll|sh|go|ya?ml|json|toml|properties|conf)$`)
+	pathOfFile = regexp.MustCompile(`^\{dir\}/[\w./{}*-]*$|` +
+		`^[\w./-]+\.(py|jar|m?js|ts|rb|php|pl|dll|sh|go|ya?ml|json|toml|properties|conf)$`)
 	// plainText matches a small number with its unit, the name of a Java class, and an address on this machine.
 	plainText = regexp.MustCompile(`^(\d{1,5}(\.\d{1,3})?[A-Za-z]{0,2}|([a-z]+\.){2,}[A-Z][A-Za-z]*|` +
 		`([A-Za-z_]+://)?(localhost|127\.0\.0\.1|0\.0\.0\.0)?(:\d{0,5})?)$`)
@@ -64,7 +68,8 @@ func (s Service) isPlain(flag, value string) bool {
 	names := slices.Concat([]string{s.In, s.Out, s.Group, s.DeadLetter}, s.MoreIn, s.MoreOut)
 	for _, text := range literalsOf(value) {
 		isKnown := slices.Contains(names, text) || slices.Contains(usualWords, strings.ToLower(text))
-		looksPlain := isKnown || plainText.MatchString(text) || interpreter.MatchString(text)
+		isTopic := namesTopic.MatchString(flag) && topicOrGroup.MatchString(text)
+		looksPlain := isKnown || isTopic || plainText.MatchString(text) || interpreter.MatchString(text)
 		if len(text) >= minSecret && (!looksPlain || namesCredential.MatchString(flag)) {
 			return false
 		}

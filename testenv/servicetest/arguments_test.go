@@ -19,6 +19,8 @@ func TestArgumentIsHiddenUnlessItIsPlainlyNoSecret(t *testing.T) {
 		{command: "java -Xmx512m -XX:+UseZGC -Dservers=PLAINTEXT://{brokers} -cp cmd/*:cmd/billing com.example.Billing"},
 		{command: "go run ./cmd/billing -groupId {group} -timeout 30s -verbose=true"},
 		{command: "npm start -- --no-auth --level=DEBUG --key-file conf/key.json"},
+		{command: "a -in=invoices --group audit --dead-letter-topic={in}.failed"},
+		{"a -out=db://app:dummy@db.invalid", "a -out=${ARG1}"},
 		{"a --api-key=dummy-key", "a --api-key=${ARG1}"},
 		{"a --db swordfish marlin", "a --db ${ARG2} ${ARG3}"},
 		{"a --password 1234 --token=latest", "a --password ${ARG2} --token=${ARG3}"},
