@@ -42,7 +42,8 @@ func TestServiceReplayNamesItsFileAlthoughAVariableHasThatValue(t *testing.T) {
 func TestServiceReplayHasNoSecretOfAnArgumentOrAFlag(t *testing.T) {
 	t.Setenv("BROKERFAULT_LIST", "1")
 	for name, value := range map[string]string{
-		"DATABASE_URL": "dummy-url", "ARG2": "dummy-key", "ARG4": "dummy's", "HEADER1": "Bearer dummy-token", "VERIFY": "a --password dummy-pw",
+		"DATABASE_URL": "dummy-url", "ARG2": "dummy-key", "ARG4": "dummy's", "HEADER1": "Bearer dummy-token",
+		"VERIFY": "a --password dummy-pw",
 	} {
 		t.Setenv(name, value)
 	}
