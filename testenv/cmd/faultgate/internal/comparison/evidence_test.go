@@ -18,6 +18,7 @@ var baseModes = map[string]func(*Plan){
 
 func TestCheckThatOnlyTheHeadKeepsSkippingIsNotAllowedInAnyMode(t *testing.T) {
 	builtin := func(*Plan) {}
+	ignored := func(p *Plan) { p.Policy.Known.Ignored = ignore.New("p/core-a/c", "p/rare-a/c") }
 	for name, test := range map[string]struct {
 		script   script
 		flags    func(*Plan)
@@ -34,7 +35,7 @@ func TestCheckThatOnlyTheHeadKeepsSkippingIsNotAllowedInAnyMode(t *testing.T) {
 		"checked at last":      {script{".", "kkkk."}, builtin, "allow"},
 		"excused messages":     {script{".", "e"}, ownCodeChanged, "allow"},
 		"only tests change":    {script{".", "k"}, func(p *Plan) { ownCodeChanged(p); p.OnlyTests = true }, "allow"},
-		"ignored":              {script{".", "k"}, func(p *Plan) { p.Policy.Known.Ignored = ignore.New("p/core-a/c", "p/rare-a/c") }, "allow"},
+		"ignored":              {script{".", "k"}, ignored, "allow"},
 	} {
 		for mode, flags := range baseModes {
 			for _, claim := range []string{"core-a", "rare-a"} {

@@ -42,13 +42,14 @@ func probability(letters string, rate float64) float64 {
 
 // The figures are those of the repeats of passing cases in docs/reference/gate.md.
 func TestLossInHalfOfTheRunsOfAnOwnCaseIsMostlyNotAllowed(t *testing.T) {
+	unlimited := func(p *Plan) { ownCodeChanged(p); p.Within = 0 }
 	for name, test := range map[string]struct {
 		flags func(*Plan)
 		want  map[string]int
 	}{
 		"brokerfault's cases":       {nil, map[string]int{"allow": 16, "undecided": 5, "block": 11}},
 		"own cases":                 {ownCodeChanged, map[string]int{"allow": 4, "undecided": 12, "block": 16}},
-		"own cases without a limit": {func(p *Plan) { ownCodeChanged(p); p.Within = 0 }, map[string]int{"allow": 4, "undecided": 12, "block": 16}},
+		"own cases without a limit": {unlimited, map[string]int{"allow": 4, "undecided": 12, "block": 16}},
 	} {
 		decisions := map[string]int{}
 		for _, head := range allScripts() {

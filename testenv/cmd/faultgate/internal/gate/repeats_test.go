@@ -70,6 +70,7 @@ func settleWith(p Policy, base, head string) (c *Comparison, runs int) {
 }
 
 func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
+	const lost = "; only the head has a loss or a phantom in orders/one"
 	for name, test := range map[string]struct{ base, head, decision, closing string }{
 		"both pass":                          {".", ".", "allow", "1 unchanged"},
 		"a new warning":                      {"...", "www", "block", "1 regressed"},
@@ -85,10 +86,10 @@ func TestGateRepeatsUntilTheDecisionIsSettled(t *testing.T) {
 		"sometimes becomes always":           {"~~~~", "ssss", "block", "1 regressed"},
 		"sometimes stays sometimes":          {"~~~", "s..", "allow", "1 flaky"},
 		"loss":                               {"...", "lll", "block", "1 regressed"},
-		"a single loss":                      {".....", "l....", "undecided", "1 seen once; only the head has a loss or a phantom in orders/one"},
+		"a single loss":                      {".....", "l....", "undecided", "1 seen once" + lost},
 		"a single panic":                     {".....", "p....", "allow", "1 seen once"},
 		"a rare loss of both":                {"..l", "l..", "allow", "1 failing on both sides"},
-		"a loss that recurs once":            {".....", "l.l..", "undecided", "1 environment; only the head has a loss or a phantom in orders/one"},
+		"a loss that recurs once":            {".....", "l.l..", "undecided", "1 environment" + lost},
 		"the harness fails once":             {"..", "h.", "allow", "1 unchanged"},
 		"the harness keeps failing":          {"...", "hhh", "undecided", "1 environment"},
 		"the set-up fails once":              {"..", "a.", "allow", "1 unchanged"},
