@@ -25,8 +25,14 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[client]{
 		{Claim: "leaders-missing", Name: "circuit-breaker", Client: client{Produce: produceWithBreaker}, Warns: ids("producer/waits")},
 		{Claim: "commits-rejected", Name: "commits-once", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/retries-commit")},
-		{Claim: "records-expire", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Fails: ids("consumer/reads-retained")},
-		{Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily}, Fails: ids("topic/abort-holds")},
+		{
+			Claim: "records-expire", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)},
+			Fails: ids("consumer/reads-retained"),
+		},
+		{
+			Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily},
+			Fails: ids("topic/abort-holds"),
+		},
 		{Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit}, Warns: ids("consumer/retry-order")},
 		{Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/no-stale-commit")},
 		{Claim: "repeated-restarts", Name: "no-final-commit", Client: client{Consume: consumeWithoutFinalCommit}, Warns: ids("consumer/commits-at-close")},
@@ -34,7 +40,10 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Warns: ids("consumer/closes")},
 		{Claim: "errors-recur", Name: "leader-acks", Client: client{Produce: produceToLeader, Repeats: true}},
 		{Full: true, Claim: "topic-recreated", Name: "slow-commits", Client: client{Consume: consumeWithSlowCommits}},
-		{Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)}, Fails: ids("consumer/reads-retained")},
+		{
+			Full: true, Claim: "retention-overtakes", Name: "skips-after-gap", Client: client{Consume: consumeSkipping(afterGap)},
+			Fails: ids("consumer/reads-retained"),
+		},
 		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
 		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Warns: ids("goroutines/released")},
 		{Full: true, Claim: "buffers-full", Name: "waits-for-room", Client: client{Produce: produceWaitingForRoom}, Warns: ids("send/cancels")},

@@ -27,23 +27,41 @@ func TestWrongClientsAreFound(t *testing.T) {
 		{Claim: "handler-hangs", Name: "commits-first", Client: client{Consume: consumeCommitted}, Fails: ids("consumer/no-early-commit")},
 		{Claim: "responses-lost", Name: "not-idempotent", Client: client{Produce: produceRepeatedly}, Fails: ids("topic/no-duplicates")},
 		{Claim: "member-killed", Name: "from-start", Client: client{Consume: consumeFromStart}, Fails: ids("consumer/no-replay")},
-		{Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections}, Fails: ids("producer/uninterrupted"), Warns: []string{"producer/stops-failing"}},
+		{
+			Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections},
+			Fails: ids("producer/uninterrupted"), Warns: []string{"producer/stops-failing"},
+		},
 
 		{Full: true, Claim: "leader-killed", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "all-brokers-down", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
-		{Full: true, Claim: "all-brokers-down", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("producer/withholds-ack topic/no-loss")},
+		{
+			Full: true, Claim: "all-brokers-down", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true},
+			Fails: ids("producer/withholds-ack topic/no-loss"),
+		},
 		{Full: true, Claim: "connections-closed", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "connections-reset", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "bad-name", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "rolling-restart", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "rolling-upgrade", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
-		{Full: true, Claim: "bootstrap-cut", Name: "connects-for-each-call", Client: client{Produce: produceAlone}, Fails: ids("producer/resumes")},
-		{Full: true, Claim: "connections-silent", Name: "waits-forever", Client: client{Produce: producePatiently}, Fails: ids("producer/resumes")},
+		{
+			Full: true, Claim: "bootstrap-cut", Name: "connects-for-each-call", Client: client{Produce: produceAlone},
+			Fails: ids("producer/resumes"),
+		},
+		{
+			Full: true, Claim: "connections-silent", Name: "waits-forever", Client: client{Produce: producePatiently},
+			Fails: ids("producer/resumes"),
+		},
 		{Full: true, Claim: "callers-give-up", Name: "acks-early", Client: acksEarly, Fails: ids("producer/withholds-ack")},
 		{Full: true, Claim: "callers-give-up", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "slow-network", Name: "impatient", Client: client{Produce: produceImpatiently}, Fails: ids("producer/resumes")},
-		{Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors}, Fails: ids("consumer/resumes")},
-		{Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact}, Fails: ids("topic/no-aborted"), Known: []testenv.Combination{{Check: "topic/atomic", Open: "on purpose"}}},
+		{
+			Full: true, Claim: "topic-recreated", Name: "ignores-errors", Client: client{Consume: consumeWithoutErrors},
+			Fails: ids("consumer/resumes"),
+		},
+		{
+			Full: true, Claim: "transactions-killed", Name: "pretends", Client: client{Transact: pretendToTransact},
+			Fails: ids("topic/no-aborted"), Known: []testenv.Combination{{Check: "topic/atomic", Open: "on purpose"}},
+		},
 	})
 }
 

@@ -57,7 +57,10 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "responses-lost", Name: "ignores-keys", Client: client{Produce: produceKeyed(kgo.RecordPartitioner(kgo.RoundRobinPartitioner())), Key: lastDigit}, Warns: ids("topic/key-affinity")},
 		{Claim: "repeated-restarts", Name: "stays-in-group", Client: client{Consume: consumeAsStaticMember, Strict: true}, Warns: ids("consumer/leaves")},
 		{Claim: "large-records", Name: "drops-oversized", Client: client{Produce: produceDroppingOversized}, Fails: ids("topic/no-loss")},
-		{Claim: "handler-keeps-failing", Name: "three-attempts", Client: client{TryConsume: consumeWithAttempts(3)}, Fails: ids("consumer/keeps-failed-record")},
+		{
+			Claim: "handler-keeps-failing", Name: "three-attempts", Client: client{TryConsume: consumeWithAttempts(3)},
+			Fails: ids("consumer/keeps-failed-record"),
+		},
 		{Claim: "handler-fails-at-close", Name: "commits-at-close", Client: client{TryConsume: consumeWithAttempts(100)}, Fails: ids("consumer/no-early-commit")},
 		{Claim: "consumer-replaced", Name: "detached-worker", Client: client{Consume: consumeDetached}, Warns: ids("consumer/stops-handling")},
 		{Claim: "outage-under-load", Name: "turns-unsupported", Client: client{Produce: produceUntilUnsupported, Repeats: true}, Fails: ids("producer/resumes")},

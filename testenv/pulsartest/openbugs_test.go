@@ -32,7 +32,8 @@ func (e *ending) Fatal(args ...any) {
 func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
 	client := testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
 	entry := testenv.Combination{
-		Client: client.Version(), Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss, Open: "no public report was found",
+		Client: client.Version(), Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
+		Open: "no public report was found",
 	}
 	printed := fmt.Sprintf(`Client.KnownBad: "reader-queue": {{Client: %q, Versions: ">=v0.9.0", Check: "consumer/complete", `+
 		`Symptom: testenv.Loss, Open: "no public report was found"}},`, client.Version())

@@ -43,7 +43,8 @@ func TestStoredReportsOpenWhole(t *testing.T) {
 		for _, format := range []string{"-output", "-markdown"} {
 			page, _ := says(t, results.ExitOK, "report", format, "-", storedDir+name)
 			for _, cell := range report.Cells {
-				assert.True(t, strings.Contains(page, cell.Case) || cell.ClaimID != "" && strings.Contains(page, cell.ClaimID), "%s %s lacks %s", format, name, cell.Case)
+				isShown := strings.Contains(page, cell.Case) || cell.ClaimID != "" && strings.Contains(page, cell.ClaimID)
+				assert.True(t, isShown, "%s %s lacks %s", format, name, cell.Case)
 			}
 		}
 	}
@@ -105,7 +106,8 @@ func TestStoredServiceFileOpensWhole(t *testing.T) {
 	require.NoError(t, err)
 	got, err := fromFile(string(text))
 	require.NoError(t, err)
-	want, err := fromFile("accept: [{claim: sigkill, check: output/no-loss, reason: offsets are committed automatically until the next release}]",
+	want, err := fromFile(
+		"accept: [{claim: sigkill, check: output/no-loss, reason: offsets are committed automatically until the next release}]",
 		"--broker=kafka=3.9.2", "--in=orders", "--in=refunds", "--out=billed", "--group=billing", `--message={"id":"{id}"}`,
 		"--tls", "--auth=scram-sha-512", "--exactly-once", "--ordered")
 	require.NoError(t, err)
