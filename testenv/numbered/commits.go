@@ -9,6 +9,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
@@ -124,10 +125,11 @@ func (t *Topic) awaitCommits(limit time.Duration) *debt {
 // owesCommits reports whether the consumer has to commit, and whether the run can show that.
 func (t *Topic) owesCommits() bool {
 	t.report.T.Helper()
-	if t.spec.OwnOffsets {
+	requests := t.owners.Leases.Tally().Read()
+	isTool := !t.owners.Judge.JudgesClient() && requests.Of(tally.Acknowledge).Asked.IsZero()
+	if isTool || t.spec.OwnOffsets { // A client that is not under test need not commit at all.
 		return false
 	}
-	requests := t.owners.Leases.Tally().Read()
 	isJoined := t.hasJoined()
 	others := seq.Filter(t.owners.Leases.Tally().GroupsOf(t.topicOnTheWire()), func(name string) bool { return name != t.Group })
 	switch err := t.group.err.Load(); {
@@ -200,5 +202,6 @@ func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
 		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
 	}
 	signs := t.aboutMessage(t.facts(topic).ofDebt(owed), topic, owed[0].ID)
+	signs.CaseOmission = signs.Omission
 	return &debt{result, judge.WithSigns(t.withHandled(signs), err)}
 }

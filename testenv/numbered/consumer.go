@@ -45,7 +45,7 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 func (t *Topic) requireHandled(limit time.Duration) {
 	t.report.T.Helper()
 	t.rejectExcess()
-	t.coverage.isChecked = true
+	t.coverage.hasCheckedConsumer = true
 	t.owners.Judge.SkipGroup(t.Group)
 	t.owners.Judge.AwaitMeeting()
 	began := time.Now()

@@ -10,8 +10,8 @@ import (
 
 // coverage says what the checks of a case have yet to see. It belongs to the test's goroutine.
 type coverage struct {
-	// isChecked says that the case has called RequireHandled or RequireStored.
-	isChecked bool
+	// hasCheckedConsumer and hasCheckedProducer say that the case has called RequireHandled and RequireStored.
+	hasCheckedConsumer, hasCheckedProducer bool
 	// consumerIsDue and producerIsDue say that no check has seen that client work since the latest fault.
 	consumerIsDue, producerIsDue bool
 }
@@ -25,10 +25,10 @@ func (t *Topic) implicitBudget() time.Duration {
 func (t *Topic) judgeAtEnd() {
 	t.report.T.Helper()
 	t.rejectExcess()
-	if t.used.Load() && !t.coverage.isChecked {
+	if t.used.Load() && !t.coverage.hasCheckedConsumer && !t.coverage.hasCheckedProducer {
 		t.owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
 	}
-	consumes := t.coverage.consumerIsDue && history.Query(t.history, hasDeliveries)
+	consumes := (t.coverage.consumerIsDue || !t.coverage.hasCheckedConsumer) && history.Query(t.history, hasDeliveries)
 	produces := t.coverage.producerIsDue && t.sends.read().queued > 0
 	const isActive = "the case ends while a fault is active that may stop any client"
 	switch canWork := t.owners.Faults.AllowWork() && !t.isReadOnly(); {
@@ -41,6 +41,9 @@ func (t *Topic) judgeAtEnd() {
 		t.requireRunningConsumer()
 		t.requireHandled(t.implicitBudget())
 	case produces:
+		if t.mustResume() {
+			t.requireResumption()
+		}
 		if topic := t.appendAndRead(t.messages.Read); topic != nil {
 			t.requireSentStored(topic)
 		}

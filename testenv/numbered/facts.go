@@ -141,7 +141,9 @@ func (t *Topic) judgeWith(topic *check.Topic, c check.Check, signs func(*check.T
 	result := topic.Evaluate(c)
 	err := t.report.Describe(result)
 	if err != nil {
-		err = judge.WithSigns(signs(topic, result.Violations[0].ID), err)
+		seen := signs(topic, result.Violations[0].ID)
+		seen.CaseOmission = seen.ClientAct // Without a client under test, such an act still clears the broker.
+		err = judge.WithSigns(seen, err)
 	}
 	return t.report.ConcludeWithResult(c, &result, err)
 }

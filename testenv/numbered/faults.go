@@ -55,7 +55,7 @@ func (t *Topic) prepareFirstFault() {
 	if t.feeding {
 		t.awaitConsumer()
 	}
-	if t.history.Len() == 0 {
+	if t.history.Len() == 0 && !t.used.Load() {
 		return
 	}
 	asOf := t.history.Now()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/service"
@@ -37,6 +38,8 @@ type deployments struct {
 	// consumers has the services that have handled a message.
 	consumers map[*service.Runner]bool
 	stops     map[*service.Instance]*stop
+	// supplied has the last message of each partition that the latest redeployment has appended.
+	supplied []history.ID
 }
 
 // stop is the state of a topic when an instance's function had returned.
@@ -78,9 +81,23 @@ func (d *deployments) Supplies(i *service.Instance) bool {
 }
 
 // Prime implements [service.Topic].
-func (d *deployments) Prime(ctx context.Context) error {
-	_, err := d.topic.messages.AppendToAll(ctx, 1)
+func (d *deployments) Prime(ctx context.Context) error { return d.supply(ctx, 1) }
+
+func (d *deployments) supply(ctx context.Context, n int) error {
+	t := d.topic
+	t.owners.Record.Timeline().Add("note", "the reference client appends %s to each partition of %q", evidence.Plural(n, "message"), t.Name)
+	last, err := t.messages.AppendToAll(ctx, n)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.supplied = last
 	return err
+}
+
+// IsDrained implements [service.Topic].
+func (d *deployments) IsDrained() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return seq.All(d.supplied, d.topic.history.IsHandled)
 }
 
 // Burst implements [service.Topic]. A backlog that is large enough serves as the burst, so that the fault does not outwait it.
@@ -91,11 +108,8 @@ func (d *deployments) Burst(ctx context.Context) error {
 		d.burstAfter.Store(0)
 		return nil
 	}
-	n := min(max(minBurst, speed/t.backend.partitions), maxBurst)
-	t.owners.Record.Timeline().Add("note", "the reference client appends %d messages to each partition of %q", n, t.Name)
 	d.burstAfter.Store(int64(t.history.Len()))
-	_, err := t.messages.AppendToAll(ctx, n)
-	return err
+	return d.supply(ctx, min(max(minBurst, speed/t.backend.partitions), maxBurst))
 }
 
 // admit reports whether a call of Handled counts. It blocks while a redeployment needs the message to be in hand.

@@ -31,9 +31,9 @@ const lingerLimit = 10 * time.Second
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
-	t.coverage.isChecked = true
+	t.coverage.hasCheckedProducer = true
 	t.requireResumption()
-	t.coverage.producerIsDue = false
+	t.coverage.producerIsDue = !t.owners.Faults.AllowWork()
 	topic := t.appendAndRead(t.messages.Read)
 	if topic == nil {
 		return
@@ -74,8 +74,13 @@ func lost(topic *check.Topic) []check.Violation { return topic.Evaluate(check.To
 
 // countAcknowledged returns how many of the producer's messages a read must have.
 func countAcknowledged(topic *check.Topic) int {
-	return check.Query(topic, func(v *check.View) int {
-		return len(v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Record(id).Caller != history.Reference }))
+	return check.Query(topic, func(v *check.View) (n int) {
+		for id := range v.All().IDs() {
+			if v.IsDue(id) && v.Record(id).Caller != history.Reference {
+				n++
+			}
+		}
+		return n
 	})
 }
 

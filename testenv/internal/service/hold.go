@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 const (
@@ -60,7 +61,7 @@ func (i *Instance) fill(ctx context.Context, topics []Topic) (release func(), er
 	for _, t := range topics {
 		steps = append(steps, t.Prime)
 	}
-	steps = append(steps, i.reaches(&h.beforeBurst))
+	steps = append(steps, i.reaches(&h.beforeBurst, topics))
 	for _, t := range topics {
 		steps = append(steps, t.Burst)
 	}
@@ -68,15 +69,16 @@ func (i *Instance) fill(ctx context.Context, topics []Topic) (release func(), er
 		return release, err
 	}
 	h.beforeBurst.open()
-	err = i.reaches(&h.inBurst)(ctx)
+	err = i.reaches(&h.inBurst, topics)(ctx)
 	poll.Sleep(ctx, receiveFor)
 	return release, err
 }
 
-// reaches returns a step that waits until a handler of the instance is at a gate.
-func (i *Instance) reaches(g *gate) poll.Probe {
+// reaches returns a step that waits until a handler of the instance is at a gate. The step also ends once other members
+// of its group have handled the messages, because the instance may be a standby.
+func (i *Instance) reaches(g *gate, topics []Topic) poll.Probe {
 	return func(ctx context.Context) error {
-		for !g.isReached.Load() {
+		for !g.isReached.Load() && !seq.All(topics, Topic.IsDrained) {
 			if i.hasReturned() || !poll.Sleep(ctx, holdInterval) {
 				return errors.New("the service handles no new message, so it cannot be stopped at work; " +
 					"if it waits for a full batch, call Feed")

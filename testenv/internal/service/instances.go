@@ -28,6 +28,8 @@ type Topic interface {
 	// Prime gives the consumer a message, and Burst gives it several.
 	Prime(context.Context) error
 	Burst(context.Context) error
+	// IsDrained reports whether those messages are handled.
+	IsDrained() bool
 }
 
 // Add registers a topic.

@@ -170,7 +170,11 @@ func (r *Runner) cancelCurrent(ctx context.Context) (*Instance, error) {
 			release()
 			return nil, err
 		}
-		r.record.Timeline().Add("service", "the instance holds messages that it has received and not finished")
+		state := "holds messages that it has received and not finished"
+		if !i.hold.Load().inBurst.isReached.Load() {
+			state = "holds no message, because other members of its group have handled them all"
+		}
+		r.record.Timeline().Add("service", "the instance %s", state)
 		defer i.releaseAfterCancel(release)
 	}
 	i.cancel()
