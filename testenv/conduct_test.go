@@ -143,11 +143,11 @@ func TestBrokerMustBeRetriedWithAPause(t *testing.T) {
 		workers   int
 		check     string
 	}{
-		"dials without a pause":    {perSecond: link.Clients{FailedDials: 2_000}, check: "retries/back-off"},
-		"resets without a pause":   {perSecond: link.Clients{Lost: 2_000}, check: "retries/back-off"},
+		"dials without a pause":    {perSecond: link.Clients{FailedDials: 4_000}, check: "retries/back-off"},
+		"resets without a pause":   {perSecond: link.Clients{Lost: 4_000}, check: "retries/back-off"},
 		"requests without a pause": {perSecond: link.Clients{Errors: 2_000}, check: "retries/back-off"},
-		"a pause of 10 ms":         {perSecond: link.Clients{Lost: 100, Errors: 100}},
-		"a pool with that pause":   {perSecond: link.Clients{Lost: 2_000}, workers: 20},
+		"a pause of 10 ms":         {perSecond: link.Clients{Lost: 900, Errors: 200}},
+		"a pool with that pause":   {perSecond: link.Clients{Lost: 4_000}, workers: 20},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -34,7 +34,7 @@ func sendsTo(k *Kafka, options ...kgo.Opt) Probe {
 func TestBrokersTakeLoginsThatTheConfigAsksFor(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	e := withoutClient(t, Case{Name: "testenv/configured-logins", Claim: "a broker whose settings ask clients to log in starts, and restarts"})
+	e := withoutClient(t, Case{Name: "testenv/configured-logins", Claim: "a broker whose settings require a login starts, and restarts"})
 	k := e.StartKafka(KafkaSpec{Config: map[string]string{
 		"listener.security.protocol.map":               "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"listener.name.client.sasl.enabled.mechanisms": "PLAIN",

@@ -10,7 +10,13 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-const backOffClaim = "the client backs off between retries"
+const (
+	backOffClaim = "the client backs off between retries"
+	// minClients allows for one client that tries its seeds as well as its broker.
+	minClients = 3
+	// dialsPerTry allows for the immediate redials of a library: franz-go dials three times if its connection is reset.
+	dialsPerTry = 3
+)
 
 // judgeBackOff checks the rate of the client's failed connections and requests during each fault.
 func (j *Judge) judgeBackOff() (end error) {
@@ -41,10 +47,10 @@ func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window
 	}
 	took := end.At.Sub(o.Start.At)
 	during := end.All.Since(o.Start.All)
-	clients := max(1, o.Start.Connections, callers)
+	clients := max(minClients, o.Start.Connections, callers)
 	calls := int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity)
 	dials := monitor.Window{Unit: "failed connections", Took: took, Attempts: int(during.Lost + during.FailedDials)}
-	dials.Limit = monitor.AttemptLimit(took, clients, calls)
+	dials.Limit = monitor.AttemptLimit(dialsPerTry*took, clients, calls)
 	requests := monitor.Window{Unit: "error responses", Took: took, Attempts: int(during.Errors)}
 	requests.Limit = monitor.AttemptLimit(took, clients, calls+messages)
 	return []monitor.Window{dials, requests}
@@ -72,7 +78,7 @@ func (j *Judge) requireBackOff(fault string, w monitor.Window) (end error) {
 	if err == nil {
 		return nil
 	}
-	err = &evidence.HintedError{Err: fmt.Errorf("%s: %w", fault, err), Hint: "pause for at least 10 ms after each error"}
+	err = &evidence.HintedError{Err: fmt.Errorf("%s: %w", fault, err), Hint: "pause after each error, for example for 100 ms"}
 	signs := verdict.Signs{ClientAct: "the pace of its retries is its own"}
 	return j.failByAct(evidence.BackOffCheck, backOffClaim, WithSigns(signs, WithSymptom(evidence.Violation, err)))
 }

@@ -49,24 +49,29 @@ func (j *Judge) judgeClosing() (end error) {
 	return j.judgePileUp()
 }
 
+type closeCheck struct {
+	id, claim string
+	limit     time.Duration
+}
+
 // awaitClose gives a close that the clean-up has left behind the rest of its limit.
 func (j *Judge) awaitClose(c scope.Closing) (end error) {
 	j.t.Helper()
-	id, claim, limit := evidence.ClosesCheck, closesClaim, monitor.LingerLimit
+	check := closeCheck{evidence.ClosesCheck, closesClaim, monitor.LingerLimit}
 	if c.IsService {
-		id, claim, limit = serviceStopsCheck, serviceStopsClaim, stopLimit
+		check = closeCheck{serviceStopsCheck, serviceStopsClaim, stopLimit}
 	}
 	if j.leavesNodeDown {
-		j.NotChecked(id, "the case ends while a node is down; heal that fault")
+		j.NotChecked(check.id, "the case ends while a node is down; heal that fault")
 		return nil
 	}
-	hasReturned, end := j.linger(claim, c.Began, limit, c.HasReturned)
+	hasReturned, end := j.linger(check.claim, c.Began, check.limit, c.HasReturned)
 	if hasReturned || end != nil {
 		return end
 	}
 	err := fmt.Errorf("%s has not stopped in the %v since the end of the test", c.Name, time.Since(c.Began).Round(time.Second))
 	signs := verdict.Signs{ClientAct: "the call hangs, which no fault excuses"}
-	return j.failByAct(id, claim, WithSigns(signs, WithSymptom(evidence.Stall, err)))
+	return j.failByAct(check.id, check.claim, WithSigns(signs, WithSymptom(evidence.Stall, err)))
 }
 
 // linger waits for a condition after the scope has ended, until a limit has passed since a time.
@@ -78,7 +83,7 @@ func (j *Judge) linger(claim string, since time.Time, limit time.Duration, holds
 		case time.Now().After(deadline):
 			return false, nil
 		case j.scope.IsOutOfTime():
-			return false, evidence.Environmentf(evidence.OutOfTime, "%s: go test's -timeout expires before the limit: raise -timeout", claim)
+			return false, evidence.Environmentf(evidence.OutOfTime, "%s: go test's -timeout expires first: raise -timeout", claim)
 		}
 		time.Sleep(lingerInterval)
 	}

@@ -77,7 +77,7 @@ func (j *Judge) reportOmissions() {
 	skips := seq.Filter(all, func(o evidence.Omission) bool { return o.IsSkip() && !o.OfBroker })
 	if len(skips) > 0 && !j.t.Failed() && built.IsUsersPackage() {
 		x := evidence.Explanation{Headline: "not every check has run"}
-		x.Add("unchecked", evidence.Omissions(skips).String())
+		x.Add("unchecked", skips.String())
 		j.record.ShowWarning(x)
 	}
 }
