@@ -3,6 +3,7 @@ package numbered
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
@@ -77,15 +78,24 @@ func handledUpTo(topic *check.Topic) []int64 {
 	})
 }
 
-// awaitCommitted waits until the handled messages of a read are committed, and returns the latest result.
+// awaitCommitted waits until the handled messages of a read are committed, and returns the latest result. A result without
+// violations is final, because a consumer that is behind soon owes the next message that it handles.
 func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Result {
 	t.report.T.Helper()
+	c := check.ConsumerCommits.Saying(commitsClaim)
+	var paid atomic.Pointer[check.Result]
 	t.await(limit, func() bool {
 		t.noteAcknowledgements(topic)
-		return len(topic.Evaluate(check.ConsumerCommits).Violations) == 0
+		if result := topic.Evaluate(c); len(result.Violations) == 0 {
+			paid.Store(&result)
+		}
+		return paid.Load() != nil
 	})
 	t.updatePosition()
-	return topic.Evaluate(check.ConsumerCommits)
+	if result := paid.Load(); result != nil {
+		return *result
+	}
+	return topic.Evaluate(c)
 }
 
 // awaitCommits waits until the group has committed all that it has handled so far. It returns nil if that is not required.
@@ -110,14 +120,18 @@ func (t *Topic) awaitCommits(limit time.Duration) *debt {
 	if topic == nil {
 		return nil
 	}
-	if owed := t.awaitCommitted(topic, quiet).Violations; len(owed) > 0 {
+	result := t.awaitCommitted(topic, quiet)
+	if len(result.Violations) > 0 {
 		if behind := t.confirmOneBehind(topic, max(limit, quiet)); behind != nil {
 			return t.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
 		}
 		resume()
 		t.noteWrite("feeds %q until the group has committed")
 		defer t.startFeed()()
-		t.awaitCommitted(topic, max(shortest, limit-quiet))
+		result = t.awaitCommitted(topic, max(shortest, limit-quiet))
+	}
+	if len(result.Violations) == 0 {
+		return &debt{result: result}
 	}
 	return t.debtOf(topic, fmt.Sprint("after ", time.Since(began).Round(time.Second)))
 }
@@ -170,10 +184,9 @@ func (t *Topic) confirmOneBehind(topic *check.Topic, limit time.Duration) *check
 		return t.messages.AppendTo(ctx, alone[0].Partition, t.messages.Issue(history.Reference, 1))
 	})
 	later := t.readNow()
-	if later == nil {
+	if later == nil || len(t.awaitCommitted(later, limit).Violations) == 0 {
 		return nil
 	}
-	t.awaitCommitted(later, limit)
 	stillOwed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == alone[0].Partition && v.IsOwed(p) })
 	if len(stillOwed) == 1 && stillOwed[0].ID != alone[0].ID {
 		return later
