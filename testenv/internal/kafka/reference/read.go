@@ -124,15 +124,18 @@ func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log,
 	request.MinBytes = 1
 	request.MaxWaitMillis = waitMillis
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{from}}}
+	isDeleted := false
 	err = retry(ctx, c, target{leader, topic, partition}, request, func(r *kmsg.FetchResponse) error {
 		results := first(r.Topics).Partitions
 		if len(results) == 0 {
 			return errNoPartition
 		}
-		if results[0].ErrorCode == kerr.OffsetOutOfRange.Code { // The retry begins after the deleted records.
-			start, _ := c.Start(ctx, topic, partition)
-			l.start, l.next = start, max(l.next, start)
-			request.Topics[0].Partitions[0].FetchOffset = l.next
+		if results[0].ErrorCode == kerr.OffsetOutOfRange.Code {
+			if start, _ := c.Start(ctx, topic, partition); start > l.next {
+				l.start, l.next = start, start
+				isDeleted = true
+				return nil
+			}
 		}
 		watermark = results[0].HighWatermark
 		batches, err := decode(results[0].RecordBatches, false)
@@ -141,6 +144,9 @@ func (c *Client) fetch(ctx context.Context, topic string, partition int, l *log,
 		}
 		return cmp.Or(kerr.ErrorForCode(results[0].ErrorCode), err)
 	})
+	if isDeleted { // The next fetch has no pause, during which further records might be deleted.
+		return c.fetch(ctx, topic, partition, l, waitMillis)
+	}
 	return watermark, err
 }
 
