@@ -94,5 +94,8 @@ func (i *Instance) releaseAfterCancel(release func()) {
 	select {
 	case <-i.done:
 	case <-time.After(holdAfterCancel):
+		if i.isEnding.Load() { // A slow broker may delay the topics' record of the stop.
+			<-i.done
+		}
 	}
 }

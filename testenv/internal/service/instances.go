@@ -59,6 +59,8 @@ type Instance struct {
 	labels unsafe.Pointer
 	// hold is nil until a redeployment begins.
 	hold atomic.Pointer[hold]
+	// isEnding says that the function has returned. The topics are told of that before done is closed.
+	isEnding atomic.Bool
 	// isShared says that goroutines of the instance work for its successors.
 	isShared atomic.Bool
 }

@@ -54,6 +54,7 @@ func (r *Runner) start() {
 			t.Starting(i)
 		}
 		defer func() {
+			i.isEnding.Store(true)
 			for _, t := range r.set.allTopics() {
 				t.Stopped(i)
 			}
