@@ -148,7 +148,7 @@ func TestCompactionExcusesOnlyWhatItHasRemoved(t *testing.T) {
 			c.deleteKey(0)
 			c.consume().orders.RequireHandled(budget)
 		}},
-		"a consumer drops the producer's messages": {"not recovered", "had not removed at least 3 of them", func(c compactedCase) {
+		"a consumer drops the producer's messages": {"not recovered", "not handled: #1, #2, #3", func(c compactedCase) {
 			c.bug = bugs["drop"]
 			c.isArmed.Store(true)
 			c.consume()

@@ -3,7 +3,6 @@ package acceptance
 import (
 	"context"
 	"errors"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -18,99 +17,136 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// scriptedCase is a case on the in-memory broker. It passes unless fails is set.
-type scriptedCase struct {
-	spec numbered.Spec
-	// fails, warns and omits are parts of the reason, the warnings and the omissions. If one is empty, the case has none.
-	fails, warns, omits string
-	steps               func(compactedCase)
-}
-
-// runScripted runs the cases concurrently, because they mostly wait.
-func runScripted(t *testing.T, cases map[string]scriptedCase, declared ...testenv.Case) {
-	var all sync.WaitGroup
-	for name, tt := range cases {
-		all.Go(func() { t.Run(name, func(t *testing.T) { tt.run(t, declared...) }) })
-	}
-	all.Wait()
-}
-
-func (tt scriptedCase) run(t *testing.T, declared ...testenv.Case) {
-	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
-		c := compactedCase{onKafka: startFake(t, &plantedConsumer{env: env}, tt.spec)}
-		c.producer = c.newProducer()
-		tt.steps(c)
-	}, declared...)
-	if tt.fails != "" {
-		o.requireVerdict("not recovered", tt.fails)
-		return
-	}
-	o.requireVerdict("recovered", "")
-	assert.Contains(t, o.attrs["warnings"], tt.warns)
-	assert.Equal(t, tt.warns == "", o.attrs["warnings"] == "", o.attrs["warnings"])
-	assert.Contains(t, o.omissions().String(), tt.omits)
-	assert.Equal(t, tt.omits == "", len(o.omissions()) == 0, o.omissions())
-}
-
 // queue returns a function that stores a new message of Next, and reports its result.
 func (c compactedCase) queue() (store func()) {
 	value, done := c.orders.Next()
 	return func() { done(c.write(value, value)) }
 }
 
-func TestPassNamesWhatItsChecksHaveNotCovered(t *testing.T) {
+// short is the budget of a case that has to wait until it expires.
+const short = 5 * time.Second
+
+// plant starts a consumer whose bug is active from its first message on.
+func (c compactedCase) plant(b bug) {
+	c.bug = b
+	c.isArmed.Store(true)
+	c.consume()
+}
+
+func TestEachClientIsCheckedAfterTheLastFault(t *testing.T) {
 	t.Parallel()
-	runScripted(t, map[string]scriptedCase{
-		"a fault follows RequireHandled": {omits: "no RequireHandled follows the last fault", steps: func(c compactedCase) {
-			c.consume().orders.RequireHandled(budget)
-			c.env.Inject(ownFault())
-			c.orders.Append(1)
-			c.env.Within("the case waits for something else", budget, func(context.Context) error { return nil })
-		}},
-		"RequireHandled follows each fault": {steps: func(c compactedCase) {
+	// These steps have a short budget, because a check that the case has not called takes the longest one so far.
+	afterRequireHandled := func(b bug) func(compactedCase) {
+		return func(c compactedCase) {
+			c.bug = b
 			c.consume()
-			for range 2 {
-				c.env.Inject(ownFault())
-				c.orders.RequireHandled(budget)
-			}
-		}},
-		"a fault follows RequireStored": {omits: "no RequireStored follows the last fault", steps: func(c compactedCase) {
-			c.send(3, 0)
-			c.orders.RequireStored()
 			c.env.Inject(ownFault())
+			c.orders.RequireHandled(2 * short)
+			c.env.Inject(ownFault())
+			c.isArmed.Store(true)
+			c.orders.Append(5)
+			c.env.Within("the case waits for something else", 2*short, func(context.Context) error { return nil })
+		}
+	}
+	onlyRequireStored := func(b bug) func(compactedCase) {
+		return func(c compactedCase) {
+			c.plant(b)
+			c.env.Inject(ownFault())
+			c.send(5, 0)
+			c.env.Recovers("the consumer gets the messages", 2*short, poll.That("too few", func() bool { return c.sinceArmed.Load() >= 5 }))
+			c.orders.RequireStored()
+		}
+	}
+	afterRequireStored := func(dropped int) func(compactedCase) {
+		return func(c compactedCase) {
+			c.send(3, 0)
+			c.orders.RequireStored() // It appends message 4.
+			c.env.Inject(ownFault())
+			c.send(3, dropped)
 			c.env.Recovers("the producer sends again", budget, func(context.Context) error {
 				return c.orders.Send(func(value []byte) error { return c.write(value, value) })
 			})
-		}},
-		"only the producer is checked": {omits: "the case does not call RequireHandled", steps: func(c compactedCase) {
-			c.isArmed.Store(true)
-			c.bug = bugs["drop"]
-			c.consume()
-			c.env.Inject(ownFault())
-			c.send(5, 0)
-			c.awaitMessages(5)
-			c.orders.RequireStored()
-		}},
-		"an unchecked producer is correct": {steps: func(c compactedCase) {
+		}
+	}
+	onlyRequireHandled := func(dropped int) func(compactedCase) {
+		return func(c compactedCase) {
 			c.env.Strict()
 			c.consume()
 			c.env.Inject(ownFault())
-			c.send(3, 0)
+			c.send(3, dropped)
 			c.orders.RequireHandled(budget)
-		}},
-		"an unchecked producer reorders": {omits: "topic/order", steps: func(c compactedCase) {
-			c.consume()
-			c.env.Inject(ownFault())
-			first := c.queue()
-			c.queue()()
-			first()
-			c.orders.RequireHandled(budget)
-		}},
+		}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"a consumer works after RequireHandled":     {steps: afterRequireHandled(bugs["none"])},
+		"a consumer drops after RequireHandled":     {fails: "not handled", steps: afterRequireHandled(bugs["drop"])},
+		"a consumer works with only RequireStored":  {steps: onlyRequireStored(bugs["none"])},
+		"a consumer drops with only RequireStored":  {fails: "not handled: #1", steps: onlyRequireStored(bugs["drop"])},
+		"a producer works after RequireStored":      {steps: afterRequireStored(0)},
+		"a producer drops after RequireStored":      {fails: "not stored: #6", steps: afterRequireStored(6)},
+		"a producer works with only RequireHandled": {steps: onlyRequireHandled(0)},
+		"a producer drops with only RequireHandled": {fails: "not stored: #2", steps: onlyRequireHandled(2)},
+	})
+}
+
+// skipping returns the bug of a consumer that acknowledges its n-th message without handling it. Zero plants no bug.
+func skipping(skipped int) bug {
+	return bug{handle: func(c *plantedConsumer, n int, d delivery) {
+		if n != skipped {
+			c.orders.Handled(d.value)
+		}
+		d.acknowledge()
+	}}
+}
+
+func TestOnlyAFedConsumerMayBeginAtTheEnd(t *testing.T) {
+	t.Parallel()
+	atEnd := func(isFed bool, skipped int, limit time.Duration) func(compactedCase) {
+		return func(c compactedCase) {
+			c.orders.Append(3)
+			c.bug = skipping(skipped)
+			c.isArmed.Store(true)
+			c.consume(kgo.ConsumeStartOffset(kgo.NewOffset().AtEnd()))
+			if isFed {
+				c.orders.Feed()
+			}
+			c.orders.RequireHandled(limit)
+		}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"it is fed":                    {omits: "the consumer has begun after them", steps: atEnd(true, 0, budget)},
+		"it is fed, and skips another": {fails: "although later messages were handled", steps: atEnd(true, 3, short)},
+		"it is not fed":                {fails: "not handled: #1", steps: atEnd(false, 0, short)},
+	}, testenv.Case{NoFault: true})
+}
+
+func TestDeletingCommittedMessagesHidesNoLoss(t *testing.T) {
+	t.Parallel()
+	deleting := func(skipped int, isBeforeFault bool, limit time.Duration) func(compactedCase) {
+		return func(c compactedCase) {
+			c.bug = skipping(skipped)
+			c.isArmed.Store(isBeforeFault)
+			c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
+				c.receive(delivery{r.Value, func() {
+					if client.CommitRecords(c.env.Context(), r) == nil {
+						assert.NoError(c.t, c.fake.DeleteRecords(r.Topic, r.Partition, r.Offset+1))
+					}
+				}})
+			})
+			c.suffer(ownFault())
+			c.orders.RequireHandled(limit)
+		}
+	}
+	const gone = "the topic no longer has them (1 in all)"
+	runScripted(t, map[string]scriptedCase{
+		"it handles all":                {steps: deleting(0, false, budget)},
+		"it skips one before the fault": {fails: gone, steps: deleting(3, true, short)},
+		"it skips one after the fault":  {fails: gone, steps: deleting(3, false, short)},
 	})
 }
 
 func TestMessageWithoutAResultIsNotIgnored(t *testing.T) {
-	tier.Harness(t) // The warning takes 45 seconds.
+	tier.Harness(t) // A message gets 45 seconds for its result.
 	t.Parallel()
 	// overtake leaves the second message to finish, and stores later ones before and after a fault.
 	overtake := func(c compactedCase, fault testenv.Fault, finish func(value []byte, done func(error))) {
@@ -124,10 +160,10 @@ func TestMessageWithoutAResultIsNotIgnored(t *testing.T) {
 	}
 	drop := func([]byte, func(error)) {}
 	runScripted(t, map[string]scriptedCase{
-		"it is dropped": {warns: "later messages were acknowledged: #2", steps: func(c compactedCase) {
+		"it is dropped": {fails: "later messages were acknowledged: #2", steps: func(c compactedCase) {
 			overtake(c, c.kafka.ResetConnections(), drop)
 		}},
-		"the fault may have ended its producer": {omits: "1 message in topic/no-loss (the producer has", steps: func(c compactedCase) {
+		"the fault may have ended its producer": {omits: "1 message in producer/returns (a fault may", steps: func(c compactedCase) {
 			overtake(c, ownFault(), drop)
 		}},
 		"it fails late": {steps: func(c compactedCase) {
@@ -142,33 +178,6 @@ func TestMessageWithoutAResultIsNotIgnored(t *testing.T) {
 				assert.NoError(c.t, c.write(value, value))
 			})
 		}},
-	})
-}
-
-func TestPassCountsRepeatsThatOverwriteLaterMessages(t *testing.T) {
-	t.Parallel()
-	// repeat handles four messages, and then some of them again.
-	repeat := func(numbers ...int) func(compactedCase) {
-		return func(c compactedCase) {
-			c.bug = bugs["none"]
-			c.isArmed.Store(true)
-			c.consume()
-			c.env.Inject(ownFault())
-			c.orders.Append(4)
-			c.awaitMessages(4)
-			for _, n := range numbers {
-				c.orders.Handled([]byte(strconv.Itoa(n)))
-			}
-			c.orders.RequireHandled(budget)
-		}
-	}
-	ordered := numbered.Spec{Ordered: true, Repeats: true}
-	keyed := numbered.Spec{Ordered: true, Repeats: true, Keys: 2}
-	runScripted(t, map[string]scriptedCase{
-		"later messages are not repeated": {spec: ordered, omits: "2 messages in consumer/order (they were handled", steps: repeat(2, 3)},
-		"all later messages are repeated": {spec: ordered, steps: repeat(2, 3, 4)},
-		"all of their key are repeated":   {spec: keyed, steps: repeat(1, 3)},
-		"the Spec allows any repeat":      {spec: numbered.Spec{Repeats: true}, steps: repeat(2, 3)},
 	})
 }
 
@@ -196,9 +205,10 @@ func TestSecondReaderDoesNotTurnALossIntoACompaction(t *testing.T) {
 		c.orders.Append(1)
 		c.awaitMessages(before + 13)
 	}
+	const undecided = "the links cannot tell"
 	keys := numbered.Spec{Keys: 4}
 	runScripted(t, map[string]scriptedCase{
-		"it begins after the loss": {spec: keys, fails: "had not removed at least 3 of them", steps: func(c compactedCase) {
+		"it begins after the loss": {spec: keys, rejects: undecided, steps: func(c compactedCase) {
 			consume(c, "drop")
 			send(c)
 			c.fake.Compact()
@@ -206,7 +216,7 @@ func TestSecondReaderDoesNotTurnALossIntoACompaction(t *testing.T) {
 			audit(c)
 			c.orders.RequireHandled(5 * time.Second)
 		}},
-		"it begins before the loss": {spec: keys, omits: "skipped consumer/complete (the links cannot", steps: func(c compactedCase) {
+		"it begins before the loss": {spec: keys, rejects: undecided, steps: func(c compactedCase) {
 			audit(c)
 			consume(c, "drop")
 			c.env.Inject(ownFault())
@@ -214,7 +224,7 @@ func TestSecondReaderDoesNotTurnALossIntoACompaction(t *testing.T) {
 			c.fake.Compact()
 			c.orders.RequireHandled(budget)
 		}},
-		"the consumer is behind the cleaner": {spec: keys, omits: "in consumer/complete (compaction", steps: func(c compactedCase) {
+		"the consumer is behind the cleaner": {spec: keys, rejects: undecided, steps: func(c compactedCase) {
 			c.configure("cleanup.policy", "compact")
 			c.send(13, 0)
 			c.fake.Compact()

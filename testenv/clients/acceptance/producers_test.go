@@ -10,11 +10,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -91,66 +90,56 @@ func (tt loopCase) steps(c compactedCase) {
 	c.orders.RequireStored()
 }
 
-func TestBufferedMessagesDoNotShowThatAProducerHasResumed(t *testing.T) {
+// loopsThatEnd send no new message after the fault, although their client may deliver its buffer then. Where no send fails,
+// a pause shows that the loop is still at work when the fault begins.
+var loopsThatEnd = map[string]loopCase{
+	"it ends without an error":            {before: "pause send"},
+	"it sends only during the fault":      {before: "pause send", during: "buffer buffer", after: "flush"},
+	"its batch is acknowledged late":      {before: "pause send", during: "buffer buffer", late: "pause flush"},
+	"the end of its batch overflows":      {during: "buffer overflow overflow", after: "flush"},
+	"the start of its batch expires":      {during: "buffer buffer expire", after: "flush"},
+	"it ends one message after a failure": {during: "buffer expire buffer", after: "flush"},
+	"it ends, and is flushed late":        {during: "buffer overflow overflow", late: "pause flush"},
+	"it follows a warm-up":                {warmUps: 1, during: "buffer overflow", after: "flush"},
+	"its buffer fills after the fault":    {during: "buffer", after: "buffer overflow flush"},
+}
+
+func TestLoopPassesIfItResumesOrIsFinite(t *testing.T) {
 	t.Parallel()
-	const unproven = "skipped producer/resumes (a send has failed"
 	cases := map[string]scriptedCase{}
-	for name, tt := range map[string]struct {
-		loopCase
-		omits string
-	}{
-		"it sends only during the fault":      {loopCase{during: "buffer buffer", after: "flush"}, ""},
-		"its batch is acknowledged late":      {loopCase{during: "buffer buffer", late: "pause flush"}, ""},
-		"only a send before the fault fails":  {loopCase{before: "overflow", during: "buffer", after: "flush"}, ""},
-		"it resumes":                          {loopCase{during: "buffer overflow", after: "flush send"}, ""},
-		"it resumes after a back-off":         {loopCase{during: "buffer overflow", after: "flush", late: "pause send"}, ""},
-		"it resumes after a late flush":       {loopCase{during: "buffer overflow", late: "pause flush pause send"}, ""},
-		"it is closed after it has resumed":   {loopCase{during: "buffer", after: "flush send overflow"}, ""},
-		"the end of its batch overflows":      {loopCase{during: "buffer overflow overflow", after: "flush"}, unproven},
-		"the start of its batch expires":      {loopCase{during: "buffer buffer expire", after: "flush"}, unproven},
-		"it ends one message after a failure": {loopCase{during: "buffer expire buffer", after: "flush"}, unproven},
-		"it ends, and is flushed late":        {loopCase{during: "buffer overflow overflow", late: "pause flush"}, unproven},
+	for name, tt := range map[string]loopCase{
+		"it resumes":                        {during: "buffer overflow", after: "flush send"},
+		"it resumes after a pause":          {before: "pause send", late: "pause send"},
+		"it resumes after a back-off":       {during: "buffer overflow", after: "flush", late: "pause send"},
+		"it resumes after a late flush":     {during: "buffer overflow", late: "pause flush pause send"},
+		"it is closed after it has resumed": {during: "buffer", after: "flush send overflow"},
 	} {
-		cases[name] = scriptedCase{omits: tt.omits, steps: tt.steps}
+		cases[name] = scriptedCase{steps: tt.steps}
 	}
-	cases["its batch fails after a warm-up"] = scriptedCase{
-		warns: "fault/recovery-seen",
-		omits: "skipped producer/resumes (no message",
-		steps: loopCase{warmUps: 1, during: "overflow overflow"}.steps,
+	for name, tt := range loopsThatEnd {
+		// A case warns if its client does not use the broker after the fault.
+		warns := seq.When(tt.after+tt.late == "", "fault/recovery-seen")
+		cases[name] = scriptedCase{spec: numbered.Spec{Finite: true}, warns: warns, steps: tt.steps}
 	}
-	cases["only the consumer is checked"] = scriptedCase{omits: "skipped producer/resumes", steps: func(c compactedCase) {
-		c.consume()
-		loop := scriptedLoop{compactedCase: c}
-		c.env.Inject(ownFault())
-		loop.play("buffer overflow flush")
-		c.orders.RequireHandled(budget)
-	}}
 	runScripted(t, cases)
 }
 
-func TestLoopThatEndsAtItsFirstFailureDoesNotPass(t *testing.T) {
+func TestLoopThatEndsFails(t *testing.T) {
 	tier.Harness(t) // The loop gets 45 seconds to send again.
 	t.Parallel()
-	var all sync.WaitGroup
-	for name, tt := range map[string]loopCase{
-		"its buffer is empty":              {during: "overflow"},
-		"its buffer is flushed":            {during: "buffer buffer overflow", after: "flush"},
-		"it follows a warm-up":             {warmUps: 1, during: "buffer overflow", after: "flush"},
-		"its buffer is flushed late":       {during: "buffer buffer overflow", late: "pause flush"},
-		"its buffer fills after the fault": {during: "buffer", after: "buffer overflow flush"},
-	} {
-		all.Go(func() {
-			t.Run(name, func(t *testing.T) {
-				o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
-					c := compactedCase{onKafka: startFake(t, &plantedConsumer{env: env}, numbered.Spec{})}
-					c.producer = c.newProducer()
-					tt.steps(c)
-				})
-				o.requireVerdict("environment", "has sent nothing since it failed with: the buffer is full")
-			})
-		})
+	const ended = "the producer's loop has sent no new message since the fault"
+	cases := map[string]scriptedCase{}
+	for name, tt := range loopsThatEnd {
+		cases[name] = scriptedCase{fails: ended, advises: "set Finite", steps: tt.steps}
 	}
-	all.Wait()
+	cases["only the consumer is checked"] = scriptedCase{fails: ended, steps: func(c compactedCase) {
+		c.consume()
+		loop := scriptedLoop{compactedCase: c}
+		loop.play("send send send pause send")
+		c.env.Inject(ownFault())
+		c.orders.RequireHandled(budget)
+	}}
+	runScripted(t, cases)
 }
 
 func TestSendsThatDoNotOverlapAreStoredInOrder(t *testing.T) {

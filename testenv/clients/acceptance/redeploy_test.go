@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // deployment is a consumer whose handler writes to a database.
@@ -62,11 +64,10 @@ func (d *deployment) outage()   { d.env.Inject(d.db.Down().For(200 * time.Millis
 func (d *deployment) redeploy() { d.env.Inject(d.service.Redeploy()) }
 func (d *deployment) check()    { d.orders.RequireHandled(budget) }
 
-func (d *deployment) checkBriefly() { d.orders.RequireHandled(5 * time.Second) }
-
-func (d *deployment) checkProducer() {
-	d.send(1, 0)
-	d.orders.RequireStored()
+// shortenBudget makes the checks that the case does not call itself wait for less than their default.
+func (d *deployment) shortenBudget() {
+	d.env.Inject(ownFault())
+	d.orders.RequireHandled(2 * short)
 }
 
 func (d *deployment) slowLinks() { d.env.Inject(d.kafka.Latency(10 * time.Millisecond).Lasting()) }
@@ -77,7 +78,7 @@ func (d *deployment) redeployDuringOutage() {
 	outage.Heal()
 }
 
-func TestRedeployDoesNotSilentlyRepairAnEarlierFault(t *testing.T) {
+func TestRedeployHidesNoStallOfAnEarlierFault(t *testing.T) {
 	t.Parallel()
 	inOrder := func(givesUp bool, steps ...func(*deployment)) func(compactedCase) {
 		return func(c compactedCase) {
@@ -90,20 +91,129 @@ func TestRedeployDoesNotSilentlyRepairAnEarlierFault(t *testing.T) {
 	}
 	outage := (*deployment).outage
 	redeploy := (*deployment).redeploy
-	check := (*deployment).check
-	checkProducer := (*deployment).checkProducer
-	const hidden = `redeployed before RequireHandled had seen it recover from "the database is down"`
 	runScripted(t, map[string]scriptedCase{
-		"a stall, then a redeployment":         {omits: hidden, steps: inOrder(true, outage, redeploy)},
-		"a check precedes both":                {omits: hidden, steps: inOrder(true, check, outage, redeploy)},
-		"a check follows an earlier outage":    {omits: hidden, steps: inOrder(false, outage, check, outage, redeploy)},
-		"a lasting fault":                      {omits: "redeployed before", steps: inOrder(false, (*deployment).slowLinks, redeploy)},
-		"a check between them finds a stall":   {fails: "not handled", steps: inOrder(true, outage, (*deployment).checkBriefly, redeploy)},
-		"a check between them passes":          {steps: inOrder(false, outage, check, redeploy)},
+		"the service stalls":                   {fails: "not handled", steps: inOrder(true, (*deployment).shortenBudget, outage, redeploy)},
+		"the service recovers":                 {steps: inOrder(false, outage, redeploy)},
+		"a lasting fault":                      {steps: inOrder(false, (*deployment).slowLinks, redeploy)},
 		"the redeployment comes first":         {steps: inOrder(false, redeploy, outage)},
-		"the producer is checked too late":     {omits: "producer/resumes", steps: inOrder(false, outage, check, redeploy, checkProducer)},
-		"the producer is checked in time":      {steps: inOrder(false, outage, checkProducer, check, redeploy, checkProducer)},
 		"two redeployments":                    {steps: inOrder(false, redeploy, redeploy)},
 		"the outage outlasts the redeployment": {steps: inOrder(false, (*deployment).redeployDuringOutage)},
+	})
+}
+
+// instance is one run of a service whose handler takes no time.
+type instance struct {
+	orders *numbered.Topic
+	client *kgo.Client
+}
+
+// redeployed returns the steps of a case that redeploys a service once.
+func redeployed(limit time.Duration, run func(context.Context, instance)) func(compactedCase) {
+	return func(c compactedCase) {
+		service := c.env.RunService(func(ctx context.Context) error {
+			client, err := newClient(c.t, c.kafka, kgo.ConsumerGroup(c.orders.Group), kgo.ConsumeTopics(c.orders.Name),
+				kgo.DisableAutoCommit(), kgo.FetchMaxWait(moment))
+			if err != nil {
+				return err
+			}
+			// The function returns at the cancellation, however long a busy machine takes to leave the group.
+			defer c.env.Go(func(context.Context) { client.Close() })
+			run(ctx, instance{c.orders, client})
+			return nil
+		})
+		c.orders.Feed()
+		c.env.Inject(service.Redeploy())
+		c.orders.RequireHandled(limit)
+	}
+}
+
+// commit ignores errors, because the next commit covers the records too.
+func (i instance) commit(ctx context.Context, records ...*kgo.Record) {
+	_ = i.client.CommitRecords(context.WithoutCancel(ctx), records...)
+}
+
+// each passes the records of each poll to the handler until the instance is stopped, and calls before and after around that.
+func (i instance) each(ctx context.Context, before, after func(context.Context, ...*kgo.Record)) {
+	for ctx.Err() == nil {
+		records := i.client.PollFetches(ctx).Records()
+		before(ctx, records...)
+		for _, r := range records {
+			if ctx.Err() != nil {
+				return
+			}
+			i.orders.Handled(r.Value)
+		}
+		after(ctx, records...)
+	}
+}
+
+func doNothing(context.Context, ...*kgo.Record) {}
+
+// enqueue passes the records to a worker until the instance is stopped, and returns a function that waits for that worker.
+func (i instance) enqueue(ctx context.Context, commits bool, work func(*kgo.Record)) (wait func()) {
+	queue := make(chan *kgo.Record, 1000)
+	defer close(queue)
+	var worker sync.WaitGroup
+	worker.Go(func() {
+		for r := range queue {
+			work(r)
+		}
+	})
+	for ctx.Err() == nil {
+		records := i.client.PollFetches(ctx).Records()
+		if commits {
+			i.commit(ctx, records...)
+		}
+		for _, r := range records {
+			queue <- r
+		}
+	}
+	return worker.Wait
+}
+
+func (i instance) handle(r *kgo.Record) { i.orders.Handled(r.Value) }
+
+func TestRedeployStopsTheServiceAtWork(t *testing.T) {
+	t.Parallel()
+	const lost = "not handled"
+	runScripted(t, map[string]scriptedCase{
+		"it commits first": {fails: lost, steps: redeployed(short, func(ctx context.Context, i instance) { i.each(ctx, i.commit, doNothing) })},
+		"it commits last":  {steps: redeployed(budget, func(ctx context.Context, i instance) { i.each(ctx, doNothing, i.commit) })},
+		"it drops its queue": {fails: lost, steps: redeployed(short, func(ctx context.Context, i instance) {
+			i.enqueue(ctx, true, func(r *kgo.Record) {
+				if ctx.Err() == nil {
+					i.handle(r)
+				}
+			})()
+		})},
+		"it drains its queue": {steps: redeployed(budget, func(ctx context.Context, i instance) { i.enqueue(ctx, true, i.handle)() })},
+		"committed work outlives it": {
+			fails: "only after its function had returned",
+			steps: redeployed(short, func(ctx context.Context, i instance) { i.enqueue(ctx, true, i.handle) }),
+		},
+		"uncommitted work outlives it": {steps: redeployed(budget, func(ctx context.Context, i instance) {
+			i.enqueue(ctx, false, func(r *kgo.Record) {
+				i.handle(r)
+				if ctx.Err() == nil {
+					i.commit(ctx, r)
+				}
+			})
+		})},
+	})
+}
+
+func TestCommitsAtCloseAreRequiredOnceDeclared(t *testing.T) {
+	t.Parallel()
+	atClose := func(ctx context.Context, i instance) {
+		var handled []*kgo.Record
+		i.each(ctx, doNothing, func(_ context.Context, records ...*kgo.Record) { handled = append(handled, records...) })
+		i.commit(ctx, handled...)
+	}
+	never := func(ctx context.Context, i instance) { i.each(ctx, doNothing, doNothing) }
+	declared := numbered.Spec{CommitsAtClose: true}
+	runScripted(t, map[string]scriptedCase{
+		"it commits at its close": {spec: declared, steps: redeployed(budget, atClose)},
+		"it never commits":        {spec: declared, fails: "when the service had stopped", steps: redeployed(budget, never)},
+		"it is not declared":      {fails: uncommitted, advises: "set CommitsAtClose", steps: redeployed(2*short, atClose)},
 	})
 }

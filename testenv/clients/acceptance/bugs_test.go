@@ -135,12 +135,13 @@ func ownFault() testenv.Fault {
 	return testenv.Fault{Name: "the cache is flushed", Apply: succeed, Bites: succeed, Met: succeed}
 }
 
-// setting is a circumstance for which the checks have an excuse.
+// setting is a circumstance that may hide a bug from the checks.
 type setting struct {
 	// run creates the topic, starts the consumer, and lets it suffer.
 	run func(t *testing.T, c *plantedConsumer)
-	// hides lists the bugs that may pass, if the result names their check. All others have to fail.
-	hides []string
+	// hides lists the bugs that may pass if the result names their check, and undecided those that may end the case without a
+	// verdict. All others have to fail.
+	hides, undecided []string
 }
 
 func (o *outcome) omissions() (all evidence.Omissions) {
@@ -159,7 +160,7 @@ func (o *outcome) hasFailed(check string) bool {
 }
 
 // maxCells limits the concurrent cases of a table. With all of them at once, a busy machine takes more than a second to read a
-// group's position, and the harness then skips the checks that need it.
+// group's position.
 const maxCells = 12
 
 // cross runs each bug with each setting. The cases mostly wait, so they run concurrently.
@@ -179,6 +180,10 @@ func cross(t *testing.T, client any, c testenv.Case, settings map[string]setting
 							s.run(t, consumer)
 							consumer.orders.RequireHandled(b.budget)
 						}, c)
+						if slices.Contains(s.undecided, name) && o.attrs["verdict"] == "environment" {
+							o.requireVerdict("environment", "the links cannot tell")
+							return
+						}
 						judgeCell(t, o, b, slices.Contains(s.hides, name))
 					})
 				})
@@ -247,11 +252,11 @@ func (f onKafka) consume(options ...kgo.Opt) onKafka {
 	return f
 }
 
-func TestEachBugFailsOrIsNamedByThePassOnKafka(t *testing.T) {
+func TestEachBugIsNoticedOnKafka(t *testing.T) {
 	t.Parallel()
 	keys := numbered.Spec{Keys: 4}
 	cross(t, kgo.NewClient, testenv.Case{}, map[string]setting{
-		"no excuse": {run: func(t *testing.T, c *plantedConsumer) {
+		"an ordinary topic": {run: func(t *testing.T, c *plantedConsumer) {
 			c.suffer(startFake(t, c, numbered.Spec{}).consume().kafka.ResetConnections())
 		}},
 		"a fault of the case's own": {run: func(t *testing.T, c *plantedConsumer) {
@@ -263,7 +268,7 @@ func TestEachBugFailsOrIsNamedByThePassOnKafka(t *testing.T) {
 			c.orders.Append(keys.Keys + 1)
 			f.fake.Compact()
 		}},
-		"compaction and a second group": {hides: []string{"drop"}, run: func(t *testing.T, c *plantedConsumer) {
+		"compaction and a second group": {undecided: []string{"drop"}, run: func(t *testing.T, c *plantedConsumer) {
 			f := startFake(t, c, keys).configure("cleanup.policy", "compact").consume()
 			f.join("auditors", func(*kgo.Client, *kgo.Record) {})
 			c.suffer(f.kafka.ResetConnections())
@@ -296,7 +301,7 @@ func TestEachBugFailsOrIsNamedByThePassOnKafka(t *testing.T) {
 	})
 }
 
-func TestEachBugFailsOrIsNamedByThePassOnRealKafka(t *testing.T) {
+func TestEachBugIsNoticedOnRealKafka(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	cross(t, kgo.NewClient, testenv.Case{Concurrent: true}, map[string]setting{
@@ -359,7 +364,7 @@ func (p onPulsar) compact() {
 	})
 }
 
-func TestEachBugFailsOrIsNamedByThePassOnPulsar(t *testing.T) {
+func TestEachBugIsNoticedOnPulsar(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	shared := pulsar.ConsumerOptions{Type: pulsar.Shared}
@@ -414,8 +419,9 @@ func TestRequireHandledWatchesAsLongAsTheSpecSays(t *testing.T) {
 func TestContradictorySpecIsRejected(t *testing.T) {
 	t.Parallel()
 	for says, spec := range map[string]numbered.Spec{
-		"Spec.Ordered and Spec.AnyOrder": {Ordered: true, AnyOrder: true},
-		"Spec.WatchFor is -1s":           {WatchFor: -time.Second},
+		"Spec.Ordered and Spec.AnyOrder":          {Ordered: true, AnyOrder: true},
+		"Spec.OwnOffsets and Spec.CommitsAtClose": {OwnOffsets: true, CommitsAtClose: true},
+		"Spec.WatchFor is -1s":                    {WatchFor: -time.Second},
 	} {
 		o := runCase(t, kgo.NewClient, func(env *testenv.Env) { startFake(t, &plantedConsumer{env: env}, spec) })
 		o.requireVerdict("environment", says)

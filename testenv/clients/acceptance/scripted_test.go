@@ -1,0 +1,81 @@
+package acceptance
+
+import (
+	"bytes"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// scriptedCase is a case on the in-memory broker. It passes unless fails or rejects is set.
+type scriptedCase struct {
+	spec numbered.Spec
+	// fails and rejects are parts of the reason for the verdicts "not recovered" and "environment".
+	fails, rejects string
+	// advises is a part of the log.
+	advises string
+	// warns and omits are parts of the warnings and the omissions of a pass. If one is empty, the case has none.
+	warns, omits string
+	steps        func(compactedCase)
+}
+
+// runScripted runs the cases concurrently, because they mostly wait.
+func runScripted(t *testing.T, cases map[string]scriptedCase, declared ...testenv.Case) {
+	var all sync.WaitGroup
+	for name, tt := range cases {
+		all.Go(func() { t.Run(name, func(t *testing.T) { tt.run(t, declared...) }) })
+	}
+	all.Wait()
+}
+
+func (tt scriptedCase) run(t *testing.T, declared ...testenv.Case) {
+	var recorded *history.History
+	o := runCase(t, kgo.NewClient, func(env *testenv.Env) {
+		c := compactedCase{onKafka: startFake(t, &plantedConsumer{env: env}, tt.spec)}
+		recorded = c.history()
+		c.producer = c.newProducer()
+		tt.steps(c)
+	}, declared...)
+	assert.Contains(t, o.text.String(), tt.advises)
+	switch {
+	case tt.rejects != "":
+		o.requireVerdict("environment", tt.rejects)
+	case tt.fails != "":
+		o.requireVerdict("not recovered", tt.fails)
+		requireSameJudgments(t, recorded, !o.hasFailed(check.ProducerResumes.ID)) // That check is a wait.
+	default:
+		o.requireVerdict("recovered", "")
+		assert.Contains(t, o.attrs["warnings"], tt.warns)
+		assert.Equal(t, tt.warns == "", o.attrs["warnings"] == "", o.attrs["warnings"])
+		assert.Contains(t, o.omissions().String(), tt.omits)
+		assert.Equal(t, tt.omits == "", len(o.omissions()) == 0, o.omissions())
+		requireSameJudgments(t, recorded, false)
+	}
+}
+
+func (c compactedCase) history() *history.History { return hooks.Of(c.env).Record.History() }
+
+// requireSameJudgments checks that the rules give the case's results again once its history has been saved and loaded.
+func requireSameJudgments(t *testing.T, recorded *history.History, violatesRule bool) {
+	var saved bytes.Buffer
+	require.NoError(t, recorded.Save(&saved))
+	loaded, err := history.Load(&saved)
+	require.NoError(t, err)
+	all, err := check.Rejudge(loaded)
+	require.NoError(t, err)
+	for _, j := range all {
+		assert.False(t, j.Changed(), "the saved history changes the result of %s", j.Recorded.Name)
+	}
+	isViolated := func(j check.Judgment) bool { return j.Again != nil && len(j.Again.Violations) > 0 }
+	assert.Equal(t, violatesRule, slices.ContainsFunc(all, isViolated), "whether the saved history violates a rule")
+}
