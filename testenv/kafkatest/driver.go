@@ -49,7 +49,8 @@ func (f *fixture) newDriver(uses conformance.Feature) *driver {
 	}
 	d := &driver{fixture: f, consumerSeed: 1, reference: store.KafkaClient(f.env, f.kafka)}
 	d.takeNames()
-	d.topicStore = store.Kafka{Client: d.reference, Topic: d.topic, Group: d.group, Form: f.client.form()}
+	encoding := store.Encoding{Form: f.client.form(), Keys: f.client.Key}
+	d.topicStore = store.Kafka{Broker: f.kafka, Client: d.reference, Topic: d.topic, Group: d.group, Encoding: encoding}
 	return d
 }
 
@@ -85,12 +86,8 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 
 // records returns values as the client under test would store them.
 func (d *driver) records(values []string) []reference.Record {
-	records := make([]reference.Record, len(values))
-	for i, v := range values {
-		records[i].Value = d.client.form().Stored(v)
-		if d.client.Key != nil {
-			records[i].Key = []byte(d.client.Key(v))
-		}
+	records := d.Records(values)
+	for i := range records {
 		if d.backdated.Load() {
 			records[i].Age = time.Hour
 		}
@@ -99,7 +96,8 @@ func (d *driver) records(values []string) []reference.Record {
 }
 
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	return d.AppendRecords(ctx, partition, d.records(values))
+	_, err := d.AppendRecords(ctx, partition, d.records(values))
+	return err
 }
 
 // requireAcks ends a claim about produce responses as not run if the running producer has received none.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
@@ -134,7 +136,9 @@ func (e *episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 }
 
 func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
-	t := &episodeTopic{episodeCluster: e, name: e.env.UniqueName("episodes")}
+	t := &episodeTopic{episodeCluster: e}
+	t.topicStore = store.Kafka{Broker: e.kafka, Client: e.reference, Topic: e.env.UniqueName("episodes"), Batch: math.MaxInt}
+	t.Form = e.client.form()
 	t.initial = 3
 	if use.Kind == schedule.Consumer {
 		if err := e.createShared(); err != nil {
@@ -153,62 +157,38 @@ func (e *episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore
 		}
 		replicas = append(replicas, on)
 	}
-	return t, e.kafka.CreateTopicOn(ctx, t.name, replicas...)
+	return t, e.kafka.CreateTopicOn(ctx, t.Topic, replicas...)
 }
 
 func otherBroker(id int) int { return 1 + id%episodeBrokers }
 
 type episodeTopic struct {
 	*episodeCluster
-	name       string
+	topicStore
 	initial    int
 	partitions atomic.Int32
-	tails      []reference.Tail
 	changing   sync.Mutex
 	moves      singleflight.Group
 }
 
-func (t *episodeTopic) Name() string { return t.name }
+func (t *episodeTopic) Name() string { return t.Topic }
 
 func (t *episodeTopic) Partitions() int { return int(t.partitions.Load()) }
 
 func (t *episodeTopic) AddGroup(context.Context, string) error { return nil }
 
-func (t *episodeTopic) Delete(ctx context.Context) error { return t.kafka.DeleteTopic(ctx, t.name) }
+func (t *episodeTopic) Delete(ctx context.Context) error { return t.kafka.DeleteTopic(ctx, t.Topic) }
 
-func (t *episodeTopic) Append(ctx context.Context, partition int, values []string) error {
-	records := make([]reference.Record, len(values))
-	for i, v := range values {
-		records[i].Value = t.client.form().Stored(v)
-	}
-	_, err := t.reference.Append(ctx, t.name, partition, records)
-	return err
-}
-
-func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) {
-	all := make([][]explore.Record, t.Partitions())
-	for p := range all {
-		if p == len(t.tails) {
-			t.tails = append(t.tails, reference.Tail{})
-		}
-		collect := func(r reference.Record) {
-			all[p] = append(all[p], explore.Record{Offset: r.Offset, Value: t.client.form().Value(r.Value)})
-		}
-		if err := t.reference.Follow(ctx, t.name, p, &t.tails[p], collect); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-func (t *episodeTopic) Committed(ctx context.Context, group string) ([]int64, error) {
-	return t.reference.Committed(ctx, group, t.name, t.Partitions())
+func (t *episodeTopic) CommittedBy(ctx context.Context, group string) ([]int64, error) {
+	s := t.topicStore
+	s.Group = group
+	return s.Committed(ctx, t.Partitions())
 }
 
 func (t *episodeTopic) grow(ctx context.Context) error {
 	t.changing.Lock()
 	defer t.changing.Unlock()
-	err := t.reference.Grow(ctx, t.name, t.Partitions()+1)
+	err := t.reference.Grow(ctx, t.Topic, t.Partitions()+1)
 	if err == nil {
 		t.partitions.Add(1)
 	}
@@ -231,13 +211,13 @@ func (t *episodeTopic) move(ctx context.Context) error {
 }
 
 func (t *episodeTopic) elect(ctx context.Context, partition int) error {
-	from, err := t.kafka.Leader(ctx, t.name, partition)
+	from, err := t.kafka.Leader(ctx, t.Topic, partition)
 	if err != nil {
 		return err
 	}
-	if err := t.reference.Reassign(ctx, t.name, partition, []int{otherBroker(from), from}); err != nil {
+	if err := t.reference.Reassign(ctx, t.Topic, partition, []int{otherBroker(from), from}); err != nil {
 		return err
 	}
 	// If the broker that named the leader was lagging, no election is needed, and Elect returns an error too.
-	return t.reference.Elect(ctx, t.name, int32(partition))
+	return t.reference.Elect(ctx, t.Topic, int32(partition))
 }

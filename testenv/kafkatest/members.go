@@ -15,10 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
-func (d *driver) Members(ctx context.Context) (int, error) {
-	return d.kafka.Members(ctx, d.group)
-}
-
 func (d *driver) Evict(ctx context.Context) error { return d.kafka.EvictMembers(d.group).Apply(ctx) }
 
 // classicGroup ends the claim as not run unless the running consumer has joined with the classic protocol.
@@ -33,8 +29,8 @@ func (d *driver) requireClassicGroup() {
 // keepEmpty evicts all members, as after their session timeout, and holds their requests to join again.
 func (d *driver) keepEmpty() testenv.Fault {
 	eviction := testenv.Fault{Name: "the member is evicted", Apply: d.Evict, Bites: func(ctx context.Context) error {
-		n, err := d.Members(ctx)
-		if err == nil && n > 0 {
+		members, err := d.Members(ctx)
+		if err == nil && len(members) > 0 {
 			err = errors.Join(errors.New("the group has a member"), d.Evict(ctx))
 		}
 		return err

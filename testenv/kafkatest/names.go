@@ -82,7 +82,7 @@ func (d *driver) WrongTopic() error {
 }
 
 func (d *driver) WrongGroup(ctx context.Context) error {
-	if members, err := d.Members(ctx); err != nil || members > 0 {
+	if members, err := d.Members(ctx); err != nil || len(members) > 0 {
 		return err
 	}
 	names, err := d.reference.Groups(ctx)

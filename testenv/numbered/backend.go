@@ -12,12 +12,12 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // brokerKind says which broker has a topic.
@@ -29,34 +29,13 @@ const (
 	onRocketMQ
 )
 
-// backend gives access to a topic, and describes its broker's guarantees.
+// backend is a [store.Topic], with what only a numbered topic needs to know about it.
 type backend struct {
 	kind  brokerKind
-	store interface {
-		workload.Store
-		Scan(ctx context.Context, partition int, last string, read func(store.Record)) error
-		Committed(ctx context.Context, partitions int) ([]int64, error)
-	}
+	store store.Topic
+	// promises are those at the creation of the topic.
+	promises   store.Promises
 	partitions int
-	// anyOrder says that the broker promises no order.
-	anyOrder bool
-	// deduplicates says that the broker deduplicates an idempotent producer's retries by default.
-	deduplicates bool
-	// keepsCommits says that commits survive a fault of the broker's processes.
-	keepsCommits bool
-	// hidesDelivered reports whether the broker hides a delivered message, and delivers it again after a time unless it
-	// is acknowledged. The group's position then does not follow the acknowledgements.
-	hidesDelivered func() bool
-	// withholds describes how the broker is withholding messages from a consumer that asks for them, or returns "". It is
-	// nil on RocketMQ.
-	withholds func(context.Context) (string, error)
-	// members returns how many of the case's consumers are in the group, or zero after an error. It is nil except on
-	// Kafka.
-	members func(context.Context) int
-	// retention returns the settings by which messages leave the topic, as far as the broker reports them.
-	retention func(context.Context) map[string]string
-	// failsOver says that another node can take over the writes to a partition.
-	failsOver bool
 	// hasReplicas says that a Kafka cluster has several brokers.
 	hasReplicas bool
 	// queues is the number of partitions on each RocketMQ master, and otherwise zero.
@@ -79,34 +58,54 @@ func (b backend) partitionOf(m tally.Move) (partition int, isKnown bool) {
 	return 0, false
 }
 
-func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
+func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys func(string) string) (b backend, err error) {
 	if _, is := broker.(*testenv.RocketMQ); spec.FIFO && !is {
-		return backend{}, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
+		return b, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
 	}
-	switch b := broker.(type) {
+	s := store.Spec{Name: spec.Name, Group: spec.Group, Partitions: spec.Partitions, FIFO: spec.FIFO}
+	s.Encoding = store.Encoding{Form: form, Headers: sortedHeaders(spec.Headers)}
+	if spec.Keys > 0 {
+		s.Keys = keys
+	}
+	b.partitions = max(1, spec.Partitions)
+	switch broker := broker.(type) {
 	case *testenv.Kafka:
-		return createOnKafka(env, b, spec, form, keys)
+		if spec.Headers != nil && broker.Before(0, 11) {
+			return b, fmt.Errorf("Spec.Headers needs Kafka 0.11 or later, and the broker is %s", broker.Version())
+		}
+		b.kind = onKafka
+		b.kafka, err = CreateKafka(env, broker, s)
+		b.store = b.kafka
+		b.hasReplicas = len(broker.IDs()) > 1
 	case *testenv.Pulsar:
-		return createOnPulsar(env, b, spec, form, keys)
+		b.kind = onPulsar
+		b.pulsar, err = CreatePulsar(env, broker, s)
+		b.store = b.pulsar
+	case *testenv.RocketMQ:
+		b.kind = onRocketMQ
+		b.queues = b.partitions
+		b.store, b.partitions, err = CreateRocketMQ(env, broker, s)
 	}
-	return createOnRocketMQ(env, broker.(*testenv.RocketMQ), spec, form, keys)
+	b.promises = b.store.Promises()
+	return b, err
 }
 
-func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
-	if spec.Headers != nil && k.Before(0, 11) {
-		return backend{}, fmt.Errorf("Spec.Headers needs Kafka 0.11 or later, and the broker is %s", k.Version())
+// sortedHeaders returns a function that lists the headers of [Spec.Headers] in the order of their names.
+func sortedHeaders(headers func(number string) map[string]string) func(number string) [][2]string {
+	if headers == nil {
+		return nil
 	}
-	b := backend{kind: onKafka, partitions: max(1, spec.Partitions), deduplicates: !k.Before(0, 11), keepsCommits: true, failsOver: true}
-	client := store.KafkaClient(env, k)
-	s := kafkaStore{Kafka: store.Kafka{Client: client, Topic: spec.Name, Group: spec.Group, Form: form, Keys: keys, Headers: spec.Headers}}
-	b.store = s
-	b.hidesDelivered = func() bool { return false }
-	b.kafka = s.Kafka
-	b.hasReplicas = len(k.IDs()) > 1
+	return func(number string) [][2]string {
+		all := headers(number)
+		return seq.Map(slices.Sorted(maps.Keys(all)), func(name string) [2]string { return [2]string{name, all[name]} })
+	}
+}
+
+// CreateKafka creates a topic. If the broker has share groups, the group may be one.
+func CreateKafka(env *testenv.Env, k *testenv.Kafka, spec store.Spec) (store.Kafka, error) {
+	s := store.Kafka{Broker: k, Client: store.KafkaClient(env, k), Topic: spec.Name, Group: spec.Group, Encoding: spec.Encoding}
 	if !k.Before(4, 1) {
-		s.kind = new(atomic.Value)
-		b.store = s
-		b.hidesDelivered = s.isShared
+		s.GroupType = new(atomic.Value)
 		if !hooks.OfBroker(k).IsAttached() {
 			// Only a share group needs this setting. A broker that rejects it has no share groups, so the error is
 			// ignored.
@@ -115,49 +114,19 @@ func createOnKafka(env *testenv.Env, k *testenv.Kafka, spec Spec, form clientcal
 			}
 		}
 	}
-	b.withholds = func(ctx context.Context) (string, error) {
-		g, err := client.Describe(ctx, spec.Group)
-		isSubscribed := slices.Contains(g.Topics, spec.Name) && g.Clients > 0
-		if g.ServerSide && isSubscribed && g.Owned == 0 {
-			return "the consumer is a member of its group, and the broker has assigned it no partition", nil
-		}
-		return "", err
-	}
-	b.members = func(ctx context.Context) int {
-		g, _ := client.Describe(ctx, spec.Group)
-		return g.Clients
-	}
-	b.retention = func(ctx context.Context) map[string]string { return retentionOnKafka(ctx, k, spec.Name) }
 	if hooks.OfBroker(k).IsAttached() {
-		if err := tryReference(env, k, s.Kafka, spec.Keys > 0); err != nil {
-			return b, fmt.Errorf("the attached broker rejects the harness's own client: %w", err)
+		if err := tryReference(env, k, s); err != nil {
+			return s, fmt.Errorf("the attached broker rejects the harness's own client: %w", err)
 		}
 	}
-	return b, k.CreateTopic(env.Context(), spec.Name, b.partitions)
-}
-
-// retentionOnKafka returns the settings by which records leave a topic, or nil if no broker reports them.
-func retentionOnKafka(ctx context.Context, k *testenv.Kafka, topic string) map[string]string {
-	for _, address := range k.AdminAddresses() {
-		if config, err := kafka.DescribeTopicConfigs(ctx, address, k.Version(), topic); err == nil {
-			deletes := strings.Contains(config["cleanup.policy"], "delete")
-			maps.DeleteFunc(config, func(name, _ string) bool {
-				isLimit := name == "retention.ms" || name == "retention.bytes"
-				isRelevant := name == "cleanup.policy" || deletes && isLimit
-				return !isRelevant
-			})
-			return config
-		}
-	}
-	return nil
+	return s, k.CreateTopic(env.Context(), spec.Name, max(1, spec.Partitions))
 }
 
 // tryReference tests the reference client with two appends to a temporary topic, because a case might otherwise first use
 // that client after its fault.
-func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka, withKeys bool) error {
+func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka) error {
 	s.Topic = env.UniqueName(s.Topic + "-trial")
-	s.Keys = nil
-	if withKeys { // A broker that compacts its topics rejects records without keys.
+	if s.Keys != nil { // A broker that compacts its topics rejects records without keys.
 		s.Keys = func(number string) string { return number }
 	}
 	if k.CreateTopic(env.Context(), s.Topic, 1) != nil {
@@ -172,32 +141,11 @@ func tryReference(env *testenv.Env, k *testenv.Kafka, s store.Kafka, withKeys bo
 	return s.Append(ctx, 0, []string{"2"})
 }
 
-// kafkaStore also reads the position of a share group.
-type kafkaStore struct {
-	store.Kafka
-	// kind caches the group's protocol type once the group has had a member. It is nil if the broker has no share
-	// groups.
-	kind *atomic.Value
-}
-
-func (s kafkaStore) isShared() bool { return s.kind.Load() == "share" }
-
-func (s kafkaStore) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	if s.kind != nil && s.kind.Load() == nil {
-		if kind, _ := s.Client.ProtocolType(ctx, s.Group); kind != "" { // After an error, the next call retries.
-			s.kind.Store(kind)
-		}
-	}
-	if s.kind != nil && s.isShared() {
-		return s.Client.ShareStarts(ctx, s.Group, s.Topic, partitions)
-	}
-	return s.Kafka.Committed(ctx, partitions)
-}
-
 // keeper is a subscription that acknowledges nothing, so that the broker keeps all messages for the checks.
 const keeper = "brokerfault-keeper"
 
-func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
+// CreatePulsar creates a topic that keeps all its messages. It does not create the subscription.
+func CreatePulsar(env *testenv.Env, p *testenv.Pulsar, spec store.Spec) (store.Pulsar, error) {
 	topic := spec.Name
 	if !strings.Contains(topic, "/") {
 		topic = "public/default/" + topic
@@ -207,56 +155,41 @@ func createOnPulsar(env *testenv.Env, p *testenv.Pulsar, spec Spec, form clientc
 	}
 	s := store.Pulsar{
 		Broker: p, Client: store.PulsarClient(env, p), Topic: topic, Subscription: spec.Group,
-		Partitioned: spec.Partitions > 0, Form: form, Keys: keys, Headers: spec.Headers,
+		Partitioned: spec.Partitions > 0, Encoding: spec.Encoding,
 	}
-	b := backend{kind: onPulsar, store: s, pulsar: s, partitions: max(1, spec.Partitions), retention: s.Retention, failsOver: true}
-	b.hidesDelivered = func() bool { return false }
-	b.withholds = func(ctx context.Context) (string, error) { return s.Withholds(ctx, b.partitions) }
 	if s.Partitioned {
 		if err := p.CreatePartitionedTopic(env.Context(), topic, spec.Partitions); err != nil {
-			return b, err
+			return s, err
 		}
 	}
 	env.Note("the harness subscribes to %q as %q, so that the broker keeps all messages", spec.Name, keeper)
-	return b, p.CreateSubscription(env.Context(), topic, keeper)
+	return s, p.CreateSubscription(env.Context(), topic, keeper)
 }
 
-func createOnRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec Spec, form clientcall.Form, keys store.Keys) (backend, error) {
+// CreateRocketMQ creates a topic and its group on every master, and returns the number of queues on all of them.
+func CreateRocketMQ(env *testenv.Env, r *testenv.RocketMQ, spec store.Spec) (s store.RocketMQ, partitions int, err error) {
 	ctx := env.Context()
 	topic := testenv.RocketMQTopic{Name: spec.Name, Queues: max(1, spec.Partitions)}
 	if spec.FIFO {
 		topic.Type = "FIFO"
 	}
 	env.Note("the harness creates the group %q, which retries a message after one second", spec.Group)
-	err := errors.Join(r.CreateTopic(ctx, topic),
+	err = errors.Join(r.CreateTopic(ctx, topic),
 		r.CreateGroup(ctx, testenv.RocketMQGroup{Name: spec.Group, Orderly: spec.FIFO, Backoff: time.Second}))
 	if err != nil {
-		return backend{}, err
+		return s, 0, err
 	}
 	masters, err := store.RocketMQServer(r, r.NameServerAddress()).Route(ctx, spec.Name)
-	pools := make([]rocketmq.Pool, len(masters))
-	for i := range pools {
-		env.CloseAtEnd("the reference client", pools[i].Close)
-	}
-	master := func(id int) rocketmq.Server {
-		server := store.RocketMQServer(r, hooks.OfRocketMQ(r).NodeAddress(id))
-		server.Pool = &pools[id-1]
-		return server
-	}
-	// Messages are hidden only from the consumers of the proxy. Those of the remoting protocol keep their own position,
-	// whichever other clients use the proxy.
+	// The proxy's connections may be those of other clients, so the group must also do more than pull.
 	_, open := r.Proxy().ConnectionCounts()
 	connected := hooks.OfBroker(r.Proxy()).ClientCounts().Connected
-	usesProxy := func() bool { return open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected }
-	hides := func() bool {
-		return usesProxy() && !hooks.Of(env).Leases.Tally().OnlyPulls(tally.Source{Group: spec.Group, Topic: spec.Name})
+	usesProxy := func() bool {
+		hasClients := open > 0 || hooks.OfBroker(r.Proxy()).ClientCounts().Connected > connected
+		return hasClients && !hooks.Of(env).Leases.Tally().OnlyPulls(tally.Source{Group: spec.Group, Topic: spec.Name})
 	}
-	s := store.RocketMQ{
-		Master: master, Topic: spec.Name, Group: spec.Group, Queues: topic.Queues, FIFO: spec.FIFO,
-		Form: form, Keys: keys, Headers: spec.Headers,
+	s = store.RocketMQ{
+		Master: store.RocketMQMasters(env, r, len(masters)), Topic: spec.Name, Group: spec.Group, Queues: topic.Queues,
+		FIFO: spec.FIFO, Encoding: spec.Encoding, IndexesKeys: true, UsesProxy: usesProxy,
 	}
-	return backend{
-		kind: onRocketMQ, store: s, retention: s.Retention,
-		partitions: len(masters) * topic.Queues, queues: topic.Queues, anyOrder: !spec.FIFO, hidesDelivered: hides,
-	}, err
+	return s, len(masters) * topic.Queues, err
 }

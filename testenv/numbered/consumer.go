@@ -127,7 +127,7 @@ func (t *Topic) readForConsumer() *check.Topic {
 		return t.appendAndRead(t.messages.Read)
 	}
 	limit := bestEffortLimit
-	if t.backend.failsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
+	if t.backend.promises.FailsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
 		limit = check.ConsumerLimit
 	}
 	t.noteWrite("appends a message to each partition of %q, to see whether the fault prevents writes")

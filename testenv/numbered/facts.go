@@ -16,7 +16,7 @@ import (
 // facts gathers the input of the rules of blame. Without a read of the topic, it has nothing about single messages.
 func (t *Topic) facts(topic *check.Topic) facts {
 	owners := t.owners
-	f := facts{kind: t.backend.kind, group: t.Group, hides: t.backend.hidesDelivered()}
+	f := facts{kind: t.backend.kind, group: t.Group, hides: t.backend.store.HidesDelivered()}
 	f.isUndisturbed = !owners.Faults.AnyActive() && owners.Faults.AreKnown()
 	f.requests, f.window = owners.Judge.Requests()
 	if topic == nil {

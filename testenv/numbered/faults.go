@@ -39,7 +39,7 @@ func (t *Topic) beforeFault(next lifecycle.Fault) {
 	if isCalm {
 		t.noteFloor()
 	}
-	if next.IsOpaque() || next.MayForget && !t.backend.keepsCommits {
+	if next.IsOpaque() || next.MayForget && !t.backend.promises.KeepsCommits {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
 		t.group.isAtRisk.Store(true)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -79,9 +79,9 @@ func (t *Topic) pauseFeed() (resume func()) {
 // maxEncoded is how many values of a partition are in memory during an append.
 const maxEncoded = 1000
 
-// pacedStore is a Store that reports each append to the topic's pace.
+// pacedStore is a store that reports each append to the topic's pace.
 type pacedStore struct {
-	workload.Store
+	store.Topic
 	topic *Topic
 }
 
@@ -105,7 +105,7 @@ func (s pacedStore) Append(ctx context.Context, partition int, numbers []string)
 // appendChunk appends messages. On Kafka it notes their offsets, which no read shows once compaction has removed them.
 func (s pacedStore) appendChunk(ctx context.Context, partition int, numbers []string) error {
 	if s.topic.backend.kind != onKafka {
-		return s.Store.Append(ctx, partition, numbers)
+		return s.Topic.Append(ctx, partition, numbers)
 	}
 	offsets, err := s.topic.backend.kafka.AppendAt(ctx, partition, numbers)
 	for i, offset := range offsets {

@@ -53,7 +53,7 @@ func (t *Topic) readPosition(ctx context.Context) ([]int64, error) {
 	}
 	offsets, err := t.Committed(ctx)
 	t.group.err.Store(&err)
-	if err != nil || t.backend.keepsCommits {
+	if err != nil || t.backend.promises.KeepsCommits {
 		return offsets, err
 	}
 	for p, former := range t.position() {
@@ -189,7 +189,7 @@ func (t *Topic) sourceOf(partition int) tally.Source {
 // hidesAcknowledgements reports whether the group's position runs ahead of its acknowledgements, as with RocketMQ's
 // proxy. The position of a Kafka share group does not, because it waits for the acknowledgements.
 func (t *Topic) hidesAcknowledgements() bool {
-	return t.backend.kind == onRocketMQ && t.backend.hidesDelivered()
+	return t.backend.kind == onRocketMQ && t.backend.store.HidesDelivered()
 }
 
 // hasJoined reports whether the consumer is a member of the topic's group, or has a position in it.

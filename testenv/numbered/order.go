@@ -21,7 +21,7 @@ func (t *Topic) judgeStoredOrder(topic *check.Topic) {
 	switch {
 	case t.spec.AnyOrder:
 		return
-	case t.backend.anyOrder && !t.spec.Ordered:
+	case t.backend.promises.AnyOrder && !t.spec.Ordered:
 		t.skipOrder(check.TopicOrder, withoutFIFO)
 	case t.spec.OnlyQueues:
 		t.judgeOrder(topic, check.TopicOrder, withSeveralQueues)
@@ -85,9 +85,9 @@ func (t *Topic) unordered() string {
 	t.report.T.Helper()
 	types := t.readSubscriptionTypes()
 	switch {
-	case t.backend.anyOrder:
+	case t.backend.promises.AnyOrder:
 		return withoutFIFO
-	case t.backend.kind == onKafka && t.backend.hidesDelivered():
+	case t.backend.kind == onKafka && t.backend.store.HidesDelivered():
 		return "a share group has no order"
 	case slices.Contains(types, "Shared"):
 		return "a Shared subscription has no order"

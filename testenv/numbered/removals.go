@@ -115,7 +115,7 @@ func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
 func (t *Topic) retention() map[string]string {
 	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
-	return t.backend.retention(ctx)
+	return t.backend.store.Retention(ctx)
 }
 
 // signsOfRemoval returns the evidence about unhandled messages that have left the topic.

@@ -106,7 +106,7 @@ const redeliveryDelay = 10 * time.Second
 func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
 	t.report.T.Helper()
 	counted := t.owners.Leases.Tally()
-	if !t.backend.hidesDelivered() {
+	if !t.backend.store.HidesDelivered() {
 		return
 	}
 	var horizon time.Time

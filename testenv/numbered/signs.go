@@ -24,7 +24,7 @@ type facts struct {
 	partitions []partitionFacts
 	// dispatched has the messages that the broker has chosen to deliver, by their offset or, on RocketMQ, their number.
 	dispatched map[int64]tally.Message
-	// hides is [backend.hidesDelivered], and usesRetries says that a Pulsar consumer has sent to its retry topic.
+	// hides is [store.Topic.HidesDelivered], and usesRetries says that a Pulsar consumer has sent to its retry topic.
 	hides, usesRetries bool
 	// isUndisturbed says that all faults are over, and that no fault can have stopped the client by a means that the
 	// links cannot see.

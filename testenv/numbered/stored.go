@@ -140,7 +140,7 @@ func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
 	switch {
 	case t.spec.Repeats:
 		return
-	case !t.backend.deduplicates && !t.spec.ExactlyOnce:
+	case !t.backend.promises.Deduplicates && !t.spec.ExactlyOnce:
 		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
 		return
 	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):

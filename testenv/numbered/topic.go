@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/report"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
@@ -172,7 +173,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.history = history.New(history.Promises{
-		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.kind == onPulsar,
+		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
 		SharedOrder: true, AtLeastOnce: true,
 	})
 	t.began = time.Now()
@@ -180,7 +181,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		hooks.OnRemoval(k, t.Name, t.noteRemoval)
 	}
 	t.pace = newPace(t.backend.partitions)
-	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, Scan: t.backend.store.Scan, History: t.history, Key: t.keyOf}
+	t.messages = &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history, Key: t.keyOf}
 	t.messages.SetPartitions(t.backend.partitions)
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
 	owners.Record.KeepHistory(t.history)
@@ -286,7 +287,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 	values := make([][]string, t.messages.Partitions())
 	for p := range values {
-		records, err := t.backend.store.Read(ctx, p, "")
+		records, err := store.Read(ctx, t.backend.store, p, "")
 		if err != nil {
 			return nil, evidence.OfHarness(fmt.Errorf("read partition %d of %q: %w", p, t.Name, err))
 		}

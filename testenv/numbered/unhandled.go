@@ -34,7 +34,7 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 	err = t.considerHandler(passed, missing, err)
 	keepsOrder := t.spec.Keys == 0 && !t.spec.AnyOrder && t.unordered() == ""
 	c.Symptom = evidence.Loss
-	switch hides := t.backend.hidesDelivered(); {
+	switch hides := t.backend.store.HidesDelivered(); {
 	case hides && t.backend.kind == onKafka && passed.isCommitted:
 		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
 	case hides && t.backend.kind == onRocketMQ && t.hasAcknowledged(passed):
@@ -96,9 +96,11 @@ func (t *Topic) countConsumers() (n int) {
 	defer cancel()
 	switch t.backend.kind {
 	case onKafka:
-		n = t.backend.members(ctx)
+		g, _ := t.backend.kafka.Client.Describe(ctx, t.Group)
+		n = g.Clients // The harness may have a member too.
 	case onPulsar:
-		n, _ = t.backend.pulsar.Consumers(ctx) // withholding reports a broker that does not respond.
+		members, _ := t.backend.store.Members(ctx) // withholding reports a broker that does not respond.
+		n = len(members)
 	case onRocketMQ:
 	}
 	return n
@@ -106,13 +108,10 @@ func (t *Topic) countConsumers() (n int) {
 
 // withholding describes how the broker has withheld messages from the consumer throughout settleFor, or returns "".
 func (t *Topic) withholding() string {
-	if t.backend.kind == onRocketMQ {
-		return ""
-	}
 	ctx, cancel := t.limited(check.UsualLimit)
 	defer cancel()
 	for began := time.Now(); ; poll.Sleep(ctx, workload.PollInterval) {
-		switch why, err := t.backend.withholds(ctx); {
+		switch why, err := t.backend.store.Withholds(ctx, t.backend.partitions); {
 		case why == "" && err == nil:
 			return ""
 		case time.Since(began) < settleFor && ctx.Err() == nil:

@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
 const maxBatch = 250
@@ -95,11 +94,16 @@ func newDriver(t testing.TB, env *testenv.Env, broker *testenv.Pulsar, c Client,
 
 // with returns a driver for another topic and subscription in the same namespace.
 func (d *driver) with(topic, subscription string, r *reference.Client) *driver {
+	batch := maxBatch
+	if d.unbatched || d.client.Key != nil { // The broker dispatches a whole entry by one key.
+		batch = 1
+	}
 	return &driver{
 		setup: d.setup, t: d.t, env: d.env, broker: d.broker, client: d.client,
 		reference: r, namespace: d.namespace, topic: topic, subscription: subscription,
 		topicStore: store.Pulsar{
-			Broker: d.broker, Client: r, Topic: topic, Subscription: subscription, Partitioned: d.partitions > 0, Form: d.client.form(),
+			Broker: d.broker, Client: r, Topic: topic, Subscription: subscription, Partitioned: d.partitions > 0,
+			Encoding: store.Encoding{Form: d.client.form(), Keys: d.client.Key}, Batch: batch,
 		},
 	}
 }
@@ -144,30 +148,6 @@ func (d *driver) Grow(ctx context.Context, partitions int) error {
 
 func (d *driver) FailRefreshes() testenv.Fault {
 	return d.broker.Fail(testenv.PulsarFromClients("PARTITIONED_METADATA"), "ServiceNotReady")
-}
-
-func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	size := maxBatch
-	if d.unbatched || d.client.Key != nil { // the broker dispatches a whole entry by one key
-		size = 1
-	}
-	var entries []wire.Entry
-	for batch := range slices.Chunk(values, size) {
-		var e wire.Entry
-		if d.client.Key != nil {
-			e.Key = d.client.Key(batch[0])
-		}
-		for _, value := range batch {
-			e.Payloads = append(e.Payloads, d.client.form().Stored(value))
-		}
-		entries = append(entries, e)
-	}
-	return d.reference.Append(ctx, d.Partition(partition), entries...)
-}
-
-func (d *driver) Members(ctx context.Context) (int, error) {
-	stats, err := d.broker.TopicStats(ctx, d.Partition(0))
-	return len(stats.Subscriptions[d.subscription].Consumers), err
 }
 
 // Evict has nothing to do: a consumer has no session beyond its connection.

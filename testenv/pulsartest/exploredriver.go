@@ -14,7 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
 )
 
 const episodePartitions = 2
@@ -70,7 +69,6 @@ func (e episodeCluster) NewTopic(ctx context.Context, _ explore.Use) (explore.To
 type episodeTopic struct {
 	*driver
 	count    atomic.Int32
-	cursors  []*reference.Cursor
 	changing sync.Mutex
 	groups   sync.Map
 }
@@ -86,33 +84,13 @@ func (t *episodeTopic) AddGroup(_ context.Context, group string) error {
 
 func (t *episodeTopic) Delete(ctx context.Context) error {
 	t.reference.Disconnect()
-	for _, c := range t.cursors {
-		c.Close()
-	}
 	for group := range t.groups.Range {
 		_ = t.with(t.outputOf(group.(string)), "", nil).admin(ctx, http.MethodDelete, "?force=true", nil) // most groups have none
 	}
 	return t.admin(ctx, http.MethodDelete, "/partitions?force=true", nil)
 }
 
-func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) {
-	all := make([][]explore.Record, t.Partitions())
-	for p := range all {
-		if p == len(t.cursors) {
-			t.cursors = append(t.cursors, t.reference.Cursor(t.Partition(p)))
-		}
-		messages, err := t.cursors[p].Next(ctx)
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range messages {
-			all[p] = append(all[p], explore.Record{Offset: wire.Offset(m.Ledger, m.Entry), Value: t.client.form().Value(m.Payload)})
-		}
-	}
-	return all, nil
-}
-
-func (t *episodeTopic) Committed(ctx context.Context, subscription string) (offsets []int64, err error) {
+func (t *episodeTopic) CommittedBy(ctx context.Context, subscription string) (offsets []int64, err error) {
 	err = explore.Persist(ctx, func() (err error) { // a topic that is being unloaded has no statistics
 		offsets, err = t.with(t.topic, subscription, t.reference).Committed(ctx, t.Partitions())
 		return err

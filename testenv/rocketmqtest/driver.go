@@ -2,7 +2,6 @@ package rocketmqtest
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,9 +14,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
+type topicStore = store.RocketMQ
+
 // driver is the reference client for one topic and group. It speaks the remoting protocol directly to the broker,
 // bypassing the links and the proxy, and shares no code with any client library.
 type driver struct {
+	topicStore
 	env    *testenv.Env
 	broker *testenv.RocketMQ
 	client Client
@@ -27,7 +29,6 @@ type driver struct {
 	queues int
 	// retries is how often a message is redelivered before it goes to the dead-letter queue.
 	retries int
-	pool    rocketmq.Pool
 	// viaProxy makes Append depend on the proxy, as the sends of a gRPC client do.
 	viaProxy atomic.Bool
 	// renews lets the proxy renew invisible times despite withoutRenewal.
@@ -54,31 +55,19 @@ func newDriver(env *testenv.Env, broker *testenv.RocketMQ, c Client, queues int)
 		queues: queues, retries: 16,
 	}
 	d.earlier = slices.Concat(hooks.OfRocketMQ(broker).Requested())
-	env.CloseAtEnd("the reference client", d.pool.Close)
+	d.topicStore = store.RocketMQ{
+		Master: store.RocketMQMasters(env, broker, 1), Topic: d.topic, Group: d.group, FIFO: c.Ordered,
+		Encoding: store.Encoding{Form: c.form()}, UsesProxy: func() bool { return !c.Remoting },
+		OnRead: func(m rocketmq.Message) { d.messageGroups.Store(d.value(m), m.Group) },
+	}
 	return d
 }
 
-// server returns a client of the broker. It looks up the address each time, since a restart may change it.
-func (d *driver) server() rocketmq.Server {
-	s := d.serverAt(hooks.OfRocketMQ(d.broker).NodeAddress(1))
-	s.Pool = &d.pool
-	return s
-}
+func (d *driver) server() rocketmq.Server { return d.Master(1) }
 
 func (d *driver) serverAt(link string) rocketmq.Server { return store.RocketMQServer(d.broker, link) }
 
-// store returns a store that finds every queue on the first master, however many queues the topic has.
-func (d *driver) store() store.RocketMQ {
-	return store.RocketMQ{
-		Master: func(int) rocketmq.Server { return d.server() }, Queues: math.MaxInt,
-		Topic: d.topic, Group: d.group, FIFO: d.client.Ordered, Form: d.client.form(),
-		OnRead: func(m rocketmq.Message) { d.messageGroups.Store(d.value(m), m.Group) },
-	}
-}
-
 func (d *driver) Links() *testenv.Broker { return d.broker.Broker }
-
-func (d *driver) String() string { return d.store().String() }
 
 // Size returns a small burst, because a message takes one request to send and one to acknowledge.
 func (d *driver) Size() (partitions, burst int) { return d.queues, 192 }
@@ -103,11 +92,7 @@ func (d *driver) Append(ctx context.Context, queue int, values []string) error {
 			return err
 		}
 	}
-	return d.store().Append(ctx, queue, values)
-}
-
-func (d *driver) Read(ctx context.Context, queue int, last string) ([]conformance.Record, error) {
-	return d.store().Read(ctx, queue, last)
+	return d.topicStore.Append(ctx, queue, values)
 }
 
 func (d *driver) value(m rocketmq.Message) string { return d.client.form().Value([]byte(m.Body)) }

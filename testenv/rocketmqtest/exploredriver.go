@@ -74,8 +74,10 @@ func (e episodeCluster) Connect(log io.Writer) (*explore.Path, error) {
 }
 
 func (e episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.Topic, error) {
-	t := &episodeTopic{cluster: e.driver, name: e.env.UniqueName("episodes")}
-	spec := e.topicSpec(t.name, episodeQueues)
+	t := &episodeTopic{topicStore: e.topicStore, cluster: e.driver}
+	t.Topic = e.env.UniqueName("episodes")
+	t.OnRead = nil
+	spec := e.topicSpec(t.Topic, episodeQueues)
 	if use.Kind == schedule.Transactions {
 		spec.Type = "TRANSACTION"
 	}
@@ -83,17 +85,16 @@ func (e episodeCluster) NewTopic(ctx context.Context, use explore.Use) (explore.
 }
 
 type episodeTopic struct {
+	topicStore
 	cluster *driver
-	name    string
-	next    [episodeQueues]int64
 }
 
 func (t *episodeTopic) of(group string) *driver {
 	c := t.cluster
-	return &driver{env: c.env, broker: c.broker, client: c.client, topic: t.name, group: group, queues: c.queues, retries: c.retries}
+	return &driver{env: c.env, broker: c.broker, client: c.client, topic: t.Topic, group: group, queues: c.queues, retries: c.retries}
 }
 
-func (t *episodeTopic) Name() string { return t.name }
+func (t *episodeTopic) Name() string { return t.Topic }
 
 func (t *episodeTopic) Partitions() int { return episodeQueues }
 
@@ -101,33 +102,12 @@ func (t *episodeTopic) AddGroup(ctx context.Context, group string) error {
 	return t.of(group).createGroup(ctx)
 }
 
-// Committed returns nil: a consumer may commit past a failed message that it has sent back, and the offset of a gRPC
+// CommittedBy returns nil: a consumer may commit past a failed message that it has sent back, and the offset of a gRPC
 // consumer shows only what was delivered.
-func (t *episodeTopic) Committed(context.Context, string) ([]int64, error) { return nil, nil }
+func (t *episodeTopic) CommittedBy(context.Context, string) ([]int64, error) { return nil, nil }
 
 // Delete does nothing, since all topics share one log.
 func (t *episodeTopic) Delete(context.Context) error { return nil }
-
-func (t *episodeTopic) Append(ctx context.Context, queue int, values []string) error {
-	d := t.of("")
-	defer d.pool.Close()
-	return d.Append(ctx, queue, values)
-}
-
-func (t *episodeTopic) ReadNew(ctx context.Context) ([][]explore.Record, error) {
-	all := make([][]explore.Record, episodeQueues)
-	for queue := range all {
-		messages, err := t.cluster.server().Read(ctx, t.name, queue, t.next[queue])
-		if err != nil {
-			return nil, err
-		}
-		for _, m := range messages {
-			all[queue] = append(all[queue], explore.Record{Offset: t.next[queue], Value: t.cluster.value(m)})
-			t.next[queue]++
-		}
-	}
-	return all, nil
-}
 
 func addFrameFaults(q *explore.Request, wire call) {
 	frameType, _, _ := frames.Type(wire.name)

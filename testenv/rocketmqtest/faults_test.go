@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -55,7 +56,7 @@ func TestFailedSendsAreStoredOnlyIfTheFaultHitsTheResponse(t *testing.T) {
 		require.Error(t, try(r.Truncate(testenv.RocketMQResponses(request)), true))
 	}
 	env.Within("the last message is stored", time.Minute, func(ctx context.Context) error {
-		_, err := d.Read(ctx, 0, want[len(want)-1])
+		_, err := store.Read(ctx, d, 0, want[len(want)-1])
 		return err
 	})
 	got, err := r.Messages(ctx, d.topic, 0)

@@ -27,22 +27,17 @@ func (d *driver) createGroup(ctx context.Context) error {
 	return d.broker.CreateTopic(ctx, d.topicSpec("%RETRY%"+d.group, 1))
 }
 
-// Members returns the size of a remoting group. For gRPC, whose members do not divide the queues, it counts the running
-// calls of Consume. It also records a remoting group's members for Evict.
-func (d *driver) Members(ctx context.Context) (int, error) {
+// Members also records the members of a remoting group for Evict. For gRPC, whose members do not divide the queues, it
+// returns an empty ID for each running call of Consume.
+func (d *driver) Members(ctx context.Context) ([]string, error) {
 	if !d.client.Remoting {
-		return int(d.consuming.Load()), nil
+		return make([]string, d.consuming.Load()), nil
 	}
-	return d.recordMembers(ctx)
-}
-
-// recordMembers adds the current members of a remoting group to those whose locks Evict releases, and returns their number.
-func (d *driver) recordMembers(ctx context.Context) (int, error) {
-	ids, err := d.server().Members(ctx, d.group)
+	ids, err := d.topicStore.Members(ctx)
 	for _, id := range ids {
 		d.members.Store(id, true)
 	}
-	return len(ids), err
+	return ids, err
 }
 
 // Evict releases the locks that orderly remoting consumers have left behind.
@@ -63,7 +58,7 @@ func (d *driver) Committed(ctx context.Context, queues int) (offsets []int64, er
 	case !d.client.Remoting:
 		return nil, nil
 	case d.client.Ordered:
-		if _, err := d.recordMembers(ctx); err != nil {
+		if _, err := d.Members(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -64,11 +64,11 @@ func (r *run) noteEnd() {
 
 // committedOffsets returns the group's offsets by stream of the input.
 func (r *run) committedOffsets(ctx context.Context) (all []int64, err error) {
-	if r.names.group == "" {
+	if r.names.group == "" || !r.broker.showsCommits() {
 		return nil, errors.ErrUnsupported
 	}
 	for _, topic := range r.names.inputs {
-		offsets, err := r.broker.committed(ctx, r.names.group, topic)
+		offsets, err := positionOf(ctx, r.broker, r.names.group, topic)
 		if err != nil {
 			return nil, err
 		}
@@ -85,7 +85,7 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 	defer cancel()
 	found := map[history.ID]string{}
 	for _, topic := range r.otherTopics() {
-		seen, err := r.broker.follow(topic, r.broker.partitions(ctx, topic), scanner{prefix: r.prefix})(ctx)
+		seen, err := following(r.env, r.broker, topic, r.broker.partitions(ctx, topic), scanner{prefix: r.prefix})(ctx)
 		if err != nil {
 			r.env.Note("look for the missing messages in %s: %s", r.secrets.hide(topic), r.secrets.hide(err.Error()))
 			continue

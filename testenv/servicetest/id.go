@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 )
 
 // An ID is a random prefix and the number of the message. It has 15 digits, so that it survives a change of case or of
@@ -35,7 +37,7 @@ type sighting struct {
 	n int
 	// stream is the partition or file. Only the sightings of one stream have an order.
 	stream int
-	// offset is that of the record in a partition of Kafka or RocketMQ.
+	// offset is that of the record in its partition.
 	offset int64
 }
 
@@ -117,11 +119,13 @@ func (s *scanner) endRecord() {
 	s.found = nil
 }
 
-func (s *scanner) of(partition int, into *sightings) *scanner {
-	return &scanner{prefix: s.prefix, keep: s.keep, into: into, stream: partition}
-}
-
-func (s *scanner) record(key, value []byte) {
+func (s *scanner) record(partition int, r store.Record) {
+	s.stream = partition
+	s.offset = r.Offset
+	key, value := []byte(r.Key), []byte(r.Value)
+	if r.IsNull {
+		value = nil
+	}
 	if s.keep != nil {
 		s.keep(key, value)
 	}

@@ -85,37 +85,9 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 	return nil
 }
 
-func (k *kafkaBroker) store(ctx context.Context, topic string, key int, messages []message) error {
+func (k *kafkaBroker) open(s store.Spec) store.Topic {
 	// Ten messages of the maximum size stay below the broker's limit for a batch.
-	for batch := range slices.Chunk(messages, 10) {
-		records := make([]reference.Record, len(batch))
-		for i, m := range batch {
-			records[i] = reference.Record{Key: []byte(keyName(key)), Value: m.value}
-			for _, h := range m.headers {
-				records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
-			}
-		}
-		if _, err := k.reference.Append(ctx, topic, key, records); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (k *kafkaBroker) follow(topic string, partitions int, like scanner) reader {
-	seen, tails := &sightings{}, make([]reference.Tail, partitions)
-	return func(ctx context.Context) (*sightings, error) {
-		for p := range tails {
-			s := like.of(p, seen)
-			if err := k.reference.Follow(ctx, topic, p, &tails[p], func(r reference.Record) {
-				s.offset = r.Offset
-				s.record(r.Key, r.Value)
-			}); err != nil {
-				return nil, err
-			}
-		}
-		return seen, nil
-	}
+	return store.Kafka{Broker: k.Kafka, Client: k.reference, Topic: s.Name, Group: s.Group, Encoding: s.Encoding, Batch: 10}
 }
 
 func (k *kafkaBroker) partitions(ctx context.Context, topic string) (n int) {
@@ -130,7 +102,9 @@ func (k *kafkaBroker) writes() int { return k.Requests(kmsg.Produce.Int16()) }
 
 func (k *kafkaBroker) fetches() int { return k.Requests(kmsg.Fetch.Int16()) }
 
-func (k *kafkaBroker) witness(ctx context.Context) error { return roundTrip(ctx, k, k.witnessTopic) }
+func (k *kafkaBroker) witness(ctx context.Context) error {
+	return roundTrip(ctx, k.env, k, k.witnessTopic)
+}
 
 func (k *kafkaBroker) requested() (topics, groups []string) {
 	topics = slices.DeleteFunc(observedValues(k.env, observed.Topic), func(t string) bool { return strings.HasPrefix(t, "__") })
@@ -139,17 +113,9 @@ func (k *kafkaBroker) requested() (topics, groups []string) {
 
 func (*kafkaBroker) canonical(topic string) string { return topic }
 
-func (k *kafkaBroker) members(ctx context.Context, n names) ([]string, error) {
-	if n.group == "" {
-		return nil, errors.ErrUnsupported
-	}
-	g, err := k.reference.Describe(ctx, n.group)
-	return g.Members, err
-}
+func (*kafkaBroker) showsMembers(n names) bool { return n.group != "" }
 
-func (k *kafkaBroker) committed(ctx context.Context, group, topic string) ([]int64, error) {
-	return k.reference.Committed(ctx, group, topic, keys)
-}
+func (*kafkaBroker) showsCommits() bool { return true }
 
 func (k *kafkaBroker) evict(ctx context.Context, n names) error {
 	if n.group == "" {
@@ -245,7 +211,7 @@ func (k *kafkaBroker) hasWritten(n names, sent int) testenv.Probe {
 		}
 		committed := 0
 		for _, topic := range n.inputs {
-			offsets, err := k.committed(ctx, n.group, topic)
+			offsets, err := positionOf(ctx, k, n.group, topic)
 			if err != nil {
 				return err
 			}

@@ -2,12 +2,10 @@ package servicetest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -92,46 +90,10 @@ func partitionOf(topic string, partition int) string {
 	return fmt.Sprintf("%s-partition-%d", wire.FullName(topic), partition)
 }
 
-func (p *pulsarBroker) store(ctx context.Context, topic string, key int, messages []message) error {
-	entries := make([]wire.Entry, len(messages))
-	for i, m := range messages {
-		entries[i] = wire.Item{Key: keyName(key), Payload: m.value, Properties: m.headers}.Alone()
-	}
-	return p.reference.Append(ctx, partitionOf(topic, key), entries...)
-}
-
-func (p *pulsarBroker) follow(topic string, partitions int, like scanner) reader {
-	seen := &sightings{}
-	cursors := make([]*reference.Cursor, max(partitions, 1))
-	var reading sync.Mutex
-	for partition := range cursors {
-		name := partitionOf(topic, partition)
-		if partitions == 0 {
-			name = wire.FullName(topic)
-		}
-		cursors[partition] = p.reference.Cursor(name)
-	}
-	p.env.CloseAtEnd("the reader of "+topic, func() {
-		reading.Lock()
-		defer reading.Unlock()
-		for _, c := range cursors {
-			c.Close()
-		}
-	})
-	return func(ctx context.Context) (*sightings, error) {
-		reading.Lock()
-		defer reading.Unlock()
-		for partition, c := range cursors {
-			messages, err := c.Next(ctx)
-			s := like.of(partition, seen)
-			for _, m := range messages {
-				s.record([]byte(m.Key), m.Payload)
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		return seen, nil
+func (p *pulsarBroker) open(s store.Spec) store.Topic {
+	return store.Pulsar{
+		Broker: p.Pulsar, Client: p.reference, Topic: wire.FullName(s.Name), Subscription: s.Group,
+		Partitioned: s.Partitions > 0, Encoding: s.Encoding,
 	}
 }
 
@@ -149,7 +111,7 @@ func (p *pulsarBroker) witness(ctx context.Context) error {
 	if err := p.createTopic(ctx, topic, 1); err != nil {
 		return err
 	}
-	return roundTrip(ctx, p, topic)
+	return roundTrip(ctx, p.env, p, topic)
 }
 
 func (p *pulsarBroker) requested() (topics, groups []string) {
@@ -158,22 +120,10 @@ func (p *pulsarBroker) requested() (topics, groups []string) {
 
 func (*pulsarBroker) canonical(topic string) string { return wire.FullName(topic) }
 
-func (p *pulsarBroker) members(ctx context.Context, n names) ([]string, error) {
-	if len(n.inputs) == 0 {
-		return nil, errors.ErrUnsupported
-	}
-	stats, err := p.TopicStats(ctx, partitionOf(n.inputs[0], 0))
-	var addresses []string
-	for _, c := range stats.Subscriptions[n.group].Consumers {
-		addresses = append(addresses, c.Address)
-	}
-	return addresses, err
-}
+func (*pulsarBroker) showsMembers(n names) bool { return len(n.inputs) > 0 }
 
-// committed is not supported, since Pulsar acknowledges single messages.
-func (*pulsarBroker) committed(context.Context, string, string) ([]int64, error) {
-	return nil, errors.ErrUnsupported
-}
+// showsCommits is false, since Pulsar acknowledges single messages.
+func (*pulsarBroker) showsCommits() bool { return false }
 
 // redelivers reports whether the subscription has outlasted the service, and so keeps what it has not acknowledged.
 func (p *pulsarBroker) redelivers(ctx context.Context, n names) bool {

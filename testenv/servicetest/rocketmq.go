@@ -16,8 +16,8 @@ import (
 
 type rocketMQBroker struct {
 	*testenv.RocketMQ
-	env  *testenv.Env
-	pool rocketmq.Pool
+	env    *testenv.Env
+	master func(id int) rocketmq.Server
 	// remoting says that the service uses the name server instead of the proxy.
 	remoting bool
 	// send names the request that stores messages, and busy the error of a busy broker.
@@ -40,7 +40,7 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 	r.remoting = s.uses["nameserver"]
 	r.backoff = backoff
 	r.fifo = s.Ordered && !r.remoting
-	env.CloseAtEnd("the reference client", r.pool.Close)
+	r.master = store.RocketMQMasters(env, r.RocketMQ, 1)
 	r.send = "SEND_MESSAGE"
 	r.busy = "SYSTEM_BUSY"
 	if !r.remoting {
@@ -52,12 +52,6 @@ func startRocketMQ(env *testenv.Env, s *spec) *rocketMQBroker {
 		}})
 	}
 	return r
-}
-
-func (r *rocketMQBroker) server() rocketmq.Server {
-	s := store.RocketMQServer(r.RocketMQ, hooks.OfRocketMQ(r).NodeAddress(1))
-	s.Pool = &r.pool
-	return s
 }
 
 func (r *rocketMQBroker) links() *testenv.Broker { return r.Broker }
@@ -100,36 +94,10 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 
 func deadLetterQueue(group string) string { return "%DLQ%" + group }
 
-func (r *rocketMQBroker) store(ctx context.Context, topic string, key int, messages []message) error {
-	batch := make([]rocketmq.Message, len(messages))
-	for i, m := range messages {
-		batch[i] = rocketmq.Message{Body: string(m.value), Properties: map[string]string{}}
-		if r.fifo {
-			batch[i].Group = keyName(key)
-		}
-		for _, h := range m.headers {
-			batch[i].Properties[h[0]] = h[1]
-		}
-	}
-	return r.server().SendMessages(ctx, topic, key, batch)
-}
-
-func (r *rocketMQBroker) follow(topic string, queues int, like scanner) reader {
-	seen, next := &sightings{}, make([]int64, queues)
-	return func(ctx context.Context) (*sightings, error) {
-		for queue := range next {
-			messages, err := r.server().Read(ctx, topic, queue, next[queue])
-			if err != nil {
-				return nil, err
-			}
-			s := like.of(queue, seen)
-			for i, m := range messages {
-				s.offset = next[queue] + int64(i)
-				s.record(nil, []byte(m.Body))
-			}
-			next[queue] += int64(len(messages))
-		}
-		return seen, nil
+func (r *rocketMQBroker) open(s store.Spec) store.Topic {
+	return store.RocketMQ{
+		Master: r.master, Topic: s.Name, Group: s.Group, FIFO: r.fifo, Encoding: s.Encoding,
+		UsesProxy: func() bool { return !r.remoting },
 	}
 }
 
@@ -143,13 +111,13 @@ func (r *rocketMQBroker) seen(f testenv.RocketMQFrames) int {
 func (r *rocketMQBroker) writes() int { return r.seen(testenv.RocketMQRequests(r.send)) }
 
 func (r *rocketMQBroker) witness(ctx context.Context) error {
-	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.server().Login}
+	to := rocketmq.Destination{Topic: r.env.UniqueName("witness"), Group: r.env.UniqueName("witness"), Login: r.master(1).Login}
 	if err := errors.Join(r.CreateTopic(ctx, testenv.RocketMQTopic{Name: to.Topic}),
 		r.CreateGroup(ctx, testenv.RocketMQGroup{Name: to.Group})); err != nil {
 		return err
 	}
 	if r.remoting {
-		return roundTrip(ctx, r, to.Topic)
+		return roundTrip(ctx, r.env, r, to.Topic)
 	}
 	proxy, err := r.Bypass(r.Endpoint())
 	if err != nil {
@@ -168,24 +136,10 @@ func (r *rocketMQBroker) requested() (topics, groups []string) {
 
 func (*rocketMQBroker) canonical(topic string) string { return topic }
 
-func (r *rocketMQBroker) members(ctx context.Context, n names) ([]string, error) {
-	if !r.remoting {
-		return nil, errors.ErrUnsupported
-	}
-	return r.server().Members(ctx, n.group)
-}
+func (r *rocketMQBroker) showsMembers(names) bool { return r.remoting }
 
-// committed is not supported for the proxy, whose offsets advance when a message is delivered.
-func (r *rocketMQBroker) committed(ctx context.Context, group, topic string) (offsets []int64, err error) {
-	if !r.remoting {
-		return nil, errors.ErrUnsupported
-	}
-	offsets = make([]int64, keys)
-	for queue := 0; queue < keys && err == nil; queue++ {
-		offsets[queue], err = r.ConsumerOffset(ctx, group, topic, queue)
-	}
-	return offsets, err
-}
+// showsCommits is false for the proxy, whose offsets advance when a message is delivered.
+func (r *rocketMQBroker) showsCommits() bool { return r.remoting }
 
 // sendsOneWay reports whether the service has sent messages, and none has got a response.
 func (r *rocketMQBroker) sendsOneWay() bool {

@@ -304,7 +304,7 @@ func (r *run) newFeed(first *instance) *feed {
 	case viaTopic:
 		f.batch = maxBurst
 		f.input = func(ctx context.Context, caller int, messages []message) error {
-			return r.broker.store(ctx, r.names.inputs[caller/keys], caller%keys, messages)
+			return appendTo(ctx, r.broker, r.names.inputs[caller/keys], caller%keys, messages)
 		}
 	case viaHTTP:
 		client := newHTTPClient()
@@ -319,12 +319,12 @@ func (r *run) newFeed(first *instance) *feed {
 }
 
 // roundTrip stores a message in a topic of one partition, and reads it.
-func roundTrip(ctx context.Context, b broker, topic string) error {
+func roundTrip(ctx context.Context, env *testenv.Env, b broker, topic string) error {
 	prefix := newIDPrefix()
-	if err := b.store(ctx, topic, 0, []message{{value: []byte(prefix.id(1))}}); err != nil {
+	if err := appendTo(ctx, b, topic, 0, []message{{value: []byte(prefix.id(1))}}); err != nil {
 		return err
 	}
-	for read := b.follow(topic, 1, scanner{prefix: prefix}); ; poll.Sleep(ctx, pollInterval) {
+	for read := following(env, b, topic, 1, scanner{prefix: prefix}); ; poll.Sleep(ctx, pollInterval) {
 		if seen, err := read(ctx); err != nil || len(seen.list) > 0 {
 			return cmp.Or(err, ctx.Err())
 		}

@@ -26,7 +26,7 @@ func TestSilentMemberStaysInItsGroupOnlyWhileItsSessionIsKept(t *testing.T) {
 	_, _ = member.Sync(env.Context()) // The member has no assignment to read.
 	hasMembers := func(want int) testenv.Probe {
 		return func(ctx context.Context) error {
-			members, err := k.members(ctx, names{group: member.Group})
+			members, err := membersOf(ctx, k, names{group: member.Group})
 			if err == nil && len(members) != want {
 				err = errors.New("the group has another number of members")
 			}

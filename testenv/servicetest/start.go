@@ -117,7 +117,7 @@ func (r *run) adoptGroup() {
 	}
 	for began := time.Now(); time.Since(began) < commitInterval && r.env.Context().Err() == nil; r.pause(pollInterval) {
 		for _, group := range groups {
-			if offsets, err := k.committed(r.env.Context(), group, r.names.inputs[0]); err == nil && !slices.Contains(offsets, -1) {
+			if offsets, err := positionOf(r.env.Context(), k, group, r.names.inputs[0]); err == nil && !slices.Contains(offsets, -1) {
 				r.names.group = group
 				return
 			}

@@ -391,7 +391,7 @@ func freeze(r *run) {
 		},
 		Heal: func(context.Context) error { return p.Signal(supervisor.Resume) },
 	})
-	members, _ := r.broker.members(r.env.Context(), r.names)
+	members, _ := membersOf(r.env.Context(), r.broker, r.names)
 	if r.Broker == "kafka" && len(members) > 0 {
 		r.env.Note("the session timeout is %v", observedValues(r.env, observed.SessionTimeout))
 		if r.awaitOptional(longestSession, r.hasMembers(func(n int) bool { return n == 0 })) != nil {
@@ -407,7 +407,7 @@ func freeze(r *run) {
 
 func (r *run) hasMembers(wanted func(int) bool) testenv.Probe {
 	return func(ctx context.Context) error {
-		members, err := r.broker.members(ctx, r.names)
+		members, err := membersOf(ctx, r.broker, r.names)
 		if err == nil && !wanted(len(members)) {
 			err = fmt.Errorf("the group has %d members", len(members))
 		}
@@ -417,7 +417,7 @@ func (r *run) hasMembers(wanted func(int) bool) testenv.Probe {
 
 func (r *run) hasNewMember(before []string) testenv.Probe {
 	return func(ctx context.Context) error {
-		now, err := r.broker.members(ctx, r.names)
+		now, err := membersOf(ctx, r.broker, r.names)
 		if err == nil && !hasJoined(before, now) {
 			err = errors.New("the group has no new member")
 		}
@@ -433,7 +433,7 @@ func hasJoined(before, now []string) bool {
 }
 
 func addInstance(r *run) {
-	members, err := r.broker.members(r.env.Context(), r.names)
+	members, err := membersOf(r.env.Context(), r.broker, r.names)
 	joined := r.hasNewMember(members)
 	dials := r.dials()
 	if err != nil {

@@ -147,7 +147,7 @@ func (r *run) follow(topics []string, partitions int, keep func(topic string, ke
 		if keep != nil {
 			like.keep = func(key, value []byte) { keep(topic, key, value) }
 		}
-		readers = append(readers, r.broker.follow(topic, partitions, like))
+		readers = append(readers, following(r.env, r.broker, topic, partitions, like))
 	}
 	return func(ctx context.Context) (*sightings, error) {
 		all := &sightings{}

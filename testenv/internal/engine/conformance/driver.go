@@ -24,7 +24,8 @@ import (
 // Driver is the harness's own client (the reference client) for one topic and one consumer group. It must bypass the
 // fault proxies, so that a fault cannot hit it in place of the client under test, and wrongly count as effective.
 type Driver interface {
-	workload.Store
+	// The method Committed of a driver returns nil if commits cannot be observed, which skips their checks.
+	store.Topic
 	// Links returns the broker whose fault proxies the client under test uses.
 	Links() *testenv.Broker
 	// Size returns the initial number of partitions, and the number of records in the largest burst.
@@ -33,12 +34,6 @@ type Driver interface {
 	CreateTopic(ctx context.Context, partitions int) error
 	// Grow raises the number of partitions.
 	Grow(ctx context.Context, partitions int) error
-
-	// Committed returns, for each partition, the offset below which all records are committed.
-	// It returns nil if commits cannot be observed, which skips their checks.
-	Committed(ctx context.Context, partitions int) ([]int64, error)
-	// Members returns the size of the group, including members that are still joining.
-	Members(ctx context.Context) (int, error)
 	// Evict removes all members, which saves waiting for their session timeout.
 	Evict(ctx context.Context) error
 
@@ -51,8 +46,6 @@ type Driver interface {
 }
 
 type (
-	// Record is a stored record.
-	Record = store.Record
 	// Send is the blocking call of a producer.
 	Send = workload.Send
 	// Transactions is the transactional API of a producer.

@@ -68,7 +68,8 @@ func (r *Run) groupIsEmpty(ctx context.Context) (int, error) {
 	if !r.group.Exists() {
 		return 0, nil
 	}
-	n, err := r.driver.Members(ctx)
+	members, err := r.driver.Members(ctx)
+	n := len(members)
 	if err == nil && n > 0 {
 		err = fmt.Errorf("the group has %d members", n)
 	}

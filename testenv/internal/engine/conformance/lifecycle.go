@@ -209,9 +209,9 @@ func Rebalance(r *Run) {
 
 func (r *Run) groupHas(members int) Goal {
 	return func(ctx context.Context) (int, error) {
-		n, err := r.driver.Members(ctx)
-		if err == nil && n < members {
-			err = fmt.Errorf("the group has %d members", n)
+		ids, err := r.driver.Members(ctx)
+		if err == nil && len(ids) < members {
+			err = fmt.Errorf("the group has %d members", len(ids))
 		}
 		return 0, err
 	}

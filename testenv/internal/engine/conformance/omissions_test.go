@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/memory"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
@@ -23,7 +24,7 @@ func (hidingCommits) Committed(context.Context, int) ([]int64, error) { return n
 type discarding struct{ broker }
 
 func (d discarding) Discarded(ctx context.Context) ([]string, error) {
-	records, err := d.Read(ctx, 0, "")
+	records, err := store.Read(ctx, d, 0, "")
 	if err != nil {
 		return nil, err
 	}

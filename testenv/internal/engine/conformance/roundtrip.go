@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance/workload"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -106,7 +107,7 @@ func reportKeys(r *Run) {
 		}
 		partitions = map[string][]int{}
 		for p := range last {
-			records, err := r.driver.Read(ctx, p, last[p].String())
+			records, err := store.Read(ctx, r.driver, p, last[p].String())
 			if err != nil {
 				return err
 			}

@@ -388,7 +388,7 @@ func (c *consumerRun) observeCommits() []int64 {
 	if p := c.promises.Load(); p != nil && (p.Reader || p.Forwards) {
 		return nil
 	}
-	offsets, err := c.topic.Committed(c.ctx, c.setup.Group)
+	offsets, err := c.topic.CommittedBy(c.ctx, c.setup.Group)
 	if !c.must(err) || offsets == nil {
 		return nil
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
@@ -45,19 +46,17 @@ type Use struct {
 	Fixed bool
 }
 
-// Topic is a topic that several episodes use.
+// Topic is a topic that several episodes use, each with a group of its own.
 type Topic interface {
+	// The embedded topic has no group.
+	store.Topic
 	Name() string
 	// Partitions returns the current number of partitions.
 	Partitions() int
-	Append(ctx context.Context, partition int, values []string) error
-	// ReadNew returns, for each partition, the committed records that earlier calls have not returned. Calls do not overlap.
-	ReadNew(ctx context.Context) ([][]Record, error)
 	// AddGroup does what a new group needs before its first member starts.
 	AddGroup(ctx context.Context, group string) error
-	// Committed returns, for each partition, the offset below which a group has committed all records. It returns
-	// nil if commits cannot be observed.
-	Committed(ctx context.Context, group string) ([]int64, error)
+	// CommittedBy is Committed for an episode's group. It returns nil if commits cannot be observed.
+	CommittedBy(ctx context.Context, group string) ([]int64, error)
 	Delete(ctx context.Context) error
 }
 
@@ -66,12 +65,6 @@ func Persist(ctx context.Context, request func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	return retry(ctx, request)
-}
-
-// Record is a stored value.
-type Record struct {
-	Offset int64
-	Value  string
 }
 
 // Path holds the fault proxies (links) between one producer or group member and the cluster.

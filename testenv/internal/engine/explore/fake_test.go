@@ -18,6 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -146,13 +147,14 @@ func (b *fakeBroker) reconnect(p *Path) {
 }
 
 type fakeTopic struct {
+	// Topic is nil, because episodes call only the methods below.
+	store.Topic
 	broker *fakeBroker
 	use    Use
 	name   string
 
 	mu        sync.Mutex
-	log       []Record
-	read      int
+	log       []store.Record
 	committed map[string]int64
 	owners    map[string]*int
 }
@@ -175,19 +177,22 @@ func (t *fakeTopic) store(values ...string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, v := range values {
-		t.log = append(t.log, Record{int64(len(t.log)), v})
+		t.log = append(t.log, store.Record{Offset: int64(len(t.log)), Value: v})
 	}
 }
 
-func (t *fakeTopic) ReadNew(context.Context) ([][]Record, error) {
+func (t *fakeTopic) Follow(_ context.Context, _ int, at *store.Cursor, read func(store.Record)) error {
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	fresh := slices.Clone(t.log[t.read:])
-	t.read = len(t.log)
-	return [][]Record{fresh}, nil
+	fresh := slices.Clone(t.log[at.Next:])
+	t.mu.Unlock()
+	at.Next += int64(len(fresh))
+	for _, r := range fresh {
+		read(r)
+	}
+	return nil
 }
 
-func (t *fakeTopic) Committed(_ context.Context, group string) ([]int64, error) {
+func (t *fakeTopic) CommittedBy(_ context.Context, group string) ([]int64, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return []int64{t.committed[group]}, nil
@@ -276,7 +281,7 @@ func (b *fakeBroker) consumer(path *Path, s episode.Setup, app episode.Applicati
 	t, me, at, stuck := b.topic(s.Topic), new(int), int64(-1), false
 	var running sync.Mutex
 	var paused atomic.Bool
-	next := func() (r Record, ok bool) {
+	next := func() (r store.Record, ok bool) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		if t.owners[s.Group] == nil || b.has("two-owners") {

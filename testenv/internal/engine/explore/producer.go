@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/costs"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
@@ -404,7 +405,7 @@ func (p *producerRun) judge() {
 	p.applyRules(check.Record(p.history, asOf, stored), check.Stored)
 }
 
-func (p *producerRun) identify(partitions [][]Record) [][]history.Stored {
+func (p *producerRun) identify(partitions [][]store.Record) [][]history.Stored {
 	stored := make([][]history.Stored, len(partitions))
 	for i, records := range partitions {
 		for _, r := range records {

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -108,9 +109,11 @@ func TestSituationsRecordWhatAConsumerDoesAfterItsHandlerFails(t *testing.T) {
 					if s.Topic == "missing" {
 						return errors.New("unknown topic")
 					}
+					var at store.Cursor
 					for topic := b.topic(s.Topic); poll.Sleep(ctx, time.Second/10); {
-						partitions, _ := topic.ReadNew(ctx)
-						for _, r := range partitions[0] {
+						var fresh []store.Record
+						_ = topic.Follow(ctx, 0, &at, func(r store.Record) { fresh = append(fresh, r) })
+						for _, r := range fresh {
 							switch err := app.Handle(r.Value); {
 							case err != nil && want == stops:
 								return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/schedule"
 )
 
@@ -59,7 +60,7 @@ func (p *topicPool) acquire(ctx context.Context, use Use) (*sharedTopic, error) 
 	open := p.open[use]
 	i := slices.IndexFunc(open, func(t *sharedTopic) bool { return t.users < concurrent })
 	if i < 0 {
-		t := &sharedTopic{inboxes: map[int64][][]Record{}}
+		t := &sharedTopic{inboxes: map[int64][][]store.Record{}}
 		t.create = sync.OnceValue(func() error { return p.create(ctx, use, t) })
 		i = len(open)
 		open = append(open, t)
@@ -81,7 +82,7 @@ func (p *topicPool) release(ctx context.Context, use Use, t *sharedTopic) {
 	unused := t.users == 0 && !slices.Contains(p.open[use], t)
 	p.mu.Unlock()
 	if unused {
-		_ = t.Delete(ctx) // no verdict depends on it
+		t.remove(ctx)
 	}
 }
 
@@ -92,7 +93,7 @@ func (p *topicPool) close(ctx context.Context) {
 	for _, open := range p.open {
 		for _, t := range open {
 			if t.Topic != nil {
-				deletions.Go(func() { _ = t.Delete(ctx) }) // no verdict depends on it
+				deletions.Go(func() { t.remove(ctx) })
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -33,11 +34,12 @@ type sharedTopic struct {
 	create func() error
 
 	reading  sync.Mutex
+	tail     store.Tail
 	lastRead time.Time
 
 	mu sync.Mutex
 	// inboxes has the records of each running producer episode. A consumer's topic has all its records under zero.
-	inboxes map[int64][][]Record
+	inboxes map[int64][][]store.Record
 }
 
 // append stores n records in each of the first partitions.
@@ -54,6 +56,11 @@ func (t *sharedTopic) append(ctx context.Context, partitions, n int) error {
 	return nil
 }
 
+func (t *sharedTopic) remove(ctx context.Context) {
+	t.tail.Close()
+	_ = t.Delete(ctx) // No verdict depends on it.
+}
+
 func (t *sharedTopic) openInbox(episode int64) (closeInbox func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,18 +73,18 @@ func (t *sharedTopic) openInbox(episode int64) (closeInbox func()) {
 }
 
 // read returns an episode's records among all that were stored before the call.
-func (t *sharedTopic) read(ctx context.Context, episode int64) ([][]Record, error) {
+func (t *sharedTopic) read(ctx context.Context, episode int64) ([][]store.Record, error) {
 	asked := time.Now()
 	t.reading.Lock()
 	defer t.reading.Unlock()
-	var fresh [][]Record
+	fresh := map[int][]store.Record{}
 	if !t.lastRead.After(asked) {
 		if episode > 0 {
 			poll.Sleep(ctx, time.Until(t.lastRead.Add(readPause)))
 		}
 		began := time.Now()
-		var err error
-		if fresh, err = t.ReadNew(ctx); err != nil {
+		collect := func(p int, r store.Record) { fresh[p] = append(fresh[p], r) }
+		if err := t.tail.Read(ctx, t.Topic, t.Partitions(), collect); err != nil {
 			return nil, err
 		}
 		t.lastRead = began
@@ -92,7 +99,7 @@ func (t *sharedTopic) read(ctx context.Context, episode int64) ([][]Record, erro
 				owner = episode
 			}
 			if inbox, open := t.inboxes[owner]; open {
-				inbox = append(inbox, make([][]Record, max(0, p+1-len(inbox)))...)
+				inbox = append(inbox, make([][]store.Record, max(0, p+1-len(inbox)))...)
 				inbox[p] = append(inbox[p], r)
 				t.inboxes[owner] = inbox
 			}

@@ -1,5 +1,3 @@
-// Package store accesses one topic and one group through each broker's reference client. The suites' drivers and package
-// numbered share it. No connection passes through the links.
 package store
 
 import (
@@ -8,12 +6,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
+	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
 
@@ -25,43 +25,23 @@ func KafkaClient(env *testenv.Env, k *testenv.Kafka) *reference.Client {
 	return client
 }
 
-// Keys returns the key with which a value is appended. A nil Keys or an empty result means no key.
-type Keys func(value string) string
-
-func (k Keys) of(value string) string {
-	if k == nil {
-		return ""
-	}
-	return k(value)
-}
-
-// Headers returns the headers or properties with which a value is appended. A nil Headers means none.
-type Headers func(value string) map[string]string
-
-// of returns pairs of a name and a value, sorted by name.
-func (h Headers) of(value string) (pairs [][2]string) {
-	if h == nil {
-		return nil
-	}
-	all := h(value)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		pairs = append(pairs, [2]string{name, all[name]})
-	}
-	return pairs
-}
-
-// Kafka is a topic and a consumer group.
+// Kafka is a [Topic] with a consumer group or a share group.
 type Kafka struct {
+	Broker       *testenv.Kafka
 	Client       *reference.Client
 	Topic, Group string
-	Form         clientcall.Form
-	Keys         Keys
-	Headers      Headers
+	Encoding
+	// Batch is the most records in one request. Zero means 500, which stays below the broker's size limit however the
+	// client encodes values.
+	Batch int
+	// GroupType caches the group's protocol type once the group has had a member. It is nil if the group cannot be a
+	// share group.
+	GroupType *atomic.Value
 }
 
 func (s Kafka) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
 
-// Append implements workload.Store.
+// Append implements [Topic].
 func (s Kafka) Append(ctx context.Context, partition int, values []string) error {
 	_, err := s.AppendAt(ctx, partition, values)
 	return err
@@ -70,27 +50,27 @@ func (s Kafka) Append(ctx context.Context, partition int, values []string) error
 // AppendAt is like Append, and returns the offsets of the values that it has stored. An offset is negative if the
 // broker has not reported it.
 func (s Kafka) AppendAt(ctx context.Context, partition int, values []string) (offsets []int64, err error) {
+	return s.AppendRecords(ctx, partition, s.Records(values))
+}
+
+// Records returns the records that are stored for values.
+func (s Kafka) Records(values []string) []reference.Record {
 	records := make([]reference.Record, len(values))
 	for i, v := range values {
 		records[i].Value = s.Form.Stored(v)
-		if key := s.Keys.of(v); key != "" {
+		if key := s.keyOf(v); key != "" {
 			records[i].Key = []byte(key)
 		}
-		for _, h := range s.Headers.of(v) {
+		for _, h := range s.headersOf(v) {
 			records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
 		}
 	}
-	return s.appendBatches(ctx, partition, records)
+	return records
 }
 
-// AppendRecords stores records in batches that stay below the broker's size limit, however the client encodes values.
-func (s Kafka) AppendRecords(ctx context.Context, partition int, records []reference.Record) error {
-	_, err := s.appendBatches(ctx, partition, records)
-	return err
-}
-
-func (s Kafka) appendBatches(ctx context.Context, partition int, records []reference.Record) (offsets []int64, _ error) {
-	for batch := range slices.Chunk(records, 500) {
+// AppendRecords is like AppendAt for records.
+func (s Kafka) AppendRecords(ctx context.Context, partition int, records []reference.Record) (offsets []int64, _ error) {
+	for batch := range slices.Chunk(records, cmp.Or(s.Batch, 500)) {
 		receipt, err := s.Client.AppendAt(ctx, s.Topic, partition, batch)
 		if err != nil {
 			return offsets, err
@@ -106,14 +86,7 @@ func (s Kafka) appendBatches(ctx context.Context, partition int, records []refer
 	return offsets, nil
 }
 
-// Read implements workload.Store.
-func (s Kafka) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
-	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
-	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.Offset, b.Offset) })
-	return records, err
-}
-
-// Scan is a [ScanFunc].
+// Scan implements [Topic].
 func (s Kafka) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
 	hasLast := last == ""
 	_, err := s.Survey(ctx, partition, func(r Record) {
@@ -132,24 +105,67 @@ func (s Kafka) Survey(ctx context.Context, partition int, read func(Record)) (re
 	if deadline, ok := ctx.Deadline(); ok {
 		markerWait = min(markerWait, time.Until(deadline)/4)
 	}
-	return s.Client.Scan(ctx, s.Topic, partition, markerWait, func(r reference.Record) {
-		read(Record{Offset: r.Offset, Value: s.Form.Value(r.Value), Key: string(r.Key)})
-	})
+	return s.Client.Scan(ctx, s.Topic, partition, markerWait, s.decoding(read))
 }
 
-// Committed returns the group's committed offset of each partition, or -1 where it has none.
+// Follow implements [Topic].
+func (s Kafka) Follow(ctx context.Context, partition int, at *Cursor, read func(Record)) error {
+	return s.Client.Follow(ctx, s.Topic, partition, &at.kafka, s.decoding(read))
+}
+
+func (s Kafka) decoding(read func(Record)) func(reference.Record) {
+	return func(r reference.Record) { read(s.record(r.Offset, string(r.Key), r.Value)) }
+}
+
+// Committed returns the group's committed offsets, or the start offsets of a share group.
 func (s Kafka) Committed(ctx context.Context, partitions int) ([]int64, error) {
+	if s.GroupType != nil && s.GroupType.Load() == nil {
+		if kind, _ := s.Client.ProtocolType(ctx, s.Group); kind != "" { // After an error, the next call retries.
+			s.GroupType.Store(kind)
+		}
+	}
+	if s.HidesDelivered() {
+		return s.Client.ShareStarts(ctx, s.Group, s.Topic, partitions)
+	}
 	return s.Client.Committed(ctx, s.Group, s.Topic, partitions)
 }
 
-// ScanFunc calls read for each record that a store's Read would return, and does not keep them. The records of a Kafka
-// transaction arrive when it commits, so offsets may decrease.
-type ScanFunc func(ctx context.Context, partition int, last string, read func(Record)) error
+// Members implements [Topic].
+func (s Kafka) Members(ctx context.Context) ([]string, error) {
+	g, err := s.Client.Describe(ctx, s.Group)
+	return g.Members, err
+}
 
-// Record is a stored value. Offsets do not decrease within a partition.
-type Record struct {
-	Offset int64
-	Value  string
-	// Key is empty if the record has none, or if keys do not choose partitions.
-	Key string
+// Withholds describes a broker that computes the assignments, and gives the consumer no partition.
+func (s Kafka) Withholds(ctx context.Context, _ int) (string, error) {
+	g, err := s.Client.Describe(ctx, s.Group)
+	isSubscribed := slices.Contains(g.Topics, s.Topic) && g.Clients > 0
+	if g.ServerSide && isSubscribed && g.Owned == 0 {
+		return "the consumer is a member of its group, and the broker has assigned it no partition", nil
+	}
+	return "", err
+}
+
+// Promises implements [Topic].
+func (s Kafka) Promises() Promises {
+	return Promises{Deduplicates: !s.Broker.Before(0, 11), KeepsCommits: true, FailsOver: true}
+}
+
+// HidesDelivered reports whether Committed has found the group to be a share group.
+func (s Kafka) HidesDelivered() bool { return s.GroupType != nil && s.GroupType.Load() == "share" }
+
+// Retention returns the topic's clean-up policy with its limits, or nil if no broker reports them.
+func (s Kafka) Retention(ctx context.Context) map[string]string {
+	for _, address := range s.Broker.AdminAddresses() {
+		if config, err := kafka.DescribeTopicConfigs(ctx, address, s.Broker.Version(), s.Topic); err == nil {
+			deletes := strings.Contains(config["cleanup.policy"], "delete")
+			maps.DeleteFunc(config, func(name, _ string) bool {
+				isLimit := name == "retention.ms" || name == "retention.bytes"
+				isRelevant := name == "cleanup.policy" || deletes && isLimit
+				return !isRelevant
+			})
+			return config
+		}
+	}
+	return nil
 }

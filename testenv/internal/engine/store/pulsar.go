@@ -8,14 +8,15 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/pulsar/wire"
+	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 )
 
 // TokenLife is a token lifetime that outlasts any test.
@@ -35,16 +36,16 @@ func PulsarClient(holder interface{ CloseAtEnd(string, func()) }, p *testenv.Pul
 	return client
 }
 
-// Pulsar is a topic and a subscription.
+// Pulsar is a [Topic] with a subscription.
 type Pulsar struct {
 	Broker *testenv.Pulsar
 	Client *reference.Client
 	// Topic is a fully qualified name, such as "persistent://public/default/orders".
 	Topic, Subscription string
 	Partitioned         bool
-	Form                clientcall.Form
-	Keys                Keys
-	Headers             Headers
+	Encoding
+	// Batch is the most values in one entry, which has the key and the properties of its first value. Zero means one.
+	Batch int
 }
 
 func (s Pulsar) String() string {
@@ -59,29 +60,40 @@ func (s Pulsar) Partition(p int) string {
 	return fmt.Sprintf("%s-partition-%d", s.Topic, p)
 }
 
-// Append stores each value as an entry.
+// Append implements [Topic].
 func (s Pulsar) Append(ctx context.Context, partition int, values []string) error {
-	entries := make([]wire.Entry, len(values))
-	for i, v := range values {
-		entries[i] = wire.Item{Key: s.Keys.of(v), Payload: s.Form.Stored(v), Properties: s.Headers.of(v)}.Alone()
+	var entries []wire.Entry
+	for batch := range slices.Chunk(values, max(1, s.Batch)) {
+		e := wire.Item{Key: s.keyOf(batch[0]), Properties: s.headersOf(batch[0])}.Alone()
+		e.Payloads = seq.Map(batch, s.Form.Stored)
+		entries = append(entries, e)
 	}
 	return s.Client.Append(ctx, s.Partition(partition), entries...)
 }
 
-// Read implements workload.Store.
-func (s Pulsar) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
-	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
-	return records, err
-}
-
-// Scan is a [ScanFunc].
+// Scan implements [Topic].
 func (s Pulsar) Scan(ctx context.Context, partition int, _ string, read func(Record)) error {
-	cursor := s.Client.Cursor(s.Partition(partition))
-	defer cursor.Close()
-	return cursor.Scan(ctx, func(m reference.Message) {
-		read(Record{Offset: wire.Offset(m.Ledger, m.Entry), Value: s.Form.Value(m.Payload)})
+	var at Cursor
+	defer at.close()
+	return s.Follow(ctx, partition, &at, func(r Record) {
+		r.Key = ""
+		read(r)
 	})
 }
+
+// Follow implements [Topic].
+func (s Pulsar) Follow(ctx context.Context, partition int, at *Cursor, read func(Record)) error {
+	if at.pulsar == nil {
+		at.pulsar = s.Client.Cursor(s.Partition(partition))
+	}
+	return at.pulsar.Scan(ctx, func(m reference.Message) { read(s.record(wire.Offset(m.Ledger, m.Entry), m.Key, m.Payload)) })
+}
+
+// Promises implements [Topic].
+func (Pulsar) Promises() Promises { return Promises{FailsOver: true, Ledgers: true} }
+
+// HidesDelivered implements [Topic].
+func (Pulsar) HidesDelivered() bool { return false }
 
 // Committed returns the positions after the subscription's mark-delete positions. It queries each partition separately,
 // because a broker queried for all of them makes the same requests to itself.
@@ -127,7 +139,7 @@ func (s Pulsar) position(ctx context.Context, partition int, pastGaps bool) (int
 }
 
 // Withholds describes a broker that does not dispatch: every consumer of the subscription has permits, yet entries
-// remain unread. Otherwise it returns "". That state is normal if it is brief.
+// remain unread.
 func (s Pulsar) Withholds(ctx context.Context, partitions int) (string, error) {
 	for p := range partitions {
 		switch withholds, err := s.withholds(ctx, p); {
@@ -180,13 +192,13 @@ func parsePosition(position string) (offset int64, err error) {
 	return wire.Offset(ledger, entry), nil
 }
 
-// Consumers returns how many consumers the subscription has in the first partition.
-func (s Pulsar) Consumers(ctx context.Context) (int, error) {
-	var stats struct {
-		Subscriptions map[string]struct{ Consumers []struct{} }
+// Members returns the addresses of the subscription's consumers in the first partition.
+func (s Pulsar) Members(ctx context.Context) (addresses []string, err error) {
+	stats, err := s.Broker.TopicStats(ctx, s.Partition(0))
+	for _, c := range stats.Subscriptions[s.Subscription].Consumers {
+		addresses = append(addresses, c.Address)
 	}
-	err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(0)+"/stats", nil, &stats)
-	return len(stats.Subscriptions[s.Subscription].Consumers), err
+	return addresses, err
 }
 
 // SubscriptionType returns the type of the subscription, such as "Key_Shared", or "" if it does not exist.

@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/engine/clientcall"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
 
@@ -21,18 +22,32 @@ func RocketMQServer(r *testenv.RocketMQ, link string) rocketmq.Server {
 	return s
 }
 
-// RocketMQ is a topic and a group. Its partitions are the queues of the first master, then those of the second, and so on.
+// RocketMQMasters returns [RocketMQ.Master] for the first n masters. The connections are closed when the test ends.
+func RocketMQMasters(env *testenv.Env, r *testenv.RocketMQ, n int) func(id int) rocketmq.Server {
+	pools := make([]rocketmq.Pool, n)
+	for i := range pools {
+		env.CloseAtEnd("the reference client", pools[i].Close)
+	}
+	return func(id int) rocketmq.Server {
+		server := RocketMQServer(r, hooks.OfRocketMQ(r).NodeAddress(id))
+		server.Pool = &pools[id-1]
+		return server
+	}
+}
+
+// RocketMQ is a [Topic] with a group. Its partitions are the queues of the first master, then those of the second, and so on.
 type RocketMQ struct {
 	// Master returns a client of the master with an ID.
 	Master       func(id int) rocketmq.Server
 	Topic, Group string
-	// Queues is the number of queues on each master.
+	// Queues is the number of queues on each master. Zero means that all are on the first.
 	Queues int
 	FIFO   bool
-	Form   clientcall.Form
-	Keys   Keys
-	// Headers has the properties. They cannot replace a key of Keys.
-	Headers Headers
+	Encoding
+	// IndexesKeys says that a message has its key as the property KEYS, which then replaces a header of that name.
+	IndexesKeys bool
+	// UsesProxy reports whether the group's consumers use the proxy. Nil means that they do not.
+	UsesProxy func() bool
 	// OnRead, if it is not nil, gets each message that is read back.
 	OnRead func(rocketmq.Message)
 }
@@ -40,19 +55,22 @@ type RocketMQ struct {
 func (s RocketMQ) String() string { return fmt.Sprintf("topic %q, group %q", s.Topic, s.Group) }
 
 func (s RocketMQ) locate(partition int) (server rocketmq.Server, queue int) {
-	return s.Master(1 + partition/s.Queues), partition % s.Queues
+	queues := cmp.Or(s.Queues, math.MaxInt)
+	return s.Master(1 + partition/queues), partition % queues
 }
 
-// Append implements workload.Store. On a FIFO topic, the key is the message group. A queue's messages without a key share
+// Append implements [Topic]. On a FIFO topic, the key is the message group. A queue's messages without a key share
 // one group.
 func (s RocketMQ) Append(ctx context.Context, partition int, values []string) error {
 	messages := make([]rocketmq.Message, len(values))
 	for i, v := range values {
-		key, properties := s.Keys.of(v), map[string]string{}
-		for _, h := range s.Headers.of(v) {
+		key, properties := s.keyOf(v), map[string]string{}
+		for _, h := range s.headersOf(v) {
 			properties[h[0]] = h[1]
 		}
-		properties["KEYS"] = cmp.Or(key, properties["KEYS"])
+		if s.IndexesKeys && key != "" {
+			properties["KEYS"] = key
+		}
 		messages[i] = rocketmq.Message{Body: string(s.Form.Stored(v)), Properties: properties}
 		if s.FIFO {
 			messages[i].Group = cmp.Or(key, fmt.Sprint("reference-", partition))
@@ -62,40 +80,55 @@ func (s RocketMQ) Append(ctx context.Context, partition int, values []string) er
 	return server.SendMessages(ctx, s.Topic, queue, messages)
 }
 
-// Read implements workload.Store. With an empty last, it returns what the queue has now.
-func (s RocketMQ) Read(ctx context.Context, partition int, last string) (records []Record, err error) {
-	err = s.Scan(ctx, partition, last, func(r Record) { records = append(records, r) })
-	return records, err
-}
-
-// Scan is a [ScanFunc].
+// Scan polls until it has seen last, because the broker adds a message to its queue a moment after acknowledging it.
+// With an empty last, it reads until the queue has no further message.
 func (s RocketMQ) Scan(ctx context.Context, partition int, last string, read func(Record)) error {
-	var offset int64
-	// The loop polls until it has seen last, because the broker adds a message to its queue a moment after
-	// acknowledging it.
+	var at Cursor
 	for hasLast := false; !hasLast; {
-		server, queue := s.locate(partition)
-		messages, err := server.Read(ctx, s.Topic, queue, offset)
+		from := at.Next
+		err := s.Follow(ctx, partition, &at, func(r Record) {
+			hasLast = hasLast || last != "" && r.Value == last
+			read(r)
+		})
 		switch {
 		case err != nil:
 			return err
-		case len(messages) == 0 && last == "":
+		case at.Next == from && last == "":
 			return nil
-		case len(messages) == 0:
+		case at.Next == from:
 			time.Sleep(20 * time.Millisecond)
-		}
-		for _, m := range messages {
-			value := s.Form.Value([]byte(m.Body))
-			hasLast = hasLast || last != "" && value == last
-			read(Record{Offset: offset, Value: value})
-			offset++
-			if s.OnRead != nil {
-				s.OnRead(m)
-			}
 		}
 	}
 	return nil
 }
+
+// Follow implements [Topic].
+func (s RocketMQ) Follow(ctx context.Context, partition int, at *Cursor, read func(Record)) error {
+	server, queue := s.locate(partition)
+	messages, err := server.Read(ctx, s.Topic, queue, at.Next)
+	for _, m := range messages {
+		read(s.record(at.Next, "", []byte(m.Body)))
+		at.Next++
+		if s.OnRead != nil {
+			s.OnRead(m)
+		}
+	}
+	return err
+}
+
+// Members returns the client IDs of the group's remoting consumers.
+func (s RocketMQ) Members(ctx context.Context) ([]string, error) {
+	return s.Master(1).Members(ctx, s.Group)
+}
+
+// Withholds returns "", because the broker does not show that state.
+func (RocketMQ) Withholds(context.Context, int) (string, error) { return "", nil }
+
+// Promises implements [Topic].
+func (s RocketMQ) Promises() Promises { return Promises{AnyOrder: !s.FIFO} }
+
+// HidesDelivered is true only for the consumers of the proxy. Those of the remoting protocol keep their own position.
+func (s RocketMQ) HidesDelivered() bool { return s.UsesProxy != nil && s.UsesProxy() }
 
 // Retention returns the first master's settings by which messages leave the topic, or nil if it does not report them.
 func (s RocketMQ) Retention(ctx context.Context) map[string]string {

@@ -44,7 +44,7 @@ func TestRocketMQHasTypedTopicsAndCountsOnlyTheUsersMessages(t *testing.T) {
 	master := store.RocketMQServer(b.cluster.rocketMQ, hooks.OfRocketMQ(b.cluster.rocketMQ).NodeAddress(1))
 	messages := []rocketmq.Message{{Body: "a", Group: "customer"}, {Body: "b", Group: "customer"}}
 	require.NoError(t, master.SendMessages(ctx, "orders", 1, messages))
-	_, err := store.RocketMQ{Master: func(int) rocketmq.Server { return master }, Topic: "orders", Queues: 2}.Read(ctx, 1, "b")
+	_, err := store.Read(ctx, store.RocketMQ{Master: func(int) rocketmq.Server { return master }, Topic: "orders"}, 1, "b")
 	require.NoError(t, err)
 	assert.Equal(t, Stored{Records: 2}, b.Stored(ctx))
 	const getTopicConfig = 351

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/engine/conformance"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
@@ -199,18 +200,38 @@ func (b *Broker) Transact(_ context.Context, byPartition [][]string, commit bool
 	})
 }
 
-// Read implements [conformance.Driver].
-func (b *Broker) Read(_ context.Context, partition int, _ string) (records []conformance.Record, err error) {
-	err = b.change(func() {
-		p := b.partitions[partition]
-		for offset, r := range p.records {
-			if int64(offset) >= p.first && !r.aborted {
-				records = append(records, conformance.Record{Offset: int64(offset), Value: r.value, Key: r.key})
-			}
-		}
-	})
-	return records, err
+// Scan implements [conformance.Driver].
+func (b *Broker) Scan(ctx context.Context, partition int, _ string, read func(store.Record)) error {
+	return b.Follow(ctx, partition, &store.Cursor{}, read)
 }
+
+// Follow implements [conformance.Driver].
+func (b *Broker) Follow(_ context.Context, partition int, at *store.Cursor, read func(store.Record)) error {
+	records := locked(b, func() []record {
+		p := b.partitions[partition]
+		at.Next = max(at.Next, p.first)
+		return slices.Clone(p.records[min(int(at.Next), len(p.records)):])
+	})
+	for _, r := range records {
+		if !r.aborted {
+			read(store.Record{Offset: at.Next, Value: r.value, Key: r.key})
+		}
+		at.Next++
+	}
+	return nil
+}
+
+// Promises implements [conformance.Driver].
+func (b *Broker) Promises() store.Promises { return store.Promises{KeepsCommits: true} }
+
+// HidesDelivered implements [conformance.Driver].
+func (b *Broker) HidesDelivered() bool { return false }
+
+// Retention implements [conformance.Driver].
+func (b *Broker) Retention(context.Context) map[string]string { return nil }
+
+// Withholds implements [conformance.Driver].
+func (b *Broker) Withholds(context.Context, int) (string, error) { return "", nil }
 
 // Committed implements [conformance.Driver].
 func (b *Broker) Committed(_ context.Context, partitions int) (offsets []int64, err error) {
@@ -232,8 +253,8 @@ func (b *Broker) SetCommitted(_ context.Context, offsets []int64) error {
 }
 
 // Members implements [conformance.Driver].
-func (b *Broker) Members(context.Context) (int, error) {
-	return locked(b, func() int { return len(b.members) }), nil
+func (b *Broker) Members(context.Context) ([]string, error) {
+	return locked(b, func() []string { return make([]string, len(b.members)) }), nil
 }
 
 // Evict implements [conformance.Driver].

@@ -13,21 +13,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/history"
 )
 
-// Store is the reference client for one topic.
-type Store interface {
-	// String names the topic and the group.
-	String() string
-	// Append stores values in a partition. It is called concurrently.
-	Append(ctx context.Context, partition int, values []string) error
-	// Read returns the records of a partition, at least up to the value last, which may be empty. It omits aborted records.
-	Read(ctx context.Context, partition int, last string) ([]store.Record, error)
-}
-
 // Topic is the topic of a run, as the reference client writes and reads it. Its errors are [evidence.HarnessError].
 type Topic struct {
-	Store Store
-	// Scan reads a partition with less memory than Store does. It may be nil.
-	Scan    store.ScanFunc
+	Store   store.Topic
 	History *history.History
 	// Key returns the key within which the client promises order. It may be nil.
 	Key func(value string) string
@@ -120,7 +108,7 @@ func (t *Topic) ReadPartition(ctx context.Context, partition int, last history.I
 	// its memory.
 	stored := make([]history.Stored, 0, t.History.Len()/max(1, t.Partitions())*21/20)
 	shared := history.SharedTexts{}
-	err := t.scan(ctx, partition, t.text(last), func(r store.Record) {
+	err := t.Store.Scan(ctx, partition, t.text(last), func(r store.Record) {
 		record := t.History.Stored(r.Offset, t.value(r.Value))
 		texts := record.Texts()
 		texts.Key = r.Key
@@ -132,19 +120,6 @@ func (t *Topic) ReadPartition(ctx context.Context, partition int, last history.I
 	if err != nil {
 		return nil, evidence.OfHarness(fmt.Errorf("read partition %d: %w", partition, err))
 	}
-	if t.Scan != nil {
-		t.History.Promises().Sort(stored)
-	}
+	t.History.Promises().Sort(stored)
 	return stored, nil
-}
-
-func (t *Topic) scan(ctx context.Context, partition int, last string, read func(store.Record)) error {
-	if t.Scan != nil {
-		return t.Scan(ctx, partition, last, read)
-	}
-	records, err := t.Store.Read(ctx, partition, last)
-	for _, r := range records {
-		read(r)
-	}
-	return err
 }
