@@ -84,20 +84,12 @@ func (d *driver) CreateTopic(ctx context.Context, partitions int) error {
 	return d.kafka.CreateTopicOn(ctx, d.topic, d.placements(partitions)...)
 }
 
-// records returns values as the client under test would store them.
-func (d *driver) records(values []string) []reference.Record {
-	records := d.Records(values)
-	for i := range records {
-		if d.backdated.Load() {
-			records[i].Age = time.Hour
-		}
-	}
-	return records
-}
-
 func (d *driver) Append(ctx context.Context, partition int, values []string) error {
-	_, err := d.AppendRecords(ctx, partition, d.records(values))
-	return err
+	s := d.topicStore
+	if d.backdated.Load() {
+		s.Age = time.Hour
+	}
+	return s.Append(ctx, partition, values)
 }
 
 // requireAcks ends a claim about produce responses as not run if the running producer has received none.
@@ -151,7 +143,7 @@ func (d *driver) FailRefreshes() testenv.Fault {
 func (d *driver) Transact(ctx context.Context, byPartition [][]string, commit bool) error {
 	records := make([][]reference.Record, len(byPartition))
 	for p, values := range byPartition {
-		records[p] = d.records(values)
+		records[p] = d.Records(values)
 	}
 	return d.reference.Transact(ctx, d.topic, records, commit)
 }

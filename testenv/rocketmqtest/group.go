@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/engine/store"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 )
@@ -51,10 +52,15 @@ func (d *driver) Evict(ctx context.Context) (err error) {
 // Committed returns the group's committed offset for each queue. For a remoting client it reads them from the broker,
 // and for a gRPC client it derives them from the acknowledgements. It returns nil if those are not watched.
 func (d *driver) Committed(ctx context.Context, queues int) (offsets []int64, err error) {
-	committed := d.storedOffset
 	switch {
 	case d.acks != nil:
-		committed = d.acknowledgedOffset
+		offsets = make([]int64, queues)
+		for queue := range offsets {
+			if offsets[queue], err = d.acknowledgedOffset(ctx, queue); err != nil {
+				return nil, err
+			}
+		}
+		return offsets, nil
 	case !d.client.Remoting:
 		return nil, nil
 	case d.client.Ordered:
@@ -62,36 +68,25 @@ func (d *driver) Committed(ctx context.Context, queues int) (offsets []int64, er
 			return nil, err
 		}
 	}
-	offsets = make([]int64, queues)
-	for queue := range offsets {
-		if offsets[queue], err = committed(ctx, queue); err != nil {
-			return nil, err
-		}
-	}
-	return offsets, nil
+	return d.storedOffsets(ctx, queues)
 }
 
-// storedOffset returns a remoting consumer's offset. Such a consumer sends a failed message back to the
+// storedOffsets returns a remoting consumer's offsets. Such a consumer sends a failed message back to the
 // broker and commits past it, so that message counts as uncommitted until its handler succeeds.
-func (d *driver) storedOffset(ctx context.Context, queue int) (int64, error) {
-	offset, err := d.server().ConsumerOffset(ctx, d.group, d.topic, queue)
-	if errors.Is(err, rocketmq.ErrNoOffset) {
-		return 0, nil
-	}
-	if err != nil {
-		return offset, err
-	}
+func (d *driver) storedOffsets(ctx context.Context, queues int) ([]int64, error) {
+	offsets, err := d.topicStore.Committed(ctx, queues)
 	failed := d.failedValues()
-	if len(failed) == 0 {
-		return offset, nil
-	}
-	messages, err := d.server().Read(ctx, d.topic, queue, 0)
-	for i, m := range messages {
-		if slices.Contains(failed, d.value(m)) {
-			return min(offset, int64(i)), err
+	for queue := 0; queue < len(offsets) && err == nil; queue++ {
+		offsets[queue] = max(0, offsets[queue])
+		if len(failed) > 0 {
+			err = d.Follow(ctx, queue, &store.Cursor{}, func(r store.Record) {
+				if slices.Contains(failed, r.Value) {
+					offsets[queue] = min(offsets[queue], r.Offset)
+				}
+			})
 		}
 	}
-	return offset, err
+	return offsets, err
 }
 
 // failedValues returns the delivered values whose handler has not succeeded yet.

@@ -34,6 +34,8 @@ type Kafka struct {
 	// Batch is the most records in one request. Zero means 500, which stays below the broker's size limit however the
 	// client encodes values.
 	Batch int
+	// Age is how far in the past the timestamps of new records are.
+	Age time.Duration
 	// GroupType caches the group's protocol type once the group has had a member. It is nil if the group cannot be a
 	// share group.
 	GroupType *atomic.Value
@@ -50,27 +52,7 @@ func (s Kafka) Append(ctx context.Context, partition int, values []string) error
 // AppendAt is like Append, and returns the offsets of the values that it has stored. An offset is negative if the
 // broker has not reported it.
 func (s Kafka) AppendAt(ctx context.Context, partition int, values []string) (offsets []int64, err error) {
-	return s.AppendRecords(ctx, partition, s.Records(values))
-}
-
-// Records returns the records that are stored for values.
-func (s Kafka) Records(values []string) []reference.Record {
-	records := make([]reference.Record, len(values))
-	for i, v := range values {
-		records[i].Value = s.Form.Stored(v)
-		if key := s.keyOf(v); key != "" {
-			records[i].Key = []byte(key)
-		}
-		for _, h := range s.headersOf(v) {
-			records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
-		}
-	}
-	return records
-}
-
-// AppendRecords is like AppendAt for records.
-func (s Kafka) AppendRecords(ctx context.Context, partition int, records []reference.Record) (offsets []int64, _ error) {
-	for batch := range slices.Chunk(records, cmp.Or(s.Batch, 500)) {
+	for batch := range slices.Chunk(s.Records(values), cmp.Or(s.Batch, 500)) {
 		receipt, err := s.Client.AppendAt(ctx, s.Topic, partition, batch)
 		if err != nil {
 			return offsets, err
@@ -84,6 +66,21 @@ func (s Kafka) AppendRecords(ctx context.Context, partition int, records []refer
 		}
 	}
 	return offsets, nil
+}
+
+// Records returns the records that are stored for values.
+func (s Kafka) Records(values []string) []reference.Record {
+	records := make([]reference.Record, len(values))
+	for i, v := range values {
+		records[i] = reference.Record{Value: s.Form.Stored(v), Age: s.Age}
+		if key := s.keyOf(v); key != "" {
+			records[i].Key = []byte(key)
+		}
+		for _, h := range s.headersOf(v) {
+			records[i].Headers = append(records[i].Headers, kmsg.Header{Key: h[0], Value: []byte(h[1])})
+		}
+	}
+	return records
 }
 
 // Scan implements [Topic].

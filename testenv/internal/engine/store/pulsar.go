@@ -98,43 +98,26 @@ func (Pulsar) HidesDelivered() bool { return false }
 // Committed returns the positions after the subscription's mark-delete positions. It queries each partition separately,
 // because a broker queried for all of them makes the same requests to itself.
 func (s Pulsar) Committed(ctx context.Context, partitions int) ([]int64, error) {
-	return s.positions(ctx, partitions, false)
-}
-
-// Acknowledged returns the positions after the last acknowledged entries. They advance even if one lost acknowledgement
-// holds the mark-delete position back.
-func (s Pulsar) Acknowledged(ctx context.Context, partitions int) ([]int64, error) {
-	return s.positions(ctx, partitions, true)
-}
-
-func (s Pulsar) positions(ctx context.Context, partitions int, pastGaps bool) ([]int64, error) {
 	offsets := make([]int64, partitions)
 	for p := range offsets {
 		var err error
-		if offsets[p], err = s.position(ctx, p, pastGaps); err != nil {
+		if offsets[p], err = s.position(ctx, p); err != nil {
 			return nil, err
 		}
 	}
 	return offsets, nil
 }
 
-func (s Pulsar) position(ctx context.Context, partition int, pastGaps bool) (int64, error) {
-	var stats struct {
-		Cursors map[string]struct{ MarkDeletePosition, IndividuallyDeletedMessages string }
-	}
-	if err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(partition)+"/internalStats", nil, &stats); err != nil {
+func (s Pulsar) position(ctx context.Context, partition int) (int64, error) {
+	stats, err := s.ledgerStats(ctx, partition)
+	if err != nil {
 		return 0, err
 	}
 	cursor, ok := stats.Cursors[url.QueryEscape(s.Subscription)]
 	if !ok {
 		return -1, nil // Zero would be a valid position: the start of the broker's first ledger.
 	}
-	position := cursor.MarkDeletePosition
-	// The ranges have the form "[(3:5..3:9],(3:11..3:12]]".
-	if ends := strings.Split(cursor.IndividuallyDeletedMessages, ".."); pastGaps && len(ends) > 1 {
-		position = ends[len(ends)-1]
-	}
-	last, err := parsePosition(position)
+	last, err := parsePosition(cursor.MarkDeletePosition)
 	return last + 1, err
 }
 
@@ -153,26 +136,11 @@ func (s Pulsar) Withholds(ctx context.Context, partitions int) (string, error) {
 }
 
 func (s Pulsar) withholds(ctx context.Context, partition int) (bool, error) {
-	var stats struct {
-		Subscriptions map[string]struct {
-			BlockedSubscriptionOnUnackedMsgs bool
-			Consumers                        []struct {
-				AvailablePermits             int
-				BlockedConsumerOnUnackedMsgs bool
-			}
-		}
-	}
-	var internal struct {
-		LastConfirmedEntry string
-		Cursors            map[string]struct{ ReadPosition string }
-	}
-	get := func(page string, to any) error {
-		return s.Broker.Admin(ctx, http.MethodGet, s.adminPath(partition)+page, nil, to)
-	}
-	if err := errors.Join(get("/stats", &stats), get("/internalStats", &internal)); err != nil {
+	subscription, errStats := s.subscriptionStats(ctx, partition)
+	internal, errInternal := s.ledgerStats(ctx, partition)
+	if err := errors.Join(errStats, errInternal); err != nil {
 		return false, err
 	}
-	subscription := stats.Subscriptions[s.Subscription]
 	for _, c := range subscription.Consumers {
 		if c.AvailablePermits <= 0 || c.BlockedConsumerOnUnackedMsgs || subscription.BlockedSubscriptionOnUnackedMsgs {
 			return false, nil
@@ -194,8 +162,8 @@ func parsePosition(position string) (offset int64, err error) {
 
 // Members returns the addresses of the subscription's consumers in the first partition.
 func (s Pulsar) Members(ctx context.Context) (addresses []string, err error) {
-	stats, err := s.Broker.TopicStats(ctx, s.Partition(0))
-	for _, c := range stats.Subscriptions[s.Subscription].Consumers {
+	stats, err := s.subscriptionStats(ctx, 0)
+	for _, c := range stats.Consumers {
 		addresses = append(addresses, c.Address)
 	}
 	return addresses, err
@@ -203,11 +171,34 @@ func (s Pulsar) Members(ctx context.Context) (addresses []string, err error) {
 
 // SubscriptionType returns the type of the subscription, such as "Key_Shared", or "" if it does not exist.
 func (s Pulsar) SubscriptionType(ctx context.Context) (string, error) {
-	var stats struct {
-		Subscriptions map[string]struct{ Type string }
+	stats, err := s.subscriptionStats(ctx, 0)
+	return stats.Type, err
+}
+
+type subscriptionStats struct {
+	Type                             string
+	BlockedSubscriptionOnUnackedMsgs bool
+	Consumers                        []struct {
+		Address                      string
+		AvailablePermits             int
+		BlockedConsumerOnUnackedMsgs bool
 	}
-	err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(0)+"/stats", nil, &stats)
-	return stats.Subscriptions[s.Subscription].Type, err
+}
+
+func (s Pulsar) subscriptionStats(ctx context.Context, partition int) (subscriptionStats, error) {
+	var stats struct{ Subscriptions map[string]subscriptionStats }
+	err := s.Broker.Admin(ctx, http.MethodGet, s.adminPath(partition)+"/stats", nil, &stats)
+	return stats.Subscriptions[s.Subscription], err
+}
+
+type ledgerStats struct {
+	LastConfirmedEntry string
+	Cursors            map[string]struct{ MarkDeletePosition, ReadPosition string }
+}
+
+func (s Pulsar) ledgerStats(ctx context.Context, partition int) (stats ledgerStats, err error) {
+	err = s.Broker.Admin(ctx, http.MethodGet, s.adminPath(partition)+"/internalStats", nil, &stats)
+	return stats, err
 }
 
 // compactor is the subscription whose position says how far a topic is compacted.
@@ -217,21 +208,21 @@ const compactor = "__compaction"
 // has replaced or deleted, up to the compactor's position.
 func (s Pulsar) LeftOut(ctx context.Context, partition int) (values []string, err error) {
 	s.Subscription = compactor
-	horizon, err := s.position(ctx, partition, false)
+	horizon, err := s.position(ctx, partition)
 	if err != nil || horizon <= 0 {
 		return nil, err
 	}
-	cursor := s.Client.Cursor(s.Partition(partition))
-	defer cursor.Close()
+	var at Cursor
+	defer at.close()
 	latest := map[string]string{}
-	err = cursor.Scan(ctx, func(m reference.Message) {
-		if m.Key == "" || wire.Offset(m.Ledger, m.Entry) >= horizon {
+	err = s.Follow(ctx, partition, &at, func(r Record) {
+		if r.Key == "" || r.Offset >= horizon {
 			return
 		}
-		if earlier, isReplaced := latest[m.Key]; isReplaced {
+		if earlier, isReplaced := latest[r.Key]; isReplaced {
 			values = append(values, earlier)
 		}
-		latest[m.Key] = s.Form.Value(m.Payload)
+		latest[r.Key] = r.Value
 	})
 	return values, err
 }
