@@ -106,7 +106,9 @@ func (v *View) rereads(s Setback) int {
 	resumptions := seq.Count(positions[min(1, len(positions)):], func(m history.Move) bool {
 		return last.Call < m.At && m.At < s.At && m.Offset <= s.Offset
 	})
-	return max(len(last.Deliveries)-1, resumptions)
+	// What the harness has handled in place of an evicted member does not entitle that member to go back.
+	reads := seq.Count(last.Deliveries, func(d history.Delivery) bool { return d.Member != history.Reference })
+	return max(reads-1, resumptions)
 }
 
 func staleCommits(v *View) []Violation {

@@ -32,6 +32,8 @@ func play(t *testing.T, p history.Promises, script string) *simulation {
 		switch word {
 		case "handle":
 			s.handle(0, ids(span)...)
+		case "takeover":
+			s.Append(history.Event{Kind: history.Delivered, Actor: history.Reference, Span: span})
 		case "store":
 			s.store(0, s.send(n)...)
 		case "truncate":
@@ -94,6 +96,7 @@ func TestRulesOfCommitsOnScriptedHistories(t *testing.T) {
 		"the new owner drops duplicates":    {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 told:2 commit:5 commit:3"},
 		"the first position excuses none":   {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 commit:5 commit:1", violations: 1},
 		"a zombie keeps committing":         {check: ConsumerNoStaleCommit, script: settled + "handle:3 commit:3 commit:5 commit:3", violations: 1},
+		"the harness has taken over":        {check: ConsumerNoStaleCommit, script: "takeover:1..5 read:5 handle:3 read:3", violations: 1},
 		"only a reading shows it":           {check: ConsumerNoStaleCommit, script: "handle:1..5 read:5 read:3", violations: 1},
 		"a fault has moved it":              {check: ConsumerNoStaleCommit, script: "handle:1..5 read:5 risk read:3"},
 		"the group has no position":         {check: ConsumerNoStaleCommit, script: "handle:1..5 read:5 read:-1"},

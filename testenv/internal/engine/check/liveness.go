@@ -110,7 +110,8 @@ var (
 	ConsumerCommits = define(Check{
 		ID: "consumer/commits", Text: "the group commits every partition", Limit: ProducerLimit,
 		Rule: owed, Heading: "handled, and not committed",
-		Doc: "After a fault, the group commits or acknowledges what it handles, in every partition.",
+		Doc: "After a fault, the group commits or acknowledges again in every partition. In a case with a numbered topic, " +
+			"that covers all that it has handled. In a claim, each position advances, and `consumer/commits-all` requires the rest.",
 	})
 	ConsumerFirstRecords = define(Check{
 		ID:    "consumer/first-records",
@@ -138,7 +139,8 @@ var (
 	ConsumerDeliversOnce = define(Check{
 		ID: "consumer/delivers-once", Level: Expected, Text: "a settled group gets each record once", Limit: UsualLimit,
 		Rule: repeatedWhileSteady, Heading: "handled again while nothing disturbed the consumer",
-		Doc: "A group that has recovered does not keep handling new records more than once.",
+		Doc: "A group that has recovered does not keep handling new records more than once. In episodes, only a repeat " +
+			"by another member counts.",
 	})
 	ConsumerKeepsRunning = define(Check{
 		ID:    "consumer/keeps-running",

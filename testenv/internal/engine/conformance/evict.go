@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -19,32 +18,24 @@ const rejoinTime = 18 * time.Second
 func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx context.Context, offsets []int64) error) Step {
 	return func(r *Run) {
 		r.Do(Idle, HangHandler, Inject(evict))
-		var taken []int64
-		handleAndCommit := func(ctx context.Context) error {
-			topic, err := r.topic.Peek(ctx)
-			if err != nil {
+		var topic *check.Topic
+		handleAndCommit := func(ctx context.Context) (err error) {
+			if topic, err = r.topic.Read(ctx); err != nil {
 				return err
 			}
-			taken = r.takeOver(topic)
-			return commit(r.driver.(D), ctx, taken)
+			return commit(r.driver.(D), ctx, r.takeOver(topic))
 		}
 		if !r.Prepare("the reference client handles and commits all records", handleAndCommit) {
 			return
 		}
 		r.group.Commits.Observe(r.env.Context())
-		since := r.history.Now()
-		stale := func() []string {
-			return history.Query(r.history, func(s *history.State) []string { return commitsBelow(s, taken, since) })
-		}
 		healLatest(r)
 		// The coordinator rejects a commit of the old generation, so only a member that has rejoined can do harm.
 		r.Allow(rejoinTime, r.groupHas(1))
 		defer r.group.Commits.WatchClosely()()
 		r.Do(Last(2*time.Second), releaseHandler)
-		r.Allow(Period, Until(func() bool { return stale() != nil }))
-		r.Verify(check.ConsumerNoStaleCommit, func(context.Context) error {
-			return check.Listing("the committed offset went back", stale())
-		})
+		r.Allow(Period, Until(func() bool { return topic.Evaluate(check.ConsumerNoStaleCommit).Err() != nil }))
+		r.judge(topic, check.ConsumerNoStaleCommit)
 	}
 }
 
@@ -67,19 +58,4 @@ func (r *Run) takeOver(topic *check.Topic) []int64 {
 		r.history.Append(e)
 	}
 	return next
-}
-
-// commitsBelow describes the first commit after event since that is below these offsets.
-func commitsBelow(s *history.State, offsets []int64, since int) (found []string) {
-	for _, c := range s.Commits {
-		for p, offset := range c.Offsets {
-			if c.At > since && offset < offsets[p] {
-				found = append(found, fmt.Sprintf("partition %d from %d to %d", p, offsets[p], offset))
-			}
-		}
-		if found != nil {
-			break
-		}
-	}
-	return found
 }

@@ -47,7 +47,7 @@ func (r *Run) verifyConsumer(topic *check.Topic) {
 	settled := r.awaitConsumer(topic)
 	r.judgeStage(topic, check.Consumed)
 	if settled {
-		r.Await(check.ConsumerDeliversOnce, Succeeds(r.deliversOnce))
+		r.awaitSingleDeliveries()
 	}
 	r.Verify(check.ConsumerKeepsRunning, func(context.Context) error { return r.group.GaveUp.Load() })
 	LeaveAll(r)
@@ -108,26 +108,42 @@ func (r *Run) trickle() func(context.Context) {
 	}
 }
 
-// deliversOnce succeeds if one round of new records is delivered without a duplicate. A late rebalance spoils one
+// awaitSingleDeliveries waits until one round of new records is delivered without a duplicate. A late rebalance spoils one
 // round; a consumer that runs twice spoils all.
-func (r *Run) deliversOnce(ctx context.Context) error {
+func (r *Run) awaitSingleDeliveries() {
+	r.t.Helper()
+	ruling := r.reporter().Ruling(nil, check.ConsumerDeliversOnce)
+	w := &wait{run: r, check: check.ConsumerDeliversOnce, ruling: ruling, goal: Succeeds(func(ctx context.Context) error {
+		topic, err := r.deliverRound(ctx)
+		if err != nil {
+			return err
+		}
+		_, err = ruling.Apply(topic)
+		return testenv.WithSymptom(testenv.Duplicates, err)
+	})}
+	w.begin()
+	w.finish()
+}
+
+// deliverRound begins a steady period, and reads the topic. It returns once the records that the read has appended are handled.
+func (r *Run) deliverRound(ctx context.Context) (*check.Topic, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Scaled(check.ConsumerLimit))
 	defer cancel()
-	round, err := r.topic.AppendToAll(ctx, 1)
+	r.history.Append(history.Event{Kind: history.Steady, AsOf: r.history.Now()})
+	earlier := r.history.Len()
+	topic, err := r.topic.Read(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	round := slices.Collect(history.Span{First: history.ID(earlier + 1), N: r.history.Len() - earlier}.IDs())
 	for slices.ContainsFunc(round, func(id history.ID) bool { return !r.history.IsHandled(id) }) {
 		poll.Sleep(ctx, workload.PollInterval)
 		if ctx.Err() != nil {
-			return check.Listing("not all handled", round)
+			return nil, check.Listing("not all handled", round)
 		}
 	}
 	poll.Sleep(ctx, 500*time.Millisecond) // time for a second delivery
-	twice := history.Query(r.history, func(s *history.State) []history.ID {
-		return slices.DeleteFunc(round, func(id history.ID) bool { return len(s.Record(id).Deliveries) < 2 })
-	})
-	return testenv.WithSymptom(testenv.Duplicates, check.Listing("delivered twice", twice))
+	return topic, nil
 }
 
 // ReadsOnce is the last step of a claim whose consumer is a reader: see [Promises.Reader]. It replaces the checks

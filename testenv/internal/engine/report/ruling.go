@@ -25,8 +25,11 @@ func (r Reporter) Ruling(topic *check.Topic, c check.Check) *Ruling {
 }
 
 // Goal returns the number of violating records, and an error unless there are none. Any goroutine may call it.
-func (u *Ruling) Goal(context.Context) (int, error) {
-	result := u.topic.Evaluate(u.check)
+func (u *Ruling) Goal(context.Context) (int, error) { return u.Apply(u.topic) }
+
+// Apply is Goal for a wait that reads the topic anew in each attempt. The Ruling of such a wait needs no read of its own.
+func (u *Ruling) Apply(topic *check.Topic) (int, error) {
+	result := topic.Evaluate(u.check)
 	u.result.Store(&result)
 	return len(result.Violations), u.reporter.traced(&result, u.reporter.Describe(result))
 }
