@@ -136,12 +136,13 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 
 func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 	for name, tt := range map[string]struct {
-		met           Probe
-		verdict, says string
+		met     Probe
+		verdict string
+		warns   bool
 	}{
-		"without Met":  {nil, "environment", "set Fault.Met"},
-		"Met fails":    {ToDo("meet it"), "environment", "has not succeeded either"},
-		"Met succeeds": {isReady, "recovered", ""},
+		"without Met":  {nil, "recovered", true},
+		"Met fails":    {ToDo("meet it"), "environment", false},
+		"Met succeeds": {isReady, "recovered", false},
 	} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
@@ -150,7 +151,7 @@ func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 			e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 		})
 		d.requireVerdict(t, tt.verdict)
-		assert.Contains(t, d.attrs["reason"], tt.says, name)
+		assert.Equal(t, tt.warns, d.attrs["warnings"] != "", name)
 	}
 }
 

@@ -96,7 +96,7 @@ func (f FailedCheck) String() string {
 	return fmt.Sprintf("%s in %s", f.Symptom, f.Check)
 }
 
-// FaultMetCheck is the ID of the check that each fault affects the client. Stored reports may have it as a warning.
+// FaultMetCheck is the ID of the warning that a fault did not affect the client. It blames the case, not the client.
 const FaultMetCheck = "fault/met"
 
 // RecoverySeenCheck is the ID of the warning that the client has not used the broker after the fault. It blames the

@@ -55,17 +55,36 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	return r.Probes > 1
 }
 
-// judgeMeetings sets the verdict environment if a fault has not affected the client. It runs before the clean-up heals
-// anything.
+// judgeMeetings sets the verdict environment if a fault has not affected the client. It only warns if the links may have
+// missed the effect, because a correct client can adopt a new secret, for example, without any error. It runs before the
+// clean-up heals anything.
 func (j *Judge) judgeMeetings() {
 	j.t.Helper()
 	j.ReportMeetings(j.faults.SettleAll())
-	if unmet := j.faults.Unmet(); len(unmet) > 0 && j.IsPassing() {
-		const format = "the client did not meet the fault %q, so the case proves nothing: " +
-			"it lost no connection, waited for nothing and got no error response; %s"
-		reason := fmt.Sprintf(format, unmet[0].Name, unmet[0].Meeting().Advice)
+	if !j.IsPassing() {
+		return
+	}
+	for _, i := range j.faults.Unmet() {
+		m := i.Meeting()
+		if !m.Visible {
+			j.warnOfUnmetFault(i)
+			continue
+		}
+		reason := fmt.Sprintf("the client did not meet the fault %q, so the case proves nothing: %s; %s", i.Name, noEffect, m.Advice)
 		j.recordEnding(verdict.Environment(evidence.FaultNotMet, reason))
 	}
+}
+
+const noEffect = "it lost no connection, waited for nothing and got no error response"
+
+func (j *Judge) warnOfUnmetFault(i *lifecycle.Injection) {
+	j.t.Helper()
+	const claim = "the client meets the fault"
+	j.addWarning(evidence.FailedCheck{
+		Check: evidence.FaultMetCheck, Symptom: evidence.Violation, Warning: true, Claim: claim, Reason: claim + ": " + noEffect,
+		Fault: i.Name, Expected: claim, Observed: noEffect + ", so the case may prove nothing",
+		Responsible: "the case", Hint: i.Meeting().Advice,
+	})
 }
 
 // control is the state of a control run, which checks that a case can fail: the client is kept from its broker after a

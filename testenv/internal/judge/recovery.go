@@ -253,7 +253,7 @@ func (j *Judge) warnOfSilence() {
 		missing = j.unseenRecovery()
 		hint = "check the messages with a numbered topic"
 	}
-	if missing == nil {
+	if missing == nil || j.hasWarned(evidence.FaultMetCheck) {
 		return
 	}
 	const claim = "the client works with the broker again"

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -12,6 +13,12 @@ import (
 var ownChecks = []string{
 	evidence.FaultMetCheck, evidence.RecoverySeenCheck, evidence.RequestsCheck, evidence.RejoinsCheck, evidence.BusyLoopCheck,
 	evidence.CommitsCheck, evidence.BackOffCheck, evidence.BoundedCheck, evidence.ClosesCheck, serviceStopsCheck,
+}
+
+// unprovenKinds has the reasons of the warnings that blame the case, and not its client.
+var unprovenKinds = map[string]evidence.ReasonKind{
+	evidence.FaultMetCheck:     evidence.FaultNotMet,
+	evidence.RecoverySeenCheck: evidence.RecoveryNotSeen,
 }
 
 // strictness holds the checks that may neither warn nor be skipped.
@@ -65,10 +72,7 @@ func (j *Judge) unmetStrictness() verdict.Result {
 	for _, w := range j.warnings {
 		if j.strictness.covers(w.Check) {
 			reason := fmt.Sprintf("the case requires the check %s, which has warned: %s", w.Check, w.Observed)
-			if w.Check == evidence.RecoverySeenCheck {
-				return verdict.Environment(evidence.RecoveryNotSeen, reason)
-			}
-			return verdict.Environment(evidence.BadScenario, reason)
+			return verdict.Environment(cmp.Or(unprovenKinds[w.Check], evidence.BadScenario), reason)
 		}
 	}
 	for _, o := range j.Omissions() {

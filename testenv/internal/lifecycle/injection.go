@@ -152,7 +152,8 @@ func (i *Injection) Meeting() Meeting {
 	case i.Met():
 		m.Met = true
 		m.Effects = []string{"was affected by it, as the fault's own test of that shows"}
-	case !o.isVisible():
+	case !m.Visible:
+		m.Visible = true
 		m.Advice = "the fault's function Met, which looks for its effect, has not succeeded either, " +
 			"so make the client use what the fault is about"
 	}

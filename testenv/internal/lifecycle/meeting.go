@@ -14,6 +14,8 @@ type Meeting struct {
 	Met bool
 	// Effects are what has happened to the client. Each text continues "the client ...".
 	Effects []string
+	// Visible says that the links or the case's own probe would have seen an effect on the client.
+	Visible bool
 	// Advice says what to change in the case if the fault has not affected the client.
 	Advice string
 }
@@ -34,7 +36,7 @@ func (m Meeting) String() string {
 // Meeting returns what the fault has done to the client.
 func (o Observation) Meeting() Meeting {
 	effects := o.effects()
-	return Meeting{Met: len(effects) > 0 || o.mayHaveDialed(), Effects: effects, Advice: o.advice()}
+	return Meeting{Met: len(effects) > 0 || o.mayHaveDialed(), Effects: effects, Visible: o.isVisible(), Advice: o.advice()}
 }
 
 func (o Observation) effects() (texts []string) {
