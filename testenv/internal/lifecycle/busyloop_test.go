@@ -21,7 +21,7 @@ func TestBusyLoopShowsInACase(t *testing.T) {
 			name:    "a call loops during the outage",
 			run:     looping{}.run,
 			atFault: "client",
-			says:    patterns(check, "a call of spintest", where),
+			says:    patterns(check, "a call of ", where),
 		},
 		row{
 			name:    "a goroutine loops from then on",

@@ -383,9 +383,10 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 			omits: patterns("commits is not checked: the group"),
 		},
 		row{
-			name: "a quiet consumer has not committed",
-			run:  topicIsQuiet(false),
-			says: patterns("commits is not checked: the group"),
+			name:    "a quiet consumer has not committed",
+			run:     topicIsQuiet(false),
+			atFault: "client",
+			says:    patterns("OwnOffsets"),
 		},
 		row{
 			name:    "a member keeps its rejected generation",
@@ -435,7 +436,7 @@ type zombieMember struct {
 func (z zombieMember) run(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
 	k := env.StartKafka(testenv.KafkaSpec{})
-	orders := numbered.NewTopic(env, k, numbered.Spec{Repeats: true})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Repeats: true, WatchFor: z.keeps + time.Second})
 	var first int32
 	var rejoined time.Time
 	ctx := kgo.PreCommitFnContext(env.Context(), func(r *kmsg.OffsetCommitRequest) error {
