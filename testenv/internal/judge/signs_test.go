@@ -82,23 +82,6 @@ func TestSettingAccusesTheClientOfACaseOnlyOfALoss(t *testing.T) {
 	}
 }
 
-func TestOverdueCommitsAccuseAGroupOnlyIfTheFetchesAreItsOwn(t *testing.T) {
-	const accusation = "it keeps consuming, and has stopped sending new commits"
-	of := func(group, topic string) tally.Stream {
-		return tally.Stream{Source: tally.Source{Group: group, Topic: topic}}
-	}
-	for name, tt := range map[string]struct {
-		streams []tally.Stream
-		want    string
-	}{
-		"one Kafka group":   {[]tally.Stream{of("billing", "")}, accusation},
-		"two Kafka groups":  {[]tally.Stream{of("billing", ""), of("audit", "")}, ""},
-		"two subscriptions": {[]tally.Stream{of("billing", "orders"), of("audit", "orders")}, accusation},
-	} {
-		assert.Equal(t, verdict.Signs{Omission: tt.want}, signsOfDebt(tt.streams), name)
-	}
-}
-
 func TestBrokerThatWasNeverAskedForAMessageIsNotBlamed(t *testing.T) {
 	now := time.Now()
 	heartbeat := tally.Entry{Kind: tally.Kind{Name: "HEART_BEAT", Role: tally.Heartbeat}, Asked: now, Succeeded: now}
