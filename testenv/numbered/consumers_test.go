@@ -20,7 +20,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-var stopsCommitting = expectation{"consumer/commits", testenv.Stall, "before the fault, it committed"}
+var stopsCommitting = expectation{"consumer/commits", testenv.Stall, "handled, and not committed"}
 
 // batcher is a consumer that handles and commits ten records at a time.
 type batcher struct {
@@ -72,26 +72,14 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 				b.commit(ctx)
 			}
 		}},
-		"repeats": {expectation{"consumer/no-replay", testenv.Duplicates, "confirmed"}, func(ctx context.Context, b *batcher) {
-			if b.handle(); b.commit(ctx) && b.afterFault.Swap(false) {
-				b.handle()
-			}
-		}},
-		"retries too": {expectation{"consumer/no-replay", testenv.Duplicates, "confirmed"}, func(ctx context.Context, b *batcher) {
-			retries := b.afterFault.Load()
-			if b.handle(); retries {
-				b.handle()
-			}
-			if b.commit(ctx) && retries && b.afterFault.Swap(false) {
+		"repeats": {expectation{"consumer/delivers-once", testenv.Duplicates, "more often"}, func(ctx context.Context, b *batcher) {
+			if b.handle(); b.commit(ctx) && b.afterFault.Load() {
 				b.handle()
 			}
 		}},
 	} {
-		for _, ending := range []string{"RequireHandled", "own wait", "closed"} {
-			if ending == "closed" && name != "healthy" {
-				continue
-			}
-			tt.run(t, name+", "+ending, kgo.NewClient, concurrent, func(env *testenv.Env) {
+		steps := func(ending string) func(*testenv.Env) {
+			return func(env *testenv.Env) {
 				kafka := env.StartKafka(testenv.KafkaSpec{})
 				orders := numbered.NewTopic(env, kafka, numbered.Spec{})
 				client, err := newMember(kafka, orders.Group, orders.Name)
@@ -115,7 +103,13 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 					return
 				}
 				env.Recovers("the client reaches the broker", 20*time.Second, client.Ping)
-			})
+			}
+		}
+		for _, ending := range []string{"RequireHandled", "own wait"} {
+			tt.run(t, name+", "+ending, kgo.NewClient, concurrent, steps(ending))
+		}
+		if name == "healthy" {
+			rejected(t, "closed", "either it has stalled, or the case has closed it", concurrent, steps("closed"))
 		}
 	}
 }
@@ -123,7 +117,8 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 func TestGroupWithoutANumberedTopicHasToCommitAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	for name, want := range map[string]expectation{"healthy": {}, "stops": stopsCommitting} {
+	stops := expectation{"consumer/commits", testenv.Stall, "has committed none of them"}
+	for name, want := range map[string]expectation{"healthy": {}, "stops": stops} {
 		for _, tls := range []bool{false, true} {
 			want.run(t, fmt.Sprint(name, ", TLS ", tls), kgo.NewClient, concurrent, func(env *testenv.Env) {
 				kafka := env.StartKafka(testenv.KafkaSpec{Security: testenv.KafkaSecurity{TLS: tls}})
@@ -253,9 +248,7 @@ func TestOrderFollowsPulsarsSubscriptionTypeUnderTLS(t *testing.T) {
 func TestSlowPulsarConsumerHasToAcknowledgeAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	// The client groups its acknowledgements, so one from before the fault may still advance the position.
-	stops := expectation{"consumer/commits", testenv.Stall, "covers none"}
-	for name, want := range map[string]expectation{"healthy": {}, "acknowledgements are dropped": {}, "stops": stops} {
+	for name, want := range map[string]expectation{"healthy": {}, "acknowledgements are dropped": {}, "stops": stopsCommitting} {
 		want.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
 			broker := env.StartPulsar(testenv.PulsarSpec{})
 			orders := numbered.NewTopic(env, broker, numbered.Spec{Partitions: 2})

@@ -73,7 +73,7 @@ func TestGroupFaultsHitBothProtocolsOfKafka4(t *testing.T) {
 func TestShareGroupMustNotHandleAnAcceptedRecordAgain(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	for name, want := range map[string]expectation{"once": {}, "again": {check: "consumer/no-replay", symptom: testenv.Duplicates}} {
+	for name, want := range map[string]expectation{"once": {}, "again": {check: "consumer/no-rewind", symptom: testenv.Duplicates}} {
 		want.run(t, name, kgo.NewClient, concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(kafka4)
 			orders := numbered.NewTopic(env, kafka, numbered.Spec{})

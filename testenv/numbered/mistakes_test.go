@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -55,7 +54,7 @@ func TestUndecodableValueEndsTheCaseBeforeItsFault(t *testing.T) {
 	})
 }
 
-func TestEarlyAcknowledgementIsAWarning(t *testing.T) {
+func TestMessageMayBeStoredSoonAfterItsAcknowledgement(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	reported := map[string]string{}
@@ -69,7 +68,7 @@ func TestEarlyAcknowledgementIsAWarning(t *testing.T) {
 		}))
 		p.orders.RequireStored()
 	})
-	assert.Contains(t, reported["warnings"], "use Next in place of Send")
+	isSilent(t, reported)
 }
 
 func TestSendsOfTheCasesOwnGoroutineHaveToSucceedAgain(t *testing.T) {

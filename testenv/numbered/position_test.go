@@ -106,6 +106,7 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 			require.NoError(t, err)
 			orders.Append(60)
 			orders.Feed()
+			env.Within("the group commits", time.Minute, poll.That("it has not", func() bool { return orders.HasSeenCommit(10) }))
 			env.Inject(ownFault(func(ctx context.Context) error {
 				stop()
 				changed := meanwhile(ctx, kadm.NewClient(operator), orders)
@@ -117,8 +118,8 @@ func TestOwnFaultExcusesAReplayOnlyIfItHasMovedThePosition(t *testing.T) {
 	}
 	passes(t, "the offsets are reset", kgo.NewClient, restart(resetTo(3)), isSilent)
 	passes(t, "the group is deleted", kgo.NewClient, restart(deleteGroup), isSilent)
-	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
-	setBack.run(t, "the consumer replays", kgo.NewClient, concurrent, restart(keep, fromStart))
+	rewinds := expectation{"consumer/no-rewind", testenv.Duplicates, "committed, and handled again"}
+	rewinds.run(t, "the consumer replays", kgo.NewClient, concurrent, restart(keep, fromStart))
 }
 
 func TestSetbackBetweenTwoReadingsIsFound(t *testing.T) {
@@ -160,9 +161,7 @@ func TestSetbackBetweenTwoReadingsIsFound(t *testing.T) {
 	setBack := expectation{"consumer/no-stale-commit", testenv.Duplicates, "went back"}
 	setBack.run(t, "to before the fault", kgo.NewClient, concurrent, commitsStale(1, true))
 	setBack.run(t, "to one offset again and again", kgo.NewClient, concurrent, commitsStale(5, false))
-	passes(t, "a small one", kgo.NewClient, commitsStale(1, false), func(t *testing.T, reported map[string]string) {
-		assert.Contains(t, reported["warnings"], "consumer/no-stale-commit")
-	})
+	setBack.run(t, "a small one", kgo.NewClient, concurrent, commitsStale(1, false))
 }
 
 func TestOwnFaultThatResetsACursorExcusesTheReplay(t *testing.T) {

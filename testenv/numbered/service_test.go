@@ -106,7 +106,7 @@ func TestFaultsOfAServiceOnKafkaExcuseNothing(t *testing.T) {
 		commitsAtShutdown: {"consumer/complete", testenv.Loss, "the client has committed offset"},
 		dropsOnError:      {"consumer/complete", testenv.Loss, "has not handled it"},
 		exitsOnError:      {"service/keeps-running", testenv.Violation, "the database is down"},
-		startsOver:        {"consumer/no-rewind", testenv.Duplicates, "handled well before the fault, and handled again: #"},
+		startsOver:        {"consumer/no-rewind", testenv.Duplicates, "committed, and handled again: #"},
 	} {
 		want.run(t, bug, kgo.NewClient, concurrent, func(env *testenv.Env) {
 			kafka := env.StartKafka(testenv.KafkaSpec{})

@@ -22,7 +22,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
@@ -130,15 +132,15 @@ func TestKafkaConsumerMeetsTheFaultsOfItsGroup(t *testing.T) {
 	}
 }
 
-func TestBacklogThatFeedExcusesGetsAWarning(t *testing.T) {
+func TestResultCountsTheBacklogThatFeedExcuses(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		start    kgo.Offset
-		warnings string
+		start     kgo.Offset
+		omissions string
 	}{
 		"it reads the backlog": {kgo.NewOffset().AtStart(), "^$"},
-		"it skips a part":      {kgo.NewOffset().At(3), "consumer/starts.*3 messages"},
+		"it skips a part":      {kgo.NewOffset().At(3), `"consumer/complete".*:3,.*has begun after them`},
 	} {
 		reported := map[string]string{}
 		t.Run(name, func(t *testing.T) {
@@ -152,7 +154,7 @@ func TestBacklogThatFeedExcusesGetsAWarning(t *testing.T) {
 			env.Inject(kafka.ResetConnections())
 			orders.RequireHandled(time.Minute)
 		})
-		assert.Regexp(t, tt.warnings, reported["warnings"], name)
+		assert.Regexp(t, tt.omissions, reported[evidence.OmissionsAttr], name)
 	}
 }
 
@@ -186,7 +188,7 @@ func TestFaultyKafkaConsumersAreBlamed(t *testing.T) {
 			orders := numbered.NewTopic(env, kafka, tt.spec)
 			require.NoError(t, consumeKafka(env, kafka, orders, func(r *kgo.Record) { tt.handle(orders, string(r.Value)) }))
 			orders.Append(1)
-			orders.RequireHandled(time.Minute)
+			env.Within("the group commits", time.Minute, poll.That("it has not", func() bool { return orders.HasSeenCommit(0) }))
 			env.Inject(kafka.Latency(10 * time.Millisecond).Lasting())
 			orders.Append(10)
 			orders.RequireHandled(15 * time.Second)
@@ -273,7 +275,7 @@ func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {
 		ack func(pulsar.Consumer, pulsar.MessageID) error
 	}{
 		"cumulative":      {expectation{}, pulsar.Consumer.AckIDCumulative},
-		"only watermarks": {expectation{"consumer/delivers-once", testenv.Duplicates, "never advanced"}, pulsar.Consumer.AckID},
+		"only watermarks": {passesOver, pulsar.Consumer.AckID},
 	} {
 		tt.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
 			broker := env.StartPulsar(testenv.PulsarSpec{})
@@ -292,7 +294,7 @@ func TestPulsarConsumerHasToAcknowledgeWhatItHandles(t *testing.T) {
 			})
 			rows.Feed()
 			env.Inject(broker.Unreachable().For(2 * time.Second))
-			rows.RequireHandled(time.Minute)
+			rows.RequireHandled(30 * time.Second)
 		})
 	}
 }
@@ -344,7 +346,7 @@ func TestRocketMQConsumerHandlesTheMessagesOfEveryMaster(t *testing.T) {
 func TestPulsarConsumerHasToCloseTheGapThatAFaultLeaves(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
-	for name, want := range map[string]expectation{"correct": {}, "ignores repeats": {"consumer/commits", testenv.Stall, "covers none"}} {
+	for name, want := range map[string]expectation{"correct": {}, "ignores repeats": passesOver} {
 		want.run(t, name, pulsar.NewClient, concurrent, func(env *testenv.Env) {
 			broker := env.StartPulsar(testenv.PulsarSpec{})
 			rows := numbered.NewTopic(env, broker, numbered.Spec{})

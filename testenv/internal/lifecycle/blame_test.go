@@ -113,7 +113,7 @@ func missesRetention(t testing.TB) {
 func commitsAtRevoke(t testing.TB) {
 	env := testenv.Incident(t, "", kgo.NewClient, concurrent)
 	k := env.StartKafka(kafka4)
-	orders := numbered.NewTopic(env, k, numbered.Spec{Partitions: 2})
+	orders := numbered.NewTopic(env, k, numbered.Spec{Partitions: 2, CommitsAtClose: true})
 	commit := func(ctx context.Context, c *kgo.Client, _ map[string][]int32) { _ = c.CommitUncommittedOffsets(ctx) }
 	consume(t, env, k, func(_ *kgo.Client, r *kgo.Record) { orders.Handled(r.Value) },
 		kgo.ConsumerGroup(orders.Group), kgo.ConsumeTopics(orders.Name), kgo.DisableAutoCommit(), kgo.OnPartitionsRevoked(commit))

@@ -41,6 +41,8 @@ func (f *fixture) copies(b behavior) func(context.Context) int {
 			return 0
 		case b == repeats && sinceHealing == 2:
 			return 2
+		case b == repeats && sinceHealing > 2 && f.consumes: // At-least-once delivery allows a single repeat.
+			return 2
 		}
 		return 1
 	}

@@ -100,7 +100,7 @@ func TestKafkaVerdictsFollowItsResponses(t *testing.T) {
 		row{
 			name: "a held commit arrives late",
 			run:  commitIsHeld,
-			says: patterns("no-stale-commit excuses .* has overwritten a later one"),
+			says: patterns("holds .*position never goes back"),
 		},
 		row{
 			name:    "a queueing producer is rejected for good",

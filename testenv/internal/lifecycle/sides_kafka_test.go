@@ -380,13 +380,13 @@ func TestKafkaCaseShowsWhatTheHarnessAndTheMemberDid(t *testing.T) {
 			name:  "a fault leaves a quiet topic alone",
 			run:   topicIsQuiet(true),
 			says:  patterns("the reference client appends 3 messages", "the reference client appends a message to each partition"),
-			omits: patterns("commits is not checked: the group"),
+			omits: patterns("commits is not checked"),
 		},
 		row{
 			name:    "a quiet consumer has not committed",
 			run:     topicIsQuiet(false),
 			atFault: "client",
-			says:    patterns("OwnOffsets"),
+			says:    patterns(`\[check consumer/commits\]`, "handled, and not committed: #1"),
 		},
 		row{
 			name:    "a member keeps its rejected generation",
@@ -423,7 +423,7 @@ func topicIsQuiet(commits bool) func(testing.TB) {
 		values, err := orders.Read(env.Context())
 		require.NoError(t, err)
 		assert.Len(t, values[0], 3)
-		orders.RequireHandled(30 * time.Second)
+		orders.RequireHandled(15 * time.Second)
 	}
 }
 
