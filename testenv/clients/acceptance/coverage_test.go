@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -126,14 +127,18 @@ func TestDeletingCommittedMessagesHidesNoLoss(t *testing.T) {
 		return func(c compactedCase) {
 			c.bug = skipping(skipped)
 			c.isArmed.Store(isBeforeFault)
+			var start int64
+			var kept atomic.Int64
 			c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
 				c.receive(delivery{r.Value, func() {
 					if client.CommitRecords(c.env.Context(), r) == nil {
-						assert.NoError(c.t, c.fake.DeleteRecords(r.Topic, r.Partition, r.Offset+1))
+						start = max(start, r.Offset+1-kept.Load())
+						assert.NoError(c.t, c.fake.DeleteRecords(r.Topic, r.Partition, start))
 					}
 				}})
 			})
 			c.suffer(ownFault())
+			kept.Store(20) // A read has to find the message that it has appended.
 			c.orders.RequireHandled(limit)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
 const budget = time.Minute
@@ -61,8 +62,12 @@ func (o *outcome) requireVerdict(verdict, reason string) {
 }
 
 func (o *outcome) Attr(key, value string) {
-	o.attrs[key] = value
 	o.Log(key, value)
+	if of, part, is := evidence.Continues(key, value); is {
+		o.attrs[of] += part
+		return
+	}
+	o.attrs[key] = value
 }
 
 func (o *outcome) Log(args ...any) {
