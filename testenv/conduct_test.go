@@ -11,7 +11,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/monitor/spintest"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/framing/framingtest"
 	"github.com/brokerfault/brokerfault/testenv/internal/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 )
 
@@ -80,6 +82,56 @@ func TestKnownHangOfCloseCanBeListed(t *testing.T) {
 	})
 	d.requireVerdict(t, "not recovered")
 	assert.True(t, d.Skipped() && !d.Failed(), d.text())
+}
+
+// receive makes the tally of a case count messages that its client has received.
+func receive(t *testing.T, e *Env, messages int) {
+	decode := func(c *tally.Conn) (requests, responses tally.Reader) {
+		c.DeliverRange(tally.Partition{}, 1, int64(messages))
+		return nil, nil
+	}
+	framingtest.Through(t, e.leases.Tally().Tap(decode, link.Unchanged))
+}
+
+func TestOnlyUnhandledMessagesAllowFurtherRetries(t *testing.T) {
+	const backlog = 5_000
+	for name, tt := range map[string]struct {
+		before, handled, during, after int
+		check                          string
+	}{
+		"the backlog was handled before":     {before: backlog, handled: backlog, check: "retries/back-off"},
+		"the backlog arrives afterward":      {after: backlog, check: "retries/back-off"},
+		"the backlog waits":                  {before: backlog},
+		"a further backlog arrives":          {before: backlog, handled: backlog, during: backlog},
+		"the links have missed earlier ones": {handled: backlog, during: backlog},
+	} {
+		t.Run(name, func(t *testing.T) {
+			timedScenario(t, func(tb testing.TB) {
+				t := tb.(*double).TB.(*testing.T) // Its clean-up runs on the virtual clock.
+				e := New(tb, Case{})
+				db := e.Dependency("the database")
+				// These are the calls of a tight loop, or of a queue that retries each message of the backlog after 100 ms.
+				e.Go(func(ctx context.Context) {
+					for poll.Sleep(ctx, time.Millisecond) {
+						for range backlog / 100 {
+							_ = db.Call()
+						}
+					}
+				})
+				receive(t, e, tt.before)
+				for range tt.handled {
+					e.judge.NoteWork()
+				}
+				down := e.Inject(db.Down())
+				receive(t, e, tt.during)
+				time.Sleep(2 * time.Second)
+				down.Heal()
+				time.Sleep(2 * time.Second)
+				receive(t, e, tt.after)
+				e.Recovers("it works", time.Minute, succeeds)
+			}).requireCheck(t, tt.check)
+		})
+	}
 }
 
 func TestDependencyMustBeRetriedWithAPause(t *testing.T) {
@@ -239,6 +291,38 @@ func TestServiceMustNotSpin(t *testing.T) {
 					return
 				}
 				close(start)
+				e.scope.Pause(4 * time.Second)
+			}).requireCheck(t, tt.check)
+		})
+	}
+}
+
+func TestHandlerMustNotSpinBetweenMessages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it keeps a CPU busy for 20 s")
+	}
+	for name, tt := range map[string]struct {
+		waits bool
+		check string
+	}{
+		"it spins":                     {check: "goroutines/no-busy-loop"},
+		"it computes for each message": {waits: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var turns atomic.Int64
+			duringCut(t, func(*Env) {}, func(e *Env) {
+				e.RunService(func(ctx context.Context) error {
+					for ctx.Err() == nil {
+						switch {
+						case turns.Add(1)%1_000_000 != 0:
+						case !e.judge.WantsQuiet(): // The feed has a further message.
+							e.judge.NoteWork()
+						case tt.waits:
+							<-ctx.Done()
+						}
+					}
+					return nil
+				})
 				e.scope.Pause(4 * time.Second)
 			}).requireCheck(t, tt.check)
 		})

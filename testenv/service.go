@@ -27,6 +27,7 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	if run == nil {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
+	e.judge.NoteService()
 	return &Service{e.services.Start(e.scope, e.leases, e.record, e.judge, run)}
 }
 
@@ -55,10 +56,10 @@ type Dependency struct{ state *service.Dependency }
 // Dependency returns a dependency that is up. name is for messages, such as "the database". A service that retries
 // it without a pause fails the check retries/back-off.
 func (e *Env) Dependency(name string) *Dependency {
-	state := &service.Dependency{Name: cmp.Or(name, "the dependency")}
+	state := &service.Dependency{Name: cmp.Or(name, "the dependency"), Judge: e.judge}
 	e.judge.AtEnd(func() {
 		e.t.Helper()
-		e.endIf(state.RequireBackOff(e.judge))
+		e.endIf(state.RequireBackOff())
 	})
 	return &Dependency{state}
 }

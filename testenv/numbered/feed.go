@@ -39,7 +39,7 @@ func (t *Topic) feed(ctx context.Context) {
 		feeders.Go(func() {
 			for ; ctx.Err() == nil; poll.Sleep(ctx, feedInterval) {
 				t.feeders.Add(1)
-				if !t.isFeedPaused.Load() && t.pace.wants(p, time.Now()) {
+				if !t.isFeedPaused.Load() && !t.owners.Judge.WantsQuiet() && t.pace.wants(p, time.Now()) {
 					// The broker may be down, so the checks rely on what is stored. pacedStore keeps the error for
 					// awaitConsumer.
 					_ = t.messages.AppendTo(t.env.Context(), p, t.messages.Issue(history.Reference, 1))

@@ -56,17 +56,32 @@ func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window
 	return []monitor.Window{dials, requests}
 }
 
-// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit allows for a pool of
-// workers, and for one worker for each message that has arrived.
-func (j *Judge) RequireBackOffOfCalls(fault string, retries int, took time.Duration) (end error) {
+// Outage is what the callers of a dependency did while it was down.
+type Outage struct {
+	// Began is when the dependency went down, and Latest is the time of the latest call that has failed.
+	Began, Latest time.Time
+	// Handled is the result of [Judge.Handled] when the outage began.
+	Handled int64
+	// Retries counts the calls that came without a pause.
+	Retries int
+}
+
+// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit allows for a pool of workers,
+// and for one worker for each message that was received and not yet handled, because each may have its own timer.
+func (j *Judge) RequireBackOffOfCalls(fault string, o Outage) (end error) {
 	j.t.Helper()
 	if !j.hasClient() {
 		return nil
 	}
 	const usualPool = 100
-	workers := max(usualPool, int(j.goroutines.callers.Load()), int(j.leases.Tally().Read().Deliveries.Count()))
+	// The marks of a series are thinned out, so a delivery may be dated slightly late.
+	received := j.leases.Tally().Read().Deliveries.Until(o.Latest.Add(time.Second))
+	// The links may count a batch as one message, so the difference alone can be too low.
+	unhandled := max(received.Count()-o.Handled, received.Since(o.Began).Count())
+	workers := max(usualPool, int(j.goroutines.callers.Load()), int(unhandled))
+	took := max(0, o.Latest.Sub(o.Began))
 	limit := monitor.AttemptLimit(took, workers, 0)
-	return j.requireBackOff(fault, monitor.Window{Unit: "calls without a pause", Took: took, Attempts: retries, Limit: limit})
+	return j.requireBackOff(fault, monitor.Window{Unit: "calls without a pause", Took: took, Attempts: o.Retries, Limit: limit})
 }
 
 func (j *Judge) requireBackOff(fault string, w monitor.Window) (end error) {

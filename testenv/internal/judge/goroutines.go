@@ -34,6 +34,10 @@ type goroutines struct {
 	loops   monitor.BusyLoops
 	// callers is the highest result of [monitor.Suspect.Callers].
 	callers atomic.Int64
+	// handled counts the calls of [Judge.NoteWork].
+	handled atomic.Int64
+	// hasService and wantsQuiet belong to [Judge.NoteService] and [Judge.WantsQuiet].
+	hasService, wantsQuiet atomic.Bool
 	// beforeFaults and atEnd count the client's goroutines before the first fault, and before the clients are closed.
 	beforeFaults, atEnd monitor.Census
 }
@@ -83,13 +87,29 @@ func (j *Judge) newSuspect() *monitor.Suspect {
 // NoteWork records that the calling goroutine has handled a message, so that a handler which computes is not taken for a
 // busy loop. Any goroutine may call it.
 func (j *Judge) NoteWork() {
+	j.goroutines.handled.Add(1)
 	suspect := j.goroutines.suspect.Load()
 	if suspect == nil || j.goroutines.loops.Decided() {
 		return
 	}
 	name := suspect.NameOf(ownFrames())
+	if j.goroutines.hasService.Load() {
+		j.goroutines.loops.Postpone(name)
+		return
+	}
 	j.goroutines.loops.Forget(func(function string) bool { return function == name })
 }
+
+// Handled returns how many messages have been handled so far. Any goroutine may call it.
+func (j *Judge) Handled() int64 { return j.goroutines.handled.Load() }
+
+// NoteService records that the case runs a service. Its clients stay open during the final checks, so its handlers can be
+// watched until they are idle. In other cases, a deferred Close may make a correct loop spin by then.
+func (j *Judge) NoteService() { j.goroutines.hasService.Store(true) }
+
+// WantsQuiet reports whether a feed has to pause. Only a lack of messages tells a handler that computes from one that
+// spins between its messages. Any goroutine may call it.
+func (j *Judge) WantsQuiet() bool { return j.goroutines.wantsQuiet.Load() }
 
 // NoteCall is like [Judge.NoteWork], for a call of a busy client that has succeeded.
 func (j *Judge) NoteCall() { j.goroutines.loops.Forget(monitor.IsCall) }
@@ -111,6 +131,8 @@ func (j *Judge) judgeBusyLoops() (end error) {
 	j.t.Helper()
 	if loops := &j.goroutines.loops; j.IsPassing() && !loops.Decided() {
 		defer j.record.Announce(noBusyLoopClaim)()
+		j.goroutines.wantsQuiet.Store(true)
+		defer j.goroutines.wantsQuiet.Store(false)
 		// A goroutine that is still undecided at the limit has been parked too often for a busy loop.
 		decided := poll.That("a goroutine keeps running", loops.Decided)
 		_, _ = poll.Until(j.scope.Context(), poll.Options{Budget: suspicionLimit}, decided)

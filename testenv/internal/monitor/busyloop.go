@@ -14,11 +14,16 @@ import (
 // busySamples is how many profiles, a second apart, must show a function running.
 const busySamples = 8
 
+// suspectScore is the lowest score of a function that is still watched at the end.
+const suspectScore = 2
+
 // BusyLoops scores the client's goroutines by entry function.
 type BusyLoops struct {
 	mu     sync.Mutex
 	scores map[string]int
-	// found describes the functions whose score reached busySamples.
+	// credit is the part of a function's score that its work explains.
+	credit map[string]int
+	// found describes the functions whose score, less their credit, reached busySamples.
 	found   map[string]string
 	excused bool
 	// isClosed says that only the functions that have a score can gain further points.
@@ -45,6 +50,7 @@ func (b *BusyLoops) Sample(running map[string]string) {
 	}
 	if b.scores == nil {
 		b.scores = map[string]int{}
+		b.credit = map[string]int{}
 		b.found = map[string]string{}
 	}
 	for function := range b.scores {
@@ -60,7 +66,7 @@ func (b *BusyLoops) Sample(running map[string]string) {
 			continue
 		}
 		b.scores[function]++
-		if b.scores[function] >= busySamples {
+		if b.scores[function]-b.credit[function] >= busySamples {
 			b.found[function] = fmt.Sprintf("%s (last seen in %s)", function, innermost)
 		}
 	}
@@ -73,12 +79,22 @@ func (b *BusyLoops) Forget(hasWorked func(function string) bool) {
 	maps.DeleteFunc(b.scores, func(function string, _ int) bool { return hasWorked(function) })
 }
 
+// Postpone is like [BusyLoops.Forget] for one function, but that function remains a suspect until it is seen waiting.
+func (b *BusyLoops) Postpone(function string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.scores[function] >= suspectScore {
+		b.scores[function] = suspectScore
+		b.credit[function] = suspectScore
+	}
+}
+
 // Close limits the further samples to the functions that are suspects now.
 func (b *BusyLoops) Close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.isClosed = true
-	maps.DeleteFunc(b.scores, func(_ string, score int) bool { return score <= 1 })
+	maps.DeleteFunc(b.scores, func(_ string, score int) bool { return score < suspectScore })
 }
 
 // Has reports whether a sampled function or instance is in a busy loop.
@@ -93,7 +109,7 @@ func (b *BusyLoops) Decided() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, score := range b.scores {
-		if score > 1 {
+		if score >= suspectScore {
 			return len(b.found) > 0
 		}
 	}

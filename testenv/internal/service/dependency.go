@@ -15,7 +15,8 @@ import (
 
 // Dependency is something that a handler calls, and that can be down. It is safe for concurrent use.
 type Dependency struct {
-	Name string
+	Name  string
+	Judge *judge.Judge
 	// down is nil while the dependency is up.
 	down atomic.Pointer[outage]
 
@@ -34,10 +35,10 @@ const (
 type outage struct {
 	failed atomic.Int64
 
-	mu            sync.Mutex
-	began, latest time.Time
+	mu   sync.Mutex
+	seen judge.Outage
 	// streak counts the calls since the latest pause.
-	streak, retries int
+	streak int
 }
 
 func (o *outage) noteCall() {
@@ -45,29 +46,28 @@ func (o *outage) noteCall() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
-	if now.Sub(o.latest) >= minPause {
+	if now.Sub(o.seen.Latest) >= minPause {
 		o.streak = 0
 	}
-	o.latest = now
+	o.seen.Latest = now
 	o.streak++
 	if o.streak > maxBatch {
-		o.retries++
+		o.seen.Retries++
 	}
 }
 
-func (o *outage) countRetries() (retries int, took time.Duration) {
+func (o *outage) read() judge.Outage {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.retries, max(0, o.latest.Sub(o.began))
+	return o.seen
 }
 
 // RequireBackOff checks that the callers have paused between their retries in each outage.
-func (d *Dependency) RequireBackOff(j *judge.Judge) (end error) {
+func (d *Dependency) RequireBackOff() (end error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, o := range d.outages {
-		retries, took := o.countRetries()
-		if end := j.RequireBackOffOfCalls(d.Name+" is down", retries, took); end != nil {
+		if end := d.Judge.RequireBackOffOfCalls(d.Name+" is down", o.read()); end != nil {
 			return end
 		}
 	}
@@ -90,7 +90,7 @@ func (d *Dependency) Down() fault.Steps {
 	latest.Store(new(outage))
 	return fault.Steps{
 		Apply: func(context.Context) error {
-			o := &outage{began: time.Now()}
+			o := &outage{seen: judge.Outage{Began: time.Now(), Handled: d.Judge.Handled()}}
 			if !d.down.CompareAndSwap(nil, o) {
 				return fmt.Errorf("%s is down already: heal that fault first", d.Name)
 			}
