@@ -74,6 +74,12 @@ var clientGo = pulsartest.Client{
 			Open:     "no public report was found",
 			Evidence: "the message after the one that was being handled never arrives; a fresh reader reads them all",
 		}},
+		"feature-empty-values": {{
+			Client: "v0.21.0", Versions: ">=v0.11.0", Check: "records/empty", Symptom: testenv.Loss,
+			Open:     "no public report was found",
+			Evidence: "the consumer discards an empty message outside a batch as corrupted, and acknowledges it",
+			Helps:    "leave batching enabled, or from v0.18.0 on give each empty message a property",
+		}},
 		"closed-while-reconnecting": {{
 			Client: "v0.21.0", Versions: ">=v0.9.0", Check: "broker/no-producer", Symptom: testenv.Stall,
 			Fails: "the broker has no producer", Open: "https://github.com/milvus-io/milvus/issues/53492",

@@ -30,6 +30,7 @@ func (e *ending) Fatal(args ...any) {
 }
 
 func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
+	t.Setenv("BROKERFAULT_LIST", "0") // A listing runs every test of this package.
 	client := testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
 	entry := testenv.Combination{
 		Client: client.Version(), Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,

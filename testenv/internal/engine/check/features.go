@@ -54,7 +54,7 @@ var (
 		Doc: "They have the fields that the reference client reads, and on Kafka also that topic, partition and offset.",
 	})
 	RecordsEmpty = define(Check{
-		ID: "records/empty", Level: Advisory, Text: "an empty message outside a batch is consumed", Symptom: evidence.Loss,
+		ID: "records/empty", Text: "an empty message outside a batch is consumed", Symptom: evidence.Loss,
 		Doc: "A Pulsar consumer gets unbatched messages without a payload (in `feature-empty-values`). " +
 			"pulsar-client-go v0.21.0 discards them unless they have a property.",
 	})

@@ -460,15 +460,14 @@
 
     - title: A consumer discards an empty message without properties that is not in a batch
       id: pulsar-client-go/empty-message-discarded
+      cases: [pulsartest/feature-empty-values/pulsar-client-go]
       impact: loss
       needs: [empty messages, any producer without batching]
       since: v0.11.0
-      seen: {case: pulsartest/feature-empty-values/pulsar-client-go, with: v0.21.0}
       description: >-
         A message is sent without batching, and has an empty payload and no properties. The consumer logs `Discarding
         corrupted message`, and acknowledges it without delivering it. No fault is needed. Before v0.18.0 this happens
-        with properties too. v0.21.0 delivers a null value, but not an empty one. The claim shows the bug as the warning
-        `records/empty`.
+        with properties too. v0.21.0 delivers a null value, but not an empty one.
       cause:
         function: (*MessageReader).ReadMessage
         file: pulsar/internal/commands.go
