@@ -459,11 +459,11 @@
             schedule: '_unbatched=true.*(\.(send[a-z-]*|stream)\.a\..*\.(send[a-z-]*|stream)\.[bc]\.|\.(send[a-z-]*|stream)\.b\..*\.(send[a-z-]*|stream)\.[ac]\.|\.(send[a-z-]*|stream)\.c\..*\.(send[a-z-]*|stream)\.[ab]\.)'
 
     - title: A consumer discards an empty message without properties that is not in a batch
-      id: pulsar-client-go/empty-message-discarded
       cases: [pulsartest/feature-empty-values/pulsar-client-go]
       impact: loss
       needs: [empty messages, any producer without batching]
       since: v0.11.0
+      formerly: [pulsar-client-go/empty-message-discarded]
       description: >-
         A message is sent without batching, and has an empty payload and no properties. The consumer logs `Discarding
         corrupted message`, and acknowledges it without delivering it. No fault is needed. Before v0.18.0 this happens
