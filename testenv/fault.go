@@ -62,6 +62,8 @@ type Fault struct {
 	followUps []func(ctx context.Context) error
 	// avoidable says that a new connection or a retry succeeds while the fault is active.
 	avoidable bool
+	// spent says that the fault affects one frame, and does not hold it back.
+	spent bool
 	// lasting is set by Lasting.
 	lasting bool
 	// endsUnhealed says that the clean-up need not heal the fault: a killed broker would be started only to be stopped.
@@ -136,7 +138,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 			OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient, RestartsClient: f.restartsClient,
 			MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
 			HitsNodes: hitsNodes, SparesNodes: sparesNodes,
-			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable,
+			Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable, Spent: f.spent,
 			StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 		},
 	}

@@ -106,12 +106,12 @@ func (k *Kafka) fail(f KafkaFrames, code int16, only *int) Fault {
 		become += " for one partition"
 	}
 	name := frameName(f, f.Nth, become) + k.nodes.Suffix()
-	return Fault{Name: name, ofLinks: true}.with(k.control.Fail(kafka.Frames(f), become, code, only))
+	return Fault{Name: name, ofLinks: true, spent: f.Nth > 0}.with(k.control.Fail(kafka.Frames(f), become, code, only))
 }
 
 func (k *Kafka) frames(f KafkaFrames, become string, action framing.Action) Fault {
 	name := frameName(f, f.Nth, become) + k.nodes.Suffix()
-	return Fault{Name: name, ofLinks: true}.with(k.control.OnFrames(kafka.Frames(f), become, action))
+	return Fault{Name: name, ofLinks: true, spent: f.Nth > 0 && !action.Waits()}.with(k.control.OnFrames(kafka.Frames(f), become, action))
 }
 
 // Requests returns how many requests with this API key have reached the harness's proxies since the start. That

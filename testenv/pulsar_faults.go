@@ -154,7 +154,8 @@ func (p *Pulsar) Count(c PulsarCommands) int {
 
 func (p *Pulsar) commands(c PulsarCommands, become string, action framing.Action) Fault {
 	match := func(context.Context) (framing.Match, error) { return pulsar.Commands(c).Match(p.opaque()) }
-	return Fault{Name: frameName(c, c.Nth, become) + p.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(p.wire, match, become, action))
+	name := frameName(c, c.Nth, become) + p.nodes.Suffix()
+	return Fault{Name: name, ofLinks: true, spent: c.Nth > 0 && !action.Waits()}.with(fault.OnFrames(p.wire, match, become, action))
 }
 
 // String describes the selection: "SEND_RECEIPT 2 from the broker".

@@ -119,25 +119,28 @@ func (r *RocketMQ) Fail(f RocketMQFrames, code string) Fault {
 	}
 	if rocketmq.Frames(f).IsGRPC() {
 		respond := rawgrpc.Respond(func(c rawgrpc.Call) ([]byte, error) { return rocketmq.FailCall(c, code) })
-		return r.calls(f, become, rocketmq.OnCall(respond))
+		return r.calls(f, become, rocketmq.OnCall(respond), f.Nth > 0)
 	}
 	return r.frames(f, become, framing.Edit(frames.Fail(code)), nil)
 }
 
 func (r *RocketMQ) frames(f RocketMQFrames, become string, remoting framing.Action, grpc rocketmq.CallAction) Fault {
+	spent := f.Nth > 0 && !remoting.Waits()
 	if rocketmq.Frames(f).IsGRPC() {
-		return r.calls(f, become, grpc)
+		return r.calls(f, become, grpc, spent)
 	}
 	if r.isAttached() {
 		return f.invalid(become, errOnlyProxy)
 	}
 	match := func(context.Context) (framing.Match, error) { return rocketmq.Frames(f).Match() }
-	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix(), ofLinks: true}.with(fault.OnFrames(r.wire, match, become, remoting))
+	name := frameName(f, f.Nth, become) + r.nodes.Suffix()
+	return Fault{Name: name, ofLinks: true, spent: spent}.with(fault.OnFrames(r.wire, match, become, remoting))
 }
 
-func (r *RocketMQ) calls(f RocketMQFrames, become string, action rocketmq.CallAction) Fault {
+func (r *RocketMQ) calls(f RocketMQFrames, become string, action rocketmq.CallAction, spent bool) Fault {
 	intercepted := func() *rawgrpc.Relay { return cmp.Or(r.intercepted, new(Relay)).relay }
-	return Fault{Name: frameName(f, f.Nth, become) + r.nodes.Suffix()}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
+	name := frameName(f, f.Nth, become) + r.nodes.Suffix()
+	return Fault{Name: name, spent: spent}.with(rocketmq.Frames(f).OnCalls(intercepted, become, action))
 }
 
 func (f RocketMQFrames) invalid(become string, reason error) Fault {

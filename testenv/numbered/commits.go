@@ -100,7 +100,7 @@ func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Re
 
 // awaitCommits waits until the group has committed all that it has handled so far. It returns nil if that is not required.
 //
-// The topic is quiet at first, because new messages would hide that a consumer stays one behind. Afterward it is fed, because
+// The topic is quiet at first, because new messages would hide that a consumer stays behind. Afterward it is fed, because
 // a consumer may commit only after a number of messages.
 func (t *Topic) awaitCommits(limit time.Duration) *debt {
 	t.report.T.Helper()
@@ -108,7 +108,7 @@ func (t *Topic) awaitCommits(limit time.Duration) *debt {
 		return nil
 	}
 	if t.spec.CommitsAtClose {
-		return t.debtOf(t.deployments.handledAtStop, "when the service had stopped")
+		return t.debtOf(t.deployments.handledAtStop, "the commits were incomplete when the service had stopped")
 	}
 	defer t.owners.Record.Announce(commitsClaim)()
 	began := time.Now()
@@ -122,8 +122,11 @@ func (t *Topic) awaitCommits(limit time.Duration) *debt {
 	}
 	result := t.awaitCommitted(topic, quiet)
 	if len(result.Violations) > 0 {
-		if behind := t.confirmOneBehind(topic, max(limit, quiet)); behind != nil {
+		switch behind, n := t.confirmBehind(topic, max(limit, quiet)); {
+		case n == 1:
 			return t.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
+		case n > 1:
+			return t.debtOf(behind, fmt.Sprintf("each commit stays %d messages behind", n))
 		}
 		resume()
 		t.noteWrite("feeds %q until the group has committed")
@@ -133,7 +136,7 @@ func (t *Topic) awaitCommits(limit time.Duration) *debt {
 	if len(result.Violations) == 0 {
 		return &debt{result: result}
 	}
-	return t.debtOf(topic, fmt.Sprint("after ", time.Since(began).Round(time.Second)))
+	return t.debtOf(topic, fmt.Sprintf("the commits are incomplete after %v", time.Since(began).Round(time.Second)))
 }
 
 // owesCommits reports whether the consumer has to commit, and whether the run can show that.
@@ -167,31 +170,43 @@ func (t *Topic) topicOnTheWire() string {
 	return t.Name
 }
 
-// confirmOneBehind tests a group that owes exactly the last message of a partition. If it commits that message once it has
-// a further one, and then owes the further one for the whole limit, confirmOneBehind returns the read that shows this.
-func (t *Topic) confirmOneBehind(topic *check.Topic, limit time.Duration) *check.Topic {
+// confirmBehind tests a group that owes the last messages of a partition. If it commits the first of them once it has a further
+// one, and then owes as many as before for the whole limit, confirmBehind returns the read that shows this, and their number.
+func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.Topic, int) {
 	t.report.T.Helper()
 	partitions := seq.Group(placedWhere(topic, (*check.View).IsOwed), partitionOf)
-	alone := seq.Find(partitions, func(owed []check.Placed) bool {
+	tail := seq.Find(partitions, func(owed []check.Placed) bool {
 		records := topic.Read.Partitions[owed[0].Partition]
-		return owed[0].ID == records[len(records)-1].ID
+		return owed[len(owed)-1].ID == records[len(records)-1].ID
 	})
-	if alone == nil {
-		return nil
+	if tail == nil {
+		return nil, 0
 	}
-	t.noteWrite("appends a message to %q, to see whether the group stays one behind")
+	partition := tail[0].Partition
+	t.noteWrite("appends a message to %q, to see whether the group stays behind")
 	t.withReference(func(ctx context.Context) error {
-		return t.messages.AppendTo(ctx, alone[0].Partition, t.messages.Issue(history.Reference, 1))
+		return t.messages.AppendTo(ctx, partition, t.messages.Issue(history.Reference, 1))
 	})
 	later := t.readNow()
-	if later == nil || len(t.awaitCommitted(later, limit).Violations) == 0 {
-		return nil
+	if later == nil {
+		return nil, 0
 	}
-	stillOwed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == alone[0].Partition && v.IsOwed(p) })
-	if len(stillOwed) == 1 && stillOwed[0].ID != alone[0].ID {
-		return later
+	keepsDistance := func() bool {
+		owed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == partition && v.IsOwed(p) })
+		return len(owed) == len(tail) && owed[0].ID != tail[0].ID
 	}
-	return nil
+	first := t.scaled(judge.CommitLimit) // A longer tail is mostly an incomplete batch, which one message does not complete.
+	if len(tail) == 1 {
+		first = limit
+	}
+	t.await(first, func() bool {
+		t.noteAcknowledgements(later)
+		return keepsDistance() || len(later.Evaluate(check.ConsumerCommits).Violations) == 0 && countStored(later, isUnhandled) == 0
+	})
+	if keepsDistance() && len(t.awaitCommitted(later, limit).Violations) > 0 && keepsDistance() {
+		return later, len(tail)
+	}
+	return nil, 0
 }
 
 const commitsClaim = "the group commits what it has handled"
@@ -210,7 +225,7 @@ func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
 	if len(result.Violations) == 0 || len(owed) == 0 {
 		return &debt{result: topic.Evaluate(result.Check)}
 	}
-	err := fmt.Errorf("%s, %w", when, t.report.Describe(result))
+	err := fmt.Errorf("%s; %w", when, t.report.Describe(result))
 	if inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset }); inBatch > 1 && t.backend.kind == onPulsar {
 		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
 	}

@@ -14,6 +14,8 @@ type coverage struct {
 	hasCheckedConsumer, hasCheckedProducer bool
 	// consumerIsDue and producerIsDue say that no check has seen that client work since the latest fault.
 	consumerIsDue, producerIsDue bool
+	// hasCheckedLoss says that RequireStored has followed the latest fault.
+	hasCheckedLoss bool
 }
 
 // implicitBudget returns the budget of a check that the case has not called itself.
@@ -36,7 +38,9 @@ func (t *Topic) judgeAtEnd() {
 		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, isActive)
 		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, isActive)
 	case produces && !canWork:
-		t.owners.Judge.NotChecked(check.TopicNoLoss.ID, isActive)
+		if !t.coverage.hasCheckedLoss {
+			t.owners.Judge.NotChecked(check.TopicNoLoss.ID, isActive)
+		}
 	case consumes:
 		t.requireRunningConsumer()
 		t.requireHandled(t.implicitBudget())

@@ -46,6 +46,7 @@ func (t *Topic) beforeFault(next lifecycle.Fault) {
 	t.sends.noteFault(t.callers.hasCallUpTo(math.MaxInt64), t.coverage.producerIsDue)
 	t.coverage.consumerIsDue = true
 	t.coverage.producerIsDue = true
+	t.coverage.hasCheckedLoss = false
 }
 
 // prepareFirstFault ensures that the clients are running, and lets the consumer commit unless that would use up a backlog.

@@ -74,7 +74,7 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 	return t.judgeWith(topic, c, t.signsOfRepeat)
 }
 
-// requireSteadiness checks that a consumer which has recovered does not keep repeating new messages. One period with repeats
+// requireSteadiness checks that a consumer which has recovered does not keep repeating messages. One period with repeats
 // may have a reason, such as a late rebalance or the retry of a batch, so the consumer gets further ones.
 func (t *Topic) requireSteadiness(topic *check.Topic, limit time.Duration) {
 	t.report.T.Helper()

@@ -53,6 +53,7 @@ type stop struct {
 
 // Starting implements [service.Topic].
 func (d *deployments) Starting(i *service.Instance) {
+	d.topic.noteUnflushed(i)
 	if d.isCalm.Load() {
 		d.topic.noteFloor()
 	}
@@ -68,9 +69,10 @@ func (d *deployments) Stopped(i *service.Instance) {
 	t.updatePosition()
 	s := &stop{latest: history.ID(t.history.Len()), position: t.position(), deliveries: t.readDeliveries(), outlived: map[history.ID]bool{}}
 	d.mu.Lock()
-	defer d.mu.Unlock()
 	d.stops[i] = s
 	t.history.Append(history.Event{Kind: history.Stopped, Actor: i.Number})
+	d.mu.Unlock()
+	t.notePending(i)
 }
 
 // Supplies implements [service.Topic].

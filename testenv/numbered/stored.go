@@ -32,6 +32,7 @@ func (t *Topic) RequireStored() {
 	t.report.T.Helper()
 	t.rejectExcess()
 	t.coverage.hasCheckedProducer = true
+	t.coverage.hasCheckedLoss = true
 	t.requireResumption()
 	t.coverage.producerIsDue = !t.owners.Faults.AllowWork()
 	topic := t.appendAndRead(t.messages.Read)
@@ -46,6 +47,7 @@ func (t *Topic) RequireStored() {
 	defer t.takeWitness()()
 	topic = t.awaitStored(topic, lost)
 	t.judgeLoss(topic)
+	t.judgeUnflushed(topic)
 	t.judgeStoredDuplicates(topic)
 	t.judgeStoredOrder(topic)
 	t.judgeUnreported(topic)
@@ -68,6 +70,7 @@ func (t *Topic) requireSentStored(topic *check.Topic) {
 		t.judgeLoss(topic)
 		t.release(check.TopicNoLoss, "", idsOf(missing(topic)))
 	}
+	t.judgeUnflushed(topic)
 }
 
 func lost(topic *check.Topic) []check.Violation { return topic.Evaluate(check.TopicNoLoss).Violations }
@@ -136,7 +139,8 @@ func (t *Topic) judgeLoss(topic *check.Topic) {
 func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
 	t.report.T.Helper()
 	c := check.TopicNoDuplicates
-	c.Hint = "" // The default hint is for conformance suites, and names a field that a case does not have.
+	const ifAllowed = "if the producer may store a retry twice, set Repeats in the topic's Spec"
+	c.Hint = ifAllowed
 	switch {
 	case t.spec.Repeats:
 		return
@@ -144,7 +148,7 @@ func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
 		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
 		return
 	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):
-		c.Hint = "make the producer idempotent, and leave retries to it"
+		c.Hint = "make the producer idempotent, and leave retries to it; " + ifAllowed
 	}
 	t.judgeWith(topic, c, t.signsOfRepeatedSends)
 }

@@ -101,6 +101,7 @@ type Topic struct {
 	report      report.Reporter
 	group       group
 	deployments deployments
+	unflushed   unflushed
 	pace        *pace
 	appends     appendLog
 	limit       *limit
@@ -147,6 +148,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.owners = owners
 	t.limit = newLimit()
 	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}
+	t.unflushed = unflushed{senders: map[history.ID]*service.Instance{}, pending: map[*service.Runner][]history.ID{}}
 	t.deployments = deployments{topic: t, consumers: map[*service.Runner]bool{}, stops: map[*service.Instance]*stop{}}
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
@@ -272,6 +274,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 		return t.issueExcess(), func(err error) { t.sends.finish(call, err) }
 	}
 	message := t.messages.Issue(caller, 1)
+	t.unflushed.noteSender(message.First, t.owners.Services.Caller())
 	return t.form.Stored(message.First.String()), func(err error) {
 		defer t.sends.finish(call, err)
 		if err != nil {

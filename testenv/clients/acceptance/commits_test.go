@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -49,13 +50,16 @@ func TestGroupHasToCommitWhatItHasHandled(t *testing.T) {
 	every := func(count int) func(compactedCase) {
 		return commitsIf(3*short, func(_ compactedCase, n int) bool { return n%count == 0 })
 	}
-	oneBehind := func(c compactedCase) {
-		c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
-			c.orders.Handled(r.Value)
-			client.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{r.Topic: {r.Partition: {Epoch: r.LeaderEpoch, Offset: r.Offset}}})
-		})
-		c.orders.Feed()
-		c.orders.RequireHandled(2 * short)
+	behind := func(n int64) func(compactedCase) {
+		return func(c compactedCase) {
+			c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
+				c.orders.Handled(r.Value)
+				next := kgo.EpochOffset{Epoch: r.LeaderEpoch, Offset: max(0, r.Offset+1-n)}
+				client.MarkCommitOffsets(map[string]map[int32]kgo.EpochOffset{r.Topic: {r.Partition: next}})
+			})
+			c.orders.Feed()
+			c.orders.RequireHandled(2 * short)
+		}
 	}
 	// The consumer owes a message again soon after each commit.
 	slow := func(c compactedCase) {
@@ -85,7 +89,8 @@ func TestGroupHasToCommitWhatItHasHandled(t *testing.T) {
 		"it declares OwnOffsets":          {spec: numbered.Spec{OwnOffsets: true}, steps: never},
 		"it commits once":                 {fails: uncommitted, steps: once},
 		"it stops after its recovery":     {fails: uncommitted, steps: stops},
-		"it stays one behind":             {fails: "each commit stays one message behind", steps: oneBehind},
+		"it stays one behind":             {fails: "each commit stays one message behind", steps: behind(1)},
+		"it stays three behind":           {fails: "each commit stays 3 messages behind", steps: behind(3)},
 		"it commits every second message": {steps: every(2)},
 		"it commits every tenth message":  {steps: every(10)},
 		"it is behind the feed":           {steps: slow},
@@ -94,4 +99,25 @@ func TestGroupHasToCommitWhatItHasHandled(t *testing.T) {
 		"its group has another name":      {rejects: `uses the group "billing"`, advises: "set Group", steps: backlog("billing")},
 		"it has no group":                 {steps: backlog("")},
 	}, testenv.Case{NoFault: true})
+}
+
+func TestFaultOfOneFrameNeedsNoHealing(t *testing.T) {
+	t.Parallel()
+	steps := func(commits bool) func(compactedCase) {
+		return func(c compactedCase) {
+			c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
+				c.orders.Handled(r.Value)
+				if commits {
+					client.MarkCommitRecords(r)
+				}
+			})
+			c.orders.Feed()
+			c.env.Inject(c.kafka.Lose(testenv.KafkaResponses(kmsg.Fetch.Int16()).Only(1)))
+			c.orders.RequireHandled(2 * short)
+		}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"the consumer commits":       {steps: steps(true)},
+		"the consumer never commits": {fails: uncommitted, steps: steps(false)},
+	})
 }

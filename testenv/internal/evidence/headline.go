@@ -28,7 +28,7 @@ var headlines = []headline{
 	earlyCommit,
 	{Loss, "consumer/*", "lost", "stored messages were never handled"},
 	{Loss, "", "lost", "acknowledged messages are missing"},
-	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had committed"},
+	{"", "consumer/no-rewind", "rewound", "messages came again that the consumer had finished"},
 	{Duplicates, "consumer/no-stale-commit", "position set back", "the group's committed position went back"},
 	{Stall, "consumer/commits", "uncommitted", "the group's commits do not cover what it has consumed"},
 	{"", "consumer/acknowledges", "unacknowledged", "handled messages stay unacknowledged while later ones are acknowledged"},

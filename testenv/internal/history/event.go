@@ -156,6 +156,8 @@ const (
 	Stopped
 	// Outlived says that the instance Actor has reported Span as handled after it had stopped.
 	Outlived
+	// Unflushed says that Span was reported as sent by an instance, and was stored only after that instance had stopped.
+	Unflushed
 	// Called says that Actor begins the call Name, such as "Flush" or "SIGTERM".
 	Called
 	// Returned ends the call or callback of the event Ref, with the error Text if it has one.
@@ -183,7 +185,7 @@ var kindNames = [...]string{
 	HandledElsewhere: "handled-elsewhere", CommittedElsewhere: "committed-elsewhere",
 	Steady: "steady", CommitSent: "commit-sent", CommitConfirmed: "commit-confirmed", Positioned: "positioned", Sought: "sought",
 	AckSent: "ack-sent", AckConfirmed: "ack-confirmed", Redelivered: "redelivered",
-	CommitsAtRisk: "commits-at-risk", Started: "started", Stopped: "stopped", Outlived: "outlived",
+	CommitsAtRisk: "commits-at-risk", Started: "started", Stopped: "stopped", Outlived: "outlived", Unflushed: "unflushed",
 	Read: "read", PartitionsAdded: "partitions-added", TopicDeleted: "topic-deleted", Expired: "expired", Truncated: "truncated",
 	Compacted: "compacted", Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
 	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted",

@@ -70,8 +70,8 @@ type Record struct {
 	Compacted bool
 	// Elsewhere says that a group member run by the harness committed the record before the client could fetch it.
 	Elsewhere bool
-	// Failed, AckSent and Redelivered say that an event of that kind has named the record.
-	Failed, AckSent, Redelivered bool
+	// Failed, AckSent, Redelivered and Unflushed say that an event of that kind has named the record.
+	Failed, AckSent, Redelivered, Unflushed bool
 	// AckConfirmed is the time of the first such event.
 	AckConfirmed int
 
@@ -171,6 +171,8 @@ func (s *State) Apply(e Event) {
 		s.update(e.Span, func(r *Record) { r.AckConfirmed = cmp.Or(r.AckConfirmed, e.Seq) })
 	case Redelivered:
 		s.update(e.Span, func(r *Record) { r.Redelivered = true })
+	case Unflushed:
+		s.update(e.Span, func(r *Record) { r.Unflushed = true })
 	case Waived:
 		if s.Waived == nil {
 			s.Waived = map[string]bool{}

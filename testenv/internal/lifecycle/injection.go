@@ -46,6 +46,8 @@ type Traits struct {
 	CausesErrors bool
 	// Avoidable says that a correct client can work during the fault, because a new connection or a retry succeeds.
 	Avoidable bool
+	// Spent says that the fault affects one frame, and so does nothing more once it has taken effect.
+	Spent bool
 	// StartsCall says that applying the fault also starts a call of the client.
 	StartsCall bool
 	// Lasting says that the client is checked while the fault is active.

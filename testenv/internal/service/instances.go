@@ -2,9 +2,11 @@ package service
 
 import (
 	"context"
+	"fmt"
 	"runtime/pprof"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -84,14 +86,32 @@ func (i *Instance) NoteShared() { i.isShared.Store(true) }
 //go:linkname goroutineLabels runtime/pprof.runtime_getProfLabel
 func goroutineLabels() unsafe.Pointer
 
-// adopt assigns the calling goroutine, and all that it starts, to an instance.
-func (s *Set) adopt(i *Instance) {
+// add numbers an instance.
+func (s *Set) add(i *Instance) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i.Number = len(s.instances) + 1
-	pprof.SetGoroutineLabels(pprof.WithLabels(i.ctx, pprof.Labels("brokerfault.instance", strconv.Itoa(i.Number))))
-	i.labels = goroutineLabels()
 	s.instances = append(s.instances, i)
+}
+
+// runAs assigns the calling goroutine to an instance while f runs, and all goroutines that f starts.
+func (s *Set) runAs(i *Instance, f func()) {
+	pprof.Do(i.ctx, pprof.Labels("brokerfault.instance", i.label()), func(context.Context) {
+		s.mu.Lock()
+		i.labels = goroutineLabels()
+		s.mu.Unlock()
+		f()
+	})
+}
+
+// label is unique in the process, whose other tests have instances too.
+func (i *Instance) label() string { return fmt.Sprintf("%d at %p", i.Number, i) }
+
+// HasGoroutines reports whether any goroutine of the instance is still there.
+func (i *Instance) HasGoroutines() bool {
+	var profile strings.Builder
+	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // A Builder does not fail.
+	return strings.Contains(profile.String(), strconv.Quote(i.label()))
 }
 
 // Caller returns the instance that has started the calling goroutine, or nil. The goroutines of the case have other labels.

@@ -49,7 +49,7 @@ func (r *Runner) start() {
 	running := make(chan struct{})
 	go func() {
 		defer close(i.done)
-		r.set.adopt(i)
+		r.set.add(i)
 		for _, t := range r.set.allTopics() {
 			t.Starting(i)
 		}
@@ -60,8 +60,10 @@ func (r *Runner) start() {
 			}
 		}()
 		r.record.Timeline().Add("service", "an instance starts")
-		close(running)
-		r.serve(i.ctx)
+		r.set.runAs(i, func() {
+			close(running)
+			r.serve(i.ctx)
+		})
 	}()
 	<-running
 	r.scope.StopAtEnd("the service", func() { r.finish(i) })

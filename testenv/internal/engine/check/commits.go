@@ -30,11 +30,12 @@ func passedOver(v *View) []Violation {
 	return v.Where(func(p Placed) bool { return v.IsOwed(p) && p.Offset < lastAcknowledged[p.Partition] })
 }
 
-// repeatedWhileSteady returns the records that were sent after the recovery, and handled again in the latest steady period.
+// repeatedWhileSteady returns the records that were handled more than once since the recovery, and last in the latest
+// steady period. One repeat of an earlier record is the fault's.
 func repeatedWhileSteady(v *View) []Violation {
 	return v.Where(func(p Placed) bool {
-		isNew := v.SteadyAt > 0 && p.Call > v.SteadyAsOf
-		return isNew && len(p.Deliveries) > v.Copies(p.ID) && p.Deliveries[len(p.Deliveries)-1].At > v.SteadyAt
+		since := seq.Count(p.Deliveries, func(d history.Delivery) bool { return d.At > v.SteadyAsOf })
+		return v.SteadyAt > 0 && since > v.Copies(p.ID) && p.Deliveries[len(p.Deliveries)-1].At > v.SteadyAt
 	})
 }
 

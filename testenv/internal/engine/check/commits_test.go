@@ -116,7 +116,8 @@ func TestRulesOfCommitsOnScriptedHistories(t *testing.T) {
 		"a seek behind a later commit":    {check: ConsumerNoRewind, script: settled + "handle:6..8 seek:7 handle:7..8", violations: 1},
 		"an acknowledged one comes again": {check: ConsumerNoRewind, script: "handle:1..2 acked:1 floor acked:2 handle:1..2", violations: 1},
 
-		"the fault's messages repeat":   {check: ConsumerDeliversOnce, script: "recovered handle:1..3 handle:1..3"},
+		"the fault's messages repeat":   {check: ConsumerDeliversOnce, script: "handle:1..3 recovered handle:1..3"},
+		"they keep repeating":           {check: ConsumerDeliversOnce, script: "handle:1 recovered handle:1 handle:1", violations: 1},
 		"new messages repeat":           {check: ConsumerDeliversOnce, script: "recovered store:2 handle:10..11 handle:11", violations: 1},
 		"they repeated only in a round": {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 handle:10 round"},
 		"they repeat in the next round": {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 round handle:10", violations: 1},

@@ -139,7 +139,7 @@ var (
 	ConsumerDeliversOnce = define(Check{
 		ID: "consumer/delivers-once", Level: Expected, Text: "a settled group gets each record once", Limit: UsualLimit,
 		Rule: repeatedWhileSteady, Heading: "handled again while nothing disturbed the consumer",
-		Doc: "A group that has recovered does not keep handling new records more than once. In episodes, only a repeat " +
+		Doc: "A group that has recovered does not keep handling records more than once. In episodes, only a repeat " +
 			"by another member counts.",
 	})
 	ConsumerKeepsRunning = define(Check{

@@ -20,6 +20,12 @@ var (
 		Heading: "not stored",
 		Doc:     "Every acknowledged record is stored.",
 	})
+	ServiceFlushes = define(Check{
+		ID: "service/flushes", Text: "what the service has reported as sent is stored when it returns", Symptom: evidence.Loss,
+		Rule: unflushed, Heading: "stored only after the function had returned, when a real process would have ended",
+		Hint: "flush or close the producer before the function of RunService returns",
+		Doc:  "No message that a service of `RunService` has reported as sent is stored only by the goroutines that it has left behind.",
+	})
 	TopicNoDuplicates = define(Check{
 		ID:      "topic/no-duplicates",
 		Text:    "no acknowledged record is stored more often than promised",
@@ -74,6 +80,10 @@ func transactional(v *View) bool { return v.Transactional }
 
 func lost(v *View) []Violation {
 	return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !v.Record(id).Compacted })
+}
+
+func unflushed(v *View) []Violation {
+	return v.WhereSent(func(id history.ID) bool { return v.Record(id).Unflushed })
 }
 
 // LostByBroker returns the lost records of the reference client, for which no client under test is to blame.

@@ -76,6 +76,9 @@ func (a Action) Notifying(notify func()) Action {
 	return a
 }
 
+// Waits reports whether the action keeps a frame, and those behind it, from passing for a time.
+func (a Action) Waits() bool { return a.kind == hold || a.kind == delay }
+
 type kind int
 
 const (

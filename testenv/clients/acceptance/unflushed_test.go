@@ -1,0 +1,71 @@
+package acceptance
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/poll"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// publisher is a service that reports each message as sent once it has queued it.
+type publisher struct {
+	// closes says that its function flushes and closes the producer.
+	closes bool
+	// outbox, if set, takes the messages in place of the producer. The case relays them.
+	outbox chan []byte
+}
+
+func (p publisher) run(ctx context.Context, c compactedCase) error {
+	client, err := newClient(c.t, c.kafka, kgo.DefaultProduceTopic(c.orders.Name), kgo.ProducerLinger(3*time.Second))
+	if err != nil {
+		return err
+	}
+	c.env.CloseAtEnd("the producer", client.Close)
+	if err := client.Ping(ctx); err != nil {
+		return err
+	}
+	for poll.Sleep(ctx, moment) {
+		_ = c.orders.Send(func(value []byte) error {
+			if p.outbox != nil {
+				p.outbox <- value
+			} else {
+				client.Produce(context.WithoutCancel(ctx), kgo.SliceRecord(value), nil)
+			}
+			return nil
+		})
+	}
+	if !p.closes {
+		return nil
+	}
+	defer client.Close()
+	return client.Flush(c.env.Context())
+}
+
+func (p publisher) steps(c compactedCase) {
+	service := c.env.RunService(func(ctx context.Context) error { return p.run(ctx, c) })
+	c.env.Go(func(ctx context.Context) {
+		for poll.Sleep(ctx, 3*time.Second) {
+			for range len(p.outbox) {
+				value := <-p.outbox
+				_ = c.write(value, value) // RequireStored reports a message that is missing.
+			}
+		}
+	})
+	poll.Sleep(c.env.Context(), time.Second)
+	c.env.Inject(service.Redeploy())
+	c.orders.RequireStored()
+}
+
+func TestServiceHasToFlushBeforeItReturns(t *testing.T) {
+	t.Parallel()
+	queues := numbered.Spec{OnlyQueues: true}
+	runScripted(t, map[string]scriptedCase{
+		"it leaves its producer open": {spec: queues, fails: "only after the function had returned", steps: publisher{}.steps},
+		"it closes its producer":      {spec: queues, steps: publisher{closes: true}.steps},
+		"its outbox survives":         {spec: queues, steps: publisher{closes: true, outbox: make(chan []byte, 10_000)}.steps},
+	})
+}
