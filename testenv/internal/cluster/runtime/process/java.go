@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +35,15 @@ func (j Java) Runs(distribution dist.Distribution) error {
 		"or use containers (BROKERFAULT_BACKEND=container)", ErrNoJava, distribution, distribution.JavaNeeded(), j.Path, j.Major)
 }
 
+// javaEnvironment returns the variables of this process without those that hold options for every JVM. Java prints their
+// values, which may have the password of a proxy.
+func javaEnvironment() []string {
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return name == "JAVA_TOOL_OPTIONS" || name == "JDK_JAVA_OPTIONS" || name == "_JAVA_OPTIONS"
+	})
+}
+
 // FindJava finds java in PATH and checks its version.
 func FindJava(ctx context.Context) (Java, error) {
 	const remedy = "install Java 17 or newer (Debian: openjdk-17-jre-headless), put it first in PATH, " +
@@ -44,6 +55,7 @@ func FindJava(ctx context.Context) (Java, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, path, "-version")
+	cmd.Env = javaEnvironment()
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -68,7 +80,9 @@ func FindJava(ctx context.Context) (Java, error) {
 func javaBuild(java string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	out, err := exec.CommandContext(ctx, java, "-Xinternalversion").CombinedOutput()
+	cmd := exec.CommandContext(ctx, java, "-Xinternalversion")
+	cmd.Env = javaEnvironment()
+	out, err := cmd.CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("get the build of %s: %w", java, err)
 	}

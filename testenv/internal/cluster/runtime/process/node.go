@@ -143,7 +143,7 @@ func (n *node) command(l broker.Launch, p broker.Program, flags ...string) super
 	args = append(args, "-cp", strings.Join(n.jars.classPath, ":"), p.Class)
 	return supervisor.Command{
 		Args: append(args, p.Args...),
-		Env:  append(os.Environ(), l.Env...),
+		Env:  append(javaEnvironment(), l.Env...),
 		Dir:  n.home,
 		Log:  n.log,
 	}

@@ -66,3 +66,26 @@ func TestKillIsBlamedOnMemoryOnlyIfTheKernelHasCountedIt(t *testing.T) {
 	}
 	require.NoError(t, n.Close(t.Context()))
 }
+
+func TestJavaGetsNoOptionsFromTheEnvironment(t *testing.T) {
+	for _, name := range []string{"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"} {
+		t.Setenv(name, "-Dhttp.proxyPassword=dummy")
+	}
+	n, _ := sleepingNode(t)
+	const echoes = "#!/bin/sh\necho \"Picked up $JAVA_TOOL_OPTIONS$JDK_JAVA_OPTIONS$_JAVA_OPTIONS.\"\n"
+	require.NoError(t, os.WriteFile(n.runtime.java.Path, []byte(echoes), 0o700))
+	require.NoError(t, n.Start(t.Context()))
+	<-n.process.Done()
+	require.NoError(t, n.Stop(t.Context()))
+	log, err := os.ReadFile(n.log)
+	require.NoError(t, err)
+	require.Contains(t, string(log), "Picked up .")
+
+	build, err := javaBuild(n.runtime.java.Path)
+	require.NoError(t, err)
+	require.Equal(t, "Picked up .", build)
+
+	t.Setenv("PATH", n.home)
+	_, err = FindJava(t.Context())
+	require.ErrorContains(t, err, "Picked up .")
+}
