@@ -14,6 +14,9 @@ import (
 var (
 	// flagName matches a flag without a value. After one dash, a digit or an early capital may begin an attached password.
 	flagName = regexp.MustCompile(`^(--[A-Za-z][A-Za-z0-9.-]*|-[a-z]{2,}([A-Z.-][a-z]+)*|-X(m[sx]|ss)\d+[kmgKMG]|-XX:[+-]\w+)$`)
+	// usualPFlag matches the flags that begin with -p and are not a password attached to -p, as MySQL takes it.
+	usualPFlag = regexp.MustCompile(
+		`^-p(ort|ass(word)?|ath|rofile|artitions?|arallel|refix|roducer|rotocol|roperties|ulsar)([A-Z.-][a-z]+)*$`)
 	// assignment matches a name with its "=", and the value. The padding of Base64 is no value.
 	assignment = regexp.MustCompile(`(?s)^(--?[A-Za-z][\w.:-]*=|[A-Z_]+=|[a-z][a-z._-]*=)([^=].*)$`)
 	// namesCredential matches the name of a flag or a header whose value is secret, whatever it looks like.
@@ -52,7 +55,8 @@ func (s Service) secretArguments() (all []hooks.Secret) {
 		}
 		value := word[len(prefix):]
 		isModule := n > 1 && s.Command[n-1] == "-m" && strings.HasPrefix(filepath.Base(s.Command[n-2]), "python")
-		if isModule || flagName.MatchString(word) || s.isPlain(flag, value) {
+		isFlag := flagName.MatchString(word) && (!strings.HasPrefix(word, "-p") || usualPFlag.MatchString(word))
+		if isModule || isFlag || s.isPlain(flag, value) {
 			continue
 		}
 		all = append(all, hooks.Secret{Word: word, Prefix: prefix, Name: s.variableWith(value, "ARG"+strconv.Itoa(n))})
@@ -67,14 +71,17 @@ func (s Service) isPlain(flag, value string) bool {
 	}
 	names := slices.Concat([]string{s.In, s.Out, s.Group, s.DeadLetter}, s.MoreIn, s.MoreOut)
 	for _, text := range literalsOf(value) {
-		isKnown := slices.Contains(names, text) || slices.Contains(usualWords, strings.ToLower(text))
 		isTopic := namesTopic.MatchString(flag) && topicOrGroup.MatchString(text)
-		looksPlain := isKnown || isTopic || plainText.MatchString(text) || interpreter.MatchString(text)
+		looksPlain := slices.Contains(names, text) || isTopic || isUsualText(text)
 		if len(text) >= minSecret && (!looksPlain || namesCredential.MatchString(flag)) {
 			return false
 		}
 	}
 	return true
+}
+
+func isUsualText(text string) bool {
+	return slices.Contains(usualWords, strings.ToLower(text)) || plainText.MatchString(text) || interpreter.MatchString(text)
 }
 
 // namesFiles reports whether a value is the path of an existing file or directory, or a class path of such.
@@ -112,10 +119,14 @@ func (s Service) secretHeaders() (all []hooks.Secret) {
 	return all
 }
 
-// wordsWithPasswords returns the URLs and shell commands of a service that contain a password.
-func (s Service) wordsWithPasswords() []hooks.Secret {
-	all := []hooks.Secret{
-		{Word: s.In, Name: "INPUT"}, {Word: s.Out, Name: "OUTPUT"}, {Word: s.Ready, Name: "READY"}, {Word: s.Verify, Name: "VERIFY"},
+// urlsAndScripts returns the URLs and shell commands of a service. All are hidden, because a password can have any form there.
+func (s Service) urlsAndScripts() []hooks.Secret {
+	all := []hooks.Secret{{Word: s.Ready, Name: "READY"}, {Word: s.Verify, Name: "VERIFY"}}
+	if strings.HasPrefix(s.In, "http://") {
+		all = append(all, hooks.Secret{Word: s.In, Name: "INPUT"})
 	}
-	return slices.DeleteFunc(all, func(one hooks.Secret) bool { return len(formsOf(passwordsInTemplate(one.Word))) == 0 })
+	if strings.HasPrefix(s.Out, "command:") {
+		all = append(all, hooks.Secret{Word: s.Out, Name: "OUTPUT"})
+	}
+	return slices.DeleteFunc(all, func(one hooks.Secret) bool { return one.Word == "" })
 }

@@ -1,6 +1,8 @@
 package servicetest
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -26,6 +28,7 @@ func TestArgumentIsHiddenUnlessItIsPlainlyNoSecret(t *testing.T) {
 		{"a --password 1234 --token=latest", "a --password ${ARG2} --token=${ARG3}"},
 		{"a --secret abc=defg", "a --secret ${ARG2}"},
 		{"a -pDummy -pdummy1", "a ${ARG1} ${ARG2}"},
+		{"a -pdummy -pdummy-word -port 80 -partition-count 3", "a ${ARG1} ${ARG2} -port 80 -partition-count 3"},
 		{"a ZHVtbXk= DUMMYAAA== 123456", "a ${ARG1} ${ARG2} ${ARG3}"},
 		{"env URL=db://app:dummy@{brokers} node a.js", "env URL=${ARG1}{brokers} node a.js"},
 		{"a -Dhook=https://chat.invalid/T0/dummy", "a -Dhook=${ARG1}"},
@@ -63,5 +66,57 @@ func TestPasswordIsHiddenWhereverTheServiceIsGivenIt(t *testing.T) {
 		parsed, err := s.parse()
 		require.NoError(t, err, name)
 		assert.Equal(t, "denied: ${"+name+"}", parsed.secrets.hide("denied: dummy-pw"))
+	}
+}
+
+func TestURLsAndShellCommandsAreHiddenWhateverTheyContain(t *testing.T) {
+	for _, script := range []string{"mysql -pdummy {dir}", "redis-cli -a dummy", "curl -u bob:dummy"} {
+		s := privateService{Service{
+			In: "http://localhost:{port}/dummy", Ready: "http://localhost:{port}/?sig=dummy",
+			Out: "command:" + script, Verify: "! " + script,
+		}}
+		assert.Len(t, s.Secrets(), 4, script)
+		for name, word := range map[string]string{"INPUT": s.In, "READY": s.Ready, "OUTPUT": s.Out, "VERIFY": s.Verify} {
+			assert.Equal(t, "${"+name+"}", s.Redact(word))
+		}
+		assert.Equal(t, "GET http://localhost:80${READY}", s.Redact("GET http://localhost:80/?sig=dummy"))
+		assert.NotContains(t, s.Redact("sh: syntax error: "+script), "dummy")
+	}
+	assert.Empty(t, privateService{Service{In: "persistent://a/b/orders", Out: "file:{dir}/out"}}.Secrets())
+}
+
+func TestErrorsOfRequestsHaveNoURL(t *testing.T) {
+	for name, handler := range map[string]http.HandlerFunc{
+		"404": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) },
+		"EOF": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+	} {
+		server := httptest.NewServer(handler)
+		t.Cleanup(server.Close)
+		url := strings.Replace(server.URL, "://", "://dummy:dummy@", 1) + "/dummy?sig=dummy"
+		s := &startup{run: &run{spec: &spec{Service: Service{Ready: url}}, instances: []*instance{{}}}}
+		for mask, err := range map[string]error{
+			"${READY}": s.ready(t.Context()),
+			"${INPUT}": postTo(url, newHTTPClient(), nil)(t.Context(), 0, []message{{}}),
+		} {
+			require.ErrorContains(t, err, name)
+			assert.Contains(t, err.Error(), mask)
+			assert.NotContains(t, err.Error(), "dummy")
+		}
+	}
+}
+
+func TestInvalidURLOrCommandIsNotQuoted(t *testing.T) {
+	for _, change := range []func(*Service){
+		func(s *Service) { s.In = "http://a.invalid/dummy" },
+		func(s *Service) { s.In = "https://localhost/dummy" },
+		func(s *Service) { s.MoreIn = []string{"http://localhost/dummy"} },
+		func(s *Service) { s.Ready = "http://a.invalid/dummy" },
+		func(s *Service) { s.Out = "cmd:mysql -pdummy" },
+	} {
+		s := valid()
+		change(&s)
+		_, err := s.parse()
+		require.Error(t, err)
+		assert.NotContains(t, err.Error(), "dummy")
 	}
 }

@@ -113,6 +113,14 @@ const sameCount = `n=$(grep -o 'total [0-9]*' {output} | cut -c7- | sort -n | ta
 
 func verified(command string) func(*Service) { return func(s *Service) { s.Verify = command } }
 
+// merging is verified for a service that is declared to omit IDs.
+func merging(command string) func(*Service) {
+	return func(s *Service) {
+		s.Verify = command
+		s.Filters = true
+	}
+}
+
 func secured(auth string, tls bool, flags ...string) func(*Service) {
 	return func(s *Service) { s.Auth, s.TLS, s.Command = auth, tls, append(s.Command, flags...) }
 }
@@ -154,8 +162,13 @@ var expectations = []expectation{
 	{name: "retry topic", claim: "writes-rejected", out: "http", flags: []string{"-retries={in}-retry"}, fails: lost, cause: "detour through {in}-retry"},
 	{name: "both outages", claim: "outage", adjust: func(s *Service) { s.Outage = 11 * time.Second }, reports: `(?s)"name":"[^"]*for 11s".*"name":"[^"]*for 10s"`},
 	{name: "counter", claim: "outage", flags: []string{"-count"}, adjust: filters, mistake: "the service merges messages"},
-	{name: "counter with verify", claim: "sigkill-during-outage", flags: []string{"-count"}, adjust: verified(sameCount), reports: evidence.OnlyVerified},
-	{name: "counter that forgets", claim: "sigkill-during-outage", flags: append(bug("forgets"), "-count"), adjust: verified(sameCount),
+	{name: "counter with verify", claim: "sigkill-during-outage", flags: []string{"-count"}, adjust: merging(sameCount),
+		reports: evidence.OnlyVerified},
+	{name: "missing IDs beside verify", claim: "sigterm", flags: []string{"-count"}, mistake: "add -filters", adjust: func(s *Service) {
+		s.Verify = sameCount
+		s.Recovery = 15 * time.Second
+	}},
+	{name: "counter that forgets", claim: "sigkill-during-outage", flags: append(bug("forgets"), "-count"), adjust: merging(sameCount),
 		fails: "violation in service/state", says: "accepted messages: counted"},
 	{name: "verify without an output", claim: "sigkill-during-outage", out: "command:", flags: []string{"-out={dir}/rows"}, adjust: func(s *Service) {
 		s.Out, s.Verify = "", `for id in $(cut -d'"' -f4); do grep -q $id {dir}/rows || exit; done`
@@ -163,7 +176,8 @@ var expectations = []expectation{
 	{name: "verify beside IDs, HTTP input", claim: "sigterm", in: endpointURL,
 		adjust: verified(`[ -f {uncertain} ] && ! cut -d'"' -f4 | grep -vxF "$(grep -o '[0-9]\{15\}' {output})"`)},
 	{name: "verify beside IDs that cannot fail", claim: "sigterm", adjust: verified("true"), reports: evidence.VerifyIgnoresLoss},
-	{name: "verify that cannot fail", claim: "outage", flags: []string{"-count"}, adjust: verified("true"), mistake: "messages that were never sent"},
+	{name: "verify that cannot fail", claim: "outage", flags: []string{"-count"}, adjust: merging("true"),
+		mistake: "messages that were never sent"},
 	{name: "accepted stall", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("service/resumes"), green: true},
 	{name: "other failure accepted", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes", adjust: accept("output/no-loss")},
 

@@ -2,6 +2,7 @@ package servicetest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,7 +23,7 @@ func postTo(url string, client *http.Client, hidden *secrets) input {
 	return func(ctx context.Context, _ int, messages []message) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0].value))
 		if err != nil {
-			return err
+			return withoutURL(err)
 		}
 		request.Header.Set("Content-Type", "text/plain")
 		if json.Valid(messages[0].value) {
@@ -33,16 +34,19 @@ func postTo(url string, client *http.Client, hidden *secrets) input {
 		}
 		response, err := client.Do(request)
 		if err != nil {
-			return err
+			return fmt.Errorf("POST ${INPUT}: %w", withoutURL(err))
 		}
 		defer response.Body.Close()
 		body, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10))
 		if response.StatusCode/100 != 2 {
-			return fmt.Errorf("POST %s: %s: %.120q", url, response.Status, hidden.hide(string(bytes.TrimSpace(body))))
+			return fmt.Errorf("POST ${INPUT}: %s: %.120q", response.Status, hidden.hide(string(bytes.TrimSpace(body))))
 		}
 		return nil
 	}
 }
+
+// withoutURL returns the cause of an error of net/http, whose own text quotes the URL.
+func withoutURL(err error) error { return cmp.Or(errors.Unwrap(err), err) }
 
 func newHTTPClient() *http.Client {
 	return &http.Client{

@@ -26,5 +26,5 @@ func (s privateService) CaseName() string { return s.caseName() }
 func (s privateService) Redact(text string) string { return secretsOf(s.Service).hide(text) }
 
 func (s privateService) Secrets() []hooks.Secret {
-	return slices.Concat(s.secretArguments(), s.secretHeaders(), s.wordsWithPasswords())
+	return slices.Concat(s.secretArguments(), s.secretHeaders(), s.urlsAndScripts())
 }

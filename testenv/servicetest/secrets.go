@@ -49,8 +49,9 @@ func secretsOf(service Service) *secrets {
 	for _, one := range slices.Concat(service.secretArguments(), service.secretHeaders()) {
 		s.addValues(one.Name, literalsOf(one.Word[len(one.Prefix):]))
 	}
-	for _, one := range service.wordsWithPasswords() {
-		s.add(one.Name, passwordsInTemplate(one.Word))
+	for _, one := range service.urlsAndScripts() {
+		texts := append(literalsOf(strings.TrimPrefix(one.Word, "command:")), one.Word)
+		s.addValues(one.Name, slices.DeleteFunc(texts, isUsualText))
 	}
 	return s
 }

@@ -101,7 +101,7 @@ type Service struct {
 	// after the recovery, and is retried until it exits with 0 or Recovery has elapsed. Its standard input and the file
 	// {accepted} have a line of JSON for each accepted message, with "id", "key", "topic" and "value". The file
 	// {uncertain} has the messages that an input URL did not accept, and {output} has the records of the output topics.
-	// If the output lacks IDs before any fault, as a counter's does, this command replaces the checks of the output.
+	// The IDs in Out are checked too. If the output lacks IDs on purpose, as a counter's does, set Filters.
 	Verify string
 	// MoreIn and MoreOut each name up to eight more topics, if In or Out is a topic. Every input gets messages, and
 	// each message must reach one of the outputs.
@@ -110,7 +110,8 @@ type Service struct {
 	// an output.
 	DeadLetter string
 	// Filters says that the service drops some messages on purpose. A missing message is then resent without a fault.
-	// If the service passes it on this time, the first copy was lost.
+	// If the service passes it on this time, the first copy was lost. With Verify, no ID is checked, and only that
+	// command decides.
 	Filters bool
 	// Group is the consumer group or subscription. If it is empty, {group} begins with "service".
 	Group string
@@ -259,7 +260,7 @@ func (s Service) parse() (*spec, error) {
 		return nil, errors.New("the command starts a container, which signals and clean-up would not reach, so copies " +
 			"would keep running: name its image with -image, and its variables with -env")
 	case s.Ready != "" && !isLoopback(s.Ready):
-		return nil, fmt.Errorf("the readiness URL %q is not a loopback URL, such as http://127.0.0.1:{port}/ready", s.Ready)
+		return nil, errors.New("the readiness URL is not a loopback URL, such as http://127.0.0.1:{port}/ready")
 	case notInNames.MatchString(s.Name):
 		return nil, fmt.Errorf("invalid name %q: use letters, digits, dots and dashes", s.Name)
 	case s.Group != "" && (!topicNames[s.Broker].MatchString(s.Group) || strings.Contains(s.Group, "/")):
@@ -347,7 +348,7 @@ func (s *spec) parseInput() (err error) {
 	case strings.HasPrefix(s.In, "http://"):
 		s.in = endpoint{viaHTTP, s.In}
 		if !isLoopback(s.In) {
-			return fmt.Errorf("the input %q is not a loopback URL, such as http://127.0.0.1:{port}/orders", s.In)
+			return errors.New("the input is not a loopback URL, such as http://127.0.0.1:{port}/orders")
 		}
 	default:
 		s.in, err = s.parseTopic("input", s.In, "stdin, or a URL such as http://127.0.0.1:{port}/orders")
@@ -383,7 +384,8 @@ func (s *spec) parseTopic(role, text, others string) (endpoint, error) {
 		example = strings.Replace(name, "{in}", s.in.target, 1)
 	}
 	if !topicNames[s.Broker].MatchString(example) {
-		return endpoint{}, fmt.Errorf("invalid %s %q: it is the name of a topic, %s", role, text, others)
+		// The text is not quoted, because it may be a mistyped URL or command with a password.
+		return endpoint{}, fmt.Errorf("invalid %s: it is the name of a topic, %s", role, others)
 	}
 	return endpoint{viaTopic, name}, nil
 }

@@ -216,7 +216,7 @@ func (s *startup) probe(ctx context.Context) error {
 		// The keys are sent together, so a service that writes one result for a batch may never show one of them.
 		return s.suspect("keys", s.Recovery/2,
 			fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
-				"if the service merges messages, check its state with -verify", workingKeys, s.callers()))
+				"if the service merges messages, check its state with -verify and -filters", workingKeys, s.callers()))
 	}
 	// The feed starts at a low rate, so that a slow service gets no backlog. But a service that writes nothing may be
 	// waiting for a full batch, so the rate is raised.
@@ -233,17 +233,17 @@ func (s *startup) ready(ctx context.Context) error {
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.instances[0].values.expand(s.Ready), nil)
 	if err != nil {
-		return err
+		return withoutURL(err)
 	}
 	request.Close = true
 	response, err := newHTTPClient().Do(request)
 	if err != nil {
-		return fmt.Errorf("the service is not ready: %w", err)
+		return fmt.Errorf("the service is not ready: GET ${READY}: %w", withoutURL(err))
 	}
 	defer response.Body.Close()
 	s.isReady = response.StatusCode/100 == 2
 	if !s.isReady {
-		return fmt.Errorf("the service is not ready: GET %s: status %d", request.URL, response.StatusCode)
+		return fmt.Errorf("the service is not ready: GET ${READY}: status %d", response.StatusCode)
 	}
 	return nil
 }
@@ -292,7 +292,7 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 	if n := output.anonymous - s.staleRecords; n >= 50 && n >= s.history.Len()/2 {
 		return s.suspect("id", idleFor/2,
 			fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
-				"or check its state with -verify", s.prefix.id(1), output.example))
+				"or check its state with -verify and -filters", s.prefix.id(1), output.example))
 	}
 	if output.anonymous > s.staleRecords {
 		return s.suspect("empty", s.Recovery/2,
@@ -363,7 +363,7 @@ func (s *startup) wrongGroup() error {
 }
 
 var errMerges = errors.New("the service merges messages: some that were missing from the output arrived when they were sent again alone. " +
-	"Their IDs cannot show a loss, so check the service's state with -verify")
+	"Their IDs cannot show a loss, so check the service's state with -verify and -filters")
 
 // merges reports whether the service omits IDs when messages arrive together, like a counter that writes one total per
 // batch. To find out, it resends one missing message per key. A merging service then writes only these, whereas a

@@ -233,7 +233,7 @@ func (r *run) isStateRight() bool {
 	return r.settles(1, r.crashLoop) == nil
 }
 
-// awaitState is the warm-up of a service with a verify command. It also finds out whether the output has each ID.
+// awaitState is the warm-up of a service with a verify command.
 func (s *startup) awaitState() {
 	s.t.Helper()
 	// The feed starts only once the service consumes. A consumer may start at the end of its topic, and a count that
@@ -258,12 +258,12 @@ func (s *startup) awaitState() {
 			errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
 
-	s.onlyState = s.out.shape == nowhere || s.Filters || s.awaitOptional(s.scaled(redeliveryTime), s.hasAll(s.history.Now())) != nil
+	s.onlyState = s.out.shape == nowhere || s.Filters
 	ignoresLoss := s.noticesLoss()
 	s.verifiesLoss = ignoresLoss == nil
 	switch {
 	case !s.onlyState:
-		s.report.Conclude(check.ServiceStarts, s.fansOut(s.mustRead()))
+		s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), s.hasEachID())
 		if !s.verifiesLoss { // It may still check something else, such as that the balances add up to zero.
 			s.env.RecordCount(evidence.VerifyIgnoresLoss, 1)
 		}
@@ -275,6 +275,20 @@ func (s *startup) awaitState() {
 		s.report.Conclude(check.ServiceStarts.Saying("the verify command can fail"), ignoresLoss)
 	}
 	s.feed.sendNow(1)
+}
+
+// hasEachID returns an error unless every message so far reaches the output. A missing ID may be merged or lost, and only
+// the user knows which.
+func (s *startup) hasEachID() error {
+	s.t.Helper()
+	asOf := s.history.Now()
+	s.feed.sendNow(1)
+	output := s.awaitOutput(asOf)
+	if gaps := s.report.Describe(s.gaps(output, asOf)); gaps != nil {
+		return fmt.Errorf("%w; name each topic that the service writes to with -out or -dead-letter, or, if it merges or drops "+
+			"messages on purpose, add -filters, so that only the verify command decides", gaps)
+	}
+	return s.fansOut(output)
 }
 
 // afterStart wraps a probe so that it also detects configuration mistakes.
