@@ -226,7 +226,8 @@ func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
 		return &debt{result: topic.Evaluate(result.Check)}
 	}
 	err := fmt.Errorf("%s; %w", when, t.report.Describe(result))
-	if inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset }); inBatch > 1 && t.backend.kind == onPulsar {
+	inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset })
+	if inBatch > 1 && t.backend.kind == onPulsar {
 		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
 	}
 	signs := t.aboutMessage(t.facts(topic).ofDebt(owed), topic, owed[0].ID)

@@ -101,7 +101,8 @@ func (t *Topic) mayCompact() bool {
 func (t *Topic) keyed(s *history.State, id history.ID) keyed {
 	r := s.Record(id)
 	_, acknowledged := s.Outcome(id)
-	return keyed{id: id, key: t.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: r.Caller == check.Queuing && !t.spec.AnyOrder}
+	isQueued := r.Caller == check.Queuing && !t.spec.AnyOrder
+	return keyed{id: id, key: t.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: isQueued}
 }
 
 func (t *Topic) allKeyed(s *history.State, messages []history.ID) []keyed {

@@ -189,7 +189,8 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, limit t
 	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
 	t.rejectUnseenMode(topic, unhandled)
 	if t.readsCompacted() && t.spec.Keys == 0 {
-		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: set Keys in the topic's Spec"
+		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: " +
+			"set Keys in the topic's Spec"
 	}
 	latest := t.reread(topic)
 	gone := findGone(latest, unhandled)

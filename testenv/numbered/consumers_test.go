@@ -73,7 +73,8 @@ func TestRulesOfCommitsHoldHoweverTheCaseEnds(t *testing.T) {
 			}
 		}},
 		"repeats": {expectation{"consumer/delivers-once", testenv.Duplicates, "more often"}, func(ctx context.Context, b *batcher) {
-			if b.handle(); b.commit(ctx) && b.afterFault.Load() {
+			b.handle()
+			if b.commit(ctx) && b.afterFault.Load() {
 				b.handle()
 			}
 		}},

@@ -61,7 +61,8 @@ func (t *Topic) requireRunningConsumer() {
 	before := t.handlings.Load()
 	isRunning := func() bool { return t.handlings.Load() > before }
 	defer t.startFeed()()
-	if t.await(t.implicitBudget(), isRunning); !isRunning() {
+	t.await(t.implicitBudget(), isRunning)
+	if !isRunning() {
 		t.owners.Reject("the consumer of %q handles no new message at the end of the case: either it has stalled, or the case has "+
 			"closed it; call RequireHandled after the last fault has ended", t.Name)
 	}

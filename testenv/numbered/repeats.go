@@ -91,7 +91,8 @@ func (t *Topic) requireSteadiness(topic *check.Topic, limit time.Duration) {
 		}
 		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
 		t.feedFor(max(settleFor, min(limit/(steadyRounds+1), maxQuiet)))
-		if topic = t.requireNewRead(limit); topic == nil {
+		topic = t.requireNewRead(limit)
+		if topic == nil {
 			return
 		}
 	}

@@ -192,7 +192,7 @@ func (t *Topic) mustResume() bool {
 func (t *Topic) requireResumption() {
 	t.report.T.Helper()
 	before := t.sends.read().queued
-	since := t.owners.Faults.Clock.Start
+	since := t.owners.Faults.OverAt()
 	// A case sees the failures of Send itself, and may have listed them under another check.
 	isReported := t.owners.Judge.HasFailures() && t.callers.wereUsed()
 	if before == 0 || isReported {

@@ -65,7 +65,8 @@ func (t *Topic) requireSentStored(topic *check.Topic) {
 			})
 		})
 	}
-	if topic = t.awaitStored(topic, missing); len(missing(topic)) > 0 {
+	topic = t.awaitStored(topic, missing)
+	if len(missing(topic)) > 0 {
 		defer t.takeWitness()()
 		t.judgeLoss(topic)
 		t.release(check.TopicNoLoss, "", idsOf(missing(topic)))

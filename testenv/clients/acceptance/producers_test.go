@@ -10,8 +10,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/seq"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
@@ -138,6 +141,20 @@ func TestLoopThatEndsFails(t *testing.T) {
 		loop.play("send send send pause send")
 		c.env.Inject(ownFault())
 		c.orders.RequireHandled(budget)
+	}}
+	cases["its one lost response is not healed"] = scriptedCase{fails: ended, steps: func(c compactedCase) {
+		client, err := newClient(c.t, c.kafka, kgo.DefaultProduceTopic(c.orders.Name), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
+		require.NoError(c.t, err)
+		c.env.CloseAtEnd("the producer", client.Close)
+		c.env.Go(func(ctx context.Context) {
+			send := func(value []byte) error { return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr() }
+			for c.orders.Send(send) == nil {
+				poll.Sleep(ctx, moment)
+			}
+		})
+		poll.Sleep(c.env.Context(), 2*time.Second)
+		c.env.Inject(c.kafka.Lose(testenv.KafkaResponses(kmsg.Produce.Int16()).Only(1)))
+		c.orders.RequireStored()
 	}}
 	runScripted(t, cases)
 }

@@ -79,7 +79,7 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.BoolVar(&s.onlyCheck, "check", false, "only validate the flags and the file, and print how they are read; no broker is started")
 	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a dead-letter topic; a message that reaches it does not count as lost")
-	f.BoolVar(&v.Filters, "filters", false, "the service drops some messages on purpose")
+	f.BoolVar(&v.Filters, "filters", false, "the service drops or merges messages on purpose")
 	f.StringVar(&v.Group, "group", "", "the consumer group or subscription")
 	f.StringArrayVar(&s.env, "env", nil,
 		"a variable of the program: NAME=VALUE, or NAME to pass on that of your shell; reports and logs never show the value")

@@ -110,6 +110,14 @@ func (fs *Faults) AllowWork() bool {
 	})
 }
 
+// OverAt returns when the latest fault stopped harming clients. It is zero if none has.
+func (fs *Faults) OverAt() time.Time {
+	if i := fs.Latest(); i != nil && i.Spent && i.proof.At.After(fs.Clock.Start) {
+		return i.proof.At
+	}
+	return fs.Clock.Start
+}
+
 // MayDelayCalls reports whether an active fault may slow down the calls of a correct client. A node that is down does not
 // count, because a client can use other nodes.
 func (fs *Faults) MayDelayCalls() bool {

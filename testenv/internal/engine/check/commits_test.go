@@ -86,16 +86,18 @@ func TestRulesOfCommitsOnScriptedHistories(t *testing.T) {
 		"an early commit hides no loss": {check: ConsumerComplete, script: "read:9 handle:1..7", violations: 2},
 		"an early commit is no loss":    {check: ConsumerComplete, script: "read:9 handle:1..9"},
 
-		"an old commit is repeated":         {check: ConsumerNoStaleCommit, script: settled + "commit:3", violations: 1},
-		"it is repeated after a risk":       {check: ConsumerNoStaleCommit, script: settled + "risk commit:3", violations: 1},
-		"it is repeated in a transaction":   {check: ConsumerNoStaleCommit, script: settled + "txn:3 read:3", violations: 1},
-		"it is rejected":                    {check: ConsumerNoStaleCommit, script: settled + "send:3"},
-		"a fault has delayed it":            {check: ConsumerNoStaleCommit, script: "handle:1..5 send:3 commit:5 read:5 confirm read:3"},
-		"a transaction was aborted":         {check: ConsumerNoStaleCommit, script: "handle:1..5 txn:5 txn:3 read:3"},
-		"the new owner reads again":         {check: ConsumerNoStaleCommit, script: "handle:1..5 commit:5 handle:3 commit:3"},
-		"the new owner drops duplicates":    {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 told:2 commit:5 commit:3"},
-		"the first position excuses none":   {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 commit:5 commit:1", violations: 1},
-		"a zombie keeps committing":         {check: ConsumerNoStaleCommit, script: settled + "handle:3 commit:3 commit:5 commit:3", violations: 1},
+		"an old commit is repeated":       {check: ConsumerNoStaleCommit, script: settled + "commit:3", violations: 1},
+		"it is repeated after a risk":     {check: ConsumerNoStaleCommit, script: settled + "risk commit:3", violations: 1},
+		"it is repeated in a transaction": {check: ConsumerNoStaleCommit, script: settled + "txn:3 read:3", violations: 1},
+		"it is rejected":                  {check: ConsumerNoStaleCommit, script: settled + "send:3"},
+		"a fault has delayed it":          {check: ConsumerNoStaleCommit, script: "handle:1..5 send:3 commit:5 read:5 confirm read:3"},
+		"a transaction was aborted":       {check: ConsumerNoStaleCommit, script: "handle:1..5 txn:5 txn:3 read:3"},
+		"the new owner reads again":       {check: ConsumerNoStaleCommit, script: "handle:1..5 commit:5 handle:3 commit:3"},
+		"the new owner drops duplicates":  {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 told:2 commit:5 commit:3"},
+		"the first position excuses none": {check: ConsumerNoStaleCommit, script: "told:-1 handle:1..5 commit:5 commit:1", violations: 1},
+		"a zombie keeps committing": {
+			check: ConsumerNoStaleCommit, script: settled + "handle:3 commit:3 commit:5 commit:3", violations: 1,
+		},
 		"the harness has taken over":        {check: ConsumerNoStaleCommit, script: "takeover:1..5 read:5 handle:3 read:3", violations: 1},
 		"only a reading shows it":           {check: ConsumerNoStaleCommit, script: "handle:1..5 read:5 read:3", violations: 1},
 		"a fault has moved it":              {check: ConsumerNoStaleCommit, script: "handle:1..5 read:5 risk read:3"},
@@ -113,14 +115,16 @@ func TestRulesOfCommitsOnScriptedHistories(t *testing.T) {
 		"the client has asked for them": {
 			check: ConsumerNoRewind, script: settled + "risk seek:0 handle:4..5 redelivered:4..5", violations: 2, isPulsar: true,
 		},
-		"a seek behind a later commit":    {check: ConsumerNoRewind, script: settled + "handle:6..8 seek:7 handle:7..8", violations: 1},
-		"an acknowledged one comes again": {check: ConsumerNoRewind, script: "handle:1..2 acked:1 floor acked:2 handle:1..2", violations: 1},
+		"a seek behind a later commit": {check: ConsumerNoRewind, script: settled + "handle:6..8 seek:7 handle:7..8", violations: 1},
+		"an acknowledged one comes again": {
+			check: ConsumerNoRewind, script: "handle:1..2 acked:1 floor acked:2 handle:1..2", violations: 1,
+		},
 
-		"the fault's messages repeat":   {check: ConsumerDeliversOnce, script: "handle:1..3 recovered handle:1..3"},
-		"they keep repeating":           {check: ConsumerDeliversOnce, script: "handle:1 recovered handle:1 handle:1", violations: 1},
-		"new messages repeat":           {check: ConsumerDeliversOnce, script: "recovered store:2 handle:10..11 handle:11", violations: 1},
-		"they repeated only in a round": {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 handle:10 round"},
-		"they repeat in the next round": {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 round handle:10", violations: 1},
+		"the fault's messages repeat": {check: ConsumerDeliversOnce, script: "handle:1..3 recovered handle:1..3"},
+		"they keep repeating":         {check: ConsumerDeliversOnce, script: "handle:1 recovered handle:1 handle:1", violations: 1},
+		"new messages repeat":         {check: ConsumerDeliversOnce, script: "recovered store:2 handle:10..11 handle:11", violations: 1},
+		"they stopped a round ago":    {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 handle:10 round"},
+		"they repeat a round later":   {check: ConsumerDeliversOnce, script: "recovered store:1 handle:10 round handle:10", violations: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := play(t, history.Promises{Ledgers: tt.isPulsar}, tt.script)
