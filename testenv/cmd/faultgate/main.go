@@ -51,12 +51,14 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	args = doubleDashed(root, args)
-	if err := rejectRepeated(args); err != nil {
-		complain(stderr, err)
-		return exitUsage
-	}
 	root.SetArgs(args)
-	err := root.ExecuteContext(ctx)
+	err := rejectRepeated(args)
+	if err == nil {
+		err = root.ExecuteContext(ctx)
+	}
+	if err != nil {
+		clearReportsOfRejected(root, args)
+	}
 	switch code, hasCode := errors.AsType[exit](err); {
 	case err == nil:
 		return 0

@@ -25,7 +25,7 @@ func newMerge() *cobra.Command {
 			// merge has no table and no --json: it prints JSON, unless a flag sends another format to stdout.
 			o.json = !o.hasReportOnStdout()
 			o.inputs = files
-			if err := o.clearReports(o.reports()); err != nil {
+			if err := o.clearReports(c, o.reports()); err != nil {
 				return err
 			}
 			r, err := results.Merge(files)

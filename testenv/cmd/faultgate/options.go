@@ -55,7 +55,7 @@ func (o *options) addOwn(c *cobra.Command) {
 // suite returns brokerfault's suite, or that of the current module with --own. It validates the flags, and removes the
 // reports of an earlier run, before anything slow starts.
 func (o *options) suite(c *cobra.Command, goTestFlags []string) (suite.Suite, error) {
-	if err := errors.Join(o.checkArtifacts(), o.clearReports(o.reports())); err != nil {
+	if err := errors.Join(o.checkArtifacts(), o.clearReports(c, o.reports())); err != nil {
 		return suite.Suite{}, err
 	}
 	env, in, err := o.settingsWith("", "")

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/spf13/cobra"
+
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/outfile"
 )
 
@@ -19,47 +21,50 @@ func (o *output) reports() []reportFile {
 	return []reportFile{{"--markdown", o.markdown}, {"--html", o.html}, {"--junit", o.junit}}
 }
 
-// clearReports verifies before a run that the reports can be written, and then removes those of an earlier run. If this
-// run is killed or ends early, they would be taken for its result.
-func (o *output) clearReports(reports []reportFile) error {
-	if err := o.checkReports(reports); err != nil {
-		return err
-	}
-	for _, r := range reports {
-		if r.path == "" || r.path == toStdout {
-			continue
+// reportsCleared is the annotation of a command that has called [output.clearReports].
+const reportsCleared = "reports cleared"
+
+// clearReports verifies before a run that the reports can be written, and removes each valid one that an earlier run has
+// left. If this run is killed or ends early, they would be taken for its result.
+func (o *output) clearReports(c *cobra.Command, reports []reportFile) error {
+	c.Annotations = map[string]string{reportsCleared: "true"}
+	valid, err := o.checkReports(reports)
+	for _, r := range valid {
+		if failure := o.earlier.Remove(r.path); failure != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w; name a file that can be replaced", r.flag, failure))
 		}
-		if err := o.earlier.Remove(r.path); err != nil {
-			return fmt.Errorf("%s: %w; name a file that can be replaced", r.flag, err)
-		}
 	}
-	return nil
+	return err
 }
 
-// checkReports returns an error if a report cannot be written, if it would overwrite another report or an input, or if
-// two formats would go to stdout, where no program could parse them.
-func (o *output) checkReports(reports []reportFile) (err error) {
+// checkReports returns the files that may be replaced. It returns an error if a report cannot be written, if it would
+// overwrite another report or an input, or if two formats would go to stdout, where no program could parse them.
+func (o *output) checkReports(reports []reportFile) (valid []reportFile, err error) {
 	var stdoutFlags []string
 	if o.json {
 		stdoutFlags = []string{"--json"}
 	}
 	pathsInUse := slices.Clone(o.inputs)
 	for _, r := range reports {
-		if r.path == toStdout {
+		switch pathErr := checkWritable(r.flag, r.path, pathsInUse...); {
+		case r.path == "":
+		case r.path == toStdout:
 			stdoutFlags = append(stdoutFlags, r.flag)
+		case pathErr != nil:
+			err = errors.Join(err, pathErr)
+		case isStoredData(r.path):
+			const isJSON = "%s: %s has JSON, such as a stored report or a track record; name another file"
+			err = errors.Join(err, fmt.Errorf(isJSON, r.flag, r.path))
+		default:
+			valid = append(valid, r)
 		}
-		pathErr := checkWritable(r.flag, r.path, pathsInUse...)
-		if pathErr == nil && r.path != toStdout && isStoredData(r.path) {
-			pathErr = fmt.Errorf("%s: %s has JSON, such as a stored report or a track record; name another file", r.flag, r.path)
-		}
-		err = errors.Join(err, pathErr)
 		pathsInUse = append(pathsInUse, r.path)
 	}
 	if len(stdoutFlags) > 1 {
 		conflict := fmt.Errorf("%s and %s both print to stdout; name a file for one of them", stdoutFlags[0], stdoutFlags[1])
-		return errors.Join(conflict, err)
+		return valid, errors.Join(conflict, err)
 	}
-	return err
+	return valid, err
 }
 
 // checkWritable returns an error if a file cannot be written or is one of the others. It leaves no file behind.

@@ -23,6 +23,10 @@ func TestEveryCommandRemovesTheReportsOfAnEarlierRunBeforeItCanFail(t *testing.T
 		"run" + files, "sweep" + files, "explore" + files, "controls" + files, "compare -base HEAD" + files,
 		"merge" + files + " missing.json", "report -markdown r.md -o r.html missing.json",
 		"service -broker kafka -in a -out b" + files + " -- ./missing {brokers}",
+		// These command lines are wrong.
+		"compare -base=" + files, "compare" + files, "compare -within=" + files, "run -broker kafka=" + files, "run -unknown" + files,
+		"run -case a -case b" + files, "run stray" + files, "merge" + files, "report -markdown r.md -o r.html",
+		"service -f gone.yaml" + files, "service" + files, "run -markdown gone/a.md -html r.html -junit r.xml",
 	} {
 		reports := []string{"r.md", "r.html", "r.xml"}
 		for _, report := range reports {
@@ -41,6 +45,7 @@ func TestNoReportReplacesAnInputOrStoredData(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("PATH", "")
 	require.NoError(t, os.Symlink("kept", "link"))
+	writeFiles(t, map[string]string{"a.yaml": "misspelled: a\nconfig: kept", "d/a.yaml": ""})
 	const service = "service -broker kafka -in a -out b -junit kept "
 	for line, text := range map[string]string{
 		"run -junit kept":                                        `{"format": 1}`,
@@ -57,6 +62,15 @@ func TestNoReportReplacesAnInputOrStoredData(t *testing.T) {
 		service + "-- /bin/sh --rules=kept {brokers}":            "a",
 		service + "-base ./kept -- /bin/sh {brokers}":            "a",
 		service + "-check -verify ./verify -- ./missing {group}": "a",
+		// These command lines are rejected before the command has found its inputs.
+		"compare -unknown -base=kept -markdown kept": "module a",
+		"merge -junit link -unknown kept":            "damaged",
+		"run -unknown -junit kept":                   `{"format": 1}`,
+		"service -base= -f a.yaml -junit kept":       "a",
+		"service -f a.yaml -junit kept":              "a",
+		service + "-base= -schema kept#Order":        "a",
+		service + "-base= -check":                    "a",
+		service + "-base= -f d/a.yaml -- ../kept":    "a",
 	} {
 		require.NoError(t, os.WriteFile("kept", []byte(text), 0o600))
 		says(t, exitUsage, strings.Fields(line)...)

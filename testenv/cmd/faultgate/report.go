@@ -46,7 +46,7 @@ func newReport() *cobra.Command {
 func (p *report) make(c *cobra.Command, from string) error {
 	reports := []reportFile{{"--markdown", p.markdown}, {"--output", p.html}}
 	p.inputs = []string{from}
-	if err := p.clearReports(reports); err != nil {
+	if err := p.clearReports(c, reports); err != nil {
 		return err
 	}
 	r, err := results.Read(from)

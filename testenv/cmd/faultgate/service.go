@@ -129,6 +129,9 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 	if len(command) == 0 {
 		command = s.fileCommand
 	}
+	if err := s.prepareOutput(c, command); err != nil {
+		return err
+	}
 	v := &s.service
 	isComparison := s.base != "" || s.baseBroker != ""
 	hasOutput := len(s.out) > 0 || v.Verify != ""
@@ -151,9 +154,6 @@ func (s *serviceCommand) run(c *cobra.Command, command []string) error {
 		v.MoreOut = s.out[1:]
 	}
 	v.Env = append(v.Env, s.env...) // The last value of a variable counts.
-	if err := s.prepareOutput(command); err != nil {
-		return err
-	}
 	s.display = s.newDisplay(c)
 	head, err := s.newRun(c, "--broker", s.broker, deployment{v.Image, command})
 	if err != nil {
@@ -197,21 +197,14 @@ func (s *serviceCommand) applyFile(c *cobra.Command, r io.Reader) error {
 
 // prepareOutput checks the artifacts and the reports, which must not replace a file that describes the service or that its
 // commands name. Unless nothing will run, it removes the reports of an earlier run.
-func (s *serviceCommand) prepareOutput(command []string) error {
+func (s *serviceCommand) prepareOutput(c *cobra.Command, command []string) error {
 	v := s.service
-	schema, _, _ := strings.Cut(v.Schema, "#")
-	s.inputs = []string{s.file}
-	for _, word := range slices.Concat([]string{v.Config, schema, s.base}, command, strings.Fields(s.base), strings.Fields(v.Verify)) {
-		path := word[strings.LastIndex(word, "=")+1:]
-		if path != "" && !filepath.IsAbs(path) {
-			path = filepath.Join(v.Dir, path)
-		}
-		s.inputs = append(s.inputs, path)
-	}
+	s.inputs = append(pathsIn(v.Dir, append([]string{v.Config, v.Schema, s.base, v.Verify}, command...)), s.file)
 	if s.onlyCheck {
-		return errors.Join(s.checkArtifacts(), s.checkReports(s.reports()))
+		_, err := s.checkReports(s.reports())
+		return errors.Join(s.checkArtifacts(), err)
 	}
-	return errors.Join(s.checkArtifacts(), s.clearReports(s.reports()))
+	return errors.Join(s.checkArtifacts(), s.clearReports(c, s.reports()))
 }
 
 func (s *serviceCommand) note(format string, args ...any) {
