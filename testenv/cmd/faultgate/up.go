@@ -39,7 +39,7 @@ func newUp() *cobra.Command {
 			"{brokers}, {dir}, {registry}, Pulsar's {admin} and RocketMQ's {nameserver}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
 			"With --fault, the command runs without faults first, and then on a new broker while the faults repeat.\n" +
-			"If it passes although no fault has hit a client, up exits with 3.\n\n" +
+			"If it passes although one of the faults has never hit a client, up exits with 3.\n\n" +
 			"With --attach, up uses your running broker. --tls and --auth then say what that broker requires, and\n" +
 			"read variables that are named after the placeholders, such as FAULTGATE_CA and FAULTGATE_PASSWORD.",
 		Example: "  faultgate up -broker kafka -port 9092\n" +
@@ -276,7 +276,12 @@ func (u *upCommand) runCommand(c *cobra.Command) error {
 	for _, line := range up.Summary(exitCode, tallies, without, with) {
 		tell(c, "%s", line)
 	}
-	if exitCode == 0 && !slices.ContainsFunc(tallies, func(t up.Tally) bool { return t.Hit > 0 }) {
+	return exitAfterFaults(exitCode, tallies)
+}
+
+// exitAfterFaults returns the command's exit code, unless the command has passed without meeting every fault at least once.
+func exitAfterFaults(exitCode int, tallies []up.Tally) error {
+	if exitCode == 0 && slices.ContainsFunc(tallies, func(t up.Tally) bool { return t.Hit == 0 }) {
 		return exit(results.ExitEnvironment)
 	}
 	return exitUnlessOK(exitCode)

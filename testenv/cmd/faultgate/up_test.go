@@ -305,6 +305,16 @@ func TestUpTellsWhetherACommandFailsOnlyWithFaults(t *testing.T) {
 	assert.Regexp(t, `run 1 stored [1-9]\d* records?\n.*run 2 stored 0 records\n`, stderr)
 }
 
+func TestUpPassesOnlyIfEveryFaultHasHitAClient(t *testing.T) {
+	hit := up.Tally{Injected: 3, Hit: 1}
+	require.NoError(t, exitAfterFaults(0, []up.Tally{hit, hit}))
+	for _, untested := range []up.Tally{{}, {Injected: 2}} {
+		assert.Equal(t, exit(results.ExitEnvironment), exitAfterFaults(0, []up.Tally{untested}))
+		assert.Equal(t, exit(results.ExitEnvironment), exitAfterFaults(0, []up.Tally{hit, untested}))
+		assert.Equal(t, exit(7), exitAfterFaults(7, []up.Tally{hit, untested}))
+	}
+}
+
 func TestUpWithACommandPrintsNoSecretAndNeedsAFaultThatHits(t *testing.T) {
 	tier.Harness(t)
 	isolateUp(t)
