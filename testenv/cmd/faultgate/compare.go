@@ -258,6 +258,7 @@ func (p *compare) judge(c *cobra.Command, sc *changes.Scope, at *about) error {
 	if err != nil {
 		return err
 	}
+	at.Notes = append(at.Notes, sc.Suite.Module().Shipped.Exceptions()...) // The builds have printed them.
 	return p.printComparison(c, *at, result, both)
 }
 
@@ -269,7 +270,7 @@ func (p *compare) printComparison(c *cobra.Command, at about, result *gate.Compa
 func ofComparison(result *gate.Comparison, both *results.Report, at about) printable {
 	return printable{
 		result: compared{result.Decision(), result, at}, text: render.ComparisonText(result),
-		junit:    func(w io.Writer) error { return junitxml.WriteComparison(w, result) },
+		junit:    func(w io.Writer) error { return junitxml.WriteComparison(w, result, at.Notes...) },
 		markdown: func() string { return render.ComparisonMarkdown(result) + at.markdown() },
 		page: &htmlreport.Page{
 			Title: result.Title(), Code: result.ExitCode(), Lead: at.lead(result.Closing()), Comparison: result, Report: both,

@@ -193,6 +193,40 @@ func TestRemovedCaseIsInEveryFormat(t *testing.T) {
 	}
 }
 
+// requireNoteInEveryFormat runs a comparison of the user's cases that has to be allowed.
+func requireNoteInEveryFormat(t *testing.T, note string) {
+	t.Helper()
+	dir := t.TempDir()
+	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD", "-json",
+		"-markdown", dir+"/out.md", "-html", dir+"/out.html", "-junit", dir+"/out.xml")
+	assert.Contains(t, out, note)
+	assert.Equal(t, 1, strings.Count(words, note), words)
+	for _, file := range []string{"out.md", "out.html", "out.xml"} {
+		text, err := os.ReadFile(dir + "/" + file)
+		require.NoError(t, err)
+		assert.Contains(t, string(text), note, file)
+	}
+}
+
+func TestChangedCodeThatNoCaseIsBuiltFromIsInEveryFormat(t *testing.T) {
+	s := newOwnService(t, ".")
+	const note = "no selected case is built from this changed code: other/other.go"
+	s.replace("other/other.go", "package other", "package other // edited")()
+	requireNoteInEveryFormat(t, note)
+	s.replace("bus/bus.go", "package bus", "package bus // edited")()
+	requireNoteInEveryFormat(t, note)
+}
+
+func TestModuleThatIsNotTestedAsShippedIsInEveryFormat(t *testing.T) {
+	s := newOwnService(t, "brokertests")
+	publish(t, retryModule, "v1.3.0", "", map[string]string{"retry.go": "package retry\n\nconst Version, Added = \"v1.3.0\", 1\n"})
+	writeFiles(t, map[string]string{"a/y_test.go": "package a\n\nimport \"example.com/retry\"\n\nconst _ = retry.Added\n"})
+	s.goCommand("get", retryModule+"@v1.3.0")
+	s.commitAll()
+	s.replace("../bus/bus.go", "package bus", "package bus // edited")()
+	requireNoteInEveryFormat(t, "not tested as shipped: example.com/retry is v1.3.0 in the tests")
+}
+
 func TestRemovalOfEverySelectedCaseIsNotReportedAsATypo(t *testing.T) {
 	s := newOwnService(t, ".")
 	s.git("rm", "-qr", "b")

@@ -36,22 +36,37 @@ func (sc *Scope) findChangedCode(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	sc.noteUnbuilt(changed, files)
 	goLines, err := sc.changedGoLines(ctx, changed)
 	files = seq.Distinct(append(files, goLines...))
 	if len(files) == 0 || err != nil {
 		return err
-	}
-	names := filepath.Base(files[0])
-	if len(files) > 1 {
-		names += fmt.Sprintf(" and %d more", len(files)-1)
 	}
 	sc.code = true
 	sc.codeFiles = files
 	// Every changed Go file counts, even if the head's cases are not built from it, because a case that the head has
 	// removed may have been.
 	sc.onlyTestFiles = seq.All(slices.Concat(files, seq.Filter(changed, isGoFile)), sc.isTestFile)
-	sc.Note("the code under test changed: " + names)
+	sc.Note("the code under test changed: " + andMore(filepath.Base(files[0]), len(files)-1))
 	return nil
+}
+
+// noteUnbuilt names the changed Go files, other than those of tests, that are not among the inputs of the cases.
+func (sc *Scope) noteUnbuilt(changed, inputs []string) {
+	unbuilt := seq.Filter(changed, func(file string) bool {
+		return isGoFile(file) && !sc.isTestFile(file) && !slices.Contains(inputs, file)
+	})
+	if len(unbuilt) > 0 {
+		name, _ := filepath.Rel(sc.Head.Dir(), unbuilt[0]) // Both paths are absolute.
+		sc.Note("no selected case is built from this changed code: " + andMore(name, len(unbuilt)-1))
+	}
+}
+
+func andMore(first string, more int) string {
+	if more == 0 {
+		return first
+	}
+	return fmt.Sprintf("%s and %d more", first, more)
 }
 
 func isGoFile(file string) bool { return strings.HasSuffix(file, ".go") }

@@ -31,6 +31,8 @@ type Shipped struct {
 	mu      sync.Mutex
 	byBuild map[string][]ModuleVersion
 	noted   map[string]bool
+	// exceptions has a sentence for each module that a build has in another version than the service.
+	exceptions []string
 
 	directives *directiveCache
 }
@@ -104,11 +106,24 @@ func (sh *Shipped) noteExceptions(search *dependencySearch) {
 	exceptions := seq.Filter(search.runByService(), func(module string) bool { return search.rejected[module] != "" })
 	present := search.build.versions()
 	for _, module := range exceptions {
-		sh.note(fmt.Sprintf("faultgate: not tested as shipped: %s is %s in the tests%s", module, present[module], search.rejected[module]))
+		text := fmt.Sprintf("not tested as shipped: %s is %s in the tests%s", module, present[module], search.rejected[module])
+		sh.exceptions = append(sh.exceptions, text)
+		sh.note("faultgate: " + text)
 	}
 	if len(exceptions) > 0 {
 		sh.note("faultgate: no action is needed. The tests work, but would miss a bug that only your version of such a module has.")
 	}
+}
+
+// Exceptions returns a sentence for each module that a build so far has had in another version than the service.
+// sh may be nil.
+func (sh *Shipped) Exceptions() []string {
+	if sh == nil {
+		return nil
+	}
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	return seq.Distinct(slices.Clone(sh.exceptions))
 }
 
 // note prints a line once. The caller holds mu.

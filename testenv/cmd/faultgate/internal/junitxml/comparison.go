@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/evidence"
 )
 
-// WriteComparison writes a comparison, with a test case for each compared test.
-func WriteComparison(w io.Writer, c *gate.Comparison) error {
+// WriteComparison writes a comparison, with a test case for each compared test. notes are remarks on the decision.
+func WriteComparison(w io.Writer, c *gate.Comparison, notes ...string) error {
 	s := junit.Testsuite{Name: fmt.Sprintf("%s against %s", c.Head, c.Base)}
 	tests := map[string]int{}
 	var total int64
@@ -34,6 +34,9 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	s.Time = seconds(total)
 	s.AddProperty("summary", c.Closing())
 	s.AddProperty("failing_on_both", strconv.Itoa(c.FailingOnBoth))
+	if len(notes) > 0 {
+		s.AddProperty("notes", legal(strings.Join(notes, "; ")))
+	}
 	if c.Limit != nil {
 		s.AddProperty("time_limit", c.Limit.String())
 	}
@@ -80,7 +83,12 @@ func WriteComparison(w io.Writer, c *gate.Comparison) error {
 	if c.NothingPassed() || c.Limit.Missed() {
 		others.AddTestcase(named("", "", junit.Testcase{Error: &junit.Result{Message: c.Closing()}}))
 	}
-	return write(w, combine(total, s, others))
+	all := combine(total, s, others)
+	if len(notes) > 0 && len(s.Testcases) == 0 { // combine omits a suite without test cases.
+		s.ID = len(all.Suites)
+		all.AddSuite(s)
+	}
+	return write(w, all)
 }
 
 func change(ch gate.Change, strict bool) junit.Testcase {
