@@ -79,6 +79,8 @@ func ProcessDir() (string, error) {
 // KafkaVersions returns the Kafka versions to test a claim on: the given ones and the default. If BROKERFAULT_KAFKA is
 // set, it returns that version alone. If the setting names an image, the version is empty, as in KafkaSpec.
 func KafkaVersions(these ...string) []string {
+	settings.DisableCacheIfUntracked() // The versions may decide whether any case starts.
+
 	s, _ := settings.FromEnvironment() // New reports invalid settings.
 	if os.Getenv("BROKERFAULT_KAFKA") != "" {
 		if settings.IsImage(s.Kafka) {

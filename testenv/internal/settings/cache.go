@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // DisableCache keeps go test from caching the result of this process. Call it while the tests run.
@@ -29,4 +30,14 @@ func DisableCache() error {
 		return fmt.Errorf("disable the cache of go test: %w", err)
 	}
 	return nil
+}
+
+// DisableCacheIfUntracked is like [DisableCache] before m.Run, when go test does not track variables yet. It does nothing
+// once the tests run.
+func DisableCacheIfUntracked() {
+	for _, arg := range os.Args { // The flags are not parsed yet.
+		if file, isLog := strings.CutPrefix(arg, "-test.testlogfile="); isLog {
+			_ = os.Symlink(os.DevNull, file) // This fails if m.Run has created the log.
+		}
+	}
 }

@@ -33,3 +33,11 @@ func TestCachedResultIsNeverAboutOtherSettings(t *testing.T) {
 	isCached(t, "TestDisables")
 	assert.False(t, isCached(t, "TestDisables"), "after DisableCache")
 }
+
+func TestReadBeforeTheTestsDisablesTheCache(t *testing.T) {
+	tier.Harness(t)
+	isCached(t, "NoTest")
+	require.True(t, isCached(t, "NoTest"), "go test caches nothing here, so this test proves nothing")
+	isCached(t, "NoEarlyTest", "READS_EARLY=1")
+	assert.False(t, isCached(t, "NoEarlyTest", "READS_EARLY=1"))
+}

@@ -1,6 +1,7 @@
 package cached
 
 import (
+	"os"
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/settings"
@@ -9,7 +10,16 @@ import (
 // This read is too early for go test to track.
 var _, _ = settings.FromEnvironment()
 
-func TestReads(*testing.T) { _, _ = settings.FromEnvironment() }
+func init() {
+	if os.Getenv("READS_EARLY") != "" {
+		settings.DisableCacheIfUntracked()
+	}
+}
+
+func TestReads(*testing.T) {
+	settings.DisableCacheIfUntracked()
+	_, _ = settings.FromEnvironment()
+}
 
 func TestDisables(t *testing.T) {
 	if err := settings.DisableCache(); err != nil {
