@@ -43,6 +43,8 @@ type Fault struct {
 	slows bool
 	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
 	causesErrors bool
+	// ofAccess says that the fault changes Kafka's permissions or secrets, so that its only error responses are denials.
+	ofAccess bool
 	// effect, if it is not nil, returns the fault's own record of how it affected the client, or "".
 	effect func() string
 	// duration is set by For. Zero means that Inject does not heal the fault.

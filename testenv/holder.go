@@ -58,8 +58,18 @@ func (h *holder) Leases() *lease.Set { return h.leases }
 // Begin returns the injection of a fault, without applying it.
 func (h *holder) Begin(f Fault) *lifecycle.Injection {
 	steps := h.stepsOf(f)
-	steps.Read = h.leases.Watch(f.hits.selection())
+	steps.Read = h.watch(f)
 	return lifecycle.Begin(steps)
+}
+
+// watch returns a function that reads the links' counters for a fault.
+func (h *holder) watch(f Fault) func() lifecycle.Reading {
+	read := h.leases.Watch(f.hits.selection())
+	return func() lifecycle.Reading {
+		r := read()
+		r.OnlyDenials = f.ofAccess
+		return r
+	}
 }
 
 func (h *holder) endIf(reason error) {

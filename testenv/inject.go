@@ -109,7 +109,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 	steps := e.holder.stepsOf(f)
 	if e.judge.JudgesClient() {
-		readLinks := e.leases.Watch(f.hits.selection())
+		readLinks := e.holder.watch(f)
 		steps.Read = func() lifecycle.Reading {
 			r := readLinks()
 			r.Activity = e.judge.Activity()

@@ -24,7 +24,7 @@ func (nowhere) Reset()                {}
 func (nowhere) HangUp()               {}
 func (nowhere) Touched()              {}
 func (nowhere) IsOfClient() bool      { return true }
-func (nowhere) CountError()           {}
+func (nowhere) CountError(bool)       {}
 func (nowhere) CountTransfer()        {}
 func (nowhere) ExpectNoResponse()     {}
 

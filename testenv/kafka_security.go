@@ -59,7 +59,7 @@ func (k *Kafka) Authority() string { return k.control.Security.Authority() }
 // connections are not affected; use [Broker.ResetConnections] to make clients see the new certificate.
 func (k *Kafka) RenewCertificates() Fault {
 	k.requireOwn("RenewCertificates")
-	f := Fault{Name: "the certificates of " + k.nodes.Name() + " are renewed", BitesWithin: changeLimit}
+	f := Fault{Name: "the certificates of " + k.nodes.Name() + " are renewed", ofAccess: true, BitesWithin: changeLimit}
 	return f.with(k.control.RenewCertificates())
 }
 
@@ -68,7 +68,7 @@ func (k *Kafka) RenewCertificates() Fault {
 // test clients that are given the new CA. Open connections are not affected, as with RenewCertificates.
 func (k *Kafka) ReplaceAuthority() Fault {
 	k.requireOwn("ReplaceAuthority")
-	f := Fault{Name: "the certificates of " + k.nodes.Name() + " come from another authority", BitesWithin: changeLimit}
+	f := Fault{Name: "the certificates of " + k.nodes.Name() + " come from another authority", ofAccess: true, BitesWithin: changeLimit}
 	return f.with(k.control.ReplaceAuthority())
 }
 
@@ -77,7 +77,7 @@ func (k *Kafka) ReplaceAuthority() Fault {
 // restarted for it. Open connections are not affected, as with RenewCertificates.
 func (k *Kafka) RevokeClientCertificate() Fault {
 	k.requireOwn("RevokeClientCertificate")
-	f := Fault{Name: "the certificate of clients of " + k.nodes.Name() + " is revoked", BitesWithin: changeLimit}
+	f := Fault{Name: "the certificate of clients of " + k.nodes.Name() + " is revoked", ofAccess: true, BitesWithin: changeLimit}
 	return f.with(k.control.RevokeClientCertificate())
 }
 
@@ -87,7 +87,7 @@ func (k *Kafka) RevokeClientCertificate() Fault {
 // load passwords only at startup.
 func (k *Kafka) ChangePassword() Fault {
 	k.requireOwn("ChangePassword")
-	f := Fault{Name: "the password of clients of " + k.nodes.Name() + " is changed", BitesWithin: changeLimit}
+	f := Fault{Name: "the password of clients of " + k.nodes.Name() + " is changed", ofAccess: true, BitesWithin: changeLimit}
 	return f.with(k.control.ChangePassword())
 }
 
@@ -96,7 +96,7 @@ func (k *Kafka) ChangePassword() Fault {
 // affected until they reauthenticate.
 func (k *Kafka) RefuseLogins() Fault {
 	k.requireOwn("RefuseLogins")
-	return Fault{Name: k.nodes.Name() + " refuses logins"}.with(k.control.RefuseLogins())
+	return Fault{Name: k.nodes.Name() + " refuses logins", ofAccess: true}.with(k.control.RefuseLogins())
 }
 
 // RejectReauthentication returns the fault of a broker that rejects one reauthentication (KIP-368), as Amazon MSK does
@@ -140,6 +140,7 @@ func KafkaJoin(group string) KafkaPermission {
 // permission again. It needs [KafkaSpec.Authorizer].
 func (k *Kafka) Revoke(p KafkaPermission) Fault {
 	k.requireOwn("Revoke")
-	f := Fault{Name: fmt.Sprintf("the permission to %s %q is revoked", p.text, p.acl.Name), ofBroker: p.acl.Name == kafka.Wildcard}
+	name := fmt.Sprintf("the permission to %s %q is revoked", p.text, p.acl.Name)
+	f := Fault{Name: name, ofAccess: true, ofBroker: p.acl.Name == kafka.Wildcard}
 	return f.with(k.control.Revoke(p.acl))
 }

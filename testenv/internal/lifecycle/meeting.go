@@ -54,6 +54,9 @@ func (o Observation) effects() (texts []string) {
 	add(hit.Lost > 0, "lost "+evidence.Plural(hit.Lost, "connection"))
 	add(hit.FailedDials > 0, "had "+evidence.Plural(hit.FailedDials, "failed dial"))
 	add(hit.Withheld > 0, "waited for bytes that the fault withheld")
+	if o.Now.OnlyDenials {
+		all.Errors = all.Denials
+	}
 	// A network fault causes no error response by itself, so such errors have other causes.
 	add(all.Errors > 0 && !o.OfLinks, "got "+evidence.Plural(all.Errors, "error response"))
 
@@ -134,6 +137,8 @@ type Reading struct {
 	Polled time.Time
 	// Hit holds the counters of the links to the fault's target nodes, and All those of every broker of the test.
 	Hit, All link.Clients
+	// OnlyDenials says that the fault can cause no error responses other than [link.Clients.Denials].
+	OnlyDenials bool
 	// Open is the number of open connections on the links that Hit counts, and Connections that on all links.
 	Open, Connections int
 	// BehindOthers says that clients reach those nodes only through other nodes.

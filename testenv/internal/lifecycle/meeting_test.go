@@ -36,3 +36,16 @@ func TestClientThatStartsDuringAFaultMeetsItOnlyIfItNeedsTheNode(t *testing.T) {
 		assert.Contains(t, m.Advice, "Fault.Met", name)
 	}
 }
+
+func TestFaultOfAccessIsMetOnlyThroughDenials(t *testing.T) {
+	for _, tt := range []struct {
+		now     Reading
+		effects []string
+	}{
+		{Reading{All: link.Clients{Errors: 6}}, []string{"got 6 error responses"}},
+		{Reading{All: link.Clients{Errors: 6}, OnlyDenials: true}, nil},
+		{Reading{All: link.Clients{Errors: 6, Denials: 2}, OnlyDenials: true}, []string{"got 2 error responses"}},
+	} {
+		assert.Equal(t, tt.effects, Observation{Now: tt.now}.Meeting().Effects)
+	}
+}

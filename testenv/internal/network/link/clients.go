@@ -14,6 +14,8 @@ type Clients struct {
 	Withheld int64
 	// Errors is the number of error responses that a filter has reported.
 	Errors int64
+	// Denials is how many of those errors have rejected the client's credentials or denied it a permission.
+	Denials int64
 	// FailedDials is the number of dials that the kernel has refused, or dropped until they timed out. Only Linux reports them.
 	FailedDials int64
 	// Transfers is the number of requests that sent messages or asked for some, as a filter has reported them.
@@ -28,6 +30,7 @@ func (c Clients) Plus(other Clients) Clients {
 		Sent:        c.Sent + other.Sent,
 		Withheld:    c.Withheld + other.Withheld,
 		Errors:      c.Errors + other.Errors,
+		Denials:     c.Denials + other.Denials,
 		FailedDials: c.FailedDials + other.FailedDials,
 		Transfers:   c.Transfers + other.Transfers,
 	}
@@ -41,14 +44,15 @@ func (c Clients) Since(earlier Clients) Clients {
 		Sent:        c.Sent - earlier.Sent,
 		Withheld:    c.Withheld - earlier.Withheld,
 		Errors:      c.Errors - earlier.Errors,
+		Denials:     c.Denials - earlier.Denials,
 		FailedDials: c.FailedDials - earlier.FailedDials,
 		Transfers:   c.Transfers - earlier.Transfers,
 	}
 }
 
 type clientCounters struct {
-	connected, lost, sent, withheld, errors, transfers atomic.Int64
-	exchanged, harmed                                  moment
+	connected, lost, sent, withheld, errors, denials, transfers atomic.Int64
+	exchanged, harmed                                           moment
 }
 
 // harm adds n to a counter, and updates [Traffic.Harmed].
@@ -67,6 +71,7 @@ func (l *Link) Clients() Clients {
 		Sent:        c.sent.Load(),
 		Withheld:    c.withheld.Load(),
 		Errors:      c.errors.Load(),
+		Denials:     c.denials.Load(),
 		FailedDials: failedDials,
 		Transfers:   c.transfers.Load(),
 	}

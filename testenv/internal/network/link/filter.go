@@ -14,8 +14,8 @@ type Conn interface {
 	// IsOfClient reports whether this connection links a client to the target. It is false for the harness's connections,
 	// for silenced ones, and, once they have sent bytes, for those of nodes.
 	IsOfClient() bool
-	// CountError adds an error response to the link's Clients.
-	CountError()
+	// CountError adds an error response to the link's Clients. isDenial adds it to [Clients.Denials] too.
+	CountError(isDenial bool)
 	// CountTransfer adds a request that sends messages, or asks for some, to the link's Clients.
 	CountTransfer()
 	// ExpectNoResponse declares that the client is working even if the target never responds, as with Kafka's acks=0.
@@ -91,7 +91,12 @@ func (s *session) IsOfClient() bool {
 	return s.clients == &s.link.clients && !s.dialogue.ofNode.Load() && !s.silent.Load()
 }
 
-func (s *session) CountError() { s.clients.harm(&s.clients.errors, 1) }
+func (s *session) CountError(isDenial bool) {
+	s.clients.harm(&s.clients.errors, 1)
+	if isDenial {
+		s.clients.denials.Add(1)
+	}
+}
 
 func (s *session) CountTransfer() { s.clients.transfers.Add(1) }
 

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -66,6 +67,11 @@ type Code struct {
 	Stale bool
 	// Final says that the protocol does not expect the client to try again.
 	Final bool
+}
+
+// isDenial reports whether Kafka has rejected the client's credentials, or denied it a permission.
+func (c Code) isDenial() bool {
+	return c.Name == "SASL_AUTHENTICATION_FAILED" || strings.HasSuffix(c.Name, "_AUTHORIZATION_FAILED")
 }
 
 // Entry summarizes the requests of one kind.

@@ -202,7 +202,7 @@ func (c *Conn) SucceedAskedAt(kind Kind, asked time.Time) {
 // Fail notes an error in a response.
 func (c *Conn) Fail(kind Kind, code Code) {
 	if c.link.IsOfClient() {
-		c.link.CountError()
+		c.link.CountError(code.isDenial())
 	}
 	c.update(func(t *Tally, now time.Time) { t.noteError(kind, code, now) })
 }

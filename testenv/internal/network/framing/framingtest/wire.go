@@ -78,7 +78,7 @@ func (w *Wire) Touched() { w.touched.Add(1) }
 func (*Wire) IsOfClient() bool { return true }
 
 // CountError implements link.Conn.
-func (*Wire) CountError() {}
+func (*Wire) CountError(bool) {}
 
 // CountTransfer implements link.Conn.
 func (*Wire) CountTransfer() {}
