@@ -177,8 +177,10 @@ func TestRedeployStopsTheServiceAtWork(t *testing.T) {
 	t.Parallel()
 	const lost = "not handled"
 	runScripted(t, map[string]scriptedCase{
-		"it commits first": {fails: lost, steps: redeployed(short, func(ctx context.Context, i instance) { i.each(ctx, i.commit, doNothing) })},
-		"it commits last":  {steps: redeployed(budget, func(ctx context.Context, i instance) { i.each(ctx, doNothing, i.commit) })},
+		"it commits first": {fails: lost, steps: redeployed(short, func(ctx context.Context, i instance) {
+			i.each(ctx, i.commit, doNothing)
+		})},
+		"it commits last": {steps: redeployed(budget, func(ctx context.Context, i instance) { i.each(ctx, doNothing, i.commit) })},
 		"it drops its queue": {fails: lost, steps: redeployed(short, func(ctx context.Context, i instance) {
 			i.enqueue(ctx, true, func(r *kgo.Record) {
 				if ctx.Err() == nil {

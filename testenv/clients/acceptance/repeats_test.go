@@ -32,7 +32,8 @@ func TestConsumerMustNotKeepRepeating(t *testing.T) {
 				return
 			}
 			c.orders.Handled(d.value)
-			if batch = append(batch, d); len(batch) == 3 {
+			batch = append(batch, d)
+			if len(batch) == 3 {
 				for _, again := range batch {
 					c.finish(again)
 				}
