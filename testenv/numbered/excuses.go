@@ -15,6 +15,7 @@ const (
 	byCompaction  reason = "compaction has removed them"
 	byView        reason = "ReadCompacted leaves them out"
 	byDiscard     reason = "DeleteTopic or ElectUnclean may have removed them"
+	byExpiry      reason = "ExpireRecords may have removed them"
 	bySetUp       reason = "they had left the topic before the first fault"
 	beforeStart   reason = "the consumer has begun after them"
 	afterStop     reason = "an instance that had not committed them has handled them after its function had returned"
@@ -39,7 +40,7 @@ func (t *Topic) release(by check.Check, why reason, messages []history.ID) {
 	}
 }
 
-// countReleased counts in the result the released messages that the consumer has not handled after all.
+// countReleased counts in the result the released and the expired messages that the consumer has not handled after all.
 func (t *Topic) countReleased() {
 	t.report.T.Helper()
 	unhandled := history.Query(t.history, func(s *history.State) map[reason][]history.ID {
@@ -47,6 +48,11 @@ func (t *Topic) countReleased() {
 		for id, why := range t.excuses.released {
 			if why != "" && len(s.Record(id).Deliveries) == 0 {
 				found[why] = append(found[why], id)
+			}
+		}
+		for id := history.ID(1); int64(id) <= t.removals.expiredUpTo.Load(); id++ {
+			if _, isReleased := t.excuses.released[id]; !isReleased && len(s.Record(id).Deliveries) == 0 {
+				found[byExpiry] = append(found[byExpiry], id)
 			}
 		}
 		return found

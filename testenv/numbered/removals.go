@@ -15,15 +15,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
-// removals says which messages the case has removed on purpose. The history knows those of ExpireRecords.
+// removals says which messages the case has removed on purpose.
 type removals struct {
 	// askedUpTo is the latest message that DeleteTopic or ElectUnclean may have removed.
 	askedUpTo atomic.Int64
+	// expiredUpTo is the same for ExpireRecords. The history excuses those messages, so this only serves to count them.
+	expiredUpTo atomic.Int64
 }
 
 func (t *Topic) noteRemoval(how kafka.Removal) {
 	if how == kafka.Expired {
 		t.history.Append(history.Event{Kind: history.Expired})
+		t.removals.expiredUpTo.Store(int64(t.history.Len()))
 	} else {
 		t.removals.askedUpTo.Store(int64(t.history.Len()))
 	}
@@ -89,7 +92,10 @@ func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []chec
 // retention hides what the consumer has done with them. It restores only those whose location is known.
 func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
 	restored := map[int][]history.Stored{}
-	for _, id := range findAbsent(topic, func(r *history.Record) bool { return len(r.Deliveries) > 0 }) {
+	absent := check.Query(topic, func(v *check.View) []check.Violation {
+		return v.WhereSent(func(id history.ID) bool { return len(v.Record(id).Deliveries) > 0 && v.Copies(id) == 0 })
+	})
+	for _, id := range idsOf(absent) {
 		at := t.pace.locationOf(id)
 		if at == nil || t.removals.isDiscarded(id) {
 			continue

@@ -183,7 +183,9 @@ func (s *State) Apply(e Event) {
 	case TopicDeleted, Expired, Truncated:
 		s.deleted = e.Seq
 		s.backlog = 0
-		s.Floors = nil
+		if e.Kind != Expired || !s.AtLeastOnce { // An expiry undoes no commit of a case's group.
+			s.Floors = nil
+		}
 		s.Truncated = s.Truncated || e.Kind == Truncated
 		if e.Kind == Expired {
 			s.expired = e.Seq
