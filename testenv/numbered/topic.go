@@ -46,7 +46,7 @@ type Spec struct {
 	// The topic is fed meanwhile, and the consumer must handle and commit those messages too. Zero adds nothing to the usual two seconds.
 	WatchFor time.Duration
 	// Repeats allows any duplicates. Without it, a Kafka producer must store each message once, and a consumer may
-	// handle a message again only if it was not committed, or if the fault has undone its commit.
+	// neither keep repeating messages nor repeat one that it had committed before a fault, unless the fault has undone that commit.
 	Repeats bool
 	// ExactlyOnce allows no duplicates.
 	ExactlyOnce bool
