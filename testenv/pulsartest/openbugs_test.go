@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/apache/pulsar-client-go/pulsar"
@@ -30,7 +31,9 @@ func (e *ending) Fatal(args ...any) {
 }
 
 func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {
-	t.Setenv("BROKERFAULT_LIST", "0") // A listing runs every test of this package.
+	if os.Getenv("BROKERFAULT_LIST") == "1" {
+		t.Skip("its cases are not cases of the suite")
+	}
 	client := testenv.Client{Module: "github.com/apache/pulsar-client-go", Symbol: pulsar.NewClient}
 	entry := testenv.Combination{
 		Client: client.Version(), Versions: ">=v0.9.0", Check: "consumer/complete", Symptom: testenv.Loss,
