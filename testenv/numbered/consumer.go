@@ -98,6 +98,11 @@ func (t *Topic) watchConsumer(topic *check.Topic, limit time.Duration, canCommit
 	t.history.Append(history.Event{Kind: history.Steady, AsOf: t.history.Now()})
 	t.feedFor(settleFor + t.spec.WatchFor)
 	if canCommit && !t.owners.Judge.HasFailures() {
+		// The wait for commits must not add to the budget of these messages.
+		watched := t.appendAndRead(t.messages.Read)
+		if _, isComplete := t.awaitHandled(watched, limit); !isComplete {
+			return watched, nil
+		}
 		owed = t.awaitCommits(limit)
 	}
 	return t.requireNewRead(limit), owed

@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"sync"
 	"testing"
 	"time"
 
@@ -120,4 +121,24 @@ func TestFaultOfOneFrameNeedsNoHealing(t *testing.T) {
 		"the consumer commits":       {steps: steps(true)},
 		"the consumer never commits": {fails: uncommitted, steps: steps(false)},
 	})
+}
+
+func TestWaitForCommitsHidesNoStall(t *testing.T) {
+	t.Parallel()
+	const limit = 2 * short
+	// The consumer stalls soon after its recovery. It has not committed by then, so the wait for that would outlast the stall.
+	stalls := func(c compactedCase) {
+		var once sync.Once
+		c.join(c.orders.Group, func(client *kgo.Client, r *kgo.Record) {
+			if c.isWatched() {
+				once.Do(func() { poll.Sleep(c.env.Context(), limit+8*time.Second) })
+				client.MarkCommitRecords(r)
+			}
+			c.orders.Handled(r.Value)
+		})
+		c.orders.Feed()
+		c.orders.RequireHandled(limit)
+	}
+	runScripted(t, map[string]scriptedCase{"it stalls for longer than the budget": {fails: "not handled", steps: stalls}},
+		testenv.Case{NoFault: true})
 }
