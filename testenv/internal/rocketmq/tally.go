@@ -32,7 +32,15 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 			Dispatched: method == ReceiveMessage, OneWay: method == Telemetry, Directs: method == "QueryAssignment",
 		}
 	}
-	return rawgrpc.Decode(c, rawgrpc.Service{Stream: Telemetry, KindOf: kindOf, SubjectOf: subjectOf, Ended: noteCall})
+	service := rawgrpc.Service{Stream: Telemetry, KindOf: kindOf, SubjectOf: subjectOf, Asked: noteRequest, Ended: noteCall}
+	return rawgrpc.Decode(c, service)
+}
+
+// noteRequest records an acknowledgement as an attempt, because the broker may apply it although its response is lost.
+func noteRequest(c *tally.Conn, kind tally.Kind, call rawgrpc.Call) {
+	if kind.Role == tally.Acknowledge {
+		noteAcknowledgements(c, call, false)
+	}
 }
 
 // statusOf returns RocketMQ's status code, which is in one of the responses, or zero.

@@ -32,6 +32,8 @@ type Service struct {
 	Stream    string
 	KindOf    func(method string) tally.Kind
 	SubjectOf func(method string, request []byte) requestlog.Subject
+	// Asked receives a call whose request is complete. If its connection is lost, Ended does not follow.
+	Asked func(c *tally.Conn, kind tally.Kind, call Call)
 	// Ended receives a finished call, and the time at which its client would have given up, or zero. If the status of gRPC
 	// is not OK, the call has no responses, and its failure is already counted.
 	Ended func(c *tally.Conn, kind tally.Kind, call Call, deadline time.Time) requestlog.Result
@@ -137,11 +139,13 @@ func (d *decoder) noteRequest(frame http2.Frame) {
 	}
 }
 
-// completeRequest gives a request its subject, once.
+// completeRequest gives a request its subject, and passes it to the service, once.
 func (d *decoder) completeRequest(call *observedCall) {
 	if !call.isComplete {
 		call.isComplete = true
-		call.pending.About(d.SubjectOf(call.method, firstMessageOf(call.request)), requestlog.Position{})
+		asked := Call{Method: call.method, Request: firstMessageOf(call.request)}
+		call.pending.About(d.SubjectOf(call.method, asked.Request), requestlog.Position{})
+		d.Asked(d.conn, d.KindOf(call.method), asked)
 	}
 }
 

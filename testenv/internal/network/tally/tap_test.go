@@ -327,6 +327,32 @@ func TestCallsOfGRPCHaveTheirOwnStatusOrThatOfGRPC(t *testing.T) {
 	assert.Equal(t, want, outcomes(counted))
 }
 
+func TestAcknowledgementOfGRPCWithoutAResponseIsAnAttempt(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	id := []byte("id")
+	server := grpc.NewServer(grpc.ForceServerCodec(rawgrpc.Codec{}), grpc.UnknownServiceHandler(func(_ any, s grpc.ServerStream) error {
+		if method, _ := grpc.MethodFromServerStream(s); method == "/service/AckMessage" {
+			<-s.Context().Done()
+			return nil
+		}
+		delivery := []byte(wire.Fields{}.WithBytes(2, wire.Fields{}.WithBytes(3, wire.Fields{}.WithBytes(3, id))))
+		return s.SendMsg(&delivery)
+	}))
+	go func() { _ = server.Serve(listener) }()
+	defer server.Stop()
+	l, counted := tapped(t, listener.Addr().String(), rocketmq.Tally)
+	conn, err := rawgrpc.Dial(l.Address())
+	require.NoError(t, err)
+	defer conn.Close()
+	require.NoError(t, conn.Invoke(t.Context(), "/service/ReceiveMessage", new([]byte), new([]byte)))
+	require.True(t, counted.HasUnacknowledged())
+
+	request := []byte(wire.Fields{}.WithBytes(3, wire.Fields{}.WithBytes(1, id)))
+	go func() { _ = conn.Invoke(t.Context(), "/service/AckMessage", &request, new([]byte)) }()
+	assert.Eventually(t, func() bool { return !counted.HasUnacknowledged() }, 10*time.Second, 10*time.Millisecond)
+}
+
 func TestSendWithoutAResponseIsAnExchangeOnlyIfItExpectsNone(t *testing.T) {
 	for acks, want := range map[int16]bool{0: true, -1: false} {
 		frame, arrived := kafkaRequest(&kmsg.ProduceRequest{Acks: acks}), make(chan struct{})
