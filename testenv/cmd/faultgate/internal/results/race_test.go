@@ -14,7 +14,9 @@ func TestOutputBeginsWithTheAccessesOfTheFirstRace(t *testing.T) {
 		return "WARNING: DATA RACE\nRead at 0x01 by goroutine 7:\n  " + function + "\n\nPrevious write at 0x01 by goroutine 8:\n  kgo.Close()\n\n" +
 			"Goroutine 7 (running) created at:\n" + strings.Repeat("  explore.spawn()\n", tailLines)
 	}
-	racy := test{result: failed, attrs: map[string]string{"case": "k/explore/c", "verdict": "not recovered", "reason_kind": string(evidence.Asserted)}}
+	racy := test{result: failed, attrs: map[string]string{
+		"case": "k/explore/c", "verdict": "not recovered", "reason_kind": string(evidence.Asserted),
+	}}
 	for line := range strings.SplitSeq(report("kgo.Flush()")+report("kgo.Produce()"), "\n") {
 		racy.addOutput(line)
 	}
