@@ -62,7 +62,7 @@ func assertOnlyOwnClients(t *testing.T, address string, own *tls.Config, handsha
 		}
 		return handshake(conn)
 	}
-	assert.NoError(t, connect(own))
+	require.NoError(t, connect(own))
 	foreign := certificates.NewAuthority().Client("client").TLS()
 	for name, config := range map[string]*tls.Config{
 		"plaintext":      nil,
