@@ -70,8 +70,7 @@ func TestRealRocketMQTakesFaultsAtItsProxyOnly(t *testing.T) {
 // useTLS configures all clients of rocketmq-clients for the rest of the test. The library ignores its connection options.
 func useTLS(t *testing.T, config *tls.Config) {
 	open := rmq.NewRpcClient
-	t.Cleanup(func() { rmq.NewRpcClient = open }) //nolint:reassign // The library offers this variable for that purpose.
-	//nolint:reassign // As above.
+	t.Cleanup(func() { rmq.NewRpcClient = open })
 	rmq.NewRpcClient = func(target string, options ...rmq.RpcClientOption) (rmq.RpcClient, error) {
 		return open(target, append(options, rmq.WithRpcClientConnOption(rmq.WithTLSConfig(config)))...)
 	}
