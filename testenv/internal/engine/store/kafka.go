@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/kafka/reference"
 )
@@ -127,9 +128,9 @@ func (s Kafka) Committed(ctx context.Context, partitions int) ([]int64, error) {
 	return s.Client.Committed(ctx, s.Group, s.Topic, partitions)
 }
 
-// Members implements [Topic].
+// Members implements [Topic]. It asks through the cluster, whose faults need the group's assignor once the group is empty.
 func (s Kafka) Members(ctx context.Context) ([]string, error) {
-	g, err := s.Client.Describe(ctx, s.Group)
+	g, err := hooks.OfKafka(s.Broker).Describe(ctx, s.Group)
 	return g.Members, err
 }
 
