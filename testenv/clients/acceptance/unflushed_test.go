@@ -2,9 +2,11 @@ package acceptance
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/poll"
@@ -17,10 +19,13 @@ type publisher struct {
 	closes bool
 	// outbox, if set, takes the messages in place of the producer. The case relays them.
 	outbox chan []byte
+	// sent counts its messages.
+	sent *atomic.Int64
 }
 
-func (p publisher) run(ctx context.Context, c compactedCase) error {
-	client, err := newClient(c.t, c.kafka, kgo.DefaultProduceTopic(c.orders.Name), kgo.ProducerLinger(3*time.Second))
+// run is one instance. Its producer keeps all messages until the redeployment is healed, unless the function flushes it.
+func (p publisher) run(ctx context.Context, c compactedCase, healed *atomic.Bool) error {
+	client, err := newClient(c.t, c.kafka, kgo.DefaultProduceTopic(c.orders.Name), kgo.ManualFlushing())
 	if err != nil {
 		return err
 	}
@@ -28,6 +33,17 @@ func (p publisher) run(ctx context.Context, c compactedCase) error {
 	if err := client.Ping(ctx); err != nil {
 		return err
 	}
+	flushing := c.env.Context()
+	if p.closes {
+		flushing = ctx
+	}
+	go func() {
+		for poll.Sleep(flushing, moment) {
+			if healed.Load() {
+				_ = client.Flush(flushing) // RequireStored reports a message that is missing.
+			}
+		}
+	}()
 	for poll.Sleep(ctx, moment) {
 		_ = c.orders.Send(func(value []byte) error {
 			if p.outbox != nil {
@@ -37,6 +53,7 @@ func (p publisher) run(ctx context.Context, c compactedCase) error {
 			}
 			return nil
 		})
+		p.sent.Add(1)
 	}
 	if !p.closes {
 		return nil
@@ -46,7 +63,9 @@ func (p publisher) run(ctx context.Context, c compactedCase) error {
 }
 
 func (p publisher) steps(c compactedCase) {
-	service := c.env.RunService(func(ctx context.Context) error { return p.run(ctx, c) })
+	var healed atomic.Bool
+	p.sent = new(atomic.Int64)
+	service := c.env.RunService(func(ctx context.Context) error { return p.run(ctx, c, &healed) })
 	c.env.Go(func(ctx context.Context) {
 		for poll.Sleep(ctx, 3*time.Second) {
 			for range len(p.outbox) {
@@ -55,8 +74,14 @@ func (p publisher) steps(c compactedCase) {
 			}
 		}
 	})
-	poll.Sleep(c.env.Context(), time.Second)
-	c.env.Inject(service.Redeploy())
+	require.Eventually(c.t, func() bool { return p.sent.Load() > 3 }, budget, moment)
+	redeploy := service.Redeploy()
+	heal := redeploy.Heal
+	redeploy.Heal = func(ctx context.Context) error {
+		healed.Store(true)
+		return heal(ctx)
+	}
+	c.env.Inject(redeploy)
 	c.orders.RequireStored()
 }
 
