@@ -60,10 +60,11 @@ func TestReadingEndsAtWhatIsNotJSON(t *testing.T) {
 		report + "\nwrote x\n" + report:                "line 5: invalid character 'w'",
 		report + report[:20]:                           "it is truncated, after line 5",
 		wide(t, unicode.LittleEndian, report)[:2*17+1]: "it is truncated, after line 2",
-		strings.Repeat("[\n", 100_000):                 "line 10001: invalid character '[' exceeded max depth",
+		strings.Repeat("[\n", 100_000):                 "line 10001: .*exceeded max depth",
 	} {
 		_, err := documentsOf(t, file)
-		require.ErrorContains(t, err, want)
+		require.Error(t, err)
+		require.Regexp(t, want, err.Error())
 	}
 }
 

@@ -55,7 +55,7 @@ func TestPinRejectsTheServiceItself(t *testing.T) {
 
 func TestPinFollowsTheGodebugDefaultsOfTheService(t *testing.T) {
 	enterService(t, pinnedTests)
-	hermetic.Files{testsGoMod: pinnedTests[testsGoMod] + "\ngodebug tlsrsakex=1\n"}.Write(t, ".")
+	hermetic.Files{testsGoMod: pinnedTests[testsGoMod] + "\ngodebug execerrdot=0\n"}.Write(t, ".")
 	const mark = " // faultgate pin: as in the service\n"
 	hermetic.Files{"go.mod": serviceGoMod("v0.4.1") + "\ngodebug (\ndefault=go1.21\npanicnil=1\n)\n"}.Write(t, ".")
 	e, stdout, _ := newEditor()
@@ -67,5 +67,5 @@ func TestPinFollowsTheGodebugDefaultsOfTheService(t *testing.T) {
 	hermetic.Files{"go.mod": serviceGoMod("v0.4.1")}.Write(t, ".")
 	require.NoError(t, e.Pin(t.Context(), "brokertests", ""))
 	assert.NotContains(t, read(t, testsGoMod), mark)
-	assert.Contains(t, read(t, testsGoMod), "tlsrsakex=1", "the user's own setting stays")
+	assert.Contains(t, read(t, testsGoMod), "execerrdot=0", "the user's own setting stays")
 }
