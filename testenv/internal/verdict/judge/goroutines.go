@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	"runtime/pprof"
 	"strings"
@@ -65,6 +66,10 @@ func (j *Judge) WatchGoroutines() {
 			var running map[string]string
 			if bytes-formerBytes <= maxQuietBytes && messages-formerMessages <= maxQuietMessages {
 				running = suspect.RunningIn(profile)
+				// A busy loop also waits for a moment, for a lock or the garbage collector, so a suspect gets a second profile.
+				if !g.loops.Decided() {
+					maps.Copy(running, suspect.RunningIn(monitor.Profile()))
+				}
 			}
 			g.loops.Sample(running)
 		}
