@@ -24,7 +24,8 @@ import (
 //   - Each message of [Spec.Poison], and no other, arrives in the dead-letter topic within another budget.
 //
 // If order is required, the wait ends two seconds after the handler and the group's position have both passed an unhandled
-// message. Calls for several topics in a row share their waits, if those topics are fed.
+// message. The handler has passed it once it has handled a later message of the same key that the wait includes. Calls for
+// several topics in a row share their waits, if those topics are fed.
 //
 // If the case has a producer, every message that it has reported as sent must be stored, and it must still work if it sent
 // steadily until a fault. If the latest fault has not affected the client yet, RequireHandled first waits up to ten seconds

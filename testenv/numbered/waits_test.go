@@ -58,6 +58,7 @@ func TestWaitEndsOnlyIfTheOrderCannotBeKept(t *testing.T) {
 			}, kgo.GreedyAutoCommit()))
 			orders.Feed()
 			env.Inject(db.Down()).Heal()
+			orders.Append(2) // Otherwise the feed may not have written the next message of the failed one's key.
 			began := time.Now()
 			defer func() { assert.Less(t, time.Since(began), budget) }()
 			orders.RequireHandled(budget)
