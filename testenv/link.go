@@ -76,7 +76,7 @@ func (l *Link) Latency(d time.Duration) Fault {
 // work, as Feed does. After a minute the fault ends anyway, and the result says that it is incomplete; see [Env.Strict].
 func (l *Link) LoseResponses() Fault {
 	giveUp := func(why string) { l.judge.NotChecked(evidence.FaultMetCheck, why) }
-	f := l.fault("responses of %s are lost", l.dependency.LoseResponses(l.judge.Work, giveUp))
+	f := l.fault("responses of %s are lost", l.dependency.LoseResponses(l.judge.Handled, giveUp))
 	f.BitesWithin = lease.LossLimit + 10*time.Second
 	return f
 }

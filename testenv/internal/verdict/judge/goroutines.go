@@ -116,9 +116,6 @@ func (j *Judge) NoteService() { j.goroutines.hasService.Store(true) }
 // spins between its messages. Any goroutine may call it.
 func (j *Judge) WantsQuiet() bool { return j.goroutines.wantsQuiet.Load() }
 
-// Work returns the number of calls of [Judge.NoteWork]. Any goroutine may call it.
-func (j *Judge) Work() int64 { return j.goroutines.handled.Load() }
-
 // NoteCall is like [Judge.NoteWork], for a call of a busy client that has succeeded.
 func (j *Judge) NoteCall() { j.goroutines.loops.Forget(monitor.IsCall) }
 
