@@ -264,6 +264,18 @@ func TestDebtIsTheClientsIfItDoesNotTryToCommit(t *testing.T) {
 		"its acknowledgement may fail": {factsOf(onPulsar, commits, owed, failed(commit, tally.Code{}, 30, 30)), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofDebt(placed(5)) })
 
+	sending := entry(tally.Entry{Kind: commit, Asked: at(40), Unanswered: at(40)})
+	inFlight := got(7, tally.Message{Delivered: at(40), IsInDoubt: true})
+	later := got(6, tally.Message{Delivered: at(25), Acknowledged: at(26)})
+	earlier := got(4, tally.Message{Acknowledged: at(39)})
+	accusations{
+		"another one is on its way":     {factsOf(onRocketMQ, sending, owed, later, inFlight), untried},
+		"another one has just arrived":  {factsOf(onRocketMQ, commits, owed, later, inFlight), untried},
+		"another one has hung":          {factsOf(onRocketMQ, waits, owed, later, inFlight), ""},
+		"earlier ones are ahead of it":  {factsOf(onRocketMQ, sending, owed, earlier), ""},
+		"a commit is on its way for it": {factsOf(onKafka, sending, committed(5, 5)), ""},
+	}.run(t, func(f facts) verdict.Signs { return f.ofDebt(placed(5)) })
+
 	batch := placed(5, 6, 7)
 	batch[1].Offset = batch[0].Offset
 	accusations{
