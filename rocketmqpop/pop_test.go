@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"io"
 	"time"
+	"uuid"
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
-	"github.com/google/uuid"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -33,7 +33,7 @@ const (
 // pop pops messages. It is no error if none arrive in time.
 func (p *popper) pop(ctx context.Context, o popRequest) ([]*v2.Message, error) {
 	if o.attempt == "" {
-		o.attempt = uuid.NewString()
+		o.attempt = uuid.New().String()
 	}
 	if o.batch == 0 {
 		o.batch = 32

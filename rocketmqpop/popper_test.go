@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"testing"
 	"time"
+	"uuid"
 
 	v2 "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
@@ -61,7 +61,7 @@ func dialPopper(ctx context.Context, f *fixture, address string) (*popper, error
 		return nil, errors.Join(err, conn.Close())
 	}
 	p := &popper{
-		id:     "popper-" + uuid.NewString(),
+		id:     "popper-" + uuid.New().String(),
 		conn:   conn,
 		client: v2.NewMessagingServiceClient(conn),
 		endpoints: &v2.Endpoints{
@@ -93,7 +93,7 @@ func (p *popper) close() { _ = p.conn.Close() }
 // withClientID adds the metadata by which the proxy identifies a client.
 func (p *popper) withClientID(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, "x-mq-client-id", p.id, "x-mq-language", "GO",
-		"x-mq-client-version", "5.1.4", "x-mq-protocol", "v2", "x-mq-request-id", uuid.NewString())
+		"x-mq-client-version", "5.1.4", "x-mq-protocol", "v2", "x-mq-request-id", uuid.New().String())
 }
 
 // register opens the telemetry stream, which stays open as long as the connection.
@@ -150,7 +150,7 @@ func (p *popper) send(ctx context.Context, numbers ...int) error {
 
 func (p *popper) sendOne(ctx context.Context, n int) (offset int64, err error) {
 	system := &v2.SystemProperties{
-		MessageId: uuid.NewString(), BodyEncoding: v2.Encoding_IDENTITY, MessageType: v2.MessageType_NORMAL,
+		MessageId: uuid.New().String(), BodyEncoding: v2.Encoding_IDENTITY, MessageType: v2.MessageType_NORMAL,
 		BornTimestamp: timestamppb.Now(), BornHost: "localhost",
 	}
 	if p.fifo {

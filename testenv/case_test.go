@@ -139,7 +139,7 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 	tests := root + "/broker tests"
 	const kafkaGo = "github.com/segmentio/kafka-go"
 	setService := func(version string) { // The service's franz-go is older than the harness's, and is not under test.
-		writeSettled(t, root+"/go.mod", "module example.com/orders\ngo 1.26\nrequire "+franzModule+" v1.20.6\n"+
+		writeSettled(t, root+"/go.mod", "module example.com/orders\ngo 1.27\nrequire "+franzModule+" v1.20.6\n"+
 			"require "+franzModule+"/pkg/kmsg v1.12.0\n"+
 			"require "+kafkaGo+" "+version+"\n")
 	}
@@ -154,7 +154,7 @@ func TestPlainGoTestStopsUnlessItHasTheServicesVersion(t *testing.T) {
 	writeSettled(t, root+"/bus/bus.go", "package bus\nimport \""+kafkaGo+"/sasl\"\nfunc New(sasl.Mechanism) {}\n")
 	writeSettled(t, tests+"/bus_test.go", wrapperTest)
 	writeSettled(t, tests+"/go.sum", file(t, "clients", "go.sum"))
-	writeSettled(t, tests+"/go.mod", "module example.com/orders/brokertests\ngo 1.26.0\nrequire "+kafkaGo+" v0.4.51\n"+
+	writeSettled(t, tests+"/go.mod", "module example.com/orders/brokertests\ngo 1.27.0\nrequire "+kafkaGo+" v0.4.51\n"+
 		"require example.com/orders v0.0.0\nreplace example.com/orders => ..\n"+
 		"require github.com/brokerfault/brokerfault v0.0.0\nreplace github.com/brokerfault/brokerfault => \""+checkout+"\"\n")
 

@@ -305,7 +305,7 @@ func TestColdCacheWithoutMavenSaysWhatToInstall(t *testing.T) {
 	t.Parallel()
 	out := badInput(t, 15*time.Second, nil, "BROKERFAULT_BACKEND=process", "BROKERFAULT_CACHE="+t.TempDir(), withJava(t))
 	require.Contains(t, out, "this machine has no working Maven")
-	require.Contains(t, out, "install Maven 3.6.3 or newer, or let Docker run Maven with BROKERFAULT_BACKEND=container")
+	require.Contains(t, out, "install Maven 3.10 or newer, or let Docker run Maven with BROKERFAULT_BACKEND=container")
 }
 
 func TestCacheThatCannotBeWrittenIsNamed(t *testing.T) {

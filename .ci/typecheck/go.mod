@@ -1,10 +1,10 @@
 module github.com/brokerfault/brokerfault/ci/typecheck
 
-go 1.26.0
+go 1.27.0
 
-require golang.org/x/tools v0.51.0
+require golang.org/x/tools v0.54.0
 
 require (
-	golang.org/x/mod v0.41.0 // indirect
-	golang.org/x/sync v0.23.0 // indirect
+	golang.org/x/mod v0.44.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
 )

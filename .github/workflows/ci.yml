@@ -45,7 +45,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false
       - id: plan
@@ -119,13 +119,13 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v7
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: ./
         with:
           directory: ${{ matrix.directory }}
@@ -164,7 +164,7 @@ jobs:
         part: [cases, suites, command, harness]
         runtime: [container, process]
         include:
-          - {runtime: container, go: 1.26.x}
+          - {runtime: container, go: 1.27.x}
           - {runtime: process, go: stable}
     steps:
       - uses: actions/checkout@v7

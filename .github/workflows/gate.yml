@@ -113,7 +113,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
       - uses: ./.brokerfault
         with:
           directory: ${{ inputs.directory || '.' }}

@@ -2,7 +2,7 @@
 // bump of those needs no change here.
 module github.com/brokerfault/brokerfault/docs/postgresorders
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/jackc/pgpassfile v1.0.0 // indirect

@@ -28,7 +28,7 @@ func (f Files) Write(t testing.TB, dir string) {
 
 // GoMod returns the text of a module's go.mod, which ends with directives.
 func GoMod(module, directives string) string {
-	return "module " + module + "\n\ngo 1.26\n\n" + directives + "\n"
+	return "module " + module + "\n\ngo 1.27\n\n" + directives + "\n"
 }
 
 // Proxy is a module proxy in a temporary directory.

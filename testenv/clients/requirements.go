@@ -17,7 +17,6 @@ import (
 	_ "github.com/gofrs/flock"
 	_ "github.com/golang-jwt/jwt/v5"
 	_ "github.com/google/renameio/v2"
-	_ "github.com/google/uuid"
 	_ "github.com/jedib0t/go-pretty/v6/table"
 	_ "github.com/jstemmer/go-junit-report/v2/junit"
 	_ "github.com/klauspost/compress/s2"

@@ -7,7 +7,7 @@ description: Prepares a runner for this repository's workflows, after the checko
 inputs:
   go:
     description: the version of Go
-    default: 1.26.x
+    default: 1.27.x
   builds:
     description: false does not restore the Go modules and builds
     default: "true"
@@ -50,7 +50,7 @@ runs:
       if: inputs.brokers == 'true'
       with:
         distribution: temurin
-        java-version: "17"
+        java-version: "25"
     # Maven's repository has each jar once, whichever brokers need it. The prefix selects the newest entry.
     - id: jars
       uses: actions/cache/restore@v6

@@ -9,12 +9,14 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 )
 
-// agingBus loses messages with the timers from before Go 1.23, and if its library has the loops from before Go 1.22.
+// agingBus loses messages with the seeds from before Go 1.24, and if its library has the loops from before Go 1.22.
 const agingBus = `package bus
 
-import ("time"; "example.com/loops")
+import ("math/rand"; "example.com/loops")
 
-func Loses() bool { return cap(time.NewTimer(time.Hour).C) == 1 || loops.ShareVariables() }
+func first() int64 { rand.Seed(1); return rand.Int63() }
+
+func Loses() bool { return first() == first() || loops.ShareVariables() }
 `
 
 const loopsSource = `package loops
@@ -32,7 +34,7 @@ func TestOwnTestsRunWithTheGoLinesOfEachSide(t *testing.T) {
 	s := newOwnService(t, "brokertests")
 	t.Setenv("GOWORK", "off")
 	writeFiles(t, map[string]string{
-		"../go.mod":     "module example.com/svc\n\ngo 1.23\n\nrequire example.com/loops v0.0.0\nreplace example.com/loops => ./loops\n",
+		"../go.mod":     "module example.com/svc\n\ngo 1.24\n\nrequire example.com/loops v0.0.0\nreplace example.com/loops => ./loops\n",
 		"../bus/bus.go": agingBus, "../other/other.go": "package other\n",
 		"../loops/go.mod": "module example.com/loops\n\ngo 1.22\n", "../loops/loops.go": loopsSource,
 		"../tools/go.mod": "module example.com/tools\n\ngo 1.22\n",
@@ -41,15 +43,15 @@ func TestOwnTestsRunWithTheGoLinesOfEachSide(t *testing.T) {
 	s.goCommand("mod", "tidy")
 	s.commitAll()
 	s.git("tag", "start")
-	work := func() { writeFiles(t, map[string]string{"../go.work": "go 1.23\n\ngodebug default=go1.22\n\nuse .\n"}) }
+	work := func() { writeFiles(t, map[string]string{"../go.work": "go 1.24\n\ngodebug default=go1.23\n\nuse .\n"}) }
 	for name, test := range map[string]struct {
 		edit func()
 		code int
 		runs bool
 	}{
-		"an older go line":         {s.edit("..", "-go=1.22"), results.ExitFailed, true},
-		"a newer go line":          {s.edit("..", "-go=1.24"), results.ExitOK, true},
-		"a godebug line":           {s.edit("..", "-godebug=asynctimerchan=1"), results.ExitFailed, true},
+		"an older go line":         {s.edit("..", "-go=1.23"), results.ExitFailed, true},
+		"a newer go line":          {s.edit("..", "-go=1.25"), results.ExitOK, true},
+		"a godebug line":           {s.edit("..", "-godebug=randseednop=0"), results.ExitFailed, true},
 		"the line of a go.work":    {work, results.ExitFailed, true},
 		"the line of a library":    {s.edit("../loops", "-go=1.21"), results.ExitFailed, true},
 		"the line of other module": {s.edit("../tools", "-go=1.21"), results.ExitOK, false},

@@ -20,7 +20,7 @@ func TestOwnGateBlocksTheUpgradeThatTheAuditWarnsOf(t *testing.T) {
 	t.Setenv("GOFLAGS", "-modcacherw")
 	for file, version := range map[string]string{"go.mod": "v0.19.0", "new.mod": "v0.21.0"} {
 		publish(t, pulsar, version, "", map[string]string{"client.go": "package client\n\nconst Version = \"" + version + "\"\n"})
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire " + pulsar + " " + version + "\n"
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire " + pulsar + " " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())

@@ -73,7 +73,7 @@ func newOwnService(t *testing.T, testsDir string) ownService {
 	}
 	t.Setenv("TMPDIR", behindLink(t))
 	t.Chdir(behindLink(t))
-	requires := "\ngo 1.26\n\nrequire example.com/client v1.0.0\nrequire example.com/retry v1.0.0\nrequire example.com/unused v1.0.0\n"
+	requires := "\ngo 1.27\n\nrequire example.com/client v1.0.0\nrequire example.com/retry v1.0.0\nrequire example.com/unused v1.0.0\n"
 	writeFiles(t, map[string]string{
 		"go.mod": "module example.com/svc\n" + requires, "bus/bus.go": busSource,
 		"other/other.go":          "package other\n\nimport _ \"example.com/unused\"\n",
@@ -83,7 +83,7 @@ func newOwnService(t *testing.T, testsDir string) ownService {
 	s := ownService{t: t}
 	if testsDir != "." {
 		// Like brokerfault, the tests require a newer release than the service has.
-		writeFiles(t, map[string]string{testsDir + "/go.mod": "module example.com/svc/tests\n\ngo 1.26\n\n" +
+		writeFiles(t, map[string]string{testsDir + "/go.mod": "module example.com/svc/tests\n\ngo 1.27\n\n" +
 			"require example.com/retry v1.2.0\nrequire example.com/svc v0.0.0\nreplace example.com/svc => ..\n"})
 		s.goCommand("-C", testsDir, "mod", "tidy")
 	}

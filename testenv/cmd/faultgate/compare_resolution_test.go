@@ -24,9 +24,9 @@ func newServiceWithLibraries(t *testing.T) ownService {
 	t.Setenv("GOWORK", "off")
 	publish(t, "example.com/fork", "v1.0.0", "", map[string]string{"retry.go": retrySource("v1.1.0")})
 	writeFiles(t, map[string]string{
-		"../libs/good/go.mod": "module example.com/retry\n\ngo 1.26\n", "../libs/good/retry.go": retrySource("good"),
-		"../libs/bad/go.mod": "module example.com/retry\n\ngo 1.26\n", "../libs/bad/retry.go": retrySource("v1.1.0"),
-		"../libs/unused/go.mod": "module example.com/unused\n\ngo 1.26\n", "../libs/unused/unused.go": "package unused\n",
+		"../libs/good/go.mod": "module example.com/retry\n\ngo 1.27\n", "../libs/good/retry.go": retrySource("good"),
+		"../libs/bad/go.mod": "module example.com/retry\n\ngo 1.27\n", "../libs/bad/retry.go": retrySource("v1.1.0"),
+		"../libs/unused/go.mod": "module example.com/unused\n\ngo 1.27\n", "../libs/unused/unused.go": "package unused\n",
 	})
 	s.commitAll()
 	return s
@@ -46,7 +46,7 @@ func TestOwnTestsResolveModulesAsEachSideOfTheServiceDoes(t *testing.T) {
 	s := newServiceWithLibraries(t)
 	start := strings.TrimSpace(s.git("rev-parse", "HEAD"))
 	work := func(text string) func() {
-		return func() { writeFiles(t, map[string]string{"../go.work": "go 1.26\n\nuse .\n" + text + "\n"}) }
+		return func() { writeFiles(t, map[string]string{"../go.work": "go 1.27\n\nuse .\n" + text + "\n"}) }
 	}
 	replace := func(to string) func() { return s.edit("..", "-replace=example.com/retry="+to) }
 	bump := s.edit("..", "-require=example.com/retry@v1.1.0")
@@ -94,7 +94,7 @@ func TestOwnTestsResolveModulesAsEachSideOfTheServiceDoes(t *testing.T) {
 func TestReplacementThatTheOwnTestsDoNotImportRunsNothing(t *testing.T) {
 	s := newServiceWithLibraries(t)
 	s.edit("..", "-replace=example.com/unused=./libs/unused")()
-	writeFiles(t, map[string]string{"../go.work": "go 1.26\n\nuse .\nuse ./libs/unused\n"})
+	writeFiles(t, map[string]string{"../go.work": "go 1.27\n\nuse .\nuse ./libs/unused\n"})
 	s.commitAll()
 	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD~")
 	assert.Contains(t, out, "allow: both have the same versions")

@@ -63,7 +63,7 @@ func cases(t *testing.T) {
 	module(t, healsAtTwo)
 	t.Setenv("GOFLAGS", "-modcacherw")
 	for file, version := range map[string]string{"go.mod": "v1.2.0", "old.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client " + version + "\n"
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
@@ -135,7 +135,7 @@ func TestCompareOfTheSameVersionsRunsNothingAndAllows(t *testing.T) {
 func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
-	const held = "module x\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/client v1.1.0\n"
+	const held = "module x\n\ngo 1.27\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => example.com/client v1.1.0\n"
 	require.NoError(t, os.WriteFile("held.mod", []byte(held), 0o600))
 	out, _ := says(t, results.ExitOK, "compare", "-json", "-base", "held.mod")
 	var c gate.Comparison
@@ -157,8 +157,8 @@ func TestCompareTakesTheReleaseThatAReplaceHolds(t *testing.T) {
 func TestCompareAllowsNothingThatItCannotResolveOrCompare(t *testing.T) {
 	cases(t)
 	for file, text := range map[string]string{
-		"unknown.mod": "module x\n\ngo 1.26\n\nrequire example.com/client v1.99.9\n",
-		"without.mod": "module x\n\ngo 1.26\n",
+		"unknown.mod": "module x\n\ngo 1.27\n\nrequire example.com/client v1.99.9\n",
+		"without.mod": "module x\n\ngo 1.27\n",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
@@ -293,8 +293,8 @@ func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	served := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), "example.com/client/v2/@v")
 	require.NoError(t, os.MkdirAll(served, 0o755))
 	for file, text := range map[string]string{
-		served + "/list": "v2.0.0\n", served + "/v2.0.0.info": `{"Version":"v2.0.0"}`, served + "/v2.0.0.mod": "module example.com/client/v2\n\ngo 1.26\n",
-		"moved.mod": "module x\n\ngo 1.26\n\nrequire example.com/client/v2 v2.0.0\n", "gone.mod": "module x\n\ngo 1.26\n",
+		served + "/list": "v2.0.0\n", served + "/v2.0.0.info": `{"Version":"v2.0.0"}`, served + "/v2.0.0.mod": "module example.com/client/v2\n\ngo 1.27\n",
+		"moved.mod": "module x\n\ngo 1.27\n\nrequire example.com/client/v2 v2.0.0\n", "gone.mod": "module x\n\ngo 1.27\n",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
@@ -318,7 +318,7 @@ func decision(t *testing.T, code int, args ...string) compared {
 func TestAddedClientIsTestedOnTheHead(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
-	writeFiles(t, map[string]string{"without.mod": "module x\n\ngo 1.26\n"})
+	writeFiles(t, map[string]string{"without.mod": "module x\n\ngo 1.27\n"})
 	require.Equal(t, gate.Holds, decision(t, results.ExitOK, "-base", "without.mod").Changes[0].Kind)
 	require.Equal(t, gate.Environment, decision(t, results.ExitEnvironment, "-base", "without.mod", "-head", "old.mod").Changes[0].Kind)
 }
@@ -364,7 +364,7 @@ func TestRetractedHeadBlocksEvenIfItDoesNotBuild(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	latest := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), clientModule, "@v", "v1.3.0.mod")
-	require.NoError(t, os.WriteFile(latest, []byte("module "+clientModule+"\n\ngo 1.26\n\nretract v1.2.0 // it corrupts offsets\n"), 0o600))
+	require.NoError(t, os.WriteFile(latest, []byte("module "+clientModule+"\n\ngo 1.27\n\nretract v1.2.0 // it corrupts offsets\n"), 0o600))
 	const reason = "example.com/client v1.2.0: it corrupts offsets"
 	out, words := says(t, results.ExitFailed, "compare", "-base", "old.mod")
 	require.Contains(t, out, reason)

@@ -48,7 +48,7 @@ func TestOwnGateKeepsTheTestsModuleAndItsService(t *testing.T) {
 	}
 	addProgram := write("brokertests/tool/main.go", "package main\n\nfunc main() {}\n")
 	addOtherModule := func() {
-		write("tools/go.mod", "module example.com/svc/tools\n\ngo 1.26\n")()
+		write("tools/go.mod", "module example.com/svc/tools\n\ngo 1.27\n")()
 		write("tools/x_test.go", "package tools\n")()
 	}
 	s.git("tag", "start")

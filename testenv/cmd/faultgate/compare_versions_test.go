@@ -28,7 +28,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 		require.NoError(t, err, "%s", out)
 	}
 	service := func(version string) {
-		text := "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client " + version + "\n"
+		text := "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client " + version + "\n"
 		require.NoError(t, os.WriteFile("go.mod", []byte(text), 0o600))
 	}
 	test, err := os.ReadFile("x_test.go")
@@ -41,7 +41,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "x_test.go"), test, 0o600))
 	require.NoError(t,
 		os.WriteFile(filepath.Join("brokertests", "orders_test.go"), []byte("package cases\n\nimport _ \"example.com/orders\"\n"), 0o600))
-	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "go.mod"), []byte("module example.com/orders/brokertests\n\ngo 1.26\n\n"+
+	require.NoError(t, os.WriteFile(filepath.Join("brokertests", "go.mod"), []byte("module example.com/orders/brokertests\n\ngo 1.27\n\n"+
 		"require example.com/client v1.2.0\nrequire example.com/orders v0.0.0\n"+
 		"replace example.com/elsewhere => \""+elsewhere+"\"\nreplace "+
 		"example.com/missing => ../missing\nreplace example.com/orders => ..\n"), 0o600))
@@ -93,7 +93,7 @@ func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
 	publish(t, driverModule, "v1.0.0", "", map[string]string{"driver.go": "package driver\n"})
 	t.Chdir(t.TempDir())
 	service := func(version string) string {
-		return "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client " + version + "\nrequire " + driverModule + " v1.0.0\n"
+		return "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client " + version + "\nrequire " + driverModule + " v1.0.0\n"
 	}
 	writeFiles(t, map[string]string{
 		"go.mod":    service("v1.2.0"),
@@ -105,7 +105,7 @@ func TestNewModuleOfTestsTakesTheVersionsOfTheBaseFromItsService(t *testing.T) {
 	require.NoError(t, os.Mkdir("brokertests", 0o755))
 	t.Chdir("brokertests")
 	writeFiles(t, map[string]string{
-		"go.mod": "module example.com/orders/brokertests\n\ngo 1.26\n\nrequire example.com/orders v0.0.0\nreplace " +
+		"go.mod": "module example.com/orders/brokertests\n\ngo 1.27\n\nrequire example.com/orders v0.0.0\nreplace " +
 			"example.com/orders => ..\n",
 		"x_test.go":      healsAtTwo,
 		"orders_test.go": "package cases\n\nimport _ \"example.com/orders\"\n",
@@ -131,7 +131,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
 		publish(t, other, version, "", map[string]string{"other.go": "package other\n"})
 		publish(t, companion, version, "", map[string]string{"admin.go": "package admin\n"})
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.2.0\nrequire " + other + " " + version +
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.2.0\nrequire " + other + " " + version +
 			"\nrequire " + companion + " " + version + "\n"
 		if file == "after.mod" {
 			text += "\nrequire " + added + " v1.0.0 // indirect\n"
@@ -164,7 +164,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 	require.NotContains(t, words, "building the tests")
 
 	for file, version := range map[string]string{"before.mod": "v1.0.0", "after.mod": "v1.1.0"} {
-		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.26\n\nrequire "+other+" "+version+"\n"), 0o600))
+		require.NoError(t, os.WriteFile("only-"+file, []byte("module x\n\ngo 1.27\n\nrequire "+other+" "+version+"\n"), 0o600))
 	}
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "only-before.mod", "-head", "only-after.mod").Untested, 1,
 		"where nothing else is compared")
@@ -182,7 +182,7 @@ func TestUpgradeOfAnotherModuleIsAnsweredWithoutABuild(t *testing.T) {
 
 func TestUnreadableModFileIsReportedBeforeAnythingIsBuilt(t *testing.T) {
 	cases(t)
-	require.NoError(t, os.WriteFile("missing.mod", []byte("module x\n\ngo 1.26\n\nrequire example.com/client v1.99.0\n"), 0o600))
+	require.NoError(t, os.WriteFile("missing.mod", []byte("module x\n\ngo 1.27\n\nrequire example.com/client v1.99.0\n"), 0o600))
 	_, words := says(t, results.ExitEnvironment, "compare", "-base", "go.mod", "-head", "missing.mod")
 	require.Contains(t, words, "v1.99.0")
 	require.NotContains(t, words, "building the tests")
@@ -193,7 +193,7 @@ func TestForkThatStaysIsAllowed(t *testing.T) {
 	publish(t, "example.com/fork", "v1.0.0", "", map[string]string{"client.go": "package client\n"})
 	publish(t, "example.com/fork", "v1.1.0", "", map[string]string{"client.go": "package client\n"})
 	for file, version := range map[string]string{"old.mod": "v1.0.0", "same.mod": "v1.0.0", "new.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => " +
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => " +
 			"example.com/fork " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
@@ -241,7 +241,7 @@ func TestModulesThatTheClientImportsAreComparedOrNamed(t *testing.T) {
 		"\n\t\""+hash+"\"\n)\n\nconst _ = hash.Sincev130\n").Replace(healsAtTwo))
 	t.Setenv("GOFLAGS", "-modcacherw")
 	gomod := func(file, codecVersion, hashVersion string) string {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.0.0\nrequire " + codec + " " + codecVersion +
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.0.0\nrequire " + codec + " " + codecVersion +
 			"\nrequire " + hash + " " + hashVersion + "\nrequire " + unrelated + " " + codecVersion + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		return file
@@ -282,7 +282,7 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	dir := t.TempDir()
-	const gomod = "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client "
+	const gomod = "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client "
 	vendored := dir + "/vendor/example.com/client/"
 	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.2.0\n", dir + "/other/go.mod": gomod + "v1.2.0\n",
 		vendored + "client.go": "package client\n"})
@@ -299,7 +299,7 @@ func TestChangesThatTheSelectedVersionsHideAreNotAllowed(t *testing.T) {
 	git("reset", "-q", "--hard")
 	t.Setenv("GOWORK", "")
 	writeFiles(t, map[string]string{dir + "/go.mod": gomod + "v1.1.0\n",
-		dir + "/go.work": "go 1.26\n\nuse .\n\nreplace example.com/client => example.com/client v1.2.0\n"})
+		dir + "/go.work": "go 1.27\n\nuse .\n\nreplace example.com/client => example.com/client v1.2.0\n"})
 	require.Len(t, decision(t, results.ExitEnvironment, "-base", "main", "-head", dir).Untested, 1)
 }
 
@@ -316,7 +316,7 @@ func TestUpgradeOfAPartOfTheClientIsJudged(t *testing.T) {
 	module(t, strings.Replace(healsAtTwo, `"client_version", client.Version`, `"client_version", client.Release`, 1))
 	t.Setenv("GOFLAGS", "-modcacherw")
 	for file, version := range map[string]string{"go.mod": "v1.2.0", "old.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire " + clientModule + " v1.0.0\nrequire " + part + " " + version +
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire " + clientModule + " v1.0.0\nrequire " + part + " " + version +
 			" // indirect\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
@@ -364,11 +364,11 @@ func wraps(t *testing.T, client, wrapper, requires string) {
 	require.NoError(t, os.Mkdir("wrapper", 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join("wrapper", "wrapper.go"), []byte(text), 0o600))
 	if strings.Contains(requires, "=> ./wrapper") {
-		text := "module " + wrapper + "\n\ngo 1.26\n\nrequire " + driverModule + " v1.1.0\n"
+		text := "module " + wrapper + "\n\ngo 1.27\n\nrequire " + driverModule + " v1.1.0\n"
 		require.NoError(t, os.WriteFile(filepath.Join("wrapper", "go.mod"), []byte(text), 0o600))
 	}
 	for file, version := range map[string]string{"go.mod": "v1.2.0", "old.mod": "v1.1.0"} {
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire " + driverModule + " " + version + "\n" + requires + "\n"
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire " + driverModule + " " + version + "\n" + requires + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
@@ -417,7 +417,7 @@ func casesWithFeature(t *testing.T) {
 		if version != lacksAndIsBad {
 			publish(t, clientModule, version, "", map[string]string{"client.go": source})
 		}
-		writeFiles(t, map[string]string{version + ".mod": "module x\n\ngo 1.26\n\nrequire " + clientModule + " " + version + "\n"})
+		writeFiles(t, map[string]string{version + ".mod": "module x\n\ngo 1.27\n\nrequire " + clientModule + " " + version + "\n"})
 	}
 	writeFeature(t)
 	listWith(t, has)

@@ -88,7 +88,7 @@ func brokenCases(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(name, "x_test.go"), []byte(text), 0o600))
 	}
 	for file, version := range map[string]string{"go.mod": "v1.1.0", "old.mod": "v1.0.0"} {
-		text := "module example.com/broken\n\ngo 1.26\n\nrequire example.com/client " + version + "\n"
+		text := "module example.com/broken\n\ngo 1.27\n\nrequire example.com/client " + version + "\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())

@@ -63,7 +63,7 @@ func hang(t *testing.T, before string) hanging {
 		// The processes of a killed run end a moment after it, and write until then.
 		require.Eventually(t, func() bool { return os.RemoveAll(h.temp) == nil }, 10*time.Second, 20*time.Millisecond, "something is written to %s", h.temp)
 	})
-	require.NoError(t, os.WriteFile(filepath.Join(h.dir, "go.mod"), []byte("module example.com/cases\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(h.dir, "go.mod"), []byte("module example.com/cases\n\ngo 1.27\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(h.dir, "x_test.go"), []byte(oneEndsOneHangs), 0o600))
 	reader, out, err := os.Pipe()
 	require.NoError(t, err)

@@ -95,7 +95,7 @@ func module(t *testing.T, test string) {
 	t.Helper()
 	tier.Harness(t)
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/pulsarcases\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/pulsarcases\n\ngo 1.27\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "x_test.go"), []byte(test), 0o600))
 	t.Chdir(dir)
 	t.Setenv("GOFLAGS", "")

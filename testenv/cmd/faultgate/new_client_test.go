@@ -19,7 +19,7 @@ func enterService(t *testing.T, gomod string, files map[string]string) {
 	t.Setenv("GOFLAGS", "")
 	t.Setenv("GOWORK", "off")
 	t.Setenv("GOPROXY", "off")
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.26\n"+gomod), 0o600))
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.27\n"+gomod), 0o600))
 	require.NoError(t, os.WriteFile("main.go", []byte("package main\n"), 0o600))
 	for name, text := range files {
 		require.NoError(t, os.MkdirAll(filepath.Dir(name), 0o755))
@@ -31,7 +31,7 @@ const (
 	requirePulsar  = "require github.com/apache/pulsar-client-go v0.12.0"
 	requireSarama  = "require github.com/Shopify/sarama v1.38.1"
 	requireKafkaGo = "require github.com/segmentio/kafka-go v0.4.47"
-	testsGoMod     = "module example.com/orders/tests\ngo 1.26\n"
+	testsGoMod     = "module example.com/orders/tests\ngo 1.27\n"
 )
 
 func TestNewServiceFileHasTheBrokerOfTheModulesClient(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 func checkout(t *testing.T, dir string) {
 	t.Helper()
 	for name, text := range map[string]string{
-		"go.mod":                  "module example.com/fork\n\ngo 1.26\n",
+		"go.mod":                  "module example.com/fork\n\ngo 1.27\n",
 		"testenv/case.go":         "package testenv\n",
 		"pulsarquota/old_test.go": "package pulsarquota\n\nconst old = \"pulsarquota/old\"\n",
 	} {
@@ -97,7 +97,7 @@ func TestNewWritesATestOfAClientIntoAnyModuleAndSaysWhatToRun(t *testing.T) {
 
 	// Broker tests are best kept in a separate module.
 	require.NoError(t, os.Mkdir("apart", 0o755))
-	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile("apart/go.mod", []byte("module example.com/apart\n\ngo 1.27\n"), 0o600))
 	out, _ = says(t, results.ExitOK, "new", "-client", "sarama", "-package", "apart")
 	assert.Contains(t, out, "\n  cd ./apart\n  go get -t .\n  faultgate pin\n  go test ", "a test binary cannot complete the module")
 	text, err = os.ReadFile("apart/go.mod")
@@ -139,10 +139,10 @@ func TestNewPinsTheClientOfTheService(t *testing.T) {
 	module(t, "package main\n")
 	t.Setenv("GOPROXY", "off")
 	require.NoError(t,
-		os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.26\nrequire github.com/Shopify/sarama v1.38.1\n"), 0o600))
+		os.WriteFile("go.mod", []byte("module example.com/orders\ngo 1.27\nrequire github.com/Shopify/sarama v1.38.1\n"), 0o600))
 	require.NoError(t, os.WriteFile("main.go", []byte("package main\n"), 0o600))
 	require.NoError(t, os.Mkdir("tests", 0o755))
-	require.NoError(t, os.WriteFile("tests/go.mod", []byte("module example.com/orders/tests\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile("tests/go.mod", []byte("module example.com/orders/tests\ngo 1.27\n"), 0o600))
 
 	_, words := says(t, exitUsage, "new", "-client", "github.com/IBM/sarama", "-package", "tests")
 	assert.Contains(t, words, "pass --client github.com/Shopify/sarama")

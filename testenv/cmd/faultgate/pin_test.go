@@ -32,7 +32,7 @@ func TestPinMakesPlainGoTestFollowTheService(t *testing.T) {
 	require.Contains(t, words, "example.com/orders is not the tests module of a service")
 
 	before := filesOf(t, "brokertests")
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.26\n\nrequire example.com/client v1.99.0\n"), 0o600))
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.99.0\n"), 0o600))
 	_, words = says(t, results.ExitEnvironment, "pin", "brokertests")
 	require.Contains(t, words, "v1.99.0")
 	require.Equal(t, before, filesOf(t, "brokertests"))
@@ -72,14 +72,14 @@ func (s pinnedService) enter(t *testing.T) remote {
 		"testenv/tool/faultgate/main.go": "package main; func main() {}",
 	})
 	service := newRemote(t)
-	service.commit("go.mod", "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client v1.0.0\n"+s.requires)
+	service.commit("go.mod", "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.0.0\n"+s.requires)
 	service.commit("client.go", `package orders; import _ "example.com/client"; func KeepsRecords() bool { return true }`)
 	service.commit("orders.go", "package orders; "+s.code)
 	service.goCommand("mod", "tidy")
 	service.commit("brokertests/orders_test.go", ordersCase)
 	service.commit("brokertests/harness_test.go", `package brokertests; import _ "`+pins.Harness+`/testenv"`)
 	service.commit("brokertests/go.mod",
-		"module example.com/orders/brokertests\n\ngo 1.26\n\nrequire "+pins.Harness+" v0.1.0\n\ntool "+pins.Command+"\n")
+		"module example.com/orders/brokertests\n\ngo 1.27\n\nrequire "+pins.Harness+" v0.1.0\n\ntool "+pins.Command+"\n")
 	tests := remote{t, filepath.Join(service.dir, "brokertests")}
 	t.Chdir(tests.dir)
 	return tests

@@ -191,7 +191,7 @@ func TestBrokerVersionForACaseOfAnUnknownBrokerSaysWhatToSet(t *testing.T) {
 	tier.Harness(t)
 	module(t, heldToClaims)
 	// The module of the other tests is named after a broker.
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.27\n"), 0o600))
 	t.Setenv("RAN", t.TempDir())
 	_, words := says(t, results.ExitNothingRan, "run", "-own", "-case", "our-bus", "-broker", "kafka=3.9.2")
 	const leftOut = "faultgate: skipped because their broker is unknown: orders/all-down/our-bus, orders/leader-killed/our-bus; " +
@@ -223,7 +223,7 @@ func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
 			service := func(fixed, client string) {
 				write("orders.go",
 					"package orders\n\nimport \"example.com/client\"\n\nfunc KeepsRecords() bool { return "+fixed+" && client.Works }\n")
-				write("go.mod", "module example.com/orders\n\ngo 1.26\n\nrequire example.com/client "+client+"\n")
+				write("go.mod", "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client "+client+"\n")
 				require.NoError(t, exec.CommandContext(t.Context(), "go", "-C", dir, "mod", "tidy").Run())
 			}
 			service("false", "v1.1.0")
@@ -239,7 +239,7 @@ func TestRunAtARevisionTestsItsCodeAndItsClientWithTodaysCases(t *testing.T) {
 			write("brokertests/orders_test.go", ordersCase)
 			t.Chdir(dir)
 			if hasOwnModule {
-				write("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.26\n")
+				write("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.27\n")
 				says(t, results.ExitOK, "pin", "brokertests")
 				t.Chdir("brokertests")
 			}

@@ -30,10 +30,10 @@ func inWorkspace(t *testing.T, version string) (root string) {
 	require.NoError(t, os.Rename(module, filepath.Join(root, "cases")))
 	require.NoError(t, os.Mkdir(filepath.Join(root, "lib"), 0o755))
 	for name, text := range map[string]string{
-		"go.work":      "go 1.26\n\nuse (\n\t./cases\n\t./lib\n)\n",
-		"lib/go.mod":   "module example.com/lib\n\ngo 1.26\n\nrequire example.com/client " + version + "\n",
+		"go.work":      "go 1.27\n\nuse (\n\t./cases\n\t./lib\n)\n",
+		"lib/go.mod":   "module example.com/lib\n\ngo 1.27\n\nrequire example.com/client " + version + "\n",
 		"lib/lib.go":   "package lib\n\nimport \"example.com/client\"\n\nconst Version = client.Version\n",
-		"cases/go.mod": "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.0.0\n",
+		"cases/go.mod": "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.0.0\n",
 		"cases/x_test.go": strings.ReplaceAll(strings.Replace(healsAtTwo, `"example.com/client"`, `"example.com/lib"`, 1), "client.Version",
 			"lib.Version"),
 	} {
@@ -102,7 +102,7 @@ func TestCompanionOfAnOlderClientIsOlderInAWorkspaceToo(t *testing.T) {
 		publish(t, "example.com/companion", v, "\nrequire example.com/client "+v+"\n", map[string]string{})
 	}
 	for name, text := range map[string]string{
-		filepath.Join(root, "cases", "go.mod"): "module example.com/pulsarcases\n\ngo 1.26\n\nrequire (\n\texample.com/client " +
+		filepath.Join(root, "cases", "go.mod"): "module example.com/pulsarcases\n\ngo 1.27\n\nrequire (\n\texample.com/client " +
 			"v1.2.0\n\texample.com/companion v1.2.0\n)\n",
 		filepath.Join(root, "cases", "x_test.go"): tellsWhatGoesWithIt,
 	} {
@@ -132,8 +132,8 @@ func TestWorkspaceThatLeavesTheSuiteOutIsLeftOut(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	elsewhere := t.TempDir()
-	for name, text := range map[string]string{"go.work": "go 1.26\n\nuse ./other\n",
-		"other/go.mod": "module example.com/other\n\ngo 1.26\n"} {
+	for name, text := range map[string]string{"go.work": "go 1.27\n\nuse ./other\n",
+		"other/go.mod": "module example.com/other\n\ngo 1.27\n"} {
 		path := filepath.Join(elsewhere, name)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
@@ -197,7 +197,7 @@ func TestCompareLeavesOutWhatCameToTheBranchSince(t *testing.T) {
 	cases(t)
 	requires := func(version string) {
 		t.Helper()
-		text := "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client " + version + "\n"
+		text := "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client " + version + "\n"
 		require.NoError(t, os.WriteFile("go.mod", []byte(text), 0o600))
 		require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 	}
@@ -236,7 +236,7 @@ func publish(t *testing.T, module, version, requires string, files map[string]st
 	t.Helper()
 	at := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), module, "@v")
 	require.NoError(t, os.MkdirAll(at, 0o755))
-	files["go.mod"] = "module " + module + "\n\ngo 1.26\n" + requires
+	files["go.mod"] = "module " + module + "\n\ngo 1.27\n" + requires
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)
 	for name, text := range files {
@@ -286,7 +286,7 @@ func TestRunTakesAnotherClientAndLeavesTheCheckoutAsItIs(t *testing.T) {
 	proxy(t, "v1.0.0", "v1.1.0")
 	module(t, tellsItsClient)
 	t.Setenv("GOFLAGS", "-modcacherw")
-	const gomod = "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.1.0\n"
+	const gomod = "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.1.0\n"
 	require.NoError(t, os.WriteFile("go.mod", []byte(gomod), 0o600))
 
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
@@ -316,7 +316,7 @@ func TestReleaseThatLacksAPackageIsNotRunAsANewerOne(t *testing.T) {
 	proxy(t, "v1.0.0", "v1.1.0")
 	module(t, strings.Replace(tellsItsClient, `"example.com/client"`, "\"example.com/client\"\n\t_ \"example.com/client/newer\"", 1))
 	t.Setenv("GOFLAGS", "-modcacherw")
-	const gomod = "module example.com/pulsarcases\n\ngo 1.26\n\nrequire example.com/client v1.1.0\n"
+	const gomod = "module example.com/pulsarcases\n\ngo 1.27\n\nrequire example.com/client v1.1.0\n"
 	require.NoError(t, os.WriteFile("go.mod", []byte(gomod), 0o600))
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 
@@ -343,7 +343,7 @@ func TestForksAndDirectoriesAreTested(t *testing.T) {
 	tier.Harness(t)
 	cases(t)
 	publish(t, "example.com/fork", "v1.9.0", "", map[string]string{"client.go": clientSource("v1.1.0")})
-	const replaces = "module x\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => "
+	const replaces = "module x\n\ngo 1.27\n\nrequire example.com/client v1.2.0\n\nreplace example.com/client => "
 	writeFiles(t, map[string]string{
 		"my client/go.mod": "module " + clientModule + "\n", "my client/client.go": clientSource("v1.1.0"),
 		"fork.mod": replaces + "example.com/fork v1.9.0\n", "dir.mod": replaces + "\"./my client\"\n",
@@ -366,7 +366,7 @@ func TestChangeInTheRepositoryOfAClientIsTested(t *testing.T) {
 	cases(t)
 	dir := t.TempDir()
 	writeFiles(t, map[string]string{
-		dir + "/go.mod": "module " + clientModule + "\n\ngo 1.26\n", dir + "/client.go": clientSource("v1.2.0"),
+		dir + "/go.mod": "module " + clientModule + "\n\ngo 1.27\n", dir + "/client.go": clientSource("v1.2.0"),
 		dir + "/.gitattributes": "* export-ignore\n",
 	})
 	git := repositoryIn(t, dir)
@@ -383,7 +383,7 @@ func TestDirectoryWhoseBaseIsUnknownIsNotAllowed(t *testing.T) {
 	client, dir := t.TempDir(), t.TempDir()
 	writeFiles(t, map[string]string{
 		client + "/go.mod": "module " + clientModule + "\n",
-		dir + "/go.mod": "module x\n\ngo 1.26\n\nrequire example.com/client v1.2.0\n\n" +
+		dir + "/go.mod": "module x\n\ngo 1.27\n\nrequire example.com/client v1.2.0\n\n" +
 			"replace example.com/client => \"" + client + "\"\n",
 	})
 	repositoryIn(t, dir)
@@ -469,11 +469,11 @@ func TestOwnTestsHaveTheClientsDependenciesOfTheService(t *testing.T) {
 	}
 	service := newRemote(t)
 	service.commit("orders.go", `package orders; import "example.com/client"; func KeepsRecords() bool { return client.Works }`)
-	service.commit("go.mod", "module example.com/orders\n\ngo 1.26\n"+requiring("v1.0.0", "client"))
+	service.commit("go.mod", "module example.com/orders\n\ngo 1.27\n"+requiring("v1.0.0", "client"))
 	service.goCommand("mod", "tidy")
 	service.commit("brokertests/orders_test.go", ordersCase)
 	service.commit("brokertests/harness/a_test.go", `package harness; import _ "example.com/harness"`)
-	service.commit("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.26\n"+requiring("v1.0.0", "harness"))
+	service.commit("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.27\n"+requiring("v1.0.0", "harness"))
 	tests := remote{t, filepath.Join(service.dir, "brokertests")}
 	t.Chdir(tests.dir)
 	namesTheRest := func(stderr string) {

@@ -82,7 +82,7 @@ func TestPrintedCommandNamesTheUpgradeThatEndsAFailure(t *testing.T) {
 	}
 	module(t, failsWithOldVersions)
 	t.Setenv("GOFLAGS", "-modcacherw")
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/cases\n\ngo 1.26\n\nrequire "+library+" v0.1.0\n"), 0o600))
+	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/cases\n\ngo 1.27\n\nrequire "+library+" v0.1.0\n"), 0o600))
 	require.NoError(t, exec.CommandContext(t.Context(), "go", "mod", "tidy").Run())
 	printed := func(name string) string {
 		replay := evidence.Replay{

@@ -2,4 +2,4 @@
 // bump needs no change here.
 module github.com/brokerfault/brokerfault/testenv/numbered/acceptance
 
-go 1.26.0
+go 1.27.0

@@ -166,12 +166,12 @@ func enterTestsModule(t *testing.T) {
 		write(t, version, "parser.go", "package parser\n\nconst "+name+` = "`+version+`"`)
 		publish(t, version, "example.com/parser", version)
 	}
-	write(t, "clone", "go.mod", "module "+module+"\n\ngo 1.26\n\nrequire example.com/parser v1.1.0\n\n"+
+	write(t, "clone", "go.mod", "module "+module+"\n\ngo 1.27\n\nrequire example.com/parser v1.1.0\n\n"+
 		"tool "+module+"/testenv/cmd/faultgate\n")
 	write(t, "clone", "testenv/cmd/faultgate/main.go", standIn)
 	shell(t, "go -C clone mod tidy && go clean -modcache")
 	publish(t, "clone", module, "v0.1.0")
-	write(t, "tests", "go.mod", "module example.com/tests\n\ngo 1.26\n\nreplace example.com/parser => example.com/parser v1.0.0\n")
+	write(t, "tests", "go.mod", "module example.com/tests\n\ngo 1.27\n\nreplace example.com/parser => example.com/parser v1.0.0\n")
 	t.Chdir("tests")
 	shell(t, "go get -tool "+module+"/testenv/tool/faultgate@v0.1.0")
 }

@@ -68,7 +68,7 @@ func TestGoTestDeliversEachAttribute(t *testing.T) {
 	values, err := json.Marshal(collect(value))
 	require.NoError(t, err)
 	for name, text := range map[string]string{
-		"go.mod":      "module example.com/x\n\ngo 1.26\n",
+		"go.mod":      "module example.com/x\n\ngo 1.27\n",
 		"values.json": string(values),
 		"x_test.go": `package x
 

@@ -295,7 +295,7 @@ func (f *Folder) goMod(origin Origin) string {
 	if f.Form == Standalone {
 		return fmt.Sprintf("module bug\n\ngo 1.24\n\nrequire %s %s\n", f.client.Path, f.client.Version)
 	}
-	text := fmt.Sprintf("module bug\n\ngo 1.26\n\nrequire %s %s\n", Module, cmp.Or(origin.Version, "v0.0.0"))
+	text := fmt.Sprintf("module bug\n\ngo 1.27\n\nrequire %s %s\n", Module, cmp.Or(origin.Version, "v0.0.0"))
 	if origin.Version == "" {
 		text += fmt.Sprintf("\nreplace %s => %s\n", Module, modfile.AutoQuote(origin.Dir))
 	}

@@ -22,7 +22,7 @@ func service(t *testing.T) string {
 	dir := t.TempDir()
 	const gomod = `module example.com/shop
 
-go 1.26
+go 1.27
 
 require (
 	github.com/brokerfault/brokerfault v0.0.0

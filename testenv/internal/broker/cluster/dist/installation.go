@@ -19,8 +19,8 @@ import (
 var ErrNoMaven = errors.New("this machine has no working Maven")
 
 const (
-	// oldestMaven is the oldest release that runs the plugin.
-	oldestMaven = "3.6.3"
+	// oldestMaven is the oldest supported release.
+	oldestMaven = "3.10"
 	useDocker   = "or let Docker run Maven with BROKERFAULT_BACKEND=container"
 	checkLimit  = time.Minute
 )

@@ -142,8 +142,8 @@ func TestMavenThatDoesNotRunCountsAsMissing(t *testing.T) {
 	for script, broken := range map[string]string{
 		"echo 'The JAVA_HOME environment variable is not defined correctly' >&2; exit 1": "JAVA_HOME environment variable",
 		"exec /nowhere/java":                          "/nowhere/java",
-		"echo Apache Maven 3.5.4 '(Red Hat 3.5.4-5)'": "is Maven 3.5.4",
-		`printf '\033[1mApache Maven 3.6.3\033[m\n'`:  "",
+		"echo Apache Maven 3.9.9 '(Red Hat 3.9.9-5)'": "is Maven 3.9.9",
+		`printf '\033[1mApache Maven 3.10.3\033[m\n'`: "",
 		"echo Apache Maven 3.10.0":                    "",
 		"echo Apache Maven 4.0.0-rc-5":                "",
 	} {

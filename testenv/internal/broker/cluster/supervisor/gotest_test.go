@@ -27,7 +27,7 @@ func below(t *testing.T, script string) (parent int, state helperState) {
 	write := func(name, text string) {
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700))
 	}
-	write("go.mod", "module example.com/any\n\ngo 1.26\n")
+	write("go.mod", "module example.com/any\n\ngo 1.27\n")
 	write("any_test.go", "package any_test\n")
 	// The program writes to a file, because go test holds back a test's output until the test
 	// ends.

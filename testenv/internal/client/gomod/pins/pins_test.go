@@ -35,7 +35,7 @@ func (all files) writeIn(t *testing.T, root string) {
 	t.Helper()
 	for name, text := range all {
 		if base := filepath.Base(name); (base == "go.mod" || base == "go.work") && !strings.Contains(text, ";go 1.") {
-			text += ";go 1.26"
+			text += ";go 1.27"
 		}
 		path := filepath.Join(root, name)
 		require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))

@@ -1,5 +1,5 @@
-// Package child runs the faultgate command as a child of the process that go tool has started. With Go 1.26, go tool
-// exits with 0 if its tool dies by a signal (golang/go#79540), so a CI step would pass without a verdict.
+// Package child runs the faultgate command as a child of the process that go tool has started. If a tool dies by a
+// signal, go tool exits with 1, which would look like a failed case although there is no verdict.
 //
 // The launcher imports this package, which may therefore import only the standard library.
 package child

@@ -120,7 +120,7 @@ func enterSmallFork(t *testing.T) fork {
 	installForFork(t)
 	f := serveFork(t)
 	f.run(t, `mkdir -p testenv/tool/faultgate
-		printf 'module `+pins.Harness+`\ngo 1.26\nrequire `+lowered+`\n' > go.mod
+		printf 'module `+pins.Harness+`\ngo 1.27\nrequire `+lowered+`\n' > go.mod
 		echo 'package testenv; import _ "al.essio.dev/pkg/shellescape"' > testenv/testenv.go
 		echo 'package main; func main() { println("the first tool") }' > testenv/tool/faultgate/main.go
 		go mod tidy`)

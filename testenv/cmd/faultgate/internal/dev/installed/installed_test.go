@@ -60,7 +60,7 @@ func TestInstalledCommandTestsTheSaramaOfAService(t *testing.T) {
 		require.NoError(t, json.Unmarshal(out, result))
 		return log.String()
 	}
-	const requires = "module example.com/orders\n\ngo 1.26\n\nrequire "
+	const requires = "module example.com/orders\n\ngo 1.27\n\nrequire "
 	for name, text := range map[string]string{
 		"shopify.mod":   requires + "github.com/Shopify/sarama v1.38.1\n",
 		"go.mod":        requires + "github.com/IBM/sarama v1.60.0\n",

@@ -55,7 +55,7 @@ func TestServicesHaveToAgreeOnlyOnTheModulesThatTheyShare(t *testing.T) {
 			}
 			if tt.isInWorkspace {
 				t.Setenv("GOWORK", "")
-				files["go.work"] = "go 1.26\n\nuse ./a\nuse ./b\n"
+				files["go.work"] = "go 1.27\n\nuse ./a\nuse ./b\n"
 			}
 			files.Write(t, root)
 			a, b := filepath.Join(root, "a"), filepath.Join(root, "b")

@@ -52,9 +52,9 @@ type bench struct {
 func newBench(t *testing.T) *bench {
 	t.Helper()
 	b := &bench{t: t, path: t.TempDir(), engine: "unix:///nowhere.sock"}
-	b.program("go", "echo go version go1.26.0 linux/amd64")
+	b.program("go", "echo go version go1.27.0 linux/amd64")
 	b.program("java", `echo 'openjdk version "17.0.15" 2025-04-15' >&2`)
-	b.program("mvn", "echo Apache Maven 3.9.9")
+	b.program("mvn", "echo Apache Maven 3.10.3")
 	return b
 }
 
@@ -130,8 +130,8 @@ func TestAutoTakesProcessesWhereNoEngineAnswers(t *testing.T) {
 	require.Equal(t, Warn, all["engine"].Status)
 	require.Contains(t, all["engine"].Finding, "no container engine responds at DOCKER_HOST=unix:///nowhere.sock")
 	require.Contains(t, all["java"].Finding, "17.0.15, /")
-	require.Contains(t, all["maven"].Finding, "Apache Maven 3.9.9, /")
-	require.Contains(t, all["go"].Finding, "go1.26.0")
+	require.Contains(t, all["maven"].Finding, "Apache Maven 3.10.3, /")
+	require.Contains(t, all["go"].Finding, "go1.27.0")
 	for _, name := range []string{"settings", "java", "maven", "cache", "ports", "sessions"} {
 		require.Equal(t, OK, all[name].Status, all[name])
 	}
@@ -326,7 +326,7 @@ func TestDirectoryThatExecutesNothingIsMissing(t *testing.T) {
 	require.False(t, r.Fit)
 	require.Equal(t, OK, all["temporary directory"].Status)
 	require.Contains(t, all["build directory"].Remedy, "set TMPDIR or GOTMPDIR")
-	b.program("go", `[ "$1" = version ] && echo go version go1.26.0 linux/amd64 || echo `+t.TempDir())
+	b.program("go", `[ "$1" = version ] && echo go version go1.27.0 linux/amd64 || echo `+t.TempDir())
 	r, _ = b.examine()
 	require.True(t, r.Fit, "%+v", r)
 }
@@ -362,9 +362,9 @@ func TestTableFitsItsWidth(t *testing.T) {
 
 func TestOldGoIsMissingUnlessItDownloadsANewerOne(t *testing.T) {
 	for have, want := range map[[2]string]Status{
-		{"go1.25.10", "local"}: Missing, {"go1.25.10", "path"}: Missing, {"go1.26rc1", "local"}: Missing, {"go1.9", "auto"}: Missing,
-		{"go1.25.10", "auto"}: Warn, {"go1.24.1", "go1.24.1+auto"}: Warn,
-		{"go1.26.0", "local"}: OK, {"go1.26.3-X:nodwarf5", "local"}: OK, {"devel go1.27-0a1b2c", "local"}: OK,
+		{"go1.26.10", "local"}: Missing, {"go1.26.10", "path"}: Missing, {"go1.27rc1", "local"}: Missing, {"go1.9", "auto"}: Missing,
+		{"go1.26.10", "auto"}: Warn, {"go1.24.1", "go1.24.1+auto"}: Warn,
+		{"go1.27.0", "local"}: OK, {"go1.27.3-X:nodwarf5", "local"}: OK, {"devel go1.28-0a1b2c", "local"}: OK,
 	} {
 		b := newBench(t)
 		b.program("go", "case $* in version) echo go version "+have[0]+" linux/amd64;; *GOTOOLCHAIN) echo "+have[1]+";; esac")

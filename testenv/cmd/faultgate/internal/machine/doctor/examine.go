@@ -63,7 +63,7 @@ func (m *machine) judgeSettings(r *Report) {
 }
 
 // oldestGo is the version in go.mod.
-const oldestGo = "go1.26.0"
+const oldestGo = "go1.27.0"
 
 // InstallGo is the remedy for a machine without Go.
 const InstallGo = "install " + oldestGo + " or newer; audit, service and up work without it"
@@ -177,7 +177,7 @@ func (m *machine) judgeJava(r *Report) {
 // can run Maven in an image.
 func (m *machine) judgeMaven(r *Report) {
 	installed := m.maven.path != ""
-	remedy := "install Maven 3.6.3 or newer (Debian: maven)"
+	remedy := "install Maven 3.10 or newer"
 	if installed {
 		remedy = "mvn was found but is unusable: fix the error that it reports"
 	}

@@ -84,7 +84,7 @@ func isShipped(file string) bool { return !strings.HasSuffix(file, "grid_test.go
 // publishedGoMod is a format string for a library's path and version. The go command adds what else is required.
 const publishedGoMod = `module github.com/brokerfault/brokerfault/testenv/clients
 
-go 1.26.0
+go 1.27.0
 
 require github.com/brokerfault/brokerfault v0.0.0
 

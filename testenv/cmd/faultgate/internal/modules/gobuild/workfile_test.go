@@ -12,7 +12,7 @@ import (
 func TestOlderClientTakesItsAddOnAlongInAWorkspace(t *testing.T) {
 	publishClient(t)
 	m := newModule(t, "require (\n"+client+" v1.1.0\n"+addOn+" v1.1.0\n)", client, addOn, "example.com/lib")
-	const work = "go 1.26\n\nuse (\n\t.\n\t./lib\n)\n"
+	const work = "go 1.27\n\nuse (\n\t.\n\t./lib\n)\n"
 	hermetic.Files{
 		"go.work":    work,
 		"lib/go.mod": hermetic.GoMod("example.com/lib", "require "+client+" v1.2.0"),

@@ -62,8 +62,8 @@ func parseTraceback(lines []string) traceback {
 	return tb
 }
 
-// label returns a label's value in a goroutine's header, or "". Go 1.26 quotes all keys and values, and
-// Go 1.27 only those with characters other than letters, digits, dots, slashes and underscores.
+// label returns a label's value in a goroutine's header, or "". Go quotes a key or a value only if it has characters
+// other than letters, digits, dots, slashes and underscores.
 func label(header, key string) string {
 	m := regexp.MustCompile(`[{ ]"?` + regexp.QuoteMeta(key) + `"?: (?:("(?:[^"\\]|\\.)*")|([\w./]+))`).FindStringSubmatch(header)
 	if m == nil {

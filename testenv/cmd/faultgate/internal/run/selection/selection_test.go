@@ -27,7 +27,7 @@ func suiteOf(t *testing.T, cases map[string]string) suite.Suite {
 	t.Setenv("GOFLAGS", "")
 	s := suite.Suite{Dir: t.TempDir(), Stderr: io.Discard}
 	files := hermetic.Files{
-		"go.mod": "module example.com/suite\n\ngo 1.26\n",
+		"go.mod": "module example.com/suite\n\ngo 1.27\n",
 		"testenv/testenv.go": `package testenv
 import "testing"
 func New(t *testing.T, name string) { t.Attr("case", name); t.Skip("only lists") }`,

@@ -34,7 +34,7 @@ func TestB(t *testing.T) {
 func TestInterruptReachesTheTestsAndKeepsWhatWasDone(t *testing.T) {
 	tier.Harness(t)
 	dir := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/cases\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "go.mod"), []byte("module example.com/cases\n\ngo 1.27\n"), 0o600))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "x_test.go"), []byte(oneEndsOneHangs), 0o600))
 	ctx, cancel := context.WithCancel(t.Context())
 	var out results.Collector

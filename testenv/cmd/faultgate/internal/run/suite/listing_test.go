@@ -18,7 +18,7 @@ func TestListingRunsNoTestsOfOtherPackages(t *testing.T) {
 	dir := t.TempDir()
 	const records = "t.Attr(\"case\", \"cases/one\")\n\tt.Skip(\"only lists\")"
 	for name, text := range map[string]string{
-		"go.mod":                  "module example.com/suite\n\ngo 1.26\n",
+		"go.mod":                  "module example.com/suite\n\ngo 1.27\n",
 		"testenv/testenv.go":      "package testenv\n\nconst Any = 1\n",
 		"testenv/testenv_test.go": "package testenv_test\n\nimport (\n\t\"testing\"\n\n\t\"example.com/suite/testenv\"\n)\n\nfunc TestOwn(t *testing.T) {\n\t_ = testenv.Any\n\tt.Attr(\"case\", \"cases/own\")\n}\n",
 		"cases/a_test.go":         "package cases\n\nimport (\n\t\"testing\"\n\n\t\"example.com/suite/testenv\"\n)\n\nfunc TestCase(t *testing.T) {\n\t_ = testenv.Any\n\t" + records + "\n}\n",
@@ -51,7 +51,7 @@ func suiteOf(t *testing.T, tests map[string]string) Suite {
 	tier.Harness(t)
 	dir := t.TempDir()
 	files := map[string]string{
-		"go.mod": "module example.com/suite\n\ngo 1.26\n",
+		"go.mod": "module example.com/suite\n\ngo 1.27\n",
 		"testenv/testenv.go": "package testenv\n\nimport \"testing\"\n\n" +
 			"func New(t *testing.T, name string) { t.Attr(\"case\", name); t.Skip(\"only lists\") }\n",
 		"ours/v2/ours.go": "package brokertest\n\nimport (\n\t\"testing\"\n\n\t\"example.com/suite/testenv\"\n)\n\n" +

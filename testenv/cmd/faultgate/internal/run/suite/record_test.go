@@ -26,7 +26,7 @@ func writeIn(t *testing.T, dir, name, text string) {
 // succeeds has not built them.
 func recordedClone(t *testing.T) (Suite, Record) {
 	dir := t.TempDir()
-	writeIn(t, dir, "go.mod", "module "+rootModule+"\n\ngo 1.26.0\n")
+	writeIn(t, dir, "go.mod", "module "+rootModule+"\n\ngo 1.27.0\n")
 	writeIn(t, dir, clientsDir+"/go.mod", "module "+clientsModule)
 	var cases results.Catalogue
 	for pkg, client := range map[string]string{

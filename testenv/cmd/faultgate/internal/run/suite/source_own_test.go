@@ -12,7 +12,7 @@ func TestNameOfAPackageSelectsOnlyItInBrokerfaultsOwnModule(t *testing.T) {
 	// In another module, a helper such as kit may give its callers' cases any name.
 	for module, want := range map[string]int{rootModule: 1, "example.com/service": 2} {
 		dir := t.TempDir()
-		writeIn(t, dir, "go.mod", "module "+module+"\ngo 1.26\n")
+		writeIn(t, dir, "go.mod", "module "+module+"\ngo 1.27\n")
 		writeIn(t, dir, "testenv/env.go", "package testenv\n")
 		writeIn(t, dir, "kit/kit.go", "package kit\nimport _ \""+module+"/testenv\"\n")
 		for _, name := range []string{"kafkaone", "kafkatwo"} {

@@ -21,7 +21,7 @@ import (
 )
 
 // MavenImage downloads the jars if this machine has no working Maven. .ci/machine reads the version from this line.
-const MavenImage = "maven:3.9.16-eclipse-temurin-17"
+const MavenImage = "maven:3.10.0-eclipse-temurin-25"
 
 const (
 	// mavenProject is Maven's working directory, below the root of its container.

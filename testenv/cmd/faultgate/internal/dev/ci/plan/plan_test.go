@@ -16,7 +16,7 @@ import (
 
 const (
 	rootGoMod = `module root
-go 1.26.0
+go 1.27.0
 require (
 	github.com/apache/pulsar-client-go v0.21.0
 	github.com/apache/rocketmq-clients/golang/v5 v5.1.4
@@ -99,7 +99,7 @@ func TestChangeGetsTheJobsThatItNeeds(t *testing.T) {
 		},
 		{name: "other module", files: bothModules, from: "v1.20.5", to: "v1.21.0", want: "quick" + allGates},
 		{name: "indirect module", files: "testenv/clients/go.mod", from: "v0.63.0", to: "v0.65.0", want: "static" + nestedGates},
-		{name: "replacement", files: bothModules, from: "go 1.26.0", to: "go 1.26.0\nreplace a.org/b => ./b", want: "quick" + allGates},
+		{name: "replacement", files: bothModules, from: "go 1.27.0", to: "go 1.27.0\nreplace a.org/b => ./b", want: "quick" + allGates},
 		{name: "comment", files: "testenv/clients/go.mod", from: " // indirect", want: "static"},
 		{name: "harness and other module", files: "testenv/env.go go.mod", from: "v1.20.5", to: "v1.21.0", want: "all" + allGates},
 	} {
