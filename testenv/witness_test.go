@@ -27,7 +27,7 @@ func TestCallThatHangsInTheClientBlamesItWithoutAWitness(t *testing.T) {
 		time.Sleep(2 * budget)
 		return true
 	}
-	hangs := func(context.Context) error { //nolint:unparam // It is a Probe.
+	hangs := func(context.Context) error {
 		assert.Condition(t, sleeps)
 		return nil
 	}
@@ -40,7 +40,7 @@ func TestCallThatHangsInTheClientBlamesItWithoutAWitness(t *testing.T) {
 			return hangs(ctx)
 		}
 	}
-	hangsInTest := func(context.Context) error { //nolint:unparam // It is a Probe.
+	hangsInTest := func(context.Context) error {
 		sleeps()
 		return nil
 	}

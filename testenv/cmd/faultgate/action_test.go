@@ -244,7 +244,8 @@ func ordersRepository(t *testing.T) (service, library remote) {
 	library.commit("lib.go", "package lib\n\nconst Works = true\n")
 	service.git("submodule", "--quiet", "add", "file://"+library.dir, "lib")
 	service.commit("orders.go", ordersService)
-	service.commit("go.mod", "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.0.0\nrequire example.com/lib v0.0.0\nreplace example.com/lib => ./lib\n")
+	service.commit("go.mod", "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.0.0\n"+
+		"require example.com/lib v0.0.0\nreplace example.com/lib => ./lib\n")
 	service.goCommand("mod", "tidy")
 	service.commit("brokertests/orders_test.go", ordersCase)
 	service.commit("brokertests/go.mod", "module example.com/orders/brokertests\n\ngo 1.27\n")

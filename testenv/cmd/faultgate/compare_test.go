@@ -293,8 +293,9 @@ func TestCompareSaysWhatBecameOfAClientThatMoved(t *testing.T) {
 	served := filepath.Join(strings.TrimPrefix(os.Getenv("GOPROXY"), "file://"), "example.com/client/v2/@v")
 	require.NoError(t, os.MkdirAll(served, 0o755))
 	for file, text := range map[string]string{
-		served + "/list": "v2.0.0\n", served + "/v2.0.0.info": `{"Version":"v2.0.0"}`, served + "/v2.0.0.mod": "module example.com/client/v2\n\ngo 1.27\n",
-		"moved.mod": "module x\n\ngo 1.27\n\nrequire example.com/client/v2 v2.0.0\n", "gone.mod": "module x\n\ngo 1.27\n",
+		served + "/list": "v2.0.0\n", served + "/v2.0.0.info": `{"Version":"v2.0.0"}`,
+		served + "/v2.0.0.mod": "module example.com/client/v2\n\ngo 1.27\n",
+		"moved.mod":            "module x\n\ngo 1.27\n\nrequire example.com/client/v2 v2.0.0\n", "gone.mod": "module x\n\ngo 1.27\n",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}

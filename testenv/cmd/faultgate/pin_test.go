@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 
@@ -32,7 +31,7 @@ func TestPinMakesPlainGoTestFollowTheService(t *testing.T) {
 	require.Contains(t, words, "example.com/orders is not the tests module of a service")
 
 	before := filesOf(t, "brokertests")
-	require.NoError(t, os.WriteFile("go.mod", []byte("module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.99.0\n"), 0o600))
+	writeFiles(t, map[string]string{"go.mod": "module example.com/orders\n\ngo 1.27\n\nrequire example.com/client v1.99.0\n"})
 	_, words = says(t, results.ExitEnvironment, "pin", "brokertests")
 	require.Contains(t, words, "v1.99.0")
 	require.Equal(t, before, filesOf(t, "brokertests"))

@@ -164,11 +164,11 @@ func (r *Run) RoundTripWith(rejections func() []string, endProtocol func()) {
 			return left, err
 		})
 	}
-	closeProducer := func() bool {
+	closeProducer := func() {
 		r.producer.Drain()
 		r.Allow(check.UsualLimit, r.callsReturn())
 		r.producer.Close()
-		return r.Allow(check.UsualLimit, workload.Closed(r.producer.Closed, "it is still running"))
+		r.Allow(check.UsualLimit, workload.Closed(r.producer.Closed, "it is still running"))
 	}
 	defer func() { // a client that is stuck can close with the broker's own protocol
 		endProtocol()

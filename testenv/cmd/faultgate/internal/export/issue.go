@@ -149,7 +149,8 @@ func (f *Folder) preparation(origin Origin) string {
 			"With brokerfault installed, `%s` starts one too, even without Docker.\nThen, in this directory:",
 			fmt.Sprintf(containers[f.broker], f.brokerVersion), fmt.Sprintf(upCommands[f.broker], f.brokerVersion))
 	}
-	text := "The test starts a real broker, and removes it afterwards. It needs Linux, Go 1.27, and either Docker or Java 25 with Maven 3.10.\n"
+	text := "The test starts a real broker, and removes it afterwards. " +
+		"It needs Linux, Go 1.27, and either Docker or Java 25 with Maven 3.10.\n"
 	if origin.Version == "" {
 		text += "`go.mod` takes " + Module + " from a clone: on another machine, change the path in its `replace` directive.\n"
 	}
