@@ -217,27 +217,22 @@ func (f facts) ofOrder(m check.Placed, overtaken []check.Placed) verdict.Signs {
 // has handled and not committed, the oldest first.
 func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 	r := f.requests
-	var oldest tally.Trail
-	if len(uncommitted) > 0 {
-		oldest = f.trail(uncommitted[0])
-	}
-	hasPartial, isPassedOver := false, false
-	for _, m := range f.dispatched {
-		// An acknowledgement in a Pulsar transaction may be cumulative.
-		hasPartial = hasPartial || f.kind == onPulsar && !m.IsOwed && m.Acknowledged.IsZero()
-		isPassedOver = isPassedOver || !m.Acknowledged.IsZero() && m.Delivered.After(oldest.Received)
-	}
-	// A busy consumer often has a request on its way. Unless that is slow, it does not hold up a message that was passed over.
+	// Busy consumers often have a request on its way, so one counts only if it is slow, or if none has succeeded since the fault.
 	awaitsResponse := func(e tally.Entry) bool {
-		isSlow := f.idleSince(e.Unanswered) >= time.Second
-		return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) && (isSlow || !isPassedOver)
+		isStuck := f.idleSince(e.Unanswered) >= time.Second || e.Succeeded.Before(f.window.Ended)
+		return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) && isStuck
+	}
+	// An acknowledgement in a Pulsar transaction may be cumulative.
+	hasPartial := false
+	for _, m := range f.dispatched {
+		hasPartial = hasPartial || f.kind == onPulsar && !m.IsOwed && m.Acknowledged.IsZero()
 	}
 	switch asked := r.Of(tally.Acknowledge).Asked; {
 	case r.Unreadable, slices.ContainsFunc(r.Entries, awaitsResponse):
 	case !asked.IsZero() && f.idleSince(asked) >= judge.CommitLimit:
 		return omission("it keeps handling messages, and has sent no commit for %v", f.idleSince(asked))
 	case hasPartial, f.kind == onPulsar && r.HasFailed(f.window, tally.Acknowledge):
-	case !oldest.IsOwed:
+	case len(uncommitted) == 0 || !f.trail(uncommitted[0]).IsOwed:
 	case f.kind == onPulsar && len(uncommitted) > 1 && uncommitted[1].Offset == uncommitted[0].Offset:
 		// The library may hold back the acknowledgements of a batch, so the links cannot tell which message lacks one.
 		return omission("it has sent no acknowledgement that completes the batch with message #%d", uncommitted[0].ID)

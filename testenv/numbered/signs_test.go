@@ -264,16 +264,17 @@ func TestDebtIsTheClientsIfItDoesNotTryToCommit(t *testing.T) {
 		"its acknowledgement may fail": {factsOf(onPulsar, commits, owed, failed(commit, tally.Code{}, 30, 30)), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofDebt(placed(5)) })
 
-	sending := entry(tally.Entry{Kind: commit, Asked: at(40), Unanswered: at(40)})
-	inFlight := got(7, tally.Message{Delivered: at(40), IsInDoubt: true})
-	later := got(6, tally.Message{Delivered: at(25), Acknowledged: at(26)})
-	earlier := got(4, tally.Message{Acknowledged: at(39)})
+	sending := entry(tally.Entry{Kind: commit, Asked: at(40), Succeeded: at(39), Unanswered: at(40)})
+	hangs := entry(tally.Entry{Kind: commit, Asked: at(40), Succeeded: at(39), Unanswered: at(38)})
+	first := entry(tally.Entry{Kind: commit, Asked: at(40), Succeeded: at(9), Unanswered: at(40)})
+	inFlight := got(7, tally.Message{IsInDoubt: true})
 	accusations{
-		"another one is on its way":     {factsOf(onRocketMQ, sending, owed, later, inFlight), untried},
-		"another one has just arrived":  {factsOf(onRocketMQ, commits, owed, later, inFlight), untried},
-		"another one has hung":          {factsOf(onRocketMQ, waits, owed, later, inFlight), ""},
-		"earlier ones are ahead of it":  {factsOf(onRocketMQ, sending, owed, earlier), ""},
-		"a commit is on its way for it": {factsOf(onKafka, sending, committed(5, 5)), ""},
+		"another one is on its way":    {factsOf(onRocketMQ, sending, owed, inFlight), untried},
+		"another one has just arrived": {factsOf(onRocketMQ, commits, owed, inFlight), untried},
+		"another one hangs":            {factsOf(onRocketMQ, hangs, owed, inFlight), ""},
+		"another group commits":        {factsOf(onKafka, sending, committed(5, 5)), untried},
+		"its commit is on its way":     {factsOf(onKafka, sending, committed(5, 6)), ""},
+		"none has succeeded since":     {factsOf(onKafka, first, committed(5, 5)), ""},
 	}.run(t, func(f facts) verdict.Signs { return f.ofDebt(placed(5)) })
 
 	batch := placed(5, 6, 7)
