@@ -217,10 +217,8 @@ func (f facts) ofOrder(m check.Placed, overtaken []check.Placed) verdict.Signs {
 // has handled and not committed, the oldest first.
 func (f facts) ofDebt(uncommitted []check.Placed) verdict.Signs {
 	r := f.requests
-	// Busy consumers often have a request on its way, so one counts only if it is slow, or if none has succeeded since the fault.
 	awaitsResponse := func(e tally.Entry) bool {
-		isStuck := f.idleSince(e.Unanswered) >= time.Second || e.Succeeded.Before(f.window.Ended)
-		return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) && isStuck
+		return e.Role == tally.Acknowledge && e.Unanswered.After(f.window.Ended) && e.IsStuck(f.window)
 	}
 	// An acknowledgement in a Pulsar transaction may be cumulative.
 	hasPartial := false

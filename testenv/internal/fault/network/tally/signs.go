@@ -221,10 +221,16 @@ func (r Reading) hasStoppedAfter(last Entry, w Window) bool {
 		case e.Directs && e.Asked.After(Later(w.Ended, last.Asked)):
 			return true
 		case !e.Unanswered.IsZero():
-			return poll.Between(e.Unanswered, w.Now) > settleFor || e.Succeeded.Before(w.Ended)
+			return e.IsStuck(w)
 		}
 		return e.Asked.After(Later(w.Ended, e.Succeeded)) && !r.lacksRemedy(e)
 	})
+}
+
+// IsStuck reports whether an open request may hold its client up. A busy client often has one on its way, so it counts only
+// if it is slow, or if none of its kind has succeeded since the latest fault.
+func (e Entry) IsStuck(w Window) bool {
+	return !e.Unanswered.IsZero() && (poll.Between(e.Unanswered, w.Now) > settleFor || e.Succeeded.Before(w.Ended))
 }
 
 // lacksRemedy reports whether the latest request of a kind got an error whose remedy the client has not sent.
