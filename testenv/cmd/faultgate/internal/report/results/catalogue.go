@@ -78,6 +78,7 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 			return nil, fmt.Errorf("the case %s is in %s and in %s: each case needs a unique name", cell.Case, e.Package, cell.Package)
 		}
 		e.Tests = append(e.Tests, cell.Test)
+		slices.Sort(e.Tests) // The rows of a table may run in a random order.
 	}
 	return seq.Map(slices.Sorted(maps.Keys(byName)), func(name string) Entry { return *byName[name] }), nil
 }
