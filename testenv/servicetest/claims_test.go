@@ -154,6 +154,10 @@ var expectations = []expectation{
 	{name: "filter", claim: "sigkill-during-outage", flags: []string{"-sevens=drop"}, adjust: filters},
 	{name: "quiet start", claim: "responses-lost", flags: []string{"-delay=12s"}},
 	{name: "readiness URL", claim: "responses-lost", in: endpointURL, flags: []string{"-delay=2s"}, adjust: func(s *Service) { s.Ready = endpointURL + "/ready" }},
+	{
+		name: "start during a read", claim: "outage", flags: []string{"-delay=1s", "-out={dir}/rows"},
+		out: "command:[ -s {dir}/rows ] || sleep 8; cat {dir}/rows",
+	},
 	{name: "group with a suffix", claim: "second-instance", flags: []string{"-group={group}-server"}},
 	{name: "request and reply", claim: "responses-lost", out: "{in}.reply", flags: []string{"-out=unused", "-reply"}, adjust: func(s *Service) {
 		s.Headers = []string{"reply-to={out}"}
@@ -205,6 +209,10 @@ var expectations = []expectation{
 
 	{name: "exit", claim: "outage", flags: []string{"-region=eu"}, mistake: `exited on a healthy broker (exit status 2); its log begins with "flag provided but not defined`},
 	{name: "no connection", claim: "outage", flags: bug("waits"), mistake: "the service has not connected to 127.0.0.1:", adjust: func(s *Service) { s.Startup = 3 * time.Second }},
+	{
+		name: "output without the broker", claim: "outage", in: endpointURL, out: "file:{dir}/out",
+		mistake: "not through the broker of the test",
+	},
 	{name: "gaps", claim: "outage", flags: []string{"-sevens=drop"}, mistake: "or use -filters", adjust: func(s *Service) { s.Recovery = 5 * time.Second }},
 	{name: "other topic", claim: "outage", flags: []string{"-in=invoices"}, mistake: `the service uses the topics ["invoices"], but not "orders-`},
 	{name: "other group", claim: "outage", flags: []string{"-group=audit"}, mistake: `the service uses the group "audit", not "service-`},

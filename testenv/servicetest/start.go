@@ -209,7 +209,7 @@ func (s *startup) probe(ctx context.Context) error {
 		return s.suspect("group", idleFor, wrong)
 	}
 	switch {
-	case workingKeys == s.callers() && s.connected.IsZero():
+	case workingKeys == s.callers() && bytesFromClients(s.broker) == s.bytes: // The service may have connected during the read.
 		return testenv.Permanent(errors.New("messages reach the output, but not through the broker of the test"))
 	case workingKeys == s.callers():
 		return nil
