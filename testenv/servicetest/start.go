@@ -177,6 +177,8 @@ type startup struct {
 	staleRecords int
 }
 
+func (s *startup) hasConnected() bool { return bytesFromClients(s.broker) > s.bytes }
+
 func (s *startup) exited() error {
 	if exits := s.instances[0].exitsSince(time.Time{}); len(exits) > 0 {
 		// The error quotes the first line, because a program often prints the cause first and then a long usage text.
@@ -194,7 +196,7 @@ func (s *startup) probe(ctx context.Context) error {
 	if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
 		return testenv.Permanent(err)
 	}
-	if s.connected.IsZero() && bytesFromClients(s.broker) > s.bytes {
+	if s.connected.IsZero() && s.hasConnected() {
 		s.connected = time.Now()
 	}
 	if err := s.ready(ctx); err != nil {
@@ -209,7 +211,7 @@ func (s *startup) probe(ctx context.Context) error {
 		return s.suspect("group", idleFor, wrong)
 	}
 	switch {
-	case workingKeys == s.callers() && bytesFromClients(s.broker) == s.bytes: // The service may have connected during the read.
+	case workingKeys == s.callers() && !s.hasConnected(): // The service may have connected during the read.
 		return testenv.Permanent(errors.New("messages reach the output, but not through the broker of the test"))
 	case workingKeys == s.callers():
 		return nil

@@ -254,7 +254,7 @@ func (s *startup) awaitState() {
 	began := time.Now()
 	s.report.Conclude(passes, s.settlesAfter(sample))
 	s.feed.fitTo(sample / poll.Since(began).Seconds())
-	if bytesFromClients(s.broker) == s.bytes {
+	if !s.hasConnected() {
 		s.report.Conclude(check.ServiceStarts,
 			errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
@@ -314,7 +314,7 @@ func (s *startup) consumes(ctx context.Context) error {
 		return nil
 	case s.hasMembers(func(n int) bool { return n > 0 })(ctx) == nil && len(groups) == 0: // TLS hides the requests.
 		return nil
-	case bytesFromClients(s.broker) == s.bytes:
+	case !s.hasConnected():
 		return fmt.Errorf("the service has not connected to %s", s.address())
 	}
 	return errors.New("the service has not asked for messages")
