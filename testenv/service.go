@@ -30,7 +30,7 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
 	e.judge.NoteService()
-	return &Service{e.services.Start(e.scope, e.leases, e.record, e.judge, run)}
+	return &Service{e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: run})}
 }
 
 // Redeploy returns the fault of a graceful restart. It cancels the context of the running instance, and takes effect once

@@ -18,6 +18,7 @@ type Set struct {
 	mu        sync.Mutex
 	instances []*Instance
 	topics    []Topic
+	outputs   []Output
 }
 
 // Topic is a workload's topic. Its methods may be called on any goroutine.

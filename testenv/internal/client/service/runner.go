@@ -28,14 +28,23 @@ type Runner struct {
 	record *record.Record
 	judge  *judge.Judge
 	set    *Set
-	run    func(context.Context) error
+	body   Body
 
 	current atomic.Pointer[Instance]
 }
 
+// Body is what the instances of a service run: a function, or a program.
+type Body struct {
+	// Run runs one instance, and asks it to stop once ctx is canceled. It returns when the instance has ended.
+	Run func(ctx context.Context) error
+	// Kill ends the process of the running instance immediately, and returns once it is gone. Run starts no other process, and
+	// returns once its context is canceled. Kill is nil for a function.
+	Kill func()
+}
+
 // Start starts the first instance. Each instance ends with the scope.
-func (s *Set) Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j *judge.Judge, run func(context.Context) error) *Runner {
-	r := &Runner{scope: life, leases: leases, record: rec, judge: j, set: s, run: run}
+func (s *Set) Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j *judge.Judge, body Body) *Runner {
+	r := &Runner{scope: life, leases: leases, record: rec, judge: j, set: s, body: body}
 	r.start()
 	return r
 }
@@ -87,7 +96,7 @@ func (r *Runner) serve(ctx context.Context) {
 			r.noteExit(fmt.Errorf("the function of RunService returned before its context was canceled: %w", err))
 		}
 	}()
-	err = judge.RunService(ctx, r.run)
+	err = judge.RunService(ctx, r.body.Run)
 }
 
 func (r *Runner) noteExit(err error) {
