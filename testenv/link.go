@@ -29,6 +29,7 @@ func (e *Env) Link(name, address string) *Link {
 	e.t.Helper()
 	dependency, err := e.leases.LinkTo(cmp.Or(name, "the dependency"), address)
 	e.endIf(err)
+	e.services.AddOutput("the link to "+dependency.Name, &dependency.Valve)
 	return &Link{dependency, e.judge}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -20,6 +21,8 @@ import (
 type Dependency struct {
 	Name string
 	Link *link.Link
+	// Valve holds the requests of the service before they reach the server.
+	Valve valve.Valve
 
 	set    *Set
 	losses link.Losses
@@ -41,6 +44,7 @@ func (s *Set) LinkTo(name, address string) (*Dependency, error) {
 	}
 	d := &Dependency{Name: name, Link: l, set: s}
 	l.Forward(func() (string, error) { return address, nil })
+	l.SetValve(&d.Valve)
 	l.Inspect(d.losses.Inspect)
 	s.dependencies = append(s.dependencies, d)
 	return d, nil

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
 // dialTimeout bounds the dial of a target that neither accepts nor refuses.
@@ -38,6 +39,8 @@ type Link struct {
 	dropping [2]atomic.Bool
 	// reading is closed or nil while the link reads from clients.
 	reading atomic.Pointer[chan struct{}]
+	// valve is nil unless the clients' requests can be held.
+	valve atomic.Pointer[valve.Valve]
 	// These fields distinguish the client under test from nodes and witnesses, and lock it out.
 	isNode                atomic.Pointer[func(first []byte) bool]
 	witnessing, lockedOut atomic.Bool

@@ -80,7 +80,9 @@ func (p *pipe) run(source, destination transport.Conn, first Filter, last *outle
 			if p.direction == Up {
 				p.session.noteRequest(buffer[:n])
 			}
-			first.Pass(buffer[:n])
+			if p.direction == Down || p.session.passesValve() {
+				first.Pass(buffer[:n])
+			}
 		}
 		if err == nil {
 			continue
