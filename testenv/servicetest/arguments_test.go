@@ -35,9 +35,9 @@ func TestArgumentIsHiddenUnlessItIsPlainlyNoSecret(t *testing.T) {
 	} {
 		s := Service{Command: strings.Fields(tt.command), Dir: dir, In: "orders"}
 		if tt.shown == "" {
-			assert.Empty(t, s.secretArguments(), tt.command)
+			assert.Empty(t, s.inputs().SecretArguments(), tt.command)
 		} else {
-			assert.Equal(t, tt.shown, secretsOf(s).hide(tt.command))
+			assert.Equal(t, tt.shown, secretsOf(s).Hide(tt.command))
 		}
 	}
 }
@@ -65,7 +65,7 @@ func TestPasswordIsHiddenWhereverTheServiceIsGivenIt(t *testing.T) {
 		change(&s)
 		parsed, err := s.parse()
 		require.NoError(t, err, name)
-		assert.Equal(t, "denied: ${"+name+"}", parsed.secrets.hide("denied: dummy-pw"))
+		assert.Equal(t, "denied: ${"+name+"}", parsed.secrets.Hide("denied: dummy-pw"))
 	}
 }
 

@@ -87,7 +87,7 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 	for _, topic := range r.otherTopics() {
 		seen, err := following(r.env, r.broker, topic, r.broker.partitions(ctx, topic), scanner{prefix: r.prefix})(ctx)
 		if err != nil {
-			r.env.Note("look for the missing messages in %s: %s", r.secrets.hide(topic), r.secrets.hide(err.Error()))
+			r.env.Note("look for the missing messages in %s: %s", r.secrets.Hide(topic), r.secrets.Hide(err.Error()))
 			continue
 		}
 		early := slices.DeleteFunc(slices.Clone(r.signs.early), func(id history.ID) bool { return seen.copies[int(id)] == 0 })
@@ -99,7 +99,7 @@ func (r *run) findElsewhere(missing []history.ID) map[history.ID]string {
 		}
 		for _, id := range missing {
 			if seen.copies[int(id)] > 0 {
-				found[id] = r.secrets.hide(topic)
+				found[id] = r.secrets.Hide(topic)
 			}
 		}
 	}

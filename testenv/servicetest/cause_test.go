@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -68,13 +69,14 @@ func TestAdvisedOutageOutlastsTheLibrary(t *testing.T) {
 
 func TestExcerptIsFromTheTimeOfTheLoss(t *testing.T) {
 	const prefix idPrefix = "700000000"
-	log := &tail{}
+	log := &program.Log{}
+	var sent marks
 	_, _ = fmt.Fprintln(log, "error at the start")
-	log.mark(1)
-	log.mark(2)
+	sent.mark(log, 1)
+	sent.mark(log, 2)
 	_, _ = fmt.Fprint(log, strings.Repeat("busy\n", 20)+"write failed\n"+strings.Repeat("busy\n", 20)+"dropped "+prefix.id(2)+"\n")
-	end := log.size()
+	end := log.Size()
 	_, _ = fmt.Fprintln(log, "restarted")
-	assert.Contains(t, log.around(1, prefix, end), "was sent:\nwrite failed\nbusy")
-	assert.Equal(t, "the service's log after 700000000000002 was sent:\ndropped 700000000000002", log.around(2, prefix, end))
+	assert.Contains(t, sent.around(log, 1, prefix, end), "was sent:\nwrite failed\nbusy")
+	assert.Equal(t, "the service's log after 700000000000002 was sent:\ndropped 700000000000002", sent.around(log, 2, prefix, end))
 }

@@ -190,7 +190,7 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	t.Attr("claim_id", c.name)
 	t.Attr("subject", s.Name)
 	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
-		t.Cleanup(func() { s.secrets.hideInBrokerLogs(t, dir) })
+		t.Cleanup(func() { hideInBrokerLogs(t, s.secrets, dir) })
 	}
 	outages := seq.Map(s.outageLengths(), time.Duration.String)
 	when := values{"outage": s.Outage.String(), "outages": strings.Join(outages, " and then for ")}.expand(c.when)

@@ -14,12 +14,13 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 )
 
 // input hands messages of one caller to the service. It returns nil if all are accepted.
 type input func(ctx context.Context, caller int, messages []message) error
 
-func postTo(url string, client *http.Client, hidden *secrets) input {
+func postTo(url string, client *http.Client, hidden *program.Secrets) input {
 	return func(ctx context.Context, _ int, messages []message) error {
 		request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(messages[0].value))
 		if err != nil {
@@ -39,7 +40,7 @@ func postTo(url string, client *http.Client, hidden *secrets) input {
 		defer response.Body.Close()
 		body, _ := io.ReadAll(io.LimitReader(response.Body, 4<<10))
 		if response.StatusCode/100 != 2 {
-			return fmt.Errorf("POST ${INPUT}: %s: %.120q", response.Status, hidden.hide(string(bytes.TrimSpace(body))))
+			return fmt.Errorf("POST ${INPUT}: %s: %.120q", response.Status, hidden.Hide(string(bytes.TrimSpace(body))))
 		}
 		return nil
 	}

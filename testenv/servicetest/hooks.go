@@ -23,8 +23,8 @@ func (s privateService) Plan() (claims []string, fixed string, err error) {
 
 func (s privateService) CaseName() string { return s.caseName() }
 
-func (s privateService) Redact(text string) string { return secretsOf(s.Service).hide(text) }
+func (s privateService) Redact(text string) string { return secretsOf(s.Service).Hide(text) }
 
 func (s privateService) Secrets() []hooks.Secret {
-	return slices.Concat(s.secretArguments(), s.secretHeaders(), s.urlsAndScripts())
+	return slices.Concat(s.inputs().SecretArguments(), s.secretHeaders(), s.urlsAndScripts())
 }

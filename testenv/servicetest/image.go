@@ -16,6 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 
@@ -72,23 +73,19 @@ func (r *run) inContainer(i *instance) {
 	if r.uses["dir"] || r.out.shape == viaFile { // The host user could not read or remove another user's files.
 		user = image.HostUser()
 	}
-	i.execute = func(c supervisor.Command, log, stdout io.Writer) (*process, error) {
+	i.Execute = func(c supervisor.Command, log, stdout io.Writer) (*program.Process, error) {
 		if err := errors.Join(shareFiles(i.dir), os.Chmod(data, 0o777)); err != nil {
 			return nil, err
 		}
-		p := newProcess()
+		p := program.NewProcess()
 		running, err := image.Start(container.Program{
-			Args: c.Args, Env: append([]string{p.marker}, c.Env...), Dirs: []string{i.dir, data}, User: user,
+			Args: c.Args, Env: append([]string{p.Marker}, c.Env...), Dirs: []string{i.dir, data}, User: user,
 			Stdout: cmp.Or(stdout, log), Stderr: log,
 		})
 		if err != nil {
 			return nil, err
 		}
-		p.execution = running
-		go func() {
-			<-running.Done()
-			close(p.ended)
-		}()
+		p.Follow(running, running.Done())
 		return p, nil
 	}
 }

@@ -24,20 +24,20 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 		r.must(context.Cause(ctx))
 	}
 	dials := r.dials()
-	if err := i.start(); err != nil {
+	if err := i.Start(); err != nil {
 		<-starting
 		r.must(err)
 	}
-	p := i.process()
+	p := i.Process()
 	hasStarted = poll.That("the service has not connected", func() bool {
-		return r.dials() != dials || p.hasEnded() || poll.Since(p.began) >= r.scaled(r.Startup)
+		return r.dials() != dials || p.HasEnded() || poll.Since(p.Began) >= r.scaled(r.Startup)
 	})
 	r.env.Go(func(ctx context.Context) {
 		defer func() { <-starting }()
 		// The slot is also released after three idle samples in a row, because a service that only waits uses no CPU.
 		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; poll.Sleep(ctx, pollInterval) {
 			idle++
-			if p.busy() {
+			if p.IsBusy() {
 				idle = 0
 			}
 		}
@@ -48,7 +48,7 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 // awaitExit waits up to the grace period for an instance to exit. A timeout is not a failure.
 func (r *run) awaitExit(i *instance) {
 	select {
-	case <-i.process().ended:
+	case <-i.Process().Ended():
 	case <-time.After(r.scaled(r.Grace)):
 	}
 }
@@ -57,7 +57,7 @@ func (r *run) awaitExit(i *instance) {
 func (r *run) restart() {
 	r.t.Helper()
 	first := r.instances[0]
-	first.kill()
+	first.Kill()
 	r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
 	hasStarted := r.launch(first)
 	r.inject(testenv.Fault{Name: "the service is restarted", Apply: nothing, Bites: hasStarted, BitesWithin: 2 * r.Startup})

@@ -17,6 +17,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
@@ -94,20 +95,20 @@ func scanFile(name string, s *scanner) error {
 const commandLimit = 30 * time.Second
 
 // readCommand runs a shell command that prints the output. pipes is a private directory.
-func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *secrets) reader {
+func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *program.Secrets) reader {
 	return func(ctx context.Context) (*sightings, error) {
 		s := &scanner{prefix: prefix, into: &sightings{}}
-		stderr := &tail{secrets: hidden}
-		p, err := launch(c, pipes, stderr, s)
+		stderr := &program.Log{Secrets: hidden}
+		p, err := program.Launch(c, pipes, stderr, s)
 		if err != nil {
 			return nil, err
 		}
-		if err := p.await(ctx, commandLimit); err != nil {
+		if err := p.Await(ctx, commandLimit); err != nil {
 			return nil, fmt.Errorf("the output command: %w", err)
 		}
 		// Status 1 without a message is not an error, because that is how grep reports that it found nothing.
-		if p.Err() != nil && (p.status() != "exit status 1" || stderr.String() != "") {
-			return nil, fmt.Errorf("the output command ended with %s: %s", p.status(), stderr.lastLines())
+		if p.Err() != nil && (p.Status() != "exit status 1" || stderr.String() != "") {
+			return nil, fmt.Errorf("the output command ended with %s: %s", p.Status(), stderr.LastLines())
 		}
 		s.endRecord()
 		return s.into, nil

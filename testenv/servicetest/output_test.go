@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 )
 
 const testPrefix idPrefix = "777777777"
@@ -39,7 +41,7 @@ func FuzzScannerFindsEachIDOfALineOnceInAnyPieces(f *testing.F) {
 }
 
 func TestEndlessOutputTakesBoundedMemory(t *testing.T) {
-	s, log := &scanner{prefix: testPrefix, into: &sightings{}}, &tail{}
+	s, log := &scanner{prefix: testPrefix, into: &sightings{}}, &program.Log{}
 	for _, piece := range []string{strings.Repeat("x", 1<<16), strings.Repeat(testPrefix.id(1)+"\n", 1<<10)} {
 		for range 100 {
 			_, _ = s.Write([]byte(piece))
@@ -48,7 +50,7 @@ func TestEndlessOutputTakesBoundedMemory(t *testing.T) {
 		}
 	}
 	assert.Len(t, s.into.list, maxCopies)
-	assert.LessOrEqual(t, len(log.String()), 2*tailBytes)
+	assert.LessOrEqual(t, len(log.String()), 2<<20)
 }
 
 func TestCallbackCountsOnlyWhatItHasAccepted(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -23,8 +24,8 @@ const maxExits, settledAfter = 5, 15 * time.Second
 // exiting in order to be restarted is correct.
 func (r *run) crashLoop() error {
 	first := r.instances[0]
-	if exits := first.exitsSince(r.healed); len(exits) >= maxExits {
-		return fmt.Errorf("it has exited %d times on a healthy broker (%s)", len(exits), exits[len(exits)-1].status)
+	if exits := first.ExitsSince(r.healed); len(exits) >= maxExits {
+		return fmt.Errorf("it has exited %d times on a healthy broker (%s)", len(exits), exits[len(exits)-1].Status)
 	}
 	return nil
 }
@@ -93,9 +94,9 @@ func (r *run) checkOutput() {
 	r.excuseInput(asOf)
 	beforeRestart := r.awaitOutput(asOf)
 	r.connectionsStayFew()
-	r.signs.exited = len(r.instances[0].exitsSince(time.Time{})) > 0
+	r.signs.exited = len(r.instances[0].ExitsSince(time.Time{})) > 0
 	final := beforeRestart
-	logEnd := r.instances[0].log.size()
+	logEnd := r.instances[0].Log.Size()
 	if len(r.missing(beforeRestart, asOf)) > 0 {
 		r.redeliver(asOf)
 		final = r.mustRead()
@@ -130,13 +131,13 @@ func (r *run) checkOutput() {
 			lost := r.missing(final, asOf)
 			signs.elsewhere = r.findElsewhere(lost)
 			err = signs.explain(err, lost, input)
-			r.excerpt = r.instances[0].log.around(signs.firstLost(lost), r.prefix, logEnd)
+			r.excerpt = r.instances[0].marks.around(r.instances[0].Log, signs.firstLost(lost), r.prefix, logEnd)
 		}
 		if !r.report.ConcludeWithResult(c, &result, err) || c.ID != check.OutputNoLoss.ID {
 			continue
 		}
 		if late := r.report.Describe(r.gaps(beforeRestart, asOf)); late != nil {
-			r.excerpt = r.instances[0].log.around(r.missing(beforeRestart, asOf)[0], r.prefix, logEnd)
+			r.excerpt = r.instances[0].marks.around(r.instances[0].Log, r.missing(beforeRestart, asOf)[0], r.prefix, logEnd)
 			r.report.Conclude(check.OutputTimely, fmt.Errorf("they arrived only after a restart: %w", late))
 		}
 	}
@@ -146,9 +147,9 @@ func (r *run) checkOutput() {
 func (r *run) staysUp() {
 	r.t.Helper()
 	first := r.instances[0]
-	_ = r.awaitOptional(maxExits*(settledAfter+maxBackoff), func(context.Context) error {
-		p := first.process()
-		if r.crashLoop() == nil && len(first.exitsSince(r.healed)) > 0 && (p.hasEnded() || poll.Since(p.began) < settledAfter) {
+	_ = r.awaitOptional(maxExits*(settledAfter+program.MaxBackoff), func(context.Context) error {
+		p := first.Process()
+		if r.crashLoop() == nil && len(first.ExitsSince(r.healed)) > 0 && (p.HasEnded() || poll.Since(p.Began) < settledAfter) {
 			return errors.New("it has just been restarted")
 		}
 		return nil
@@ -209,7 +210,7 @@ func (r *run) redeliver(asOf int) {
 	r.t.Helper()
 	r.env.Note("messages are missing, so the service is restarted")
 	first := r.instances[0]
-	r.must(first.terminate())
+	r.must(first.Terminate())
 	r.awaitExit(first)
 	r.restart()
 	_ = r.awaitOptional(r.scaled(r.limit), r.newCatchUp().done)

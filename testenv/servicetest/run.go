@@ -25,6 +25,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
@@ -138,7 +139,7 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	t.Cleanup(func() {
 		restarts := 0
 		for _, i := range r.instances {
-			restarts += len(i.exitsSince(time.Time{}))
+			restarts += len(i.ExitsSince(time.Time{}))
 		}
 		env.RecordCount("restarts", restarts)
 		env.RecordCount("messages", r.history.Len())
@@ -177,7 +178,7 @@ func (r *run) startBroker(c claim) {
 func (r *run) newInstance() *instance {
 	r.t.Helper()
 	number := len(r.instances) + 1
-	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), log: &tail{secrets: r.secrets}}
+	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), Log: &program.Log{Secrets: r.secrets}}
 	r.must(os.Mkdir(i.dir, 0o700))
 	v := values{"instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config))}
 	maps.Copy(v, r.shared)
@@ -189,24 +190,24 @@ func (r *run) newInstance() *instance {
 			v[name] = port
 		}
 	}
-	i.command = supervisor.Command{Dir: r.Dir}
+	i.Command = supervisor.Command{Dir: r.Dir}
 	switch r.in.shape {
 	case viaHTTP:
 		v["in"] = v.expand(r.in.target)
 	case viaStdio:
 		var err error
-		i.stdin, err = newStdin(i.dir)
+		i.Stdin, err = program.NewStdin(i.dir)
 		r.must(err)
-		i.command.Stdin = i.stdin.path
+		i.Command.Stdin = i.Stdin.Path
 	}
 	switch r.out.shape {
 	case viaFile:
 		v["out"] = r.inDir(v.expand(r.out.target))
 	case viaStdio:
-		i.stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.log) }
+		i.Stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.Log) }
 	}
 	i.values = v
-	i.execute = i.asProcess
+	i.Execute = program.AsProcess(i.dir)
 	if r.Image != "" {
 		r.inContainer(i)
 	}
@@ -214,14 +215,14 @@ func (r *run) newInstance() *instance {
 	r.instances = append(r.instances, i)
 	logName := strings.TrimSuffix("service-"+v["instance"], "-1")
 	if dir := artifactDir(r.t); dir != "" {
-		r.env.Go(func(ctx context.Context) { i.log.mirror(ctx, filepath.Join(dir, logName+".log")) })
+		r.env.Go(func(ctx context.Context) { i.Log.Mirror(ctx, filepath.Join(dir, logName+".log")) })
 	}
 	r.env.CloseAtEnd("the service", func() {
-		i.kill()
-		if i.stdin != nil {
-			i.stdin.close()
+		i.Kill()
+		if i.Stdin != nil {
+			i.Stdin.Close()
 		}
-		_, _ = io.WriteString(r.env.Log(logName), i.log.String())
+		_, _ = io.WriteString(r.env.Log(logName), i.Log.String())
 	})
 	return i
 }
@@ -243,8 +244,8 @@ func (r *run) render(i *instance) {
 		writeErr := os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)
 		r.must(errors.Join(mkdirErr, writeErr))
 	}
-	i.command.Env = v.expandVariables(r.Env)
-	i.command.Args = slices.Concat(r.program, v.expandAll(r.args))
+	i.Command.Env = v.expandVariables(r.Env)
+	i.Command.Args = slices.Concat(r.program, v.expandAll(r.args))
 }
 
 // These ports are below the ephemeral range, where an outgoing connection could take a port while the service restarts.
@@ -291,13 +292,13 @@ func (r *run) newOutput(first *instance) reader {
 // shellCommand returns a script of the user, which runs in the directory and with the variables of the service.
 func (r *run) shellCommand(template string, v values) supervisor.Command {
 	script := expand(template, func(name string) string { return shellescape.Quote(v[name]) })
-	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: r.instances[0].command.Env}
+	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: r.instances[0].Command.Env}
 }
 
 func (r *run) newFeed(first *instance) *feed {
 	f := &feed{callers: r.callers(), batch: 1, history: r.history}
 	f.message = func(id history.ID, caller int) message {
-		first.log.mark(id)
+		first.marks.mark(first.Log, id)
 		return r.newMessage(id, caller)
 	}
 	switch r.in.shape {
@@ -312,7 +313,7 @@ func (r *run) newFeed(first *instance) *feed {
 		f.input = postTo(first.values["in"], client, r.secrets)
 	default:
 		f.input = func(_ context.Context, _ int, messages []message) error {
-			return first.stdin.writeLine(messages[0].value)
+			return first.Stdin.WriteLine(messages[0].value)
 		}
 	}
 	return f

@@ -1,75 +1,30 @@
 package servicetest
 
 import (
-	"encoding/base64"
-	"net/url"
-	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 )
 
-// minSecret is the minimum length of a value that is hidden everywhere. A shorter value, such as "1", occurs in any
-// log, and is hidden only after the name of its variable.
-const minSecret = 4
-
-// secret is the value of a variable or an argument, or a part of it.
-type secret struct{ text, variable string }
-
-// secrets hides the values of the service's variables and arguments in text that the service has produced. Nil hides nothing.
-type secrets struct {
-	// long has the secrets by their first byte.
-	long  [256][]secret
-	short []*regexp.Regexp
-}
-
-const credentialName = `(?i)(?:pass\w*|pwd|secret\w*|token|key)["']?\s*[=:]\s*`
-
-// credentials find the passwords in a value, which may be printed alone. Where a password ends depends on the
-// format, so several patterns may match.
-var credentials = []*regexp.Regexp{
-	// A URL, or the DSN of MySQL. The password ends at the next @, or at the last.
-	regexp.MustCompile(`://[^:/@]*:([^@]+)@`), regexp.MustCompile(`://[^:/@]*:(.+)@`), regexp.MustCompile(`^[^:/@]*:(.+)@`),
-	regexp.MustCompile(`[\s="'][^\s:/@]*:(\S+)@`),
-	// A token as the user of a URL, and Oracle's user/password@host.
-	regexp.MustCompile(`://([^:/@]{16,})@`), regexp.MustCompile(`(?:^|:)\w+/([^\s/]+)@`),
-	// Options, in quotes or up to a separator.
-	regexp.MustCompile(credentialName + `"((?:\\.|[^"\\])+)"`), regexp.MustCompile(credentialName + `'((?:\\.|''|[^'\\])+)'`),
-	regexp.MustCompile(credentialName + `\{([^}]+)\}`), regexp.MustCompile(credentialName + `["']?([^\s"';&,]+)`),
-	regexp.MustCompile(credentialName + `([^\s"']\S*)`), regexp.MustCompile(credentialName + `([^\s"';][^;\n]*)`),
-	// The next word of a command line, and the credentials of HTTP's Authorization header.
-	regexp.MustCompile(`(?i)(?:^|\s)-[\w.-]*(?:pass\w*|pwd|secret\w*|token|key) +["']?([^\s"']+)`),
-	regexp.MustCompile(`\b(?:Bearer|Basic) +([^\s"']+)`),
+func (s Service) inputs() program.Inputs {
+	return program.Inputs{
+		Command: s.Command, Env: s.Env, Dir: s.Dir, IsOfImage: s.Image != "", Literals: literalsOf,
+		Names: slices.Concat([]string{s.In, s.Out, s.Group, s.DeadLetter}, s.MoreIn, s.MoreOut),
+	}
 }
 
 // secretsOf returns the secrets of a service, apart from those of its Config file.
-func secretsOf(service Service) *secrets {
-	s := newSecrets(service.Env)
-	for _, one := range slices.Concat(service.secretArguments(), service.secretHeaders()) {
-		s.addValues(one.Name, literalsOf(one.Word[len(one.Prefix):]))
+func secretsOf(service Service) *program.Secrets {
+	s := service.inputs().Secrets()
+	for _, one := range service.secretHeaders() {
+		s.AddValues(one.Name, literalsOf(one.Word[len(one.Prefix):]))
 	}
 	for _, one := range service.urlsAndScripts() {
 		texts := append(literalsOf(strings.TrimPrefix(one.Word, "command:")), one.Word)
-		s.addValues(one.Name, slices.DeleteFunc(texts, isUsualText))
-	}
-	return s
-}
-
-// newSecrets takes the entries of [Service.Env].
-func newSecrets(env []string) *secrets {
-	s := &secrets{}
-	for _, variable := range env {
-		name, template, _ := strings.Cut(variable, "=")
-		literals := literalsOf(template)
-		if isPassedOn(variable) {
-			literals = []string{os.Getenv(name)}
-		}
-		if value := literals[0]; len(literals) == 1 && value != "" && len(value) < minSecret {
-			s.short = append(s.short, regexp.MustCompile(
-				`(\b`+quotePattern(name)+`["']?\s*(?:=>|[=:])\s*["']?)`+quotePattern(value)))
-		}
-		s.addValues(name, literals)
+		s.AddValues(one.Name, slices.DeleteFunc(texts, program.IsUsualText))
 	}
 	return s
 }
@@ -80,114 +35,26 @@ func literalsOf(template string) []string {
 	return strings.Split(expand(template, func(string) string { return "\x00" }), "\x00")
 }
 
-// addValues hides values, their lines and their passwords.
-func (s *secrets) addValues(name string, values []string) {
-	for _, value := range values {
-		s.add(name, slices.Concat([]string{value}, strings.Split(value, "\n"), passwordsIn(value)))
-	}
-}
-
-func (s *secrets) add(name string, texts []string) {
-	for _, text := range formsOf(texts) {
-		s.long[text[0]] = append(s.long[text[0]], secret{text, name})
-	}
-}
-
-func quotePattern(text string) string { return regexp.QuoteMeta(strings.ToValidUTF8(text, "?")) }
-
-func (s secret) mask() string { return "${" + s.variable + "}" }
-
-func passwordsInTemplate(template string) (all []string) {
-	for _, literal := range literalsOf(template) {
-		all = append(all, passwordsIn(literal)...)
+// secretHeaders returns the headers whose names say that they have a credential.
+func (s Service) secretHeaders() (all []hooks.Secret) {
+	in := s.inputs()
+	for i, header := range s.Headers {
+		name, value, hasValue := strings.Cut(header, "=")
+		if hasValue && program.NamesCredential(name) && !in.IsPlain(name, value) {
+			all = append(all, hooks.Secret{Word: header, Prefix: name + "=", Name: in.VariableWith(value, "HEADER"+strconv.Itoa(i+1))})
+		}
 	}
 	return all
 }
 
-func passwordsIn(value string) (parts []string) {
-	for _, pattern := range credentials {
-		for _, match := range pattern.FindAllStringSubmatch(value, -1) {
-			// The service prints the password as it has decoded it. A decoder that fails returns "".
-			ofPath, _ := url.PathUnescape(match[1])
-			ofQuery, _ := url.QueryUnescape(match[1])
-			ofJSON, _ := strconv.Unquote(`"` + match[1] + `"`)
-			parts = append(parts, match[1], ofPath, ofQuery, ofJSON, unescapeQuotes.Replace(match[1]))
-		}
+// urlsAndScripts returns the URLs and shell commands of a service. All are hidden, because a password can have any form there.
+func (s Service) urlsAndScripts() []hooks.Secret {
+	all := []hooks.Secret{{Word: s.Ready, Name: "READY"}, {Word: s.Verify, Name: "VERIFY"}}
+	if strings.HasPrefix(s.In, "http://") {
+		all = append(all, hooks.Secret{Word: s.In, Name: "INPUT"})
 	}
-	return parts
-}
-
-// formsOf returns the parts that are long enough to be hidden, each also in Base64.
-func formsOf(parts []string) (all []string) {
-	slices.Sort(parts)
-	for _, part := range slices.Compact(parts) {
-		if trimmed := strings.TrimSpace(part); len(trimmed) >= minSecret {
-			all = append(append(all, part, trimmed), inBase64(part)...)
-		}
+	if strings.HasPrefix(s.Out, "command:") {
+		all = append(all, hooks.Secret{Word: s.Out, Name: "OUTPUT"})
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-var unescapeQuotes = strings.NewReplacer(`\'`, `'`, `''`, `'`, `\\`, `\`)
-
-// inBase64 returns the encodings of a value, alone and at each alignment within a longer text, such as the
-// "user:password" of HTTP basic authentication. The latter omit the characters that depend on neighboring bytes.
-func inBase64(value string) (forms []string) {
-	const bitsPerByte, bitsPerCharacter, minDistinct = 8, 6, 6
-	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
-		forms = append(forms, encoding.EncodeToString([]byte(value)))
-		for before := range 3 {
-			text := encoding.EncodeToString(append(make([]byte, before), value...))
-			own := text[encoding.EncodedLen(before) : (before+len(value))*bitsPerByte/bitsPerCharacter]
-			if len(own) >= minDistinct {
-				forms = append(forms, own)
-			}
-		}
-	}
-	return forms
-}
-
-// hide replaces each value with ${NAME}.
-func (s *secrets) hide(text string) string { return s.replace(text, false) }
-
-// hideInExcerpt is hide for a text that may end in the middle of a value.
-func (s *secrets) hideInExcerpt(text string) string { return s.replace(text, true) }
-
-func (s *secrets) replace(text string, mayBeCut bool) string {
-	if s == nil {
-		return text
-	}
-	var hidden strings.Builder
-	for text != "" {
-		found, size := s.longestAt(text, mayBeCut)
-		if size == 0 {
-			hidden.WriteByte(text[0])
-			text = text[1:]
-			continue
-		}
-		hidden.WriteString(found.mask())
-		text = text[size:]
-	}
-	text = hidden.String()
-	for _, pattern := range s.short {
-		text = pattern.ReplaceAllString(text, "${1}***")
-	}
-	return text
-}
-
-// longestAt returns the secret that covers most of the beginning of a text, and how many bytes that is.
-func (s *secrets) longestAt(text string, mayBeCut bool) (found secret, size int) {
-	try := func(first byte) {
-		for _, one := range s.long[first] {
-			if n := printedLength(text, one.text, mayBeCut); n > size {
-				found, size = one, n
-			}
-		}
-	}
-	try(text[0])
-	for _, e := range escapesAt(text) {
-		try(e.plain[0])
-	}
-	return found, size
+	return slices.DeleteFunc(all, func(one hooks.Secret) bool { return one.Word == "" })
 }

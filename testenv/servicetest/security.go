@@ -73,7 +73,7 @@ func rotateSecret(r *run) {
 	rotated.Last(fullLoadFor)
 	r.inject(r.sigterm())
 	r.awaitExit(first)
-	first.kill()
+	first.Kill()
 	r.render(first)
 	r.revive()
 }

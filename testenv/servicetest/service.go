@@ -46,7 +46,6 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -56,6 +55,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/container"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/textfile"
 )
@@ -199,7 +199,7 @@ type spec struct {
 	image         func() (*container.Image, error)
 	// uses has the placeholders that reach the service.
 	uses    map[string]bool
-	secrets *secrets
+	secrets *program.Secrets
 	// runsConcurrently says that the service has worked in one claim, and that further ones now run beside it.
 	runsConcurrently atomic.Bool
 }
@@ -214,14 +214,7 @@ var (
 	}
 )
 
-var (
-	interpreter = regexp.MustCompile(`^(python[0-9.]*|java|node|ruby|php|perl|dotnet|bash|sh)$`)
-	script      = regexp.MustCompile(`^[^-{][^ ]*\.(py|jar|m?js|rb|php|pl|dll|sh)$`)
-)
-
-// containerClient matches a command whose process is only the client of a container engine.
-var containerClient = regexp.MustCompile(
-	`(^|^\S*/|\s)(docker|podman|nerdctl|docker-compose)( (container|compose|-\S+( \S+)?))* (run|up|start|exec)( |$)`)
+var script = regexp.MustCompile(`^[^-{][^ ]*\.(py|jar|m?js|rb|php|pl|dll|sh)$`)
 
 func isLoopback(template string) bool {
 	u, err := url.Parse(placeholder.ReplaceAllString(template, "1"))
@@ -231,7 +224,7 @@ func isLoopback(template string) bool {
 // nameOf returns the default of [Service.Name]: the file name of the program, or of the script that it interprets.
 func nameOf(command []string) string {
 	name := filepath.Base(command[0])
-	if i := slices.IndexFunc(command, script.MatchString); i > 0 && interpreter.MatchString(name) {
+	if i := slices.IndexFunc(command, script.MatchString); i > 0 && program.IsInterpreter(name) {
 		name = filepath.Base(command[i])
 	}
 	return notInNames.ReplaceAllString(name, "-")
@@ -257,7 +250,7 @@ func (s Service) parse() (*spec, error) {
 			"the command and its variables are larger than 256 KiB, or there are more than 1,000 variables: use a config file")
 	case s.Recovery < 0 || s.Grace < 0 || s.Startup < 0 || s.Outage < 0:
 		return nil, errors.New("a duration cannot be negative")
-	case s.Image == "" && containerClient.MatchString(strings.Join(s.Command, " ")):
+	case s.Image == "" && program.StartsContainer(s.Command):
 		return nil, errors.New("the command starts a container, which signals and clean-up would not reach, so copies " +
 			"would keep running: name its image with -image, and its variables with -env")
 	case s.Ready != "" && !isLoopback(s.Ready):
@@ -289,26 +282,17 @@ func (s Service) parse() (*spec, error) {
 
 // findProgram makes the paths of the directory and the program absolute, since the supervisor runs elsewhere.
 func (s *spec) findProgram() (err error) {
-	if s.Dir, err = filepath.Abs(s.Dir); err != nil {
+	if s.Dir, err = program.FindDir(s.Dir); err != nil {
 		return err
-	}
-	if info, err := os.Stat(s.Dir); err != nil || !info.IsDir() {
-		return fmt.Errorf("the working directory %q does not exist", s.Dir)
 	}
 	if s.Image != "" {
 		s.args = s.Command
 		return nil
 	}
-	program := s.Command[0]
-	if strings.ContainsRune(program, filepath.Separator) {
-		program = s.inDir(program)
-	}
-	if program, err = exec.LookPath(program); err != nil {
-		return fmt.Errorf("cannot run the program %q: %s", s.Command[0], errors.Unwrap(err).Error())
-	}
-	s.program = []string{program}
+	path, err := program.Find(s.Command[0], s.Dir)
+	s.program = []string{path}
 	s.args = s.Command[1:]
-	return nil
+	return err
 }
 
 func (s *spec) inDir(path string) string {
@@ -321,7 +305,7 @@ func (s *spec) inDir(path string) string {
 func (s *spec) readConfig() (err error) {
 	if s.Config != "" {
 		s.config, err = s.readFile("config template", s.Config)
-		s.secrets.add("CONFIG", passwordsInTemplate(s.config))
+		s.secrets.AddPasswords("CONFIG", literalsOf(s.config))
 	}
 	return err
 }

@@ -45,8 +45,8 @@ func (r *run) startFeed() {
 	var feeding sync.WaitGroup
 	r.feed.start(r.env.Context(), &feeding)
 	r.env.CloseAtEnd("the feed", func() {
-		if stdin := r.instances[0].stdin; stdin != nil {
-			stdin.end()
+		if stdin := r.instances[0].Stdin; stdin != nil {
+			stdin.End()
 		}
 		feeding.Wait()
 	})
@@ -90,7 +90,7 @@ func (s *startup) passesAll() error {
 	}
 	advice := "name each topic that the service writes to with -out or -dead-letter"
 	if others := s.otherTopics(); len(others) > 0 {
-		advice += fmt.Sprintf(" (it also uses %s)", s.secrets.hide(fmt.Sprintf("%q", others)))
+		advice += fmt.Sprintf(" (it also uses %s)", s.secrets.Hide(fmt.Sprintf("%q", others)))
 	}
 	return fmt.Errorf("%w; %s, or use -filters if it drops messages on purpose", gaps, advice)
 }
@@ -180,10 +180,10 @@ type startup struct {
 func (s *startup) hasConnected() bool { return bytesFromClients(s.broker) > s.bytes }
 
 func (s *startup) exited() error {
-	if exits := s.instances[0].exitsSince(time.Time{}); len(exits) > 0 {
+	if exits := s.instances[0].ExitsSince(time.Time{}); len(exits) > 0 {
 		// The error quotes the first line, because a program often prints the cause first and then a long usage text.
-		firstLine, _, _ := strings.Cut(s.instances[0].log.String(), "\n")
-		err := fmt.Errorf("the program exited on a healthy broker (%s); its log begins with %.200q", exits[0].status, firstLine)
+		firstLine, _, _ := strings.Cut(s.instances[0].Log.String(), "\n")
+		err := fmt.Errorf("the program exited on a healthy broker (%s); its log begins with %.200q", exits[0].Status, firstLine)
 		if s.runsConcurrently.Load() {
 			return fmt.Errorf("%w; if its copies share a port, a file or a transactional ID, use -parallel 1", err)
 		}
@@ -303,7 +303,7 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 	}
 	return s.suspect("empty", s.Recovery/2,
 		fmt.Errorf("the output %q is empty: check its name, and whether the service accepts the message %s",
-			s.secrets.hide(s.Out), s.firstMessage()))
+			s.secrets.Hide(s.Out), s.firstMessage()))
 }
 
 // suspect returns err, made permanent once the symptom has lasted long enough.
@@ -313,7 +313,7 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 		one = &suspicion{since: now, sampled: now}
 		s.suspicions[sign] = one
 	}
-	if !s.instances[0].process().busy() {
+	if !s.instances[0].Process().IsBusy() {
 		one.idle += min(now.Sub(one.sampled), 4*pollInterval)
 	}
 	one.sampled = now
@@ -324,7 +324,7 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 }
 
 func (s *startup) firstMessage() string {
-	return s.secrets.hide(s.messageValues(1, 0).expand(s.Message))
+	return s.secrets.Hide(s.messageValues(1, 0).expand(s.Message))
 }
 
 func (s *startup) address() string {
@@ -351,7 +351,7 @@ func (s *startup) wrongTopic() error {
 		isUsed := slices.ContainsFunc(given.topics, func(t string) bool { return slices.Contains(requested, s.broker.canonical(t)) })
 		if len(given.topics) > 0 && len(others) > 0 && !isUsed {
 			return fmt.Errorf("the service uses the topics %s, but not %q: pass it {%s}, or name its fixed topic as the %[3]sput",
-				s.secrets.hide(fmt.Sprintf("%q", others)), s.secrets.hide(given.topics[0]), given.role)
+				s.secrets.Hide(fmt.Sprintf("%q", others)), s.secrets.Hide(given.topics[0]), given.role)
 		}
 	}
 	return nil
@@ -360,7 +360,7 @@ func (s *startup) wrongTopic() error {
 func (s *startup) wrongGroup() error {
 	if _, groups := s.broker.requested(); len(groups) > 0 && len(s.groupsLikeOurs()) == 0 {
 		return fmt.Errorf("the service uses the group %q, not %q: pass it {group}, or name its fixed group",
-			s.secrets.hide(groups[0]), s.secrets.hide(s.names.group))
+			s.secrets.Hide(groups[0]), s.secrets.Hide(s.names.group))
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -137,17 +138,17 @@ func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
 		v[name] = r.verifyFile(name)
 	}
 	command := r.shellCommand(r.Verify, v)
-	printed := &tail{secrets: r.secrets}
+	printed := &program.Log{Secrets: r.secrets}
 	command.Stdin = v["accepted"]
-	p, err := launch(command, r.dir, printed, nil)
+	p, err := program.Launch(command, r.dir, printed, nil)
 	if err != nil {
 		return evidence.OfHarness(err)
 	}
-	if err := p.await(ctx, r.scaled(commandLimit)); err != nil {
+	if err := p.Await(ctx, r.scaled(commandLimit)); err != nil {
 		return fmt.Errorf("the verify command: %w", err)
 	}
-	lines := strings.ReplaceAll(printed.lastLines(), "\n", " | ")
-	switch status := p.status(); {
+	lines := strings.ReplaceAll(printed.LastLines(), "\n", " | ")
+	switch status := p.Status(); {
 	case p.Err() == nil:
 		return nil
 	case status == "exit status 126", status == "exit status 127":

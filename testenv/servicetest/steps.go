@@ -45,7 +45,7 @@ func (r *run) heal(f fault) {
 	r.healed = time.Now()
 	r.resumed = false
 	for _, i := range r.instances {
-		i.resetBackoff()
+		i.ResetBackoff()
 	}
 }
 
@@ -226,26 +226,26 @@ func (r *run) endService(name string, end func() error) testenv.Fault {
 	return testenv.Fault{
 		Name:  name,
 		Apply: func(context.Context) error { return end() },
-		Bites: poll.That("the service is still running", func() bool { return first.process().hasEnded() || first.isStopping() }),
+		Bites: poll.That("the service is still running", func() bool { return first.Process().HasEnded() || first.IsStopping() }),
 	}
 }
 
 func (r *run) sigkill() testenv.Fault {
-	return r.endService("the service gets SIGKILL", func() error { r.instances[0].kill(); return nil })
+	return r.endService("the service gets SIGKILL", func() error { r.instances[0].Kill(); return nil })
 }
 
 func (r *run) sigterm() testenv.Fault {
 	if r.in.shape == viaStdio {
-		return r.endService("stdin ends", r.instances[0].terminate)
+		return r.endService("stdin ends", r.instances[0].Terminate)
 	}
-	return r.endService("the service gets SIGTERM", r.instances[0].terminate)
+	return r.endService("the service gets SIGTERM", r.instances[0].Terminate)
 }
 
 // exits checks that an instance exits within the grace period, which begins after an event.
 func (r *run) exits(i *instance, level check.Level, after string) {
 	r.t.Helper()
 	r.await(check.ServiceExits.Within(r.Grace).At(level), func(context.Context) error {
-		if !i.process().hasEnded() {
+		if !i.Process().HasEnded() {
 			return fmt.Errorf("the service hung for %v after %s", r.scaled(r.Grace), after)
 		}
 		return nil
@@ -377,7 +377,7 @@ func freeze(r *run) {
 	const withoutSession, longestSession = 15 * time.Second, time.Minute
 	first := r.instances[0]
 	r.loadAndWait()
-	p := first.process()
+	p := first.Process()
 	frozen := r.inject(testenv.Fault{
 		Name:  "the service is frozen",
 		Apply: func(context.Context) error { return p.Signal(supervisor.Freeze) },
@@ -445,12 +445,12 @@ func addInstance(r *run) {
 	second := r.newInstance()
 	r.launch(second)
 	if err := r.awaitOptional(r.scaled(max(r.Startup, r.Recovery)), func(ctx context.Context) error {
-		if exits := second.exitsSince(time.Time{}); len(exits) > 0 {
-			return testenv.Permanent(errors.New(exits[0].status))
+		if exits := second.ExitsSince(time.Time{}); len(exits) > 0 {
+			return testenv.Permanent(errors.New(exits[0].Status))
 		}
 		return joined(ctx)
 	}); err != nil {
-		r.env.Unsupported("a second instance does not join: %v; its log ends with:\n%s", err, second.log.lastLines())
+		r.env.Unsupported("a second instance does not join: %v; its log ends with:\n%s", err, second.Log.LastLines())
 	}
 	// The instance has already joined. The wait above is not part of the fault, because a service that cannot scale out
 	// is only unsupported, and must not fail the test.
@@ -464,9 +464,9 @@ func addInstance(r *run) {
 	r.loadAndWait()
 	r.inject(testenv.Fault{
 		Name:  "the second instance gets SIGTERM",
-		Apply: func(context.Context) error { return second.terminate() },
-		Bites: poll.That("it was not signaled", second.isStopping),
+		Apply: func(context.Context) error { return second.Terminate() },
+		Bites: poll.That("it was not signaled", second.IsStopping),
 	})
 	r.exits(second, check.Required, "it was asked to exit")
-	second.kill()
+	second.Kill()
 }

@@ -77,7 +77,7 @@ func (r *run) read(ctx context.Context) (snapshot, error) {
 	if err != nil {
 		return snapshot{}, evidence.OfHarness(fmt.Errorf("read the output: %w", err))
 	}
-	out := snapshot{anonymous: seen.anonymous, example: r.secrets.hideInExcerpt(seen.example)}
+	out := snapshot{anonymous: seen.anonymous, example: r.secrets.HideInExcerpt(seen.example)}
 	sent := r.history.Len()
 	add := func(stream *[]history.Stored, n int) {
 		if n >= 1 && n <= sent {

@@ -1,6 +1,10 @@
 package hooks
 
-import "time"
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
+)
 
 // DefaultOutage is the default of servicetest.Service.Outage. It outlasts the usual retries of producers, and Kafka's
 // delivery.timeout.ms of two minutes.
@@ -21,12 +25,7 @@ type Service interface {
 }
 
 // Secret is a word in the description of a service that may have a secret.
-type Secret struct {
-	// Word is the whole text, and Prefix is its beginning that may be shown, such as "--api-key=".
-	Word, Prefix string
-	// Name is the variable that stands for the rest.
-	Name string
-}
+type Secret = program.Secret
 
 // OfService returns the private methods of a servicetest.Service. Package servicetest sets it.
 var OfService func(service any) Service

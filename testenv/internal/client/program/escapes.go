@@ -1,4 +1,4 @@
-package servicetest
+package program
 
 import (
 	"html"

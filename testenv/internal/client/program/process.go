@@ -1,4 +1,4 @@
-package servicetest
+package program
 
 import (
 	"context"
@@ -17,37 +17,37 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"
 )
 
-// execution is a process group or a container.
-type execution interface {
+// Execution is a process group or a container.
+type Execution interface {
 	Signal(syscall.Signal) error
 	// Err waits for the exit, and returns nil for the status 0.
 	Err() error
 }
 
-// process is one execution of a command, with all its descendants.
-type process struct {
-	execution
-	// marker is an environment variable that identifies these processes.
-	marker string
-	began  time.Time
-	// ended is closed when the process has exited and its output is read.
-	ended chan struct{}
+// Process is one execution of a command, with all its descendants.
+type Process struct {
+	Execution
+	// Marker is an environment variable that identifies these processes.
+	Marker string
+	Began  time.Time
+	ended  chan struct{}
 }
 
-func newProcess() *process {
-	return &process{marker: "FAULTGATE_PROCESS=" + rand.Text(), began: time.Now(), ended: make(chan struct{})}
+// NewProcess returns a process that has not started yet. See [Process.Follow].
+func NewProcess() *Process {
+	return &Process{Marker: "FAULTGATE_PROCESS=" + rand.Text(), Began: time.Now(), ended: make(chan struct{})}
 }
 
-// launch starts a command under the supervisor. Its output goes through named pipes in dir, so no file grows.
+// Launch starts a command under the supervisor. Its output goes through named pipes in dir, so no file grows.
 // A nil stdout is the log. The command gets only the [inherited] variables and its own.
-func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, error) {
+func Launch(c supervisor.Command, dir string, log, stdout io.Writer) (*Process, error) {
 	session, err := supervisor.Current()
 	if err != nil {
 		return nil, err
 	}
-	p := newProcess()
-	c.Marker = p.marker
-	c.Env = slices.Concat(fromThisProcess(inherited...), c.Env, []string{p.marker})
+	p := NewProcess()
+	c.Marker = p.Marker
+	c.Env = slices.Concat(FromThisProcess(inherited...), c.Env, []string{p.Marker})
 	var copying sync.WaitGroup
 	var readers []*os.File
 	for path, to := range map[*string]io.Writer{&c.Log: log, &c.Stdout: stdout} {
@@ -71,7 +71,7 @@ func launch(c supervisor.Command, dir string, log, stdout io.Writer) (*process, 
 	if err != nil {
 		return nil, err
 	}
-	p.execution = started
+	p.Execution = started
 	go func() {
 		defer close(p.ended)
 		<-started.Done()
@@ -103,7 +103,20 @@ func openPipe(path string) (reader, writer *os.File, err error) {
 	return reader, writer, nil
 }
 
-func (p *process) hasEnded() bool {
+// Follow makes p stand for an execution that [Launch] has not started, such as a container. done is closed at its end.
+func (p *Process) Follow(e Execution, done <-chan struct{}) {
+	p.Execution = e
+	go func() {
+		<-done
+		close(p.ended)
+	}()
+}
+
+// Ended is closed when the process has exited and its output is read.
+func (p *Process) Ended() <-chan struct{} { return p.ended }
+
+// HasEnded reports whether [Process.Ended] is closed.
+func (p *Process) HasEnded() bool {
 	select {
 	case <-p.ended:
 		return true
@@ -112,14 +125,15 @@ func (p *process) hasEnded() bool {
 	}
 }
 
-func (p *process) kill() {
+// Kill sends SIGKILL, and waits for the end.
+func (p *Process) Kill() {
 	_ = p.Signal(syscall.SIGKILL) // It fails only if the supervisor or the engine has exited, which ends the process too
 	<-p.ended
 }
 
-// await returns an error unless the process exits within limit. In either case, the process has ended on return.
-func (p *process) await(ctx context.Context, limit time.Duration) error {
-	defer p.kill()
+// Await returns an error unless the process exits within limit. In either case, the process has ended on return.
+func (p *Process) Await(ctx context.Context, limit time.Duration) error {
+	defer p.Kill()
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -130,15 +144,16 @@ func (p *process) await(ctx context.Context, limit time.Duration) error {
 	}
 }
 
-func (p *process) status() string {
+// Status waits for the exit, and describes it, as in "exit status 1".
+func (p *Process) Status() string {
 	if err := p.Err(); err != nil {
 		return err.Error()
 	}
 	return "exit status 0"
 }
 
-// busy reports whether a thread is running or waits for a CPU or a disk. Without /proc, it always returns true.
-func (p *process) busy() bool {
-	pids := supervisor.Marked(p.marker)
+// IsBusy reports whether a thread is running or waits for a CPU or a disk. Without /proc, it always returns true.
+func (p *Process) IsBusy() bool {
+	pids := supervisor.Marked(p.Marker)
 	return len(pids) == 0 || slices.ContainsFunc(pids, func(pid int) bool { return strings.ContainsAny(platform.ThreadStates(pid), "RD") })
 }

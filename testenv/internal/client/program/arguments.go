@@ -1,4 +1,4 @@
-package servicetest
+package program
 
 import (
 	"os"
@@ -7,9 +7,36 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 )
+
+// Inputs is what a program is started with.
+type Inputs struct {
+	// Command has the program and its arguments, and Env its variables as NAME=VALUE or NAME.
+	Command, Env []string
+	// Dir is the working directory.
+	Dir string
+	// IsOfImage says that Command may begin with an argument, because an image has an entry point.
+	IsOfImage bool
+	// Names are the topics and groups of the test, which are no secrets.
+	Names []string
+	// Literals returns the parts of a value that the user has written, if values are templates. Nil means that they are not.
+	Literals func(template string) []string
+}
+
+func (in Inputs) literalsOf(value string) []string {
+	if in.Literals == nil {
+		return []string{value}
+	}
+	return in.Literals(value)
+}
+
+// Secret is a word in the description of a service that may have a secret.
+type Secret struct {
+	// Word is the whole text, and Prefix is its beginning that may be shown, such as "--api-key=".
+	Word, Prefix string
+	// Name is the variable that stands for the rest.
+	Name string
+}
 
 var (
 	// flagName matches a flag without a value. After one dash, a digit or an early capital may begin an attached password.
@@ -31,22 +58,23 @@ var (
 	// plainText matches a small number with its unit, the name of a Java class, and an address on this machine.
 	plainText = regexp.MustCompile(`^(\d{1,5}(\.\d{1,3})?[A-Za-z]{0,2}|([a-z]+\.){2,}[A-Z][A-Za-z]*|` +
 		`([A-Za-z_]+://)?(localhost|127\.0\.0\.1|0\.0\.0\.0)?(:\d{0,5})?)$`)
+	interpreter = regexp.MustCompile(`^(python[0-9.]*|java|node|ruby|php|perl|dotnet|bash|sh)$`)
 	// usualWords are subcommands and values that many programs have.
 	usualWords = strings.Fields(`true false none auto exec start serve server worker consume consumer produce producer
 		earliest latest trace debug info warn warning error json text kafka pulsar rocketmq`)
 )
 
-// secretArguments returns the arguments that are not plainly free of secrets. The n-th word after the program is hidden
+// SecretArguments returns the arguments that are not plainly free of secrets. The n-th word after the program is hidden
 // as ARGn, or as the variable that has its value.
-func (s Service) secretArguments() (all []hooks.Secret) {
-	for n, word := range s.Command {
-		isProgram := n == 0 && (s.Image == "" || strings.HasPrefix(word, "/") || strings.HasPrefix(word, "./"))
+func (in Inputs) SecretArguments() (all []Secret) {
+	for n, word := range in.Command {
+		isProgram := n == 0 && (!in.IsOfImage || strings.HasPrefix(word, "/") || strings.HasPrefix(word, "./"))
 		if isProgram {
 			continue
 		}
 		flag, prefix := "", ""
-		if n > 0 && flagName.MatchString(s.Command[n-1]) {
-			flag = s.Command[n-1]
+		if n > 0 && flagName.MatchString(in.Command[n-1]) {
+			flag = in.Command[n-1]
 		}
 		// After --password, only what begins like another flag is not the password.
 		if m := assignment.FindStringSubmatch(word); m != nil && (!namesCredential.MatchString(flag) || word[0] == '-') {
@@ -54,25 +82,24 @@ func (s Service) secretArguments() (all []hooks.Secret) {
 			prefix = m[1]
 		}
 		value := word[len(prefix):]
-		isModule := n > 1 && s.Command[n-1] == "-m" && strings.HasPrefix(filepath.Base(s.Command[n-2]), "python")
+		isModule := n > 1 && in.Command[n-1] == "-m" && strings.HasPrefix(filepath.Base(in.Command[n-2]), "python")
 		isFlag := flagName.MatchString(word) && (!strings.HasPrefix(word, "-p") || usualPFlag.MatchString(word))
-		if isModule || isFlag || s.isPlain(flag, value) {
+		if isModule || isFlag || in.IsPlain(flag, value) {
 			continue
 		}
-		all = append(all, hooks.Secret{Word: word, Prefix: prefix, Name: s.variableWith(value, "ARG"+strconv.Itoa(n))})
+		all = append(all, Secret{Word: word, Prefix: prefix, Name: in.VariableWith(value, "ARG"+strconv.Itoa(n))})
 	}
 	return all
 }
 
-// isPlain reports whether the value of a flag, which may be empty, is plainly no secret.
-func (s Service) isPlain(flag, value string) bool {
-	if pathOfFile.MatchString(value) || s.namesFiles(value) {
+// IsPlain reports whether the value of a flag, which may be empty, is plainly no secret.
+func (in Inputs) IsPlain(flag, value string) bool {
+	if pathOfFile.MatchString(value) || in.namesFiles(value) {
 		return true
 	}
-	names := slices.Concat([]string{s.In, s.Out, s.Group, s.DeadLetter}, s.MoreIn, s.MoreOut)
-	for _, text := range literalsOf(value) {
+	for _, text := range in.literalsOf(value) {
 		isTopic := namesTopic.MatchString(flag) && topicOrGroup.MatchString(text)
-		looksPlain := slices.Contains(names, text) || isTopic || isUsualText(text)
+		looksPlain := slices.Contains(in.Names, text) || isTopic || IsUsualText(text)
 		if len(text) >= minSecret && (!looksPlain || namesCredential.MatchString(flag)) {
 			return false
 		}
@@ -80,15 +107,22 @@ func (s Service) isPlain(flag, value string) bool {
 	return true
 }
 
-func isUsualText(text string) bool {
-	return slices.Contains(usualWords, strings.ToLower(text)) || plainText.MatchString(text) || interpreter.MatchString(text)
+// IsUsualText reports whether a text is a word, a number or an address that many programs are given.
+func IsUsualText(text string) bool {
+	return slices.Contains(usualWords, strings.ToLower(text)) || plainText.MatchString(text) || IsInterpreter(text)
 }
 
+// IsInterpreter reports whether a file name is that of a program which runs scripts.
+func IsInterpreter(name string) bool { return interpreter.MatchString(name) }
+
+// NamesCredential reports whether the value of a flag or a header with this name is secret, whatever it looks like.
+func NamesCredential(name string) bool { return namesCredential.MatchString(name) }
+
 // namesFiles reports whether a value is the path of an existing file or directory, or a class path of such.
-func (s Service) namesFiles(value string) bool {
+func (in Inputs) namesFiles(value string) bool {
 	for _, path := range filepath.SplitList(value) {
 		if !filepath.IsAbs(path) {
-			path = filepath.Join(s.Dir, path)
+			path = filepath.Join(in.Dir, path)
 		}
 		if _, err := os.Stat(strings.TrimSuffix(path, "/*")); err != nil {
 			return false
@@ -97,36 +131,13 @@ func (s Service) namesFiles(value string) bool {
 	return true
 }
 
-// variableWith returns the name of the variable of Env that has a value, or else fallback.
-func (s Service) variableWith(value, fallback string) string {
-	for _, variable := range s.Env {
+// VariableWith returns the name of the variable of Env that has a value, or else fallback.
+func (in Inputs) VariableWith(value, fallback string) string {
+	for _, variable := range in.Env {
 		name, given, _ := strings.Cut(variable, "=")
-		if given == value || isPassedOn(variable) && os.Getenv(name) == value {
+		if given == value || IsPassedOn(variable) && os.Getenv(name) == value {
 			return name
 		}
 	}
 	return fallback
-}
-
-// secretHeaders returns the headers whose names say that they have a credential.
-func (s Service) secretHeaders() (all []hooks.Secret) {
-	for i, header := range s.Headers {
-		name, value, hasValue := strings.Cut(header, "=")
-		if hasValue && namesCredential.MatchString(name) && !s.isPlain(name, value) {
-			all = append(all, hooks.Secret{Word: header, Prefix: name + "=", Name: s.variableWith(value, "HEADER"+strconv.Itoa(i+1))})
-		}
-	}
-	return all
-}
-
-// urlsAndScripts returns the URLs and shell commands of a service. All are hidden, because a password can have any form there.
-func (s Service) urlsAndScripts() []hooks.Secret {
-	all := []hooks.Secret{{Word: s.Ready, Name: "READY"}, {Word: s.Verify, Name: "VERIFY"}}
-	if strings.HasPrefix(s.In, "http://") {
-		all = append(all, hooks.Secret{Word: s.In, Name: "INPUT"})
-	}
-	if strings.HasPrefix(s.Out, "command:") {
-		all = append(all, hooks.Secret{Word: s.Out, Name: "OUTPUT"})
-	}
-	return slices.DeleteFunc(all, func(one hooks.Secret) bool { return one.Word == "" })
 }

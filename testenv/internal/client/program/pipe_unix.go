@@ -1,6 +1,6 @@
 //go:build unix
 
-package servicetest
+package program
 
 import "syscall"
 

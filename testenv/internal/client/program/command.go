@@ -1,0 +1,45 @@
+package program
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// FindDir returns the absolute path of a working directory. Empty means the current one.
+func FindDir(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		return "", fmt.Errorf("the working directory %q does not exist", dir)
+	}
+	return dir, nil
+}
+
+// Find returns the absolute path of a program that runs in dir, since the supervisor runs elsewhere.
+func Find(name, dir string) (string, error) {
+	path := name
+	if strings.ContainsRune(path, filepath.Separator) && !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	path, err := exec.LookPath(path)
+	if err != nil {
+		return "", fmt.Errorf("cannot run the program %q: %s", name, errors.Unwrap(err).Error())
+	}
+	return path, nil
+}
+
+// containerClient matches a command whose process is only the client of a container engine.
+var containerClient = regexp.MustCompile(
+	`(^|^\S*/|\s)(docker|podman|nerdctl|docker-compose)( (container|compose|-\S+( \S+)?))* (run|up|start|exec)( |$)`)
+
+// StartsContainer reports whether a command starts a container, which signals and the clean-up would not reach.
+func StartsContainer(command []string) bool {
+	return containerClient.MatchString(strings.Join(command, " "))
+}

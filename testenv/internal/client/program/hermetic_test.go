@@ -1,0 +1,5 @@
+package program
+
+import "github.com/brokerfault/brokerfault/internal/hermetic"
+
+func init() { hermetic.Isolate() }

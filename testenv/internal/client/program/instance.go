@@ -1,0 +1,153 @@
+package program
+
+import (
+	"io"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+)
+
+// The pause before a restart doubles with each exit.
+const firstBackoff, MaxBackoff = time.Second, 8 * time.Second
+
+// Instance is a copy of the service. Like an orchestrator, it restarts a program that exits.
+type Instance struct {
+	Command supervisor.Command
+	// Execute starts the command. A nil stdout is the log.
+	Execute func(c supervisor.Command, log, stdout io.Writer) (*Process, error)
+	Log     *Log
+	// Stdout returns the writer for a new process. It is nil unless stdout is the output.
+	Stdout func() io.Writer
+	// Stdin is nil unless it is the input.
+	Stdin *Stdin
+
+	mu      sync.Mutex
+	current *Process
+	// wanted says that the process should be running, so an exit is unexpected.
+	wanted  bool
+	backoff time.Duration
+	exits   []Exit
+}
+
+// Exit describes an unexpected end of the service's process.
+type Exit struct {
+	Began  time.Time
+	Status string
+}
+
+// AsProcess returns the usual [Instance.Execute], which calls [Launch] with dir.
+func AsProcess(dir string) func(c supervisor.Command, log, stdout io.Writer) (*Process, error) {
+	return func(c supervisor.Command, log, stdout io.Writer) (*Process, error) {
+		return Launch(c, dir, log, stdout)
+	}
+}
+
+// Start starts a process, and enables restarts.
+func (i *Instance) Start() error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.wanted = true
+	i.backoff = firstBackoff
+	return i.launch()
+}
+
+// launch starts a process. The caller holds mu.
+func (i *Instance) launch() error {
+	var stdout io.Writer
+	if i.Stdout != nil {
+		stdout = i.Stdout()
+	}
+	if i.Stdin != nil {
+		if err := i.Stdin.open(); err != nil {
+			return err
+		}
+	}
+	p, err := i.Execute(i.Command, i.Log, stdout)
+	if err != nil {
+		return err
+	}
+	i.current = p
+	go func() {
+		<-p.ended
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		if i.wanted && i.current == p {
+			i.scheduleRestart(Exit{p.Began, p.Status()})
+		}
+	}()
+	return nil
+}
+
+// scheduleRestart records an exit. The caller holds mu.
+func (i *Instance) scheduleRestart(e Exit) {
+	i.exits = append(i.exits, e)
+	ended := i.current
+	time.AfterFunc(i.backoff, func() {
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		if !i.wanted || i.current != ended {
+			return
+		}
+		if err := i.launch(); err != nil {
+			i.scheduleRestart(Exit{time.Now(), err.Error()})
+		}
+	})
+	i.backoff = min(2*i.backoff, MaxBackoff)
+}
+
+// ResetBackoff resets the back-off, since the exits so far may have been due to a fault.
+func (i *Instance) ResetBackoff() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.backoff = firstBackoff
+}
+
+// ExitsSince returns the unexpected exits of the processes that were started after a time.
+func (i *Instance) ExitsSince(t time.Time) []Exit {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return seq.Filter(i.exits, func(e Exit) bool { return e.Began.After(t) })
+}
+
+// Process returns the latest process, or nil.
+func (i *Instance) Process() *Process {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.current
+}
+
+// release disables restarts, and returns the latest process, or nil if none was started.
+func (i *Instance) release() *Process {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.wanted = false
+	return i.current
+}
+
+// Terminate asks the service to exit. A program that reads stdin gets EOF instead of SIGTERM, since it could not know
+// about lines that are still in the pipe.
+func (i *Instance) Terminate() error {
+	p := i.release()
+	if i.Stdin != nil {
+		i.Stdin.End()
+		return nil
+	}
+	return p.Signal(syscall.SIGTERM)
+}
+
+// IsStopping reports whether restarts are disabled.
+func (i *Instance) IsStopping() bool {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return !i.wanted
+}
+
+// Kill disables restarts, and kills the process.
+func (i *Instance) Kill() {
+	if p := i.release(); p != nil {
+		p.Kill()
+	}
+}

@@ -1,0 +1,50 @@
+package program
+
+import (
+	"io"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+)
+
+func shell(script string) supervisor.Command {
+	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}}
+}
+
+func eventually(t *testing.T, holds func() bool) {
+	t.Helper()
+	require.Eventually(t, holds, time.Minute, 10*time.Millisecond)
+}
+
+func TestChildInAnotherSessionEndsWithTheService(t *testing.T) {
+	log := &Log{}
+	p, err := Launch(shell(`setsid sh -c 'echo detached; exec sleep 600' & wait`), t.TempDir(), log, nil)
+	require.NoError(t, err)
+	eventually(t, func() bool {
+		return log.String() == "detached\n" && len(supervisor.Marked(p.Marker)) == 2 && !p.IsBusy()
+	})
+	p.Kill()
+	eventually(t, func() bool { return len(supervisor.Marked(p.Marker)) == 0 })
+}
+
+func TestRestartedServiceGetsTheUnreadLinesOfStdin(t *testing.T) {
+	out := &Log{}
+	dir := t.TempDir()
+	i := &Instance{Command: shell(`read line && echo $line && exit 3`), Execute: AsProcess(dir), Log: &Log{}}
+	i.Stdout = func() io.Writer { return out }
+	var err error
+	i.Stdin, err = NewStdin(dir)
+	require.NoError(t, err)
+	defer i.Stdin.Close()
+	defer i.Kill()
+	i.Command.Stdin = i.Stdin.Path
+	require.NoError(t, i.Stdin.WriteLine([]byte("one\ntwo")))
+	require.NoError(t, i.Start())
+	eventually(t, func() bool { return len(i.ExitsSince(time.Time{})) == 2 })
+	assert.Equal(t, "one\ntwo\n", out.String())
+	assert.Equal(t, "exit status 3", i.ExitsSince(time.Time{})[0].Status)
+}
