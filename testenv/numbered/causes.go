@@ -33,11 +33,14 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 // earlyCommit returns the first committed position beyond an unhandled message. It returns zero if the consumer had handled
 // a later message by then, because it has then skipped the message, and the commit is not the cause of the loss.
 func earlyCommit(v *check.View, m check.Placed) int64 {
+	if len(m.Deliveries) > 0 { // Its result was stored, and has disappeared.
+		return 0
+	}
 	passing := seq.Find(v.Moves, func(move history.Move) bool {
 		return (move.IsConfirmed || move.Kind == history.Committed) && move.Partition == m.Partition && move.Offset > m.Offset
 	})
 	for p := range v.Deliverable() {
-		if p.Partition == m.Partition && p.Offset > m.Offset && len(p.Deliveries) > 0 && p.Deliveries[0].At < passing.At {
+		if p.Partition == m.Partition && p.Offset > m.Offset && len(p.Deliveries) > 0 && v.Earliest(p.Deliveries[0]) < passing.At {
 			return 0
 		}
 	}

@@ -52,6 +52,7 @@ func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
 	floor := handledUpTo(topic)
 	return func() {
 		poll.Sleep(t.env.Context(), deadline.Left())
+		t.awaitResults()
 		t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 	}
 }

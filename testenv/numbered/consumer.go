@@ -73,6 +73,7 @@ func (t *Topic) requireHandled(limit time.Duration) {
 	if topic == nil {
 		return
 	}
+	t.requireResults()
 	defer t.takeWitness()()
 	t.rejectPoisonMistakes()
 	t.requireDeadLetters(topic, limit, canWork)
@@ -186,7 +187,12 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 	began := time.Now()
 	isDone := func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 }
 	isInVain := t.watchOvertaken(topic)
-	for left := limit; left > 0 && !isDone() && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
+	isStillDone := func() bool { // A result may have disappeared since the latest read.
+		t.report.T.Helper()
+		t.requireResults()
+		return isDone()
+	}
+	for left := limit; left > 0 && !(isDone() && isStillDone()) && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
 		t.releaseDiscarded(topic)
 		t.releaseOutlived(topic)
 		t.await(min(left, max(time.Second, 4*t.pause())), isDone)
@@ -198,6 +204,9 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 		}
 	}
 	took = min(limit, poll.Since(began))
+	if !isDone() {
+		t.requireResults()
+	}
 	result := topic.Evaluate(check.ConsumerComplete)
 	if len(result.Violations) == 0 {
 		return took, t.report.ConcludeWithResult(check.ConsumerComplete, &result, nil)
@@ -222,6 +231,7 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, limit t
 	latest := t.reread(topic)
 	gone := findGone(latest, unhandled)
 	err := t.considerCompaction(unhandled, fmt.Errorf("after %v, %w", limit, t.report.Describe(result)))
+	err = t.considerResults(unhandled, err)
 	err = t.explainRemoved(latest, len(unhandled), gone, err)
 	err = t.considerPoison(latest, unhandled, err)
 	if len(gone) < len(unhandled) || t.awaitsReplacement(latest, gone) {

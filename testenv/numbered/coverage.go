@@ -29,6 +29,7 @@ func (t *Topic) judgeAtEnd() {
 	if t.used.Load() && !t.coverage.hasCheckedConsumer && !t.coverage.hasCheckedProducer {
 		t.owners.Reject("the messages of %q were never checked: end the case with RequireHandled or RequireStored", t.Name)
 	}
+	t.reviewResults()
 	consumes := (t.coverage.consumerIsDue || !t.coverage.hasCheckedConsumer) && t.history.Query(hasDeliveries)
 	produces := t.coverage.producerIsDue && t.sends.read().queued > 0
 	const isActive = "the case ends while a fault is active that may stop any client"
@@ -61,6 +62,7 @@ func (t *Topic) requireRunningConsumer() {
 	isRunning := func() bool { return t.handlings.Load() > before }
 	defer t.startFeed()()
 	t.await(t.implicitBudget(), isRunning)
+	t.requireResults()
 	if !isRunning() {
 		t.owners.Reject("the consumer of %q handles no new message at the end of the case: either it has stalled, or the case has "+
 			"closed it; call RequireHandled after the last fault has ended", t.Name)

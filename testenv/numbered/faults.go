@@ -12,6 +12,7 @@ import (
 func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 	t.report.T.Helper()
 	t.rejectExcess()
+	t.reviewResults()
 	t.rejectPoisonMistakes()
 	if next.RestartsClient {
 		t.prepareRedeploy()

@@ -163,6 +163,7 @@ func (l *appendLog) check(partition int, limit time.Duration) error {
 func (t *Topic) awaitConsumer() {
 	t.report.T.Helper()
 	limit := t.scaled(check.ConsumerLimit)
+	t.requireResults()
 	hasUnknown := func() bool { return t.history.Query(hasUnknownValues) }
 	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
 		if hasUnknown() {
@@ -189,6 +190,9 @@ func (t *Topic) reachesAllPartitions(context.Context) error {
 	if p := t.pace.firstUnreached(); p >= 0 {
 		if err := t.appends.check(p, t.scaled(check.UsualLimit)); err != nil {
 			return err
+		}
+		if t.results.isDeclared() {
+			return t.results.errNoResult(p)
 		}
 		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it; %s", p, t.Name, formatAdvice)
 	}

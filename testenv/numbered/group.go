@@ -96,6 +96,7 @@ func (t *Topic) noteMove(m tally.Move) (confirm func()) {
 // noteFloor records that the messages which are committed by now must not come again.
 func (t *Topic) noteFloor() {
 	t.updatePosition()
+	position := t.position()
 	if t.hidesAcknowledgements() {
 		for id, m := range t.dispatched() {
 			// A late acknowledgement may succeed although the broker is about to deliver the message again.
@@ -104,7 +105,8 @@ func (t *Topic) noteFloor() {
 			}
 		}
 	}
-	t.history.Append(history.Event{Kind: history.Floor})
+	t.awaitResults()
+	t.history.Append(history.Event{Kind: history.Floor, Offsets: position})
 }
 
 // noteOnce appends an event about a message, unless its record shows that the history has one.

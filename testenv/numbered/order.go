@@ -68,6 +68,9 @@ func (t *Topic) skipOrder(c check.Check, why string) {
 func (t *Topic) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	t.report.T.Helper()
 	c.Hint = ""
+	if c.ID == check.ConsumerOrder.ID {
+		t.noteListOrder(topic)
+	}
 	precedesFault := func(v check.Violation) bool { return t.issuedAtFault == 0 || v.ID < t.issuedAtFault }
 	mayHaveQueues := c.ID == check.TopicOrder.ID && t.spec.OnlyQueues
 	if mayHaveQueues || slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {

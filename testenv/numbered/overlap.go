@@ -108,6 +108,7 @@ func (t *Topic) runAhead(ctx, recovering context.Context) *headStart {
 }
 
 func (t *Topic) beginSteadyPeriod() {
+	t.awaitResults()
 	t.history.Append(history.Event{Kind: history.Steady, AsOf: t.history.Now()})
 }
 

@@ -31,6 +31,9 @@ func (t *Topic) isOvertakingFinal() bool {
 	if t.readsCompacted() || t.mayCompact() || t.owners.Judge.IsListed(check.ConsumerOrder.ID, check.ConsumerOrder.Text) {
 		return false
 	}
+	if t.results.hasPartitions.Load() { // The message may still arrive in another partition of the output.
+		return false
+	}
 	return t.spec.Ordered || t.unordered() == ""
 }
 

@@ -107,7 +107,7 @@ func (t *Topic) rejectPoisonMistakes() {
 			twins[0], twins[1])
 	}
 	if id := t.findPoison(func(r *history.Record) bool { return len(r.Deliveries) > 0 }); id != 0 {
-		t.owners.Reject("Handled has got message #%d, which Spec.Poison marks: let the handler reject it before it calls Handled", id)
+		t.owners.Reject("%s message #%d, which Spec.Poison marks: let the handler reject it first", t.reporter(), id)
 	}
 }
 

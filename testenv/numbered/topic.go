@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/clientcall"
@@ -127,6 +128,7 @@ type Topic struct {
 	excuses     excuses
 	coverage    coverage
 	poison      poison
+	results     results
 
 	// headStart is nil unless the topic's next check can skip waits.
 	headStart *headStart
@@ -155,7 +157,7 @@ type Topic struct {
 	issuedAtFault history.ID
 	// used says that the client under test has sent or handled a message.
 	used atomic.Bool
-	// handlings counts the calls of Handled.
+	// handlings counts the calls of Handled, or the results.
 	handlings atomic.Int64
 	sends     sendLog
 }
@@ -174,6 +176,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
 	t.owners = owners
+	t.results.topic = t
 	t.limit = newLimit()
 	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}
 	t.unflushed = unflushed{pending: map[*service.Runner][]history.ID{}}
@@ -251,8 +254,13 @@ func (t *Topic) Append(n int) {
 // message's value, or its number as text. For a value that was never sent, Handled returns zero. Before the first fault,
 // such a value counts as a mistake in the case. Afterward, it fails [Topic.RequireHandled].
 //
-// Handled returns immediately, except while [testenv.Service.Redeploy] keeps the service at work.
+// Handled returns immediately, except while [testenv.Service.Redeploy] keeps the service at work. If the handler is not
+// yours to change, or stores its work somewhere, call [Topic.ReadResults] instead.
 func (t *Topic) Handled(value []byte) int {
+	if t.results.isDeclared() {
+		t.results.noteError(poll.Stop(t.results.errBothReport()))
+		return int(t.find(t.form.Value(value)))
+	}
 	t.owners.Judge.NoteWork()
 	t.used.Store(true)
 	number := t.form.Value(value)
@@ -263,13 +271,18 @@ func (t *Topic) Handled(value []byte) int {
 	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
 		return int(id)
 	}
-	id, _ := t.history.Deliver(0, number)
-	if id == 0 {
-		return 0
+	return int(t.recordHandled(0, number))
+}
+
+// recordHandled records that the message with a number was handled, and returns it, or zero if nobody sent it. partition is
+// that of an output topic, and otherwise zero.
+func (t *Topic) recordHandled(partition int, number string) history.ID {
+	id, _ := t.history.Deliver(partition, number)
+	if id != 0 {
+		t.history.Append(history.Event{Kind: history.Handled, Actor: partition, Span: history.One(id)})
+		t.pace.noteHandled(id, time.Now())
 	}
-	t.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
-	t.pace.noteHandled(id, time.Now())
-	return int(id)
+	return id
 }
 
 // Send calls send with the value of a new message, and returns its error. If the error is nil, the message must be
@@ -325,7 +338,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 }
 
 // Read returns the current values of each partition, in order, decoded with Spec.Decode if that is set. To check a
-// service that forwards messages, Read its output topic and pass the values to the input topic's Handled.
+// service that forwards messages, see [FromTopic].
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 	return store.ReadEach(ctx, t.messages.Partitions(), func(ctx context.Context, p int) ([]string, error) {
 		records, err := store.Read(ctx, t.backend.store, p, "")

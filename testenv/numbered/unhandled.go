@@ -69,6 +69,9 @@ func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err e
 	if !t.facts(p.topic).hasConsumed(p.messages, t.position()) {
 		return err
 	}
+	if t.results.isDeclared() {
+		return judge.WithSigns(verdict.Signs{CaseOmission: "the group has consumed the missing messages, and their results are missing"}, err)
+	}
 	if !t.history.Query(hasDeliveries) {
 		owners.Reject("the group %q has consumed the messages of %q, but Handled was never called: call it in the consumer's handler",
 			t.Group, t.Name)
@@ -196,6 +199,7 @@ func (t *Topic) lookAhead(missing map[history.ID]bool) (p overtaking) {
 		return p
 	}
 	t.await(t.scaled(settleFor), func() bool { return topic.Query(look).isCaughtUp })
+	t.awaitResults()
 	return topic.Query(look)
 }
 

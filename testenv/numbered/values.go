@@ -80,7 +80,7 @@ func (t *Topic) withoutTombstones(unknown []check.Violation) []check.Violation {
 func (t *Topic) judgePhantoms(topic *check.Topic) {
 	t.report.T.Helper()
 	c := check.ConsumerNoPhantoms
-	c.Hint = "pass Handled the value of a message of this topic, or " + t.decodingAdvice()
+	c.Hint = t.valueAdvice()
 	if unknown := topic.Evaluate(c).Violations; len(unknown) == 0 || len(t.withoutTombstones(unknown)) > 0 {
 		t.report.Judge(topic, c)
 	}
@@ -90,8 +90,7 @@ func (t *Topic) judgePhantoms(topic *check.Topic) {
 func (t *Topic) rejectUnknownHandled(topic *check.Topic) {
 	t.report.T.Helper()
 	if unknown := t.withoutTombstones(topic.Evaluate(check.ConsumerNoPhantoms).Violations); len(unknown) > 0 {
-		t.owners.Reject("Handled has got %s, which is no message of %q: pass it the message's value, or %s",
-			unknown[0], t.Name, t.decodingAdvice())
+		t.owners.Reject("%s %s, which is no message of %q: %s", t.reporter(), unknown[0], t.Name, t.valueAdvice())
 	}
 }
 

@@ -166,13 +166,21 @@ func dropped(v *View) []Violation {
 func (v *View) unordered() bool { return v.AnyOrder && !v.Reader || v.Truncated }
 
 // deliveredLate returns the records delivered out of order. It compares first deliveries only, since a group may go back
-// to its committed offset.
+// to its committed offset. Results are compared only within the partition that has them.
 func deliveredLate(v *View) []Violation {
-	return v.inversions("before", func(p Placed) (caller, rank int) {
+	return v.inversions("before", func(p Placed) (r rank) {
 		if v.unordered() || len(p.Deliveries) == 0 || p.Discarded {
-			return 0, 0
+			return r
 		}
-		return 0, p.Deliveries[0].At
+		first := p.Deliveries[0]
+		r = rank{lowest: first.At, highest: first.At}
+		if len(v.Collections) > 0 {
+			r.caller = first.Member
+		}
+		if v.Shuffled {
+			r.lowest = v.Earliest(first) + 1
+		}
+		return r
 	})
 }
 

@@ -102,16 +102,16 @@ func duplicated(v *View) []Violation {
 // storedLate returns the records stored out of order. It ignores duplicates and failed calls: an abandoned attempt may
 // arrive at any time.
 func storedLate(v *View) []Violation {
-	found := v.inversions("stored after", func(p Placed) (caller, rank int) {
+	found := v.inversions("stored after", func(p Placed) rank {
 		switch {
 		case p.Caller == history.Reference || !v.is(p.ID, history.Acknowledged):
-			return 0, 0
+			return rank{}
 		case v.sharesOrder(p):
-			return 0, 0
+			return rank{}
 		case v.Repeats:
-			return p.Caller, p.Call
+			return rank{p.Caller, p.Call, p.Call}
 		}
-		return p.Caller, int(p.ID)
+		return rank{p.Caller, int(p.ID), int(p.ID)}
 	})
 	return append(found, overtaken(v)...)
 }

@@ -151,19 +151,22 @@ func (v *View) laneOf(p Placed, caller int) lane {
 	return lane{p.Partition, caller, p.Texts().OrderKey}
 }
 
+// rank is the place of a record in the order of a caller. If that is not known exactly, lowest and highest differ.
+type rank struct{ caller, lowest, highest int }
+
 // inversions returns the records that rank lower than an earlier record of the same lane, and names that record. It
 // skips duplicates, and records of rank zero.
-func (v *View) inversions(relation string, rankOf func(Placed) (caller, rank int)) (found []Violation) {
+func (v *View) inversions(relation string, rankOf func(Placed) rank) (found []Violation) {
 	highest := map[lane]int{}
 	highestID := map[lane]history.ID{}
 	for p := range v.Deliverable() {
-		caller, rank := rankOf(p)
-		switch l := v.laneOf(p, caller); {
-		case rank == 0 || v.Copies(p.ID) > 1:
-		case rank < highest[l]:
+		r := rankOf(p)
+		switch l := v.laneOf(p, r.caller); {
+		case r.highest == 0 || v.Copies(p.ID) > 1:
+		case r.highest < highest[l]:
 			found = append(found, v.violation(p, fmt.Sprintf(" [%s #%d]", relation, highestID[l])))
-		default:
-			highest[l] = rank
+		case r.lowest >= highest[l]:
+			highest[l] = r.lowest
 			highestID[l] = p.ID
 		}
 	}

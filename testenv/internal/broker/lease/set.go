@@ -88,6 +88,16 @@ func NewSet(o Options) *Set {
 // All returns the leases.
 func (s *Set) All() []*Lease { return s.leases }
 
+// DependencyAt returns the name of the dependency whose link has an address, or "".
+func (s *Set) DependencyAt(address string) string {
+	for _, d := range s.dependencies {
+		if d.Link.Address() == address {
+			return d.Name
+		}
+	}
+	return ""
+}
+
 // Runtime returns the name of the runtime, or "" if no cluster was started.
 func (s *Set) Runtime() string { return s.runtime }
 

@@ -101,6 +101,13 @@ const (
 	Handled
 	// Rejected says that the handler of Actor returned an error for Span.
 	Rejected
+	// Collected says that the Delivered events from now on stand for a consumer's results, which the harness has read after they
+	// were stored. Their Actor is the partition that has the result. They were stored after all that was delivered up to AsOf.
+	Collected
+	// Shuffled says that only the AsOf of the [Collected] events orders the results, because their source lists them in any order.
+	Shuffled
+	// Withdrawn says that the results of Span have disappeared, so those records are not handled after all.
+	Withdrawn
 	// Committed is an observation of the group's Offsets, appended after the broker has reported them.
 	Committed
 	// Resumed says that Actor joins an empty group whose committed offsets are Offsets.
@@ -190,6 +197,7 @@ var kindNames = [...]string{
 	Sent: "sent", Acknowledged: "acknowledged", Failed: "failed", Aborted: "aborted", Abandoned: "abandoned", Revoked: "revoked",
 	Delivered: "delivered", Handled: "handled", Rejected: "rejected", Committed: "committed", Resumed: "resumed", Floor: "floor",
 	HandledElsewhere: "handled-elsewhere", CommittedElsewhere: "committed-elsewhere", Poisoned: "poisoned", DeadLettered: "dead-lettered",
+	Collected: "collected", Shuffled: "shuffled", Withdrawn: "withdrawn",
 	Steady: "steady", CommitSent: "commit-sent", CommitConfirmed: "commit-confirmed", Positioned: "positioned", Sought: "sought",
 	AckSent: "ack-sent", AckConfirmed: "ack-confirmed", Redelivered: "redelivered",
 	CommitsAtRisk: "commits-at-risk", Started: "started", Stopped: "stopped", Outlived: "outlived", Unflushed: "unflushed",

@@ -30,6 +30,9 @@ type State struct {
 	Foreign []string
 	// Grown and Truncated say that a [PartitionsAdded] or a [Truncated] event has occurred.
 	Grown, Truncated bool
+	// Collections has the [Collected] events, and Shuffled says that an event of that kind has occurred.
+	Collections []Collection
+	Shuffled    bool
 	// Waived has the IDs of the checks that do not apply.
 	Waived map[string]bool
 
@@ -49,6 +52,9 @@ type Commit struct {
 	At      int
 	Offsets []int64
 }
+
+// Collection is a [Collected] event.
+type Collection struct{ At, AsOf int }
 
 // peak is the first observation of a partition's highest committed offset so far.
 type peak struct {
@@ -110,6 +116,16 @@ func (r *Record) NeedsHandling() bool { return r.Handled == 0 && !r.Poisoned }
 
 // Delivery is one call of a handler.
 type Delivery struct{ At, Member int }
+
+// Earliest returns the time after which the handler is known to have got a delivery. That is its own time, unless it stands for
+// a result that was read later.
+func (s *State) Earliest(d Delivery) int {
+	i := sort.Search(len(s.Collections), func(i int) bool { return s.Collections[i].At > d.At })
+	if i == 0 {
+		return d.At
+	}
+	return s.Collections[i-1].AsOf
+}
 
 // Now returns the Seq of the latest event.
 func (s *State) Now() int { return s.now }
@@ -212,6 +228,16 @@ func (s *State) Apply(e Event) {
 			if r.Handled == 0 {
 				r.Handled = e.Seq
 				r.Excused = e.Kind == Excused
+			}
+		})
+	case Collected:
+		s.Collections = append(s.Collections, Collection{e.Seq, e.AsOf})
+	case Shuffled:
+		s.Shuffled = true
+	case Withdrawn:
+		s.update(e.Span, func(r *Record) {
+			if !r.Excused {
+				r.Handled = 0
 			}
 		})
 	case Rejected:

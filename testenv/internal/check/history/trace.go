@@ -89,6 +89,8 @@ func (e Event) describe() string {
 		return fmt.Sprintf("by %s, in one call with records %d to %d", actor("caller"), e.First, e.Last())
 	case Delivered:
 		return "to " + actor("member")
+	case Withdrawn:
+		return "its result has disappeared"
 	case Outlived:
 		return fmt.Sprintf("instance %d reports it as handled after its function has returned", e.Actor)
 	case Handled, Rejected:

@@ -83,6 +83,19 @@ func (b *BusyLoops) Forget(hasWorked func(function string) bool) {
 func (b *BusyLoops) Postpone(function string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.postpone(function)
+}
+
+// PostponeAll is [BusyLoops.Postpone] for work that any function may have done.
+func (b *BusyLoops) PostponeAll() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for function := range b.scores {
+		b.postpone(function)
+	}
+}
+
+func (b *BusyLoops) postpone(function string) {
 	if b.scores[function] >= suspectScore {
 		b.scores[function] = suspectScore
 		b.credit[function] = suspectScore

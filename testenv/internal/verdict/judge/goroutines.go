@@ -127,6 +127,16 @@ func (j *Judge) NoteWork() {
 	j.goroutines.loops.Forget(func(function string) bool { return function == name })
 }
 
+// NoteResult is [Judge.NoteWork] for a message that was found among the service's results, so any goroutine may have handled it.
+func (j *Judge) NoteResult() {
+	j.goroutines.handled.Add(1)
+	if j.goroutines.hasService.Load() {
+		j.goroutines.loops.PostponeAll()
+		return
+	}
+	j.goroutines.loops.Forget(func(string) bool { return true })
+}
+
 // Handled returns how many messages have been handled so far. Any goroutine may call it.
 func (j *Judge) Handled() int64 { return j.goroutines.handled.Load() }
 

@@ -1,0 +1,330 @@
+package acceptance
+
+import (
+	"context"
+	"database/sql/driver"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
+)
+
+// storing is a case whose consumer stores each message in a table.
+type storing struct {
+	// prepare runs first. It may be nil.
+	prepare func(compactedCase, *table)
+	// store is the handler. Nil inserts the value.
+	store func(c compactedCase, d *table, value string)
+	// arrange puts a list into the order in which the source returns it. Nil reads the table with FromSQL.
+	arrange func([]string)
+}
+
+func (s storing) run(c compactedCase) {
+	d := new(table)
+	if s.prepare != nil {
+		s.prepare(c, d)
+	}
+	from := numbered.FromSQL(d.open(c), "order_id")
+	if s.arrange != nil {
+		from = numbered.FromFunc(func(ctx context.Context) ([]string, error) {
+			all, err := d.list(ctx)
+			s.arrange(all)
+			return all, err
+		})
+	}
+	c.orders.ReadResults(from)
+	c.handleWith(func(r *kgo.Record) {
+		if s.store == nil {
+			d.insert(string(r.Value))
+		} else {
+			s.store(c, d, string(r.Value))
+		}
+	})
+	c.orders.Feed()
+	c.env.Inject(ownFault())
+	c.orders.Append(200)
+	c.orders.RequireHandled(short)
+}
+
+// The message with the number victim follows the fault. The consumer gets it in one batch with its neighbors.
+const victim, afterVictim = "190", "191"
+
+func dropsVictim(_ compactedCase, d *table, value string) {
+	if value != victim {
+		d.insert(value)
+	}
+}
+
+func repeatsVictim(_ compactedCase, d *table, value string) {
+	d.insert(value)
+	if value == victim {
+		d.insert(value)
+	}
+}
+
+// swapsVictim returns a handler that stores the victim some time after the next message.
+func swapsVictim(after time.Duration) func(compactedCase, *table, string) {
+	return func(c compactedCase, d *table, value string) {
+		dropsVictim(c, d, value)
+		if value == afterVictim {
+			poll.Sleep(c.env.Context(), after)
+			d.insert(victim)
+		}
+	}
+}
+
+func shuffle(all []string) {
+	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+}
+
+func sortByNumber(all []string) {
+	slices.SortFunc(all, func(a, b string) int { return strings.Compare(fmt.Sprintf("%9s", a), fmt.Sprintf("%9s", b)) })
+}
+
+func numbersUpTo(n int) (all []string) {
+	for i := range n {
+		all = append(all, strconv.Itoa(i+1))
+	}
+	return all
+}
+
+func TestResultsShowLossAndDuplicates(t *testing.T) {
+	t.Parallel()
+	once := numbered.Spec{ExactlyOnce: true}
+	overwrites := func(_ compactedCase, d *table, value string) {
+		d.insert(value)
+		if value == "200" {
+			d.remove("20")
+		}
+	}
+	// rollsBack is a correct handler whose uncommitted row is visible.
+	rollsBack := func(c compactedCase, d *table, value string) {
+		if value == victim {
+			d.insert(value)
+			poll.Sleep(c.env.Context(), time.Second)
+			d.remove(value)
+			poll.Sleep(c.env.Context(), time.Second)
+		}
+		d.insert(value)
+	}
+	// glitch makes each third list lack one old value, and have another twice, as a scan can while values move.
+	lists := 0
+	glitch := func(all []string) {
+		lists++
+		if lists%3 == 0 && len(all) > 5 {
+			all[2] = all[3]
+		}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"correct":                 {spec: once, steps: storing{}.run},
+		"a loss":                  {fails: "not handled: #190", steps: storing{store: dropsVictim}.run},
+		"an allowed duplicate":    {steps: storing{store: repeatsVictim}.run},
+		"a forbidden duplicate":   {spec: once, fails: "handled twice: #190", steps: storing{store: repeatsVictim}.run},
+		"a result is overwritten": {fails: "had 1 of them earlier, so they were rolled back", steps: storing{store: overwrites}.run},
+		"a rollback and a retry":  {spec: once, steps: storing{store: rollsBack}.run},
+		"a list is no snapshot":   {spec: numbered.Spec{ExactlyOnce: true, AnyOrder: true}, steps: storing{arrange: glitch}.run},
+	})
+}
+
+func TestOrderOfResultsIsJudgedAsFarAsTheListShowsIt(t *testing.T) {
+	t.Parallel()
+	const swapped, unordered = "out of order: #191", "does not list the results in the order in which they were stored"
+	// commitsLate is a correct consumer with a worker for each partition. A row gets its ID first, and is visible later.
+	commitsLate := func(c compactedCase) {
+		d := new(table)
+		c.orders.ReadResults(numbered.FromFunc(func(ctx context.Context) ([]string, error) {
+			all, err := d.list(ctx)
+			return slices.DeleteFunc(all, func(row string) bool { return strings.HasPrefix(row, "open") }), err
+		}))
+		for range 2 {
+			c.handleWith(func(r *kgo.Record) {
+				d.insert("open" + string(r.Value))
+				poll.Sleep(c.env.Context(), time.Duration(r.Partition)*45*time.Millisecond)
+				d.change(func() { d.rows[slices.Index(d.rows, "open"+string(r.Value))] = string(r.Value) })
+			})
+		}
+		c.orders.Feed()
+		c.env.Inject(ownFault())
+		c.orders.RequireHandled(4 * short)
+	}
+	cases := map[string]scriptedCase{
+		"a swap between two reads":    {fails: swapped, steps: storing{store: swapsVictim(0)}.run},
+		"a swap that is allowed":      {spec: numbered.Spec{AnyOrder: true}, steps: storing{store: swapsVictim(0), arrange: shuffle}.run},
+		"a swap, sorted by number":    {fails: swapped, steps: storing{store: swapsVictim(moment), arrange: sortByNumber}.run},
+		"sorted by number":            {steps: storing{arrange: sortByNumber}.run},
+		"visible out of the ID order": {spec: numbered.Spec{Partitions: 2}, steps: commitsLate},
+	}
+	for name, arrange := range map[string]func([]string){"a map": shuffle, "as text": slices.Sort[[]string], "newest first": slices.Reverse[[]string]} {
+		cases[name] = scriptedCase{omits: unordered, steps: storing{arrange: arrange}.run}
+		cases["a swap, "+name] = scriptedCase{fails: swapped, steps: storing{store: swapsVictim(moment), arrange: arrange}.run}
+	}
+	runScripted(t, cases)
+}
+
+func TestValuesFromBeforeTheCaseAreNoResults(t *testing.T) {
+	t.Parallel()
+	earlierRun := func(_ compactedCase, d *table) { d.rows = append(numbersUpTo(2500), "a seed") }
+	truncates := func(_ compactedCase, d *table, value string) {
+		if value == "1" {
+			d.change(func() { d.rows = nil })
+		}
+		d.insert(value)
+	}
+	upserts := func(_ compactedCase, d *table, value string) { d.upsert(value) }
+	afterAppend := func(c compactedCase, d *table) {
+		d.rows = numbersUpTo(200)
+		c.orders.Append(200)
+	}
+	lateDatabase := func(c compactedCase, d *table) {
+		earlierRun(c, d)
+		d.err = errors.New("the database is starting")
+		time.AfterFunc(time.Second, func() { d.fail(nil) })
+	}
+	once := numbered.Spec{ExactlyOnce: true}
+	runScripted(t, map[string]scriptedCase{
+		"correct":                  {spec: once, steps: storing{prepare: earlierRun}.run},
+		"a loss":                   {fails: "not handled: #190", steps: storing{prepare: earlierRun, store: dropsVictim}.run},
+		"a loss in the backlog":    {fails: "not handled: #190", steps: storing{prepare: afterAppend, store: dropsVictim}.run},
+		"the service truncates":    {spec: once, steps: storing{prepare: earlierRun, store: truncates}.run},
+		"an upsert":                {rejects: "delete the 2501 that precede the case", steps: storing{prepare: earlierRun, store: upserts}.run},
+		"they are first seen late": {rejects: "the values of an earlier run", steps: storing{prepare: lateDatabase}.run},
+		"an upsert hides one": {rejects: "had #190 before the case", steps: storing{store: upserts, prepare: func(_ compactedCase, d *table) {
+			d.rows = []string{victim}
+		}}.run},
+	})
+}
+
+func TestColumnMayHaveAnyType(t *testing.T) {
+	t.Parallel()
+	envelope := numbered.Spec{
+		Encode: func(number string) []byte { return []byte("order-" + number) },
+		Decode: func(value []byte) (string, error) { return strings.TrimPrefix(string(value), "order-"), nil },
+	}
+	numberOf := func(row string) int64 {
+		n, _ := strconv.ParseInt(strings.TrimPrefix(row, "order-"), 10, 64)
+		return n
+	}
+	cases := map[string]scriptedCase{}
+	for name, cell := range map[string]func(string) driver.Value{
+		"the value as bytes": func(row string) driver.Value { return []byte(row) },
+		"the padded value":   func(row string) driver.Value { return row + "   " },
+		"an integer":         func(row string) driver.Value { return numberOf(row) },
+		"a float":            func(row string) driver.Value { return float64(numberOf(row)) },
+		"a decimal":          func(row string) driver.Value { return fmt.Appendf(nil, "%d.00", numberOf(row)) },
+	} {
+		cases[name] = scriptedCase{spec: envelope, steps: storing{prepare: func(_ compactedCase, d *table) { d.cell = cell }}.run}
+	}
+	runScripted(t, cases)
+}
+
+func TestUnreadableResultsBlameNobody(t *testing.T) {
+	t.Parallel()
+	failsFor := func(d time.Duration, err error) func(compactedCase, *table) {
+		return func(_ compactedCase, db *table) {
+			db.fail(err)
+			time.AfterFunc(d, func() { db.fail(nil) })
+		}
+	}
+	failsAtVictim := func(d time.Duration) func(compactedCase, *table, string) {
+		return func(c compactedCase, db *table, value string) {
+			if value == victim {
+				failsFor(d, errors.New("connect to postgres://shop:s3cret@db/shop: refused"))(c, db)
+			}
+			db.insert(value)
+		}
+	}
+	noTable := errors.New(`relation "charges" does not exist`)
+	reads := func(list func(context.Context) ([]string, error)) func(compactedCase) {
+		return func(c compactedCase) {
+			c.orders.ReadResults(numbered.FromFunc(list))
+			c.handleWith(func(*kgo.Record) {})
+			c.orders.Append(1)
+			c.orders.RequireHandled(short)
+		}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"the table is created late":    {steps: storing{prepare: failsFor(3*time.Second, noTable)}.run},
+		"the table is never created":   {rejects: noTable.Error(), steps: storing{prepare: failsFor(budget, noTable)}.run},
+		"reads fail beyond the budget": {steps: storing{store: failsAtVictim(2 * short)}.run},
+		"reads keep failing":           {rejects: "connect to [hidden] refused", steps: storing{store: failsAtVictim(budget)}.run},
+		"several columns": {rejects: `it has 2 columns ["id" "order_id"]`, steps: func(c compactedCase) {
+			c.orders.ReadResults(numbered.FromSQL(new(table).open(c), "*"))
+		}},
+		"the function panics": {rejects: "no such bucket", steps: reads(func(context.Context) ([]string, error) { panic("no such bucket") })},
+		"the function hangs": {rejects: "context deadline exceeded", steps: reads(func(ctx context.Context) ([]string, error) {
+			<-ctx.Done()
+			return nil, ctx.Err()
+		})},
+	})
+}
+
+func TestMistakesWithResultsEndTheCase(t *testing.T) {
+	t.Parallel()
+	declare := func(c compactedCase) { c.orders.ReadResults(numbered.FromFunc(new(table).list)) }
+	wraps := func(_ compactedCase, d *table, value string) { d.insert("<" + value + ">") }
+	invents := func(_ compactedCase, d *table, value string) {
+		d.insert(value)
+		if value == victim {
+			d.insert("99999")
+		}
+	}
+	reportsToo := func(c compactedCase, d *table, value string) {
+		d.insert(value)
+		c.orders.Handled([]byte(value))
+	}
+	marksVictim := numbered.Spec{Poison: func(number string) bool { return number == victim }}
+	runScripted(t, map[string]scriptedCase{
+		"another format":    {rejects: `the query of FromSQL has "<1>", which is no message`, steps: storing{store: wraps}.run},
+		"a phantom":         {fails: `"99999"`, advises: "read only the values or the numbers", steps: storing{store: invents}.run},
+		"a poison message":  {spec: marksVictim, rejects: "the query of FromSQL has message #190", steps: storing{}.run},
+		"Handled afterward": {rejects: "both Handled and ReadResults", steps: storing{store: reportsToo}.run},
+		"nothing is stored": {rejects: "has no result for partition 0", steps: storing{store: func(compactedCase, *table, string) {}}.run},
+		"no source":         {rejects: "empty Results", steps: func(c compactedCase) { c.orders.ReadResults(numbered.Results{}) }},
+		"no database":       {rejects: "nil *sql.DB", steps: func(c compactedCase) { c.orders.ReadResults(numbered.FromSQL(nil, "")) }},
+		"twice": {rejects: "called twice", steps: func(c compactedCase) {
+			declare(c)
+			declare(c)
+		}},
+		"Handled before": {rejects: "both Handled and ReadResults", steps: func(c compactedCase) {
+			c.orders.Handled([]byte("1"))
+			declare(c)
+		}},
+	})
+}
+
+func TestSlowReadsDecideNothing(t *testing.T) {
+	t.Parallel()
+	// Each read takes two seconds, so the commits are seen long before their results. The consumer stores each message twice
+	// until the fault, and a late read must not turn those copies into a rewind.
+	runScripted(t, map[string]scriptedCase{"correct": {steps: func(c compactedCase) {
+		d := new(table)
+		began := time.Now()
+		c.orders.ReadResults(numbered.FromFunc(func(ctx context.Context) ([]string, error) {
+			defer poll.Sleep(ctx, 2*time.Second)
+			return d.list(ctx)
+		}))
+		c.handleWith(func(r *kgo.Record) {
+			d.insert(string(r.Value))
+			if c.history().Query(func(s *history.State) bool { return len(s.Floors) == 0 && s.FaultAt == 0 }) {
+				d.insert(string(r.Value))
+			}
+		}, kgo.AutoCommitInterval(100*time.Millisecond))
+		c.orders.Feed()
+		c.env.Inject(ownFault())
+		c.orders.RequireHandled(time.Second)
+		d.change(func() {
+			assert.Less(c.t, d.queries, int(time.Since(began)/(2*time.Second)), "the reads have no pauses")
+		})
+	}}})
+}

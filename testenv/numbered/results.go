@@ -1,0 +1,264 @@
+package numbered
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+)
+
+const (
+	// minReadPause and maxReadPause bound the time between two reads of the results. Between them, the pause is readPauseFactor
+	// times as long as the latest read, so that a large table leaves most of a CPU to the service.
+	minReadPause, maxReadPause = 100 * time.Millisecond, 2 * time.Second
+	readPauseFactor            = 4
+	// resultsReadLimit is how long one read of the results may take.
+	resultsReadLimit = 10 * time.Second
+)
+
+// Results is the place in which a consumer stores its work. [FromSQL], [FromFunc] and [FromTopic] return one, for
+// [Topic.ReadResults].
+type Results struct {
+	// open returns the source for a topic. It runs on the test's goroutine, and its error describes a mistake in the case.
+	open func(*Topic) (source, error)
+}
+
+// source reads the results of one topic. It has either list or follow, and one goroutine calls that. An error with the mark
+// of [poll.Stop] is final. After any other error, the call is repeated.
+type source struct {
+	// name is for messages, such as "the query".
+	name string
+	// list returns all values that are stored now.
+	list func(context.Context) ([]string, error)
+	// follow calls found for each value that was stored before the call, and that no earlier call has passed on. Order is
+	// required only among the values of one partition.
+	follow func(ctx context.Context, found func(partition int, value string)) error
+	// valve holds the service's writes before they are stored. It is nil if the source cannot do that.
+	valve service.Valve
+	// advice says how to get a message's number out of a value. If it is empty, the topic's Spec.Decode has to do that.
+	advice string
+}
+
+// ReadResults tells the topic where its consumer stores its work. A message then counts as handled once it is found there, so
+// the handler need not call [Topic.Handled], and must not. Call ReadResults once, before the first fault.
+//
+// A stored value is a message's value, or its number. The topic reads the results about ten times a second, less often if
+// they are large, and always before a check fails. It ignores the values that precede the case. A value that is stored twice
+// was handled twice, and a message whose result disappears again is not handled.
+//
+// A read may fail for a time, for example until the service has created its table. If a check needs the results, and no read
+// succeeds within 30 seconds, the case ends with the verdict environment.
+func (t *Topic) ReadResults(from Results) {
+	t.report.T.Helper()
+	r := &t.results
+	switch {
+	case from.open == nil:
+		t.owners.Reject("ReadResults got an empty Results: pass it the result of a function such as FromSQL")
+	case r.isDeclared():
+		t.owners.Reject("ReadResults was called twice for %q: name one place, or let the function of FromFunc read both", t.Name)
+	case t.handlings.Load() > 0:
+		t.owners.Reject("%v", r.errBothReport())
+	case t.hasFault:
+		t.owners.Reject("ReadResults was called after a fault: call it directly after NewTopic")
+	}
+	var err error
+	if r.source, err = from.open(t); err != nil {
+		t.owners.Reject("ReadResults of %q: %v", t.Name, err)
+	}
+	t.env.Note("the results of %q are read from %s", t.Name, r.source.name)
+	if r.source.valve != nil {
+		t.owners.Services.AddOutput(r.source.name, r.source.valve)
+	}
+	t.used.Store(true)
+	t.owners.Judge.AddObstacle(r.describeObstacle)
+	r.start()
+	t.reviewResults()
+}
+
+// results records in the history what the source of [Topic.ReadResults] has.
+type results struct {
+	topic *Topic
+	// source and requests do not change once declared is set.
+	source   source
+	declared atomic.Bool
+	// requests asks the reading goroutine for a read, and has the channel for its error.
+	requests chan chan error
+	list     resultList
+	dialed   dialedAddresses
+	// readAt is the latest event at the beginning of the latest successful read, and isCollecting says that the current read has
+	// found a result. Both belong to the reading goroutine.
+	readAt       int
+	isCollecting bool
+	// hasPartitions says that a result was found in another partition than the first.
+	hasPartitions atomic.Bool
+
+	mu sync.Mutex
+	// latest is the error of the latest read. final is the first error that no later read can correct.
+	latest, final error
+}
+
+// isDeclared reports whether the case has called [Topic.ReadResults]. Any goroutine may call it.
+func (r *results) isDeclared() bool { return r.declared.Load() }
+
+func (r *results) start() {
+	t := r.topic
+	r.requests = make(chan chan error)
+	r.declared.Store(true)
+	meter := t.owners.Leases.Meter()
+	first := make(chan struct{})
+	t.env.Go(func(ctx context.Context) {
+		_ = r.read(ctx, func() bool { return meter.Bytes() == 0 }) // The error is kept for the checks.
+		close(first)
+		r.run(ctx)
+	})
+	select {
+	case <-first:
+	case <-t.env.Context().Done():
+	}
+}
+
+// run reads the results until ctx ends. Only this goroutine reads them, which keeps the reads in order.
+func (r *results) run(ctx context.Context) {
+	for pause := minReadPause; ; {
+		done := make(chan error, 1)
+		select {
+		case <-ctx.Done():
+			return
+		case done = <-r.requests:
+		case <-time.After(pause):
+		}
+		began := time.Now()
+		done <- r.read(ctx, func() bool { return false })
+		pause = min(max(minReadPause, readPauseFactor*poll.Since(began)), maxReadPause)
+	}
+}
+
+// read records what the source has now. isUnread reports whether the consumer is known to have received no message yet.
+func (r *results) read(ctx context.Context, isUnread func() bool) error {
+	if _, final := r.errors(); final != nil {
+		return poll.Stop(final)
+	}
+	var err error
+	if r.source.list != nil {
+		err = r.readList(ctx, isUnread)
+	} else {
+		err = r.readStream(ctx)
+	}
+	if err != nil {
+		err = fmt.Errorf("read the results of %q from %s: %w", r.topic.Name, r.source.name, err)
+	}
+	r.noteError(err)
+	return err
+}
+
+func (r *results) readStream(ctx context.Context) error {
+	ctx, cancel := poll.WithTimeout(ctx, r.topic.scaled(resultsReadLimit))
+	defer cancel()
+	began := r.topic.history.Now()
+	err := r.source.follow(ctx, func(partition int, value string) {
+		if partition > 0 {
+			r.hasPartitions.Store(true)
+		}
+		r.record(partition, r.topic.numberIn(value))
+	})
+	if err == nil {
+		r.endRead(began)
+	}
+	return err
+}
+
+// endRead ends a successful read. began is the latest event before it.
+func (r *results) endRead(began int) {
+	r.readAt = began
+	r.isCollecting = false
+}
+
+// record records one copy of a result.
+func (r *results) record(partition int, number string) {
+	t := r.topic
+	if !r.isCollecting {
+		r.isCollecting = true
+		// The previous read lacked this result, so it was stored after all that was recorded before that read.
+		t.history.Append(history.Event{Kind: history.Collected, AsOf: r.readAt})
+	}
+	t.owners.Judge.NoteResult()
+	if t.limit.findExcess(number) == 0 {
+		t.handlings.Add(1)
+		t.recordHandled(partition, number)
+	}
+}
+
+func (r *results) noteError(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.latest = err
+	if r.final == nil && poll.IsStopped(err) {
+		r.final = err
+	}
+}
+
+func (r *results) errors() (latest, final error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.latest, r.final
+}
+
+// errBothReport returns the error of a case that calls both Handled and ReadResults.
+func (r *results) errBothReport() error {
+	return fmt.Errorf("the case calls both Handled and ReadResults for %q, so each message would count twice: "+
+		"remove one of them", r.topic.Name)
+}
+
+// readNow waits for one read that begins after the call.
+func (r *results) readNow(ctx context.Context) error {
+	done := make(chan error, 1)
+	select {
+	case r.requests <- done:
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-r.topic.env.Context().Done():
+		return poll.Stop(context.Cause(r.topic.env.Context()))
+	}
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// catchUp returns once the history has all results that were stored before the call. It repeats a failed read until ctx ends,
+// and for at most [check.UsualLimit]. It does nothing unless results are declared. Any goroutine may call it.
+func (r *results) catchUp(ctx context.Context) error {
+	if !r.isDeclared() {
+		return nil
+	}
+	ctx, cancel := poll.WithTimeout(ctx, r.topic.scaled(check.UsualLimit))
+	defer cancel()
+	for {
+		err := r.readNow(ctx)
+		if err == nil || poll.IsStopped(err) {
+			return err
+		}
+		if !poll.Sleep(ctx, minReadPause) {
+			return r.explainTimeout()
+		}
+	}
+}
+
+// explainTimeout returns why no read has succeeded in time.
+func (r *results) explainTimeout() error {
+	if latest, _ := r.errors(); latest != nil {
+		return latest
+	}
+	return fmt.Errorf("read the results of %q from %s: %w", r.topic.Name, r.source.name, errNoResponse)
+}
+
+var errNoResponse = errors.New("the read has not returned in time")

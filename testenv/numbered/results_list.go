@@ -1,0 +1,307 @@
+package numbered
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+)
+
+// FromFunc returns the results that a function lists. Each call of list returns all values that are stored by then, with
+// each copy of a duplicate. It is never called concurrently, unless a call ignores the end of ctx.
+//
+// If list returns the values in the order in which they were stored, the check of order finds every reordering. In any other
+// order, such as that of a map, the check finds only a message that is still missing one read after a later one has appeared.
+func FromFunc(list func(ctx context.Context) ([]string, error)) Results {
+	return Results{func(*Topic) (source, error) {
+		if list == nil {
+			return source{}, errors.New("FromFunc got a nil function")
+		}
+		return source{name: "the function of FromFunc", list: list}, nil
+	}}
+}
+
+// resultList compares each list of all results with the earlier ones. It is safe for concurrent use.
+//
+// A list need not be a snapshot: it may lack a value that moves during the read, or have it twice. A further copy of a value,
+// and its disappearance, therefore count only once two lists in a row show them.
+type resultList struct {
+	mu sync.Mutex
+	// byNumber has all values that were ever listed. byValue saves decoding them again.
+	byNumber, byValue map[string]*result
+	// all has the values of byNumber, in the order in which they were first listed.
+	all []*result
+	// oldRows is the sum of [result.old].
+	oldRows int
+	// highest is the highest message that was found.
+	highest history.ID
+	// addsCopies says that a message was stored although the list had its value before the case.
+	addsCopies bool
+}
+
+// result is what the lists have shown of one message, or of a value that is no message.
+type result struct {
+	number string
+	// listed and listedBefore count its copies in the latest list and in the one before, and old those that precede the case.
+	listed, listedBefore, old int
+	// recorded is the number of copies that the history has, and isGone says that they have all disappeared since.
+	recorded int
+	isGone   bool
+	// position is the index in the latest list of the first copy that does not precede the case.
+	position int
+	// passed counts the copies while [resultList.findNew] goes through the list.
+	passed int
+}
+
+// readList reads the list. It reads it once more if that may confirm a change, or prove that a message was overtaken.
+func (r *results) readList(ctx context.Context, isUnread func() bool) error {
+	for range 2 {
+		began := r.topic.history.Now()
+		values, err := r.fetchList(ctx)
+		if err != nil {
+			return err
+		}
+		isOpen, err := r.list.update(r, values, isUnread)
+		r.endRead(began)
+		if err != nil || !isOpen {
+			return err
+		}
+	}
+	return nil
+}
+
+// fetchList calls the user's function, which may panic, end its goroutine or ignore its context.
+func (r *results) fetchList(ctx context.Context) ([]string, error) {
+	type outcome struct {
+		values []string
+		err    error
+	}
+	returned := make(chan outcome, 1)
+	wait := poll.Options{Budget: r.topic.scaled(resultsReadLimit)}
+	_, err := poll.Until(r.dialed.watch(ctx), wait, func(ctx context.Context) error {
+		values, err := r.source.list(ctx)
+		returned <- outcome{values, err}
+		return nil
+	})
+	select {
+	case o := <-returned:
+		return o.values, withoutSecrets(o.err)
+	default:
+	}
+	if poll.IsPanic(err) || errors.Is(err, poll.ErrGoexit) {
+		return nil, poll.Stop(withoutSecrets(err))
+	}
+	return nil, errNoResponse
+}
+
+// update records the changes that a list shows. It reports whether the list leaves a question open that the next one can decide.
+func (l *resultList) update(r *results, values []string, isUnread func() bool) (isOpen bool, _ error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	t := r.topic
+	isFirst := l.byNumber == nil
+	listed := l.count(t, values)
+	if isFirst {
+		if err := l.setOld(t, isUnread()); err != nil {
+			return false, poll.Stop(err)
+		}
+	}
+	l.forgetDeleted(t)
+	found := l.findNew(listed)
+	for _, copied := range found {
+		r.record(0, copied.number)
+	}
+	isUnconfirmed := l.noteDisappearances(t)
+	leavesGap := l.leavesGap(t, found)
+	return isUnconfirmed || leavesGap && !t.spec.AnyOrder, nil
+}
+
+// count counts the copies in a list, and returns the result for each of its values.
+func (l *resultList) count(t *Topic, values []string) []*result {
+	if l.byNumber == nil {
+		l.byNumber = map[string]*result{}
+	}
+	const slack = 1000
+	if l.byValue == nil || len(l.byValue) > 2*len(values)+slack { // The values may have a part that keeps changing.
+		l.byValue = map[string]*result{}
+	}
+	for _, known := range l.all {
+		known.listedBefore = known.listed
+		known.listed = 0
+		known.passed = 0
+	}
+	listed := make([]*result, len(values))
+	for i, value := range values {
+		known := l.byValue[value]
+		if known == nil {
+			known = l.resultOf(t.numberIn(value))
+			l.byValue[value] = known
+		}
+		known.listed++
+		listed[i] = known
+	}
+	return listed
+}
+
+func (l *resultList) resultOf(number string) *result {
+	if l.byNumber[number] == nil {
+		l.byNumber[number] = &result{number: number}
+		l.all = append(l.all, l.byNumber[number])
+	}
+	return l.byNumber[number]
+}
+
+// setOld decides which values of the first list precede the case: those that are no message so far, or all of them if the
+// consumer has received nothing. It returns an error if the list has the rows of an earlier run, and perhaps of this one too.
+func (l *resultList) setOld(t *Topic, isUnread bool) error {
+	latest := history.ID(t.history.Len())
+	hasMessages := false
+	for _, known := range l.all {
+		if id := t.find(known.number); id != 0 && id <= latest && !isUnread {
+			hasMessages = true
+			continue
+		}
+		known.old = known.listed
+		l.oldRows += known.old
+	}
+	if next := (latest + 1).String(); hasMessages && l.byNumber[next] != nil {
+		return fmt.Errorf("the first read has #%s, which was not sent yet, so the values of an earlier run cannot be told from new ones: "+
+			"delete them, or call ReadResults before the consumer starts", next)
+	}
+	return nil
+}
+
+// forgetDeleted stops subtracting the old copies that are gone. If most of them go at the same time, the service has emptied
+// its table, and a message that remains is a new result.
+func (l *resultList) forgetDeleted(t *Topic) {
+	if l.oldRows == 0 {
+		return
+	}
+	remaining := 0
+	for _, known := range l.all {
+		known.old = min(known.old, known.listed)
+		remaining += known.old
+	}
+	if 2*remaining < l.oldRows {
+		for _, known := range l.all {
+			if known.old > 0 && t.find(known.number) != 0 {
+				remaining -= known.old
+				known.old = 0
+			}
+		}
+	}
+	l.oldRows = remaining
+}
+
+// findNew returns a result for each copy that the history lacks, in the order of the list, and counts those as recorded.
+func (l *resultList) findNew(listed []*result) (found []*result) {
+	for i, known := range listed {
+		known.passed++
+		nth := known.passed - known.old
+		if nth == 1 {
+			known.position = i
+		}
+		isConfirmed := nth == 1 || known.passed <= known.listedBefore
+		if nth > known.recorded && isConfirmed {
+			known.recorded = nth
+			l.addsCopies = l.addsCopies || known.old > 0
+			found = append(found, known)
+		}
+	}
+	return found
+}
+
+// noteDisappearances records the messages whose results are gone or back. It reports whether the next list has to confirm a change.
+func (l *resultList) noteDisappearances(t *Topic) (isUnconfirmed bool) {
+	for _, known := range l.all {
+		copies := known.listed - known.old
+		isUnconfirmed = isUnconfirmed || copies > known.recorded
+		isGone := copies == 0 && known.recorded > 0
+		if isGone == known.isGone {
+			continue
+		}
+		if isGone && known.listedBefore > known.old {
+			isUnconfirmed = true
+			continue
+		}
+		known.isGone = isGone
+		switch id := t.find(known.number); {
+		case id == 0:
+		case isGone:
+			t.history.Append(history.Event{Kind: history.Withdrawn, Span: history.One(id)})
+		default: // The copy that is gone and this one are no duplicates.
+			t.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
+		}
+	}
+	return isUnconfirmed
+}
+
+// leavesGap reports whether the new results skip a message.
+func (l *resultList) leavesGap(t *Topic, found []*result) bool {
+	former := l.highest
+	for _, known := range found {
+		l.highest = max(l.highest, t.find(known.number))
+	}
+	for id := former + 1; id < l.highest; id++ {
+		if known := l.byNumber[id.String()]; known == nil || known.recorded == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// showsOrder reports whether the list can be taken to have the order in which the results were stored. For that, the messages
+// of each partition and key must be listed in the order in which the reads have found them. The order of a map, of a random ID or
+// of numbers as text differs from that, because it puts new results before earlier ones.
+func (l *resultList) showsOrder(topic *check.Topic) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	type lane struct {
+		partition int
+		key       string
+	}
+	found := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 0 })
+	slices.SortFunc(found, func(a, b check.Placed) int { return a.Deliveries[0].At - b.Deliveries[0].At })
+	positions := map[lane]int{}
+	for _, p := range found {
+		known := l.byNumber[p.ID.String()]
+		if known == nil || known.listed == known.old {
+			continue
+		}
+		of := lane{p.Partition, p.Texts().OrderKey}
+		if known.position < positions[of] {
+			return false
+		}
+		positions[of] = known.position
+	}
+	return true
+}
+
+// countOld returns how many values precede the case.
+func (l *resultList) countOld() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.oldRows
+}
+
+// classify returns how many of the unhandled messages had a result that is gone. hidden is the first one whose result would not
+// show, because the list had its value before the case and may keep only one copy of each.
+func (l *resultList) classify(unhandled []check.Violation) (gone int, hidden history.ID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, m := range slices.Backward(unhandled) {
+		switch known := l.byNumber[m.ID.String()]; {
+		case known == nil:
+		case known.isGone:
+			gone++
+		case known.old > 0 && !l.addsCopies:
+			hidden = m.ID
+		}
+	}
+	return gone, hidden
+}
