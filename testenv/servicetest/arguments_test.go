@@ -1,6 +1,7 @@
 package servicetest
 
 import (
+	"cmp"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -118,5 +119,31 @@ func TestInvalidURLOrCommandIsNotQuoted(t *testing.T) {
 		_, err := s.parse()
 		require.Error(t, err)
 		assert.NotContains(t, err.Error(), "dummy")
+	}
+}
+
+func TestValueOfAHeaderOrOfTheMessageIsHiddenLikeAnArgument(t *testing.T) {
+	for text, shown := range map[string]string{
+		"X-Signature=dummy-sig": "X-Signature=${HEADER1}",
+		"reply-to={out}":        "",
+		"attempt=3":             "",
+		"source=orders":         "",
+	} {
+		s := privateService{Service{In: "orders", Headers: []string{text}}}
+		assert.Equal(t, cmp.Or(shown, text), s.Redact(text))
+		assert.Equal(t, shown == "", len(s.Secrets()) == 0, text)
+	}
+	for text, shown := range map[string]string{
+		`{"id":"{id}"}`: "",
+		`{"id":{id},"customer": {"amounts":[12.5,3]},"paid":true,"note":null}`: "",
+		`<order><number>{id}</number></order>`:                                 "",
+		`{"id":"{id}","sig":"a \"dummy\" sig"}`:                                `{"id":"{id}","sig":"${MESSAGE}"}`,
+		`{"id":"{id}","pin":1234,"more":["dummy"]}`:                            `{"id":"{id}","pin":${MESSAGE},"more":["${MESSAGE}"]}`,
+		`id={id}&sig=dummy-sig`:                                                `id={id}&sig=${MESSAGE}`,
+		`{id} dummy-sig`:                                                       `{id} ${MESSAGE}`,
+	} {
+		s := privateService{Service{Message: text}}
+		assert.Equal(t, cmp.Or(shown, text), s.Redact(text))
+		assert.Equal(t, shown == "", len(s.Secrets()) == 0, text)
 	}
 }

@@ -26,5 +26,5 @@ func (s privateService) CaseName() string { return s.caseName() }
 func (s privateService) Redact(text string) string { return secretsOf(s.Service).Hide(text) }
 
 func (s privateService) Secrets() []hooks.Secret {
-	return slices.Concat(s.inputs().SecretArguments(), s.secretHeaders(), s.urlsAndScripts())
+	return slices.Concat(s.inputs().SecretArguments(), s.secretHeaders(), s.secretMessage(), s.urlsAndScripts())
 }

@@ -43,12 +43,13 @@ func TestServiceReplayHasNoSecretOfAnArgumentOrAFlag(t *testing.T) {
 	t.Setenv("BROKERFAULT_LIST", "1")
 	for name, value := range map[string]string{
 		"DATABASE_URL": "dummy-url", "ARG2": "dummy-key", "ARG4": "dummy's", "HEADER1": "Bearer dummy-token",
-		"VERIFY": "a --password dummy-pw",
+		"VERIFY": "a --password dummy-pw", "HEADER2": "dummy-sig", "MESSAGE": `{"id":"{id}","sig":"dummy-field"}`,
 	} {
 		t.Setenv(name, value)
 	}
 	args := []string{
-		"-env", "DATABASE_URL", "-header", "Authorization=Bearer dummy-token", "-in", "a", "-verify", "a --password dummy-pw",
+		"-env", "DATABASE_URL", "-header", "Authorization=Bearer dummy-token", "-header", "X-Signature=dummy-sig",
+		"-in", "a", "-message", `{"id":"{id}","sig":"dummy-field"}`, "-verify", "a --password dummy-pw",
 		"--", "/bin/sh", "{brokers}", "--api-key=dummy-key", "--db", "dummy's", "dummy-url",
 	}
 	stdout, stderr := says(t, results.ExitNothingRan, append([]string{"service", "-json", "-broker", "kafka"}, args...)...)

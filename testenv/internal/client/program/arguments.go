@@ -115,9 +115,6 @@ func IsUsualText(text string) bool {
 // IsInterpreter reports whether a file name is that of a program which runs scripts.
 func IsInterpreter(name string) bool { return interpreter.MatchString(name) }
 
-// NamesCredential reports whether the value of a flag or a header with this name is secret, whatever it looks like.
-func NamesCredential(name string) bool { return namesCredential.MatchString(name) }
-
 // namesFiles reports whether a value is the path of an existing file or directory, or a class path of such.
 func (in Inputs) namesFiles(value string) bool {
 	for _, path := range filepath.SplitList(value) {
