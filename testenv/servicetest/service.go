@@ -57,6 +57,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/textfile"
 )
 
@@ -120,7 +121,7 @@ type Service struct {
 	// text. {key} is one of three keys. The topic and group placeholders work too. The default is {"id":"{id}"}.
 	Message string
 	// Headers are sent with each message, as NAME=VALUE with the placeholders of Message, and at most 16 KiB in total.
-	// Pulsar and RocketMQ get them as properties.
+	// Pulsar and RocketMQ get them as properties. Their values, and those in Message, are hidden like the arguments.
 	Headers []string
 	// Schema is the optional path of an Avro or Protobuf schema, of at most 1 MiB. "order.proto#Refund" selects a
 	// message other than the first. With a schema, Message is JSON that is encoded in binary, in Confluent's wire
@@ -135,7 +136,7 @@ type Service struct {
 	//   - RocketMQ: "keys".
 	Auth string
 
-	// ExactlyOnce requires that no message appears in the output twice.
+	// ExactlyOnce requires that no message appears in the output twice. Like Ordered, it is invalid if only Verify decides.
 	ExactlyOnce bool
 	// Ordered requires that the messages of each key appear in input order, ignoring duplicates. An output topic then
 	// has one partition.
@@ -270,7 +271,7 @@ func (s Service) parse() (*spec, error) {
 	p := &spec{Service: s, uses: map[string]bool{}, secrets: secretsOf(s)}
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
-		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkImage, p.parseTopics, p.parseSecurity,
+		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkPromises, p.checkImage, p.parseTopics, p.parseSecurity,
 		p.checkHeaders, p.checkVariables, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
 	} {
 		if err := step(); err != nil {
@@ -360,6 +361,21 @@ func (s *spec) parseOutput() (err error) {
 		s.out, err = s.parseTopic("output", s.Out, "stdout, file:PATH, http or command:SCRIPT")
 	}
 	return err
+}
+
+// checkPromises rejects a promise about the IDs in the output if only the verify command decides.
+func (s *spec) checkPromises() error {
+	promises := seq.Join(" and ", seq.When(s.ExactlyOnce, "-exactly-once"), seq.When(s.Ordered, "-ordered"))
+	const advice = "or else leave out %[1]s and check that in the verify command"
+	switch {
+	case promises == "":
+	case s.out.shape == nowhere:
+		return fmt.Errorf("%[1]s cannot be checked without the IDs in an output: add -out, "+advice, promises)
+	case s.Filters && s.Verify != "":
+		return fmt.Errorf("%[1]s cannot be checked, because only the verify command decides with -filters and -verify: "+
+			"leave out one of those two, "+advice, promises)
+	}
+	return nil
 }
 
 func (s *spec) parseTopic(role, text, others string) (endpoint, error) {

@@ -95,3 +95,29 @@ func TestOnlyPlaceholdersAreReplaced(t *testing.T) {
 	v := values{"id": "7", "dir": "{id}"}
 	assert.Equal(t, `{"a":7,"b":{"c":7}} ${id} {{id}} {id} {id} {Id} $(id)`, v.expand(`{"a":{id},"b":{"c":{id}}} ${id} {{id}} \{id} {dir} {Id} $(id)`)) //nolint:testifylint // The text is not JSON.
 }
+
+func TestPromiseThatCannotBeCheckedIsRejected(t *testing.T) {
+	withoutOutput := func(s *Service) { s.Out, s.Command[3], s.Verify = "", "-", "true" }
+	for name, tt := range map[string]struct {
+		change    func(*Service)
+		isChecked bool
+	}{
+		"filters":            {func(s *Service) { s.Filters = true }, true},
+		"verify":             {func(s *Service) { s.Verify = "true" }, true},
+		"filters and verify": {func(s *Service) { s.Filters, s.Verify = true, "true" }, false},
+		"no output":          {withoutOutput, false},
+	} {
+		for _, flag := range []string{"", "-exactly-once", "-ordered"} {
+			s := valid()
+			tt.change(&s)
+			s.ExactlyOnce = flag == "-exactly-once"
+			s.Ordered = flag == "-ordered"
+			_, err := s.parse()
+			if tt.isChecked || flag == "" {
+				assert.NoError(t, err, name)
+			} else {
+				assert.ErrorContains(t, err, flag+" cannot be checked", name)
+			}
+		}
+	}
+}
