@@ -129,20 +129,12 @@ type Client struct {
 	none, program bool
 }
 
-// Program returns the [Client] for a test of an external program, which is identified only by its name.
+// Program returns the [Client] for a test of a program in any language, which is identified only by its name:
 //
-// The case starts the program, and its probes read the output with [Log.Count]:
+//	env := testenv.Incident(t, issue, testenv.Program("billing"))
 //
-//	env := testenv.Incident(t, issue, testenv.Program("kafkajs"), testenv.Case{Broker: "kafka"})
-//	kafka := env.StartKafka(testenv.KafkaSpec{})
-//	node := exec.Command("node", "consumer.js", strings.Join(kafka.Addresses(), ","))
-//	node.Stdout, node.Stderr = env.Log("service"), env.Log("service")
-//	require.NoError(t, node.Start())
-//	env.CloseAtEnd("the service", func() { _ = node.Process.Kill(); _ = node.Wait() })
-//
-// All faults of the broker apply, because the program connects through the links. As the witness, stop the process and
-// start a second one with the same group and another log. A program has no version, so faultgate cannot select or
-// compare one. If the test process is killed, the program keeps running.
+// [Env.RunProgram] starts the program. It is judged like any other client, but it has no version, so faultgate cannot
+// look up its known bugs.
 func Program(name string) Client { return Client{Module: name, program: true} }
 
 // NoClient is for a test that speaks the broker's protocol itself, so a failed claim is blamed on the broker. The broker

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -42,6 +43,7 @@ type Env struct {
 	faults   lifecycle.Faults
 	busy     *busy.Set
 	services service.Set
+	programs program.Set
 	judge    *judge.Judge
 	record   *record.Record
 
@@ -99,7 +101,8 @@ func newEnv(t testing.TB, c Case) *Env {
 	e.busy = busy.NewSet(e.scope, e.leases, e.judge.NoteCall)
 	*owners = hooks.Owners{
 		Env: privateEnv{e}, Test: e.t, Case: e.c, Settings: &e.settings,
-		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Services: &e.services, Judge: e.judge, Record: e.record,
+		Leases: e.leases, Faults: &e.faults, Busy: e.busy, Services: &e.services, Programs: &e.programs,
+		Judge: e.judge, Record: e.record,
 	}
 	return e
 }
@@ -253,6 +256,7 @@ func (e *Env) cleanup() {
 		e.t.Helper()
 		e.leases.Stop(e.judge.Result())
 	}()
+	defer e.programs.Close()
 	e.scope.StopAlarm()
 	if e.judge.NotePanic() {
 		defer e.t.FailNow() // This stops the panic, which would otherwise abort the package's other tests.

@@ -37,7 +37,8 @@ func Incident(t testing.TB, issue string, client any, more ...Case) *Env {
 		e.environmentf(evidence.BadScenario, "Incident takes at most one Case, and got %d", len(more))
 	case c.Client.Module == "" && !c.Client.none:
 		e.environmentf(evidence.BadScenario,
-			"the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient", client)
+			"the client of Incident is a %T: pass a function of the library or of your wrapper, such as kgo.NewClient, "+
+				`or testenv.Program("NAME")`, client)
 	}
 	return e
 }

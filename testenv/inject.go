@@ -81,6 +81,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	e.record.BeginFault(wait, e.faults.Latest() == nil, "injecting")
 	e.record.NoteInHistory(history.Injected, f.Name)
 	e.leases.Tally().Log.BeginFault(f.Name)
+	e.programs.NoteFault()
 	// The clean-up heals the fault from now on, because an error may leave it partly applied.
 	i := &Injected{env: e, life: e.faults.Begin(e.stepsOf(f))}
 	if f.harms {
@@ -159,6 +160,7 @@ func (i *Injected) startRecovery() {
 		e.leases.Tally().Log.EndFault(i.life.Name, e.faults.AnyActive())
 	}
 	e.faults.StartRecovery(i.life, "fault")
+	e.noteCalm()
 }
 
 // Last keeps the fault active for d, which BROKERFAULT_SCALE does not change. It checks nothing: use [Env.Holds] for a
@@ -194,6 +196,7 @@ func (i *Injected) Heal() {
 	}
 	e.record.NoteInHistory(history.Healed, i.life.Name)
 	e.faults.NoteHealed(i.life)
+	e.noteCalm()
 	e.leases.Tally().Log.EndFault(i.life.Name, e.faults.AnyActive())
 	e.record.SayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
 
@@ -42,6 +43,14 @@ func (e *Env) Log(name string) *Log { return e.record.Log(name, new(Log)).(*Log)
 type Log struct {
 	mu   sync.Mutex
 	text bytes.Buffer
+	// ofProgram is nil unless this is the log of a program.
+	ofProgram *program.Log
+}
+
+func (l *Log) follow(log *program.Log) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ofProgram = log
 }
 
 // Write appends to the log.
@@ -67,6 +76,9 @@ func (l *Log) Count(text string) int {
 func (l *Log) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.ofProgram != nil {
+		return l.text.String() + l.ofProgram.String()
+	}
 	return l.text.String()
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -13,7 +14,12 @@ import (
 const usualDowntime = time.Second
 
 // Service is the service under test, which runs in the test's process. [Env.RunService] returns one.
-type Service struct{ runner *service.Runner }
+type Service struct {
+	runner *service.Runner
+	// program and env are nil for a function.
+	program *program.Runner
+	env     *Env
+}
 
 // RunService calls run on a goroutine, and calls it again after each [Service.Redeploy]. Like a main function, run opens
 // the clients, works until its context is canceled, closes the clients and returns. The context is also canceled when
@@ -30,7 +36,7 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 		e.environmentf(evidence.BadScenario, "RunService needs the function that runs the service")
 	}
 	e.judge.NoteService()
-	return &Service{e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: run})}
+	return &Service{runner: e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: run})}
 }
 
 // Redeploy returns the fault of a graceful restart. It cancels the context of the running instance, and takes effect once

@@ -67,7 +67,7 @@ func (t *Topic) prepareInstance(next lifecycle.Fault) {
 // isInstanceAway reports whether a fault of an instance is active. That instance may hold messages which others commit
 // meanwhile, and may handle them on its return.
 func (t *Topic) isInstanceAway() bool {
-	return t.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() && i.Instance > 0 })
+	return t.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() && (i.Instance > 0 || i.PausesClient()) })
 }
 
 // requireReturns checks that each instance whose fault is over has returned to the group, because the others would hide its

@@ -44,8 +44,12 @@ func (t *Topic) pause() time.Duration {
 func (t *Topic) await(limit time.Duration, holds func() bool) {
 	t.report.T.Helper()
 	isCalm := !t.hasFault // A fault may make the broker reject messages for a time.
-	isOver := poll.That("not yet", func() bool { return t.limit.isExceeded() || isCalm && t.appends.rejection() != nil || holds() })
+	isRejected := func() bool { return t.limit.isExceeded() || isCalm && t.appends.rejection() != nil }
+	isOver := poll.That("not yet", func() bool { return isRejected() || t.owners.Judge.HasProgramFailed() || holds() })
 	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: t.pause()}, isOver)
+	if t.owners.Judge.HasProgramFailed() {
+		t.owners.EndIf(t.owners.Judge.RequireRunningService())
+	}
 	t.rejectExcess()
 	if isCalm {
 		t.rejectUnfit(t.appends.rejection())

@@ -222,6 +222,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners.Record.KeepHistory(t.history)
 	owners.Record.NoteTopic(t.Name, t.Group)
 	owners.Services.Add(&t.deployments)
+	owners.Programs.AtExit(t.evictDead)
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
 	t.watchPoison(broker)

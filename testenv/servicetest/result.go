@@ -17,14 +17,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
-// A service is in a crash loop after maxExits, and has settled once a process has run for settledAfter.
-const maxExits, settledAfter = 5, 15 * time.Second
-
-// crashLoop returns an error after maxExits exits. It counts only processes that were started after the fault, because
+// crashLoop returns an error after [program.MaxExits] exits. It counts only processes that were started after the fault, because
 // exiting in order to be restarted is correct.
 func (r *run) crashLoop() error {
 	first := r.instances[0]
-	if exits := first.ExitsSince(r.healed); len(exits) >= maxExits {
+	if exits := first.ExitsSince(r.healed); len(exits) >= program.MaxExits {
 		return fmt.Errorf("it has exited %d times on a healthy broker (%s)", len(exits), exits[len(exits)-1].Status)
 	}
 	return nil
@@ -147,9 +144,10 @@ func (r *run) checkOutput() {
 func (r *run) staysUp() {
 	r.t.Helper()
 	first := r.instances[0]
-	_ = r.awaitOptional(maxExits*(settledAfter+program.MaxBackoff), func(context.Context) error {
+	_ = r.awaitOptional(program.MaxExits*(program.SettledAfter+program.MaxBackoff), func(context.Context) error {
 		p := first.Process()
-		if r.crashLoop() == nil && len(first.ExitsSince(r.healed)) > 0 && (p.HasEnded() || poll.Since(p.Began) < settledAfter) {
+		isYoung := p.HasEnded() || poll.Since(p.Began) < program.SettledAfter
+		if r.crashLoop() == nil && len(first.ExitsSince(r.healed)) > 0 && isYoung {
 			return errors.New("it has just been restarted")
 		}
 		return nil

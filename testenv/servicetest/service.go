@@ -215,20 +215,9 @@ var (
 	}
 )
 
-var script = regexp.MustCompile(`^[^-{][^ ]*\.(py|jar|m?js|rb|php|pl|dll|sh)$`)
-
 func isLoopback(template string) bool {
 	u, err := url.Parse(placeholder.ReplaceAllString(template, "1"))
 	return err == nil && u.Scheme == "http" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
-}
-
-// nameOf returns the default of [Service.Name]: the file name of the program, or of the script that it interprets.
-func nameOf(command []string) string {
-	name := filepath.Base(command[0])
-	if i := slices.IndexFunc(command, script.MatchString); i > 0 && program.IsInterpreter(name) {
-		name = filepath.Base(command[i])
-	}
-	return notInNames.ReplaceAllString(name, "-")
 }
 
 // caseName returns Name, or its default. The service must have a command or an image.
@@ -236,7 +225,7 @@ func (s Service) caseName() string {
 	if s.Image != "" {
 		return cmp.Or(s.Name, imageName(s.Image))
 	}
-	return cmp.Or(s.Name, nameOf(s.Command))
+	return cmp.Or(s.Name, program.NameOf(s.Command))
 }
 
 func (s Service) parse() (*spec, error) {

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -42,4 +43,18 @@ var containerClient = regexp.MustCompile(
 // StartsContainer reports whether a command starts a container, which signals and the clean-up would not reach.
 func StartsContainer(command []string) bool {
 	return containerClient.MatchString(strings.Join(command, " "))
+}
+
+var (
+	script     = regexp.MustCompile(`^[^-{][^ ]*\.(py|jar|m?js|rb|php|pl|dll|sh)$`)
+	notInNames = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
+)
+
+// NameOf returns the file name of the program, or of the script that it interprets.
+func NameOf(command []string) string {
+	name := filepath.Base(command[0])
+	if i := slices.IndexFunc(command, script.MatchString); i > 0 && IsInterpreter(name) {
+		name = filepath.Base(command[i])
+	}
+	return notInNames.ReplaceAllString(name, "-")
 }

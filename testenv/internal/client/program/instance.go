@@ -23,6 +23,8 @@ type Instance struct {
 	Stdout func() io.Writer
 	// Stdin is nil unless it is the input.
 	Stdin *Stdin
+	// Exited is called after each unexpected exit, unless it is nil.
+	Exited func(Exit)
 
 	mu      sync.Mutex
 	current *Process
@@ -96,6 +98,9 @@ func (i *Instance) scheduleRestart(e Exit) {
 		}
 	})
 	i.backoff = min(2*i.backoff, MaxBackoff)
+	if i.Exited != nil {
+		go i.Exited(e)
+	}
 }
 
 // ResetBackoff resets the back-off, since the exits so far may have been due to a fault.

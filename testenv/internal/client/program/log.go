@@ -80,7 +80,7 @@ func ShortLine(line string) (short string, isShown bool) {
 func (l *Log) LastLines() string {
 	var lines []string
 	for _, line := range slices.Backward(strings.Split(l.String(), "\n")) {
-		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
+		if isGoCrash(line) {
 			lines = nil // Go prints the cause before the stacks.
 		}
 		if short, isShown := ShortLine(line); isShown && len(lines) < ExcerptLines {
@@ -89,6 +89,10 @@ func (l *Log) LastLines() string {
 	}
 	slices.Reverse(lines)
 	return cmp.Or(strings.Join(lines, "\n"), "(empty)")
+}
+
+func isGoCrash(line string) bool {
+	return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")
 }
 
 // Mirror copies the log to a file until ctx ends, so that an interrupt loses at most its last second.

@@ -31,6 +31,8 @@ type Process struct {
 	Marker string
 	Began  time.Time
 	ended  chan struct{}
+	// pid is zero for a container.
+	pid int
 }
 
 // NewProcess returns a process that has not started yet. See [Process.Follow].
@@ -65,6 +67,9 @@ func Launch(c supervisor.Command, dir string, log, stdout io.Writer) (*Process, 
 		copying.Go(func() {
 			defer reader.Close()
 			_, _ = io.Copy(to, reader)
+			if buffered, is := to.(*lines); is {
+				buffered.flush()
+			}
 		})
 	}
 	started, err := session.Start(c)
@@ -72,6 +77,7 @@ func Launch(c supervisor.Command, dir string, log, stdout io.Writer) (*Process, 
 		return nil, err
 	}
 	p.Execution = started
+	p.pid = started.PID
 	go func() {
 		defer close(p.ended)
 		<-started.Done()

@@ -31,6 +31,13 @@ func (c *Clock) Restart(event string) {
 	c.Event = event
 }
 
+// Postpone takes a time that the harness has used off a running clock.
+func (c *Clock) Postpone(d time.Duration) {
+	if !c.Start.IsZero() {
+		c.Start = c.Start.Add(d)
+	}
+}
+
 // LongestBudget returns the most time that the case has given its client to recover, or zero.
 func (c *Clock) LongestBudget() (longest time.Duration) {
 	for _, r := range c.Slowest {

@@ -41,7 +41,7 @@ type Traits struct {
 	RestartsClient bool
 	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
 	HitsNodes, SparesNodes bool
-	// Freezes says that those nodes stop responding, and Slows that they respond slowly.
+	// Freezes says that those nodes or the program stop responding, and Slows that the nodes respond slowly.
 	Freezes, Slows bool
 	// MayForget says that a broker may lose what it had only in memory, because its process exits or another broker takes
 	// over.
@@ -135,6 +135,9 @@ func (f Fault) IsOpaque() bool {
 	hasKnownEffect := f.CausesErrors || f.Effect != nil
 	return !hasKnownTarget && !hasKnownEffect
 }
+
+// PausesClient reports whether the fault freezes a program.
+func (f Fault) PausesClient() bool { return f.OfClient && f.Freezes }
 
 // IsActive reports whether the fault still has to be healed.
 func (i *Injection) IsActive() bool { return !i.healed }

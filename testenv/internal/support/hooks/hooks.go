@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/busy"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -39,6 +40,7 @@ type Owners struct {
 	Faults   *lifecycle.Faults
 	Busy     *busy.Set
 	Services *service.Set
+	Programs *program.Set
 	Judge    *judge.Judge
 	Record   *record.Record
 }

@@ -76,6 +76,8 @@ type Result struct {
 	// Responsible and Next are those of [FailedCheck], for a failure outside any check.
 	Responsible, Next string
 	Replay, Evidence  string
+	// Log is that of [FailedCheck], for a failure outside any check.
+	Log string
 	// NoFault says that the case injects no fault, so there is nothing to recover from.
 	NoFault bool
 }
@@ -132,6 +134,7 @@ func (r Result) Explain() Explanation {
 			x.Headline = strings.ReplaceAll(x.Headline, "; ", ";\n")
 		}
 		x.Add("fault", r.Fault)
+		x.AddEach("log", r.Log)
 		x.Add("responsible", cmp.Or(r.Responsible, string(r.AtFault)))
 		if r.Verdict == Environment {
 			x.Add("responsible", environmentCauses[r.Kind].responsible)
@@ -196,6 +199,7 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	}
 	x.Add("broker", f.Broker)
 	x.Add("traffic", f.Traffic)
+	x.AddEach("log", f.Log)
 	x.AddEach("broker log", f.Exception)
 	switch watched := (time.Duration(f.WatchedMS) * time.Millisecond).Round(time.Second); {
 	case f.Late:

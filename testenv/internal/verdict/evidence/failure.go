@@ -65,6 +65,8 @@ type FailedCheck struct {
 	Traffic string `json:"traffic,omitempty"`
 	// When has the times of the faults and of the failure, on the timeline's clock.
 	When string `json:"when,omitempty"`
+	// Log has the last lines of the logs of the case's programs.
+	Log string `json:"log,omitempty"`
 	// Exception quotes new errors from the brokers' logs, one in each line.
 	Exception string `json:"exception,omitempty"`
 	// Broker is an error response. Only reports of earlier versions have it.

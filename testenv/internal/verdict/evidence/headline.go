@@ -49,7 +49,8 @@ var headlines = []headline{
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},
 	{Violation, "consumer/keeps-running", "stopped", "the consumer returned before its context ended"},
-	{Violation, "service/keeps-running", "stopped", "the service returned before its context ended"},
+	{Violation, "service/keeps-running", "stopped", "the service ended before it was told to stop"},
+	{Violation, "service/stays-up", "crash loop", "the program keeps exiting after the fault"},
 	{Stall, "", "stalled", ""},
 	{Violation, "", "check failed", ""},
 }

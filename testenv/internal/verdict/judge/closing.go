@@ -66,12 +66,19 @@ func (j *Judge) awaitClose(c scope.Closing) (end error) {
 		j.NotChecked(check.id, "the case ends while a node is down; heal that fault")
 		return nil
 	}
+	if c.IsService && j.findHungProgram() != nil {
+		check.claim = programStopsClaim
+	}
 	hasReturned, end := j.linger(check.claim, c.Began, check.limit, c.HasReturned)
 	if hasReturned || end != nil {
 		return end
 	}
 	err := fmt.Errorf("%s has not stopped in the %v since the end of the test", c.Name, poll.Since(c.Began).Round(time.Second))
 	signs := verdict.Signs{ClientAct: "the call hangs, which no fault excuses"}
+	if p := j.findHungProgram(); c.IsService && p != nil {
+		err = ignoresSIGTERM(p, poll.Since(c.Began))
+		signs.ClientAct = "its process does not exit, which no fault excuses"
+	}
 	return j.failByAct(check.id, check.claim, WithSigns(signs, WithSymptom(evidence.Stall, err)))
 }
 

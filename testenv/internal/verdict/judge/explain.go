@@ -28,6 +28,7 @@ func (j *Judge) explain() evidence.Explanation {
 	r := j.explainable()
 	r.Fault = j.record.Timeline().Details().FaultNames()
 	r.Replay = j.record.Replay()
+	r.Log = j.describeProgramLogs()
 	j.failures.explained = true
 	return r.Explain()
 }

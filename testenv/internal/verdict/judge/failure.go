@@ -151,7 +151,7 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	if end := j.watchOvertime(c, &f); end != nil {
 		return end
 	}
-	clientIsGone := f.Check == serviceRunsCheck || j.witnessHasClosedClients()
+	clientIsGone := f.Check == serviceRunsCheck || f.Check == programStaysUpCheck || j.witnessHasClosedClients()
 	f.explainsAll = (f.byTextOnly() && !record.KeepsGoing()) || clientIsGone
 	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
 	j.add(f)
@@ -204,6 +204,7 @@ func (j *Judge) classify(c Check, claim string, err error) (found []failure, end
 			f.activities = atFailure().activities
 			f.Calls = atFailure().lines
 			f.Exception = atFailure().exception
+			f.Log = j.describeProgramLogs()
 		}
 		found = append(found, f)
 	}

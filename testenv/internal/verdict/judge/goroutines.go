@@ -38,8 +38,9 @@ type goroutines struct {
 	callers atomic.Int64
 	// handled counts the calls of [Judge.NoteWork].
 	handled atomic.Int64
-	// hasService and wantsQuiet belong to [Judge.NoteService] and [Judge.WantsQuiet].
-	hasService, wantsQuiet atomic.Bool
+	// functions and wantsQuiet belong to [Judge.NoteService] and [Judge.WantsQuiet].
+	functions  atomic.Int64
+	wantsQuiet atomic.Bool
 	// beforeFaults and atEnd count the client's goroutines before the first fault, and before the clients are closed.
 	beforeFaults, atEnd monitor.Census
 }
@@ -120,7 +121,7 @@ func (j *Judge) NoteWork() {
 		return
 	}
 	name := suspect.NameOf(ownFrames())
-	if j.goroutines.hasService.Load() {
+	if j.goroutines.functions.Load() > 0 {
 		j.goroutines.loops.Postpone(name)
 		return
 	}
@@ -130,7 +131,7 @@ func (j *Judge) NoteWork() {
 // NoteResult is [Judge.NoteWork] for a message that was found among the service's results, so any goroutine may have handled it.
 func (j *Judge) NoteResult() {
 	j.goroutines.handled.Add(1)
-	if j.goroutines.hasService.Load() {
+	if j.goroutines.functions.Load() > 0 {
 		j.goroutines.loops.PostponeAll()
 		return
 	}
@@ -142,7 +143,7 @@ func (j *Judge) Handled() int64 { return j.goroutines.handled.Load() }
 
 // NoteService records that the case runs a service. Its clients stay open during the final checks, so its handlers can be
 // watched until they are idle. In other cases, a deferred Close may make a correct loop spin by then.
-func (j *Judge) NoteService() { j.goroutines.hasService.Store(true) }
+func (j *Judge) NoteService() { j.goroutines.functions.Add(1) }
 
 // WantsQuiet reports whether a feed has to pause. Only a lack of messages tells a handler that computes from one that
 // spins between its messages. Any goroutine may call it.

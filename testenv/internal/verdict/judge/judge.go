@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
@@ -76,6 +77,10 @@ type Judge struct {
 	returns  returns
 	// serviceExit is why the function of Env.RunService has ended too early, until a check reports that.
 	serviceExit atomic.Pointer[error]
+	// programs has those of Env.RunProgram.
+	programs []*program.Runner
+	// programCount is its length, for other goroutines.
+	programCount atomic.Int64
 }
 
 // New returns a judge that reads the leases and faults of a test, and writes to its record.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -52,6 +53,9 @@ func (j *Judge) RequireRunningService() (end error) {
 	}
 	j.record.LogStack(*exit)
 	err := *exit
+	if exit, is := errors.AsType[*program.ExitError](err); is {
+		return j.failProgramExit(exit, err)
+	}
 	if !isClientPanic(err) {
 		const hint = "if a supervisor restarts your service, put that loop into the function"
 		err = WithSymptom(evidence.Violation, &evidence.HintedError{Err: err, Hint: hint})
@@ -85,5 +89,11 @@ func (j *Judge) FailServiceHang(err error) (end error) {
 	if j.faults.Any(func(i *lifecycle.Injection) bool { return i != latest && i.IsActive() }) {
 		signs.Unexplained = "another fault is still active, and may keep the service from finishing its work"
 	}
-	return j.Fail(Check{ID: serviceStopsCheck, Once: true}, serviceStopsClaim, 0, WithSigns(signs, err))
+	claim := serviceStopsClaim
+	if p := j.findHungProgram(); p != nil {
+		defer p.Kill()
+		claim = programStopsClaim
+		err = ignoresSIGTERM(p, latest.ProofLimit)
+	}
+	return j.Fail(Check{ID: serviceStopsCheck, Once: true}, claim, 0, WithSigns(signs, err))
 }

@@ -40,3 +40,13 @@ func noteGeneration(c *tally.Conn, asked generation, response kmsg.Response, cod
 		c.SetRevoked(granted.String(), false)
 	}
 }
+
+// noteMember records on which connection a member joins its group, or stays in it.
+func noteMember(c *tally.Conn, key kmsg.Key, request kmsg.Request) {
+	if request == nil || roles[key] != tally.Heartbeat && key != kmsg.JoinGroup && key != kmsg.SyncGroup {
+		return
+	}
+	fields := fieldsOf(request)
+	group := cmp.Or(textOf(fieldOf(fields, "Group")), textOf(fieldOf(fields, "GroupID")))
+	c.NoteMember(group, generationOf(request).member)
+}

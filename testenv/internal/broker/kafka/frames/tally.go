@@ -144,6 +144,7 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 			}
 		}
 	}
+	noteMember(c, key, decoded)
 	if key == ConsumerGroupHeartbeat && decoded != nil {
 		c.NoteMemberEpoch(asked.number)
 	}

@@ -121,7 +121,8 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 		func(r *kmsg.DescribeGroupsResponse) error {
 			described := first(r.Groups)
 			g = Group{Assignor: described.Protocol}
-			classic = described.State != "Dead"
+			// Kafka calls a group of another kind dead, whereas kfake gives its state without its members.
+			classic = len(described.Members) > 0 || described.State == "Empty"
 			for _, m := range described.Members {
 				var subscription kmsg.ConsumerMemberMetadata
 				_ = subscription.ReadFrom(m.ProtocolMetadata) // it is empty during a rebalance
@@ -264,4 +265,22 @@ func (c *Client) ProtocolType(ctx context.Context, group string) (kind string, e
 func (c *Client) Remove(ctx context.Context, group, member string) error {
 	return c.retry(ctx, coordinatorOf(group), &kmsg.LeaveGroupRequest{Group: group, MemberID: member},
 		func(kmsg.Response) error { return nil })
+}
+
+// Evict is like [Client.Remove] for a member of any kind of group. g is the result of [Client.Describe].
+func (c *Client) Evict(ctx context.Context, group string, g Group, member string) error {
+	if !g.ServerSide {
+		return c.Remove(ctx, group, member)
+	}
+	const consumerGroupHeartbeat, shareGroupHeartbeat, leavingEpoch = 68, 76, -1
+	key := int16(consumerGroupHeartbeat)
+	if g.Share {
+		key = shareGroupHeartbeat
+	}
+	request := map[string]any{"Group": group, "GroupID": group, "MemberID": member, "MemberEpoch": leavingEpoch}
+	var response struct{ ErrorCode int16 }
+	if err := c.askByName(ctx, key, group, request, &response); err != nil || response.ErrorCode == kerr.UnknownMemberID.Code {
+		return err
+	}
+	return kerr.ErrorForCode(response.ErrorCode)
 }

@@ -70,7 +70,7 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 		cmd.Stderr = io.MultiWriter(r.Stderr, &stderr)
 	}
 	if err := cmd.Run(); err != nil {
-		if reason := withoutProgress(stderr.String()); reason != "" {
+		if reason := WithoutProgress(stderr.String()); reason != "" {
 			err = fmt.Errorf("%w: %s", err, reason)
 		}
 		return "", fmt.Errorf("go %s: %w", strings.Join(args, " "), err)
@@ -78,9 +78,9 @@ func (r Runner) RunWith(ctx context.Context, env []string, args ...string) (stri
 	return strings.TrimSpace(out.String()), nil
 }
 
-// withoutProgress returns the go command's messages without those about its downloads. Any other line may be part of the
+// WithoutProgress returns the go command's messages without those about its downloads. Any other line may be part of the
 // error: the first ones name the module, and the last one gives the cause.
-func withoutProgress(stderr string) string {
+func WithoutProgress(stderr string) string {
 	return strings.TrimSpace(progressLine.ReplaceAllString(stderr, ""))
 }
 

@@ -33,5 +33,5 @@ func TestErrorNamesTheModuleThatAProxyRejects(t *testing.T) {
 	require.ErrorContains(t, err, "example.com/blocked@v1.2.3: reading ")
 	require.ErrorContains(t, err, "This version is not available.")
 
-	require.Equal(t, "go: a\n\tb", withoutProgress("go: downloading example.com/a v1.0.0\ngo: a\n\tb\n"))
+	require.Equal(t, "go: a\n\tb", WithoutProgress("go: downloading example.com/a v1.0.0\ngo: a\n\tb\n"))
 }

@@ -89,6 +89,7 @@ func (l *Link) countersFor(own bool) *clientCounters {
 // countLoss adds the session to [Clients.Lost] once, unless the client has closed it first or is a broker node.
 func (s *session) countLoss() {
 	if !s.up.ended.Load() && !s.counted.Swap(true) && !s.dialogue.ofNode.Load() {
+		s.isLost.Store(true)
 		s.clients.harm(&s.clients.lost, 1)
 	}
 }

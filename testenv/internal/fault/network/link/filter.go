@@ -32,6 +32,8 @@ type Condition struct {
 	IsDisturbed, DropsResponses bool
 	// IsOfWitness means that it was opened while a witness ran (see [Link.SetWitnessing]).
 	IsOfWitness bool
+	// IsLost means that a fault or the target has ended it before the client closed it.
+	IsLost bool
 }
 
 // Filter receives all bytes of one direction of a connection, in order and on one goroutine.
@@ -83,7 +85,7 @@ func (s *session) Condition() Condition {
 	dropsResponses := s.down.isDropping() || s.down.lost.Load()
 	return Condition{
 		Hits: s.hits.Load(), IsDisturbed: dropsResponses || s.up.isDropping() || s.link.shape.Load().active(),
-		DropsResponses: dropsResponses, IsOfWitness: s.dialogue.ofWitness,
+		DropsResponses: dropsResponses, IsOfWitness: s.dialogue.ofWitness, IsLost: s.isLost.Load(),
 	}
 }
 

@@ -25,6 +25,8 @@ type session struct {
 	dialogue dialogue
 	// hits is [Condition.Hits].
 	hits atomic.Int64
+	// isLost is [Condition.IsLost].
+	isLost atomic.Bool
 
 	mu      sync.Mutex
 	target  transport.Conn

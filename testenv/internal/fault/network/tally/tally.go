@@ -146,6 +146,8 @@ type Reading struct {
 type Tally struct {
 	// Log has each request with its outcome. [Tally.Rows] and [Tally.WriteLog] add the pending ones.
 	Log requestlog.Log
+	// members has its own lock.
+	members members
 
 	mu sync.Mutex
 	// summary lacks Entries and Errors.

@@ -161,6 +161,7 @@ func (c *Conn) begin() {
 func (c *Conn) end() {
 	c.endAll(requestlog.ConnectionEnded)
 	c.forgetConsumers()
+	c.disconnectMembers()
 	c.closeLog()
 }
 

@@ -1,0 +1,147 @@
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	gobuild "go/build"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+
+	"golang.org/x/mod/modfile"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+)
+
+// goPackage is the source of a Go program. All of its paths are absolute.
+type goPackage struct {
+	dir string
+	// root is the directory of the package's module, and testsRoot that of the test's.
+	root, testsRoot string
+}
+
+// findPackage returns the package with an import path, or in a directory relative to the current one.
+func findPackage(ctx context.Context, name string) (pkg goPackage, err error) {
+	current, err := os.Getwd()
+	if err != nil {
+		return pkg, err
+	}
+	pkg.testsRoot = workspace.RootOrSelf(current)
+	pkg.dir = name
+	if !gobuild.IsLocalImport(name) && !filepath.IsAbs(name) && !isDir(name) {
+		if pkg.dir, err = findImport(ctx, name, current); err != nil {
+			return pkg, err
+		}
+	}
+	if pkg.dir, err = filepath.Abs(pkg.dir); err != nil {
+		return pkg, err
+	}
+	if !isDir(pkg.dir) {
+		return pkg, fmt.Errorf("the directory %q does not exist", pkg.dir)
+	}
+	if pkg.root, err = workspace.Root(pkg.dir); err == nil && pkg.root == "" {
+		err = fmt.Errorf("%s is not in a Go module", pkg.dir)
+	}
+	return pkg, err
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// findImport returns the directory of a package for a test in the directory from.
+func findImport(ctx context.Context, path, from string) (string, error) {
+	// A package in a vendor directory has no Module.Dir, and no go.mod either.
+	const format = "-f={{if and .Module .Module.Dir}}{{.Dir}}{{end}}"
+	dir, err := gocmd.Runner{Dir: from}.RunWith(ctx, []string{flagsWithout("mod")}, "list", "-find", format, "--", path)
+	if dir != "" {
+		return dir, nil
+	}
+	// A test cannot import a main package, so go mod tidy may have removed the requirement of its module.
+	if dir := findInLocalModules(path, from); dir != "" {
+		return dir, nil
+	}
+	if err == nil {
+		err = errors.New("it has no go.mod of its own")
+	}
+	return "", fmt.Errorf("find the package, or name its directory, as in \"../cmd/billing\": %w", err)
+}
+
+// findInLocalModules looks for a package in the modules at and above a directory, and in those that they replace by
+// directories. It returns "" if none has the package.
+func findInLocalModules(path, from string) string {
+	for dir := from; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		file := filepath.Join(dir, "go.mod")
+		text, err := os.ReadFile(file)
+		if err != nil {
+			continue
+		}
+		modules := []workspace.Directory{{Module: modfile.ModulePath(text), Path: dir}}
+		_, _ = workspace.Relocate(file, text, func(d workspace.Directory) (string, error) { // An invalid go.mod replaces nothing.
+			modules = append(modules, d)
+			return d.Path, nil
+		})
+		for _, m := range modules {
+			below, isBelow := strings.CutPrefix(path+"/", m.Module+"/")
+			if found := filepath.Join(m.Path, below); isBelow && isDir(found) {
+				return found
+			}
+		}
+	}
+	return ""
+}
+
+// flagWord matches a word of GOFLAGS, which may be in quotes.
+var flagWord = regexp.MustCompile(`'[^']*'|"[^"]*"|\S+`)
+
+func splitFlags(flags string) []string { return flagWord.FindAllString(flags, -1) }
+
+// executable is the result of building a package.
+type executable struct {
+	mu   sync.Mutex
+	path string
+	err  error
+}
+
+// executables has an *executable for the directory of each package that this process has asked for.
+var executables sync.Map
+
+// executableOf returns the path of a package's program. It builds the package once for this process, unless ctx
+// interrupts that. The supervisor removes the file when the process ends.
+func executableOf(ctx context.Context, pkg goPackage) (string, error) {
+	entry, _ := executables.LoadOrStore(pkg.dir, new(executable))
+	e := entry.(*executable)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.path != "" || e.err != nil {
+		return e.path, e.err
+	}
+	path, err := buildInTempDir(ctx, pkg)
+	if ctx.Err() == nil {
+		e.path = path
+		e.err = err
+	}
+	return path, err
+}
+
+func buildInTempDir(ctx context.Context, pkg goPackage) (string, error) {
+	// GOTMPDIR is set where the usual directory does not allow programs to run.
+	bin, _, err := supervisor.TempDir(os.Getenv("GOTMPDIR"), "brokerfault-program-")
+	if err != nil {
+		return "", err
+	}
+	if err := build(ctx, pkg, bin); err != nil {
+		return "", err
+	}
+	files, _ := os.ReadDir(bin)
+	if len(files) != 1 {
+		return "", fmt.Errorf("go build has written no program for %s", pkg.dir)
+	}
+	return filepath.Join(bin, files[0].Name()), nil
+}

@@ -1,0 +1,112 @@
+package judge
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+// These are the checks of the program of Env.RunProgram.
+const (
+	programRunsClaim                         = "the program runs until it is stopped"
+	programStopsClaim                        = "the program exits after SIGTERM"
+	programStaysUpCheck, programStaysUpClaim = "service/stays-up", "the program does not keep exiting after the fault"
+)
+
+// NoteProgram records that the case runs a program.
+func (j *Judge) NoteProgram(p *program.Runner) {
+	j.programs = append(j.programs, p)
+	if j.programCount.Add(1) > 1 {
+		return
+	}
+	j.Declare(programStaysUpCheck)
+	j.AtEnd(j.awaitSettledPrograms)
+	j.AtEnd(j.noteUnseenGoroutines)
+}
+
+// CountServices returns how many functions and programs the case has started as services. Any goroutine may call it.
+func (j *Judge) CountServices() int {
+	return int(j.goroutines.functions.Load() + j.programCount.Load())
+}
+
+// NoteProgramExit records an exit that fails the case. Any goroutine may call it.
+func (j *Judge) NoteProgramExit(exit *program.ExitError) {
+	j.record.Timeline().Add("service", "%v", exit)
+	j.NoteServiceExit(exit)
+}
+
+// HasProgramFailed reports whether [Judge.RequireRunningService] has the exit of a program to report. Any goroutine may call it.
+func (j *Judge) HasProgramFailed() bool {
+	exit := j.serviceExit.Load()
+	return exit != nil && errors.As(*exit, new(*program.ExitError))
+}
+
+// failProgramExit fails the case with err, which wraps exit.
+func (j *Judge) failProgramExit(exit *program.ExitError, err error) (end error) {
+	j.t.Helper()
+	err = WithSymptom(evidence.Violation, err)
+	if exit.IsLoop {
+		signs := verdict.Signs{Omission: "it keeps exiting although the fault is over"}
+		return j.Fail(Check{ID: programStaysUpCheck, Once: true}, programStaysUpClaim, 0, WithSigns(signs, err))
+	}
+	signs := verdict.Signs{Omission: "it has stopped by itself"}
+	return j.Fail(Check{ID: serviceRunsCheck, Once: true}, programRunsClaim, 0, WithSigns(signs, err))
+}
+
+// awaitSettledPrograms watches the programs that have exited after the fault. One that handles some messages before each
+// exit passes the other checks.
+func (j *Judge) awaitSettledPrograms() {
+	isKnown := func() bool { return j.HasProgramFailed() || seq.All(j.programs, (*program.Runner).IsSettled) }
+	if isKnown() {
+		return
+	}
+	defer j.record.Announce(programStaysUpClaim)()
+	limit := poll.Options{Budget: program.MaxExits * (program.SettledAfter + program.MaxBackoff)}
+	_, _ = poll.Until(j.scope.Context(), limit, poll.That("a program has just been restarted", isKnown))
+}
+
+// noteUnseenGoroutines says that the checks of goroutines do not cover the programs. Only a case that demands one of
+// them by its ID ends for that reason.
+func (j *Judge) noteUnseenGoroutines() {
+	j.t.Helper()
+	const why = "the goroutines of a program are not visible to the test"
+	for _, id := range []string{evidence.BusyLoopCheck, evidence.BoundedCheck} {
+		if slices.Contains(j.strictness.ids, id) {
+			j.NotChecked(id, why)
+		} else {
+			j.NotApplicable(id, why)
+		}
+	}
+}
+
+// findHungProgram returns a program that is running although it has got SIGTERM, or nil.
+func (j *Judge) findHungProgram() *program.Runner {
+	return seq.Find(j.programs, (*program.Runner).IgnoresStop)
+}
+
+func ignoresSIGTERM(p *program.Runner, waited time.Duration) error {
+	err := fmt.Errorf("the program %s is still running %v after SIGTERM, so it is killed", p.Name, waited.Round(time.Second))
+	return WithSymptom(evidence.Stall, err)
+}
+
+// describeProgramLogs returns the last lines of each program's log. With several programs, each line begins with a name.
+func (j *Judge) describeProgramLogs() string {
+	var all []string
+	for _, p := range j.programs {
+		if p.Log.Size() == 0 {
+			continue
+		}
+		for line := range strings.SplitSeq(p.Log.LastLines(), "\n") {
+			all = append(all, seq.When(len(j.programs) > 1, p.Name+": ")+line)
+		}
+	}
+	return strings.Join(all, "\n")
+}

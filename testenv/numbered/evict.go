@@ -1,0 +1,76 @@
+package numbered
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+const (
+	// disconnectLimit is how long the links get to notice that the connections of a process have ended.
+	disconnectLimit = time.Second
+	// evictionLimit is how long the next process waits for a broker that does not remove the members.
+	evictionLimit = 2 * time.Second
+)
+
+// evictDead removes the members that a program's process has left in a Kafka group. They would block the group for a
+// session timeout. The other brokers drop a consumer with its connection. Any goroutine may call it.
+func (t *Topic) evictDead() {
+	ctx := t.env.Context()
+	if t.backend.kind != onKafka || ctx.Err() != nil {
+		return
+	}
+	counted := t.owners.Leases.Tally()
+	isAlone := t.owners.Judge.CountServices() == 1
+	areGone := poll.That("a member is connected", func() bool { return len(counted.MembersOf(t.Group).Connected) == 0 })
+	_, _ = poll.Until(ctx, poll.Options{Budget: disconnectLimit}, areGone) // The members of other instances stay connected.
+	members := counted.MembersOf(t.Group)
+	dead := members.Closed
+	if isAlone { // Otherwise a member that has lost its connection may be about to reconnect.
+		dead = append(dead, members.Lost...)
+	}
+	isDead := func(id string) bool { return slices.Contains(dead, id) }
+	if isAlone && counted.Read().Unreadable {
+		// TLS hides the members' IDs. This choice is right only until the next process has started.
+		_ = t.evict(func(id string) bool {
+			return !strings.HasPrefix(id, reference.ID) && !slices.Contains(members.Connected, id)
+		})
+	}
+	if len(dead) == 0 || t.evict(isDead) == nil {
+		return
+	}
+	// A broker that is down restores the members when it returns.
+	t.env.Go(func(ctx context.Context) {
+		for poll.Sleep(ctx, time.Second) {
+			if t.evict(isDead) == nil {
+				return
+			}
+		}
+	})
+}
+
+// evict removes the group's members for which isDead is true.
+func (t *Topic) evict(isDead func(id string) bool) error {
+	ctx, cancel := t.limited(evictionLimit)
+	defer cancel()
+	client := t.backend.kafka.Client
+	g, err := client.Describe(ctx, t.Group)
+	dead := seq.Filter(g.Members, isDead)
+	if err != nil || len(dead) == 0 {
+		return err
+	}
+	for _, id := range dead {
+		if err := client.Evict(ctx, t.Group, g, id); err != nil {
+			return err
+		}
+	}
+	t.owners.Record.Timeline().Add("service", "the reference client removes %s of an ended process from the group %q",
+		evidence.Plural(len(dead), "member"), t.Group)
+	return nil
+}

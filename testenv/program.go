@@ -1,0 +1,107 @@
+package testenv
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+// ProgramSpec describes the program of [Env.RunProgram]. Set either Package or Command.
+type ProgramSpec struct {
+	// Package is a Go main package: its import path, or its directory relative to the test, such as "../cmd/billing". It is
+	// built once for each test binary, with the go.mod of the module that it belongs to.
+	Package string
+	// Command is any other program with its first arguments, such as {"python3", "billing.py"}. A name without a slash is
+	// looked up in PATH, and a relative path begins at Dir.
+	Command []string
+	// Args are the program's arguments. They follow those of Command.
+	Args []string
+	// Env has the program's variables, as NAME=VALUE. A NAME alone passes on the variable of the test process. Apart from
+	// these, the program gets only the variables that say where programs and libraries are, such as PATH and HOME.
+	Env []string
+	// Dir is the working directory. Empty means the root of the module for a Package, and the test's directory for a Command.
+	Dir string
+}
+
+// RunProgram starts a program as a process, and returns once it has started:
+//
+//	env := testenv.Incident(t, issue, testenv.Program("billing"))
+//	kafka := env.StartKafka(testenv.KafkaSpec{})
+//	billing := env.RunProgram(testenv.ProgramSpec{Package: "../cmd/billing", Args: []string{"-brokers", kafka.Addresses()[0]}})
+//
+// [Service.Redeploy] and the end of the test send SIGTERM to its process group. A program that has not exited 30 s later
+// fails the check service/closes, and is killed. No process outlives the test, even if the test binary is killed.
+//
+// A program that exits before the first fault ends the case. One that exits later is started again, as its supervisor
+// would do, after a pause that doubles from 1 s to 8 s. If five processes exit that were started after the latest fault,
+// the check service/stays-up fails. That failure is reported in place of the next wait that does not succeed.
+//
+// A failure shows the end of the program's standard output and error. [Env.Log] returns that log by the program's file
+// name, such as "billing". The values of variables, and the arguments that may be secret, are hidden there.
+//
+// If the program cannot be built or started, the case ends with the verdict environment. For several instances, call
+// RunProgram for each.
+func (e *Env) RunProgram(spec ProgramSpec) *Service {
+	e.t.Helper()
+	if e.c.Client.IsNone {
+		e.environmentf(evidence.BadScenario, `RunProgram needs a client under test: replace NoClient with testenv.Program("NAME")`)
+	}
+	began := time.Now()
+	built := e.record.Announce("the build of a program")
+	command, err := program.Spec(spec).Prepare(e.Context())
+	built()
+	e.endIfNotStarted(err)
+	e.faults.Clock.Postpone(poll.Since(began))
+	note := func(format string, args ...any) { e.record.Timeline().Add("service", format, args...) }
+	p, err := e.programs.Add(command, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
+	e.endIfNotStarted(err)
+	e.Log(p.Name).follow(p.Log)
+	e.judge.NoteProgram(p)
+	runner := e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: p.Run, Kill: p.Kill})
+	e.endIfNotStarted(p.AwaitStart(e.Context()))
+	return &Service{runner: runner, program: p, env: e}
+}
+
+func (e *Env) endIfNotStarted(err error) {
+	e.t.Helper()
+	if err != nil {
+		e.environmentf(evidence.BadScenario, "RunProgram: %v", err)
+	}
+}
+
+// noteCalm tells the programs that they have to stay up, unless a fault is left that may stop a correct one.
+func (e *Env) noteCalm() {
+	if e.faults.AllowWork() {
+		e.programs.NoteCalm()
+	}
+}
+
+// Pause returns the fault of a frozen program, as in a long garbage collection or a suspended virtual machine. It sends
+// SIGSTOP to the process group, and takes effect once the system reports every thread as stopped. The program's connections
+// stay open. Healing sends SIGCONT.
+//
+// If another service of the case is running when Pause is called, a numbered topic requires all messages even during the
+// fault, so its RequireHandled waits for the takeover. On Kafka, that takes a session timeout. Afterward, the program may
+// still handle the messages that it held.
+//
+// A function cannot be frozen, so for a service of [Env.RunService], the injection ends the case with the verdict environment.
+func (s *Service) Pause() Fault {
+	f := Fault{Name: "the service is paused", ofClient: true, freezes: true}
+	if s.program == nil {
+		f.Apply = func(context.Context) error {
+			return errors.New("only a program can be paused: use RunProgram in place of RunService, or cut off an instance of NewInstance")
+		}
+		f.Bites = f.Apply
+		return f
+	}
+	f.Name = "the program " + s.program.Name + " is paused"
+	paused := seq.Count(s.env.programs.All(), (*program.Runner).IsPaused)
+	f.avoidable = s.env.judge.CountServices()-paused > 1
+	return f.with(s.program.Pause())
+}
