@@ -16,6 +16,7 @@ import (
 	rocketmqframes "github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 )
 
@@ -120,7 +121,7 @@ func (h *holder) AttachPulsar(a Attached) (*Pulsar, error) {
 	layers := h.leases.Tap(nil, pulsarframes.Tally, p.wire.Inspect)
 	err = h.leases.Attach(spec, attached.Pulsar(spec, p.security, layers), lease.Plan{
 		Name:   "pulsar",
-		Frames: func() *framing.Rules { return p.wire },
+		Frames: p.readableFrames,
 		Bind:   p.bind,
 	})
 	if err != nil {
@@ -148,7 +149,7 @@ func (h *holder) AttachRocketMQ(a Attached) (*RocketMQ, error) {
 	}
 	r := &RocketMQ{
 		Broker: &Broker{holder: h},
-		topics: new(sync.Map), groups: new(sync.Map), wire: rocketmqframes.New(),
+		topics: new(sync.Map), groups: new(sync.Map), wire: rocketmqframes.New(), grpcWire: rawgrpc.NewFrames(),
 		linkTLS: rocketmq.LinkTLS{IsMutual: spec.HasClientCertificate()},
 	}
 	r.rocketMQHandle = hooks.NewRocketMQHandle(privateRocketMQ{r})

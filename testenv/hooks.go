@@ -2,7 +2,9 @@ package testenv
 
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
@@ -58,6 +60,11 @@ func (r privateRocketMQ) ReplicaAddress(id int) string {
 
 func (r privateRocketMQ) Requested() (topics, groups []string) {
 	return r.requested(r.topics, "QueryRoute"), r.requested(r.groups, rocketmq.ReceiveMessage)
+}
+
+func (r privateRocketMQ) HoldWrites(topic string, v *valve.Valve) {
+	r.wire.AddGate(frames.Gate(topic, v))
+	r.grpcWire.AddGate(rocketmq.Gate(topic, v))
 }
 
 func (r privateRocketMQ) Seen(f rocketmq.Frames) int {

@@ -100,7 +100,7 @@ func (p *Pulsar) plan(spec PulsarSpec) (lease.Plan, error) {
 		return lease.Plan{}, err
 	}
 	return lease.Plan{
-		Frames:     func() *framing.Rules { return p.wire },
+		Frames:     p.readableFrames,
 		NewLinks:   p.newLinks,
 		UsesLinks:  spec.Brokers > 0,
 		Name:       "pulsar",
@@ -165,6 +165,14 @@ func (p *Pulsar) inspectWith(l *link.Link, faults link.Inspector, routes rewrite
 	}
 	l.Inspect(layers)
 	l.Settles(p.security.Settled)
+}
+
+// readableFrames returns the frame rules of the links, or nil if the links see only encrypted bytes.
+func (p *Pulsar) readableFrames() *framing.Rules {
+	if p.opaque() {
+		return nil
+	}
+	return p.wire
 }
 
 func (p *Pulsar) newLinks(faults link.Inspector) (map[string]*link.Link, error) {

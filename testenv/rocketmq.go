@@ -80,6 +80,8 @@ type RocketMQ struct {
 	readsTLS bool
 	// wire holds the rules that match single frames on the links of the brokers and the name server.
 	wire *framing.Rules
+	// grpcWire holds the gates on the links of the proxies.
+	grpcWire *framing.Rules
 	// intercepted is the relay behind the link of the proxy, or nil.
 	intercepted *Relay
 	// topics and groups are sets of the names that clients have sent in remoting requests.

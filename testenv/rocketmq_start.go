@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/rewrite"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -39,7 +40,7 @@ func (h *holder) StartRocketMQ(spec RocketMQSpec) (*RocketMQ, error) {
 	r := &RocketMQ{
 		Broker:  &Broker{holder: h},
 		brokers: spec.Brokers, proxies: spec.Proxies, replicated: spec.Replicated,
-		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(),
+		topics: new(sync.Map), groups: new(sync.Map), wire: frames.New(), grpcWire: rawgrpc.NewFrames(),
 	}
 	r.rocketMQHandle = hooks.NewRocketMQHandle(privateRocketMQ{r})
 	r.watchNames()
@@ -191,7 +192,7 @@ func routesTo(nodes *lease.Selection) rocketmq.Routes {
 
 // tapCalls returns the layers of a proxy's link. Unlike a relay, they leave the proxy's connections as they are.
 func (r *RocketMQ) tapCalls(l *link.Link) link.Inspector {
-	layers := r.holder.leases.Tap(l, rocketmq.Tally, link.Unchanged)
+	layers := r.holder.leases.Tap(l, rocketmq.Tally, r.grpcWire.Inspect)
 	if !r.readsTLS {
 		return layers
 	}

@@ -187,12 +187,15 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 	began := time.Now()
 	isDone := func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 }
 	isInVain := t.watchOvertaken(topic)
-	isStillDone := func() bool { // A result may have disappeared since the latest read.
+	isStillDone := func() bool {
 		t.report.T.Helper()
-		t.requireResults()
+		if !isDone() {
+			return false
+		}
+		t.requireResults() // A result may have disappeared since the latest read.
 		return isDone()
 	}
-	for left := limit; left > 0 && !(isDone() && isStillDone()) && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
+	for left := limit; left > 0 && !isStillDone() && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
 		t.releaseDiscarded(topic)
 		t.releaseOutlived(topic)
 		t.await(min(left, max(time.Second, 4*t.pause())), isDone)

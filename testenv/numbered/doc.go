@@ -8,6 +8,10 @@
 //	env.Inject(kafka.Rebalance(orders.Group).For(3 * time.Second))
 //	orders.RequireHandled(30 * time.Second)
 //
+// If the consumer stores its work, the topic can read it there, so that the handler stays unchanged:
+//
+//	orders.ReadResults(numbered.FromSQL(db, "SELECT order_id FROM charges ORDER BY id"))
+//
 // To test a producer, let it send the messages, and read them back:
 //
 //	err := orders.Send(func(value []byte) error { return publish(ctx, orders.Name, value) })

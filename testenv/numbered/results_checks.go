@@ -26,13 +26,14 @@ func (t *Topic) requireResults() {
 	t.owners.Reject("%v", err)
 }
 
-// reviewResults is like requireResults where no check depends on the read, so the source may still be unavailable.
+// reviewResults is like requireResults where no check depends on the read, so the source may still be unavailable. It does
+// not read during a fault, which could make the read hang and so delay the next fault.
 func (t *Topic) reviewResults() {
 	t.report.T.Helper()
-	if t.results.isDeclared() {
+	if t.results.isDeclared() && !t.owners.Faults.AnyActive() {
 		_ = t.results.readNow(t.env.Context()) // The error is kept for the checks.
-		t.rejectResultMistakes()
 	}
+	t.rejectResultMistakes()
 }
 
 func (t *Topic) rejectResultMistakes() {
@@ -119,7 +120,8 @@ func (t *Topic) considerResults(unhandled []check.Violation, err error) error {
 			"delete the results of earlier runs before ReadResults", t.results.source.name, hidden)
 	}
 	if gone > 0 {
-		return fmt.Errorf("%w; %s had %d of them earlier, so they were rolled back, overwritten or deleted", err, t.results.source.name, gone)
+		return fmt.Errorf("%w; %s had %d of them earlier, so they were rolled back, overwritten or deleted",
+			err, t.results.source.name, gone)
 	}
 	return err
 }

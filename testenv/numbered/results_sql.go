@@ -40,7 +40,8 @@ func queryValues(ctx context.Context, db *sql.DB, query string, args []any) (val
 		return nil, rows.Err()
 	}
 	if len(columns) != 1 {
-		return nil, poll.Stop(fmt.Errorf("it has %d columns %q: select only the one with the message's value or number", len(columns), columns))
+		const format = "it has %d columns %q: select only the one with the message's value or number"
+		return nil, poll.Stop(fmt.Errorf(format, len(columns), columns))
 	}
 	var cell any
 	for rows.Next() {

@@ -5,7 +5,13 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
@@ -14,6 +20,7 @@ import (
 // Decode for that format, where Decode returns the number of the input's message.
 //
 // A record counts once its transaction has committed. Order is required only among the records of one partition of the output.
+// A fault of the service holds back its writes to the output, unless TLS hides them from the links.
 func FromTopic(output *Topic) Results {
 	return Results{func(input *Topic) (source, error) {
 		switch {
@@ -22,15 +29,44 @@ func FromTopic(output *Topic) Results {
 		case output == input:
 			return source{}, errors.New("FromTopic got the topic itself: pass it the topic to which the service writes")
 		}
+		writes, err := output.holdWrites()
+		if err != nil {
+			return source{}, err
+		}
 		tail := new(store.Tail)
 		input.env.CloseAtEnd("the reader of the results", tail.Close)
 		return source{
 			name:   fmt.Sprintf("the topic %q", output.Name),
 			follow: func(ctx context.Context, found func(int, string)) error { return output.follow(ctx, tail, found) },
+			valve:  writes,
 			advice: fmt.Sprintf("give the Spec of %q an Encode and a Decode for that format, where Decode returns the number of "+
 				"the input's message", output.Name),
 		}, nil
 	}}
+}
+
+// holdWrites returns a valve in front of the topic, or nil if the links cannot read the clients' requests.
+func (t *Topic) holdWrites() (service.Valve, error) {
+	rules := t.instances.broker.Frames()
+	if rules == nil {
+		return nil, nil
+	}
+	v := new(valve.Valve)
+	switch broker := t.broker.(type) {
+	case *testenv.Kafka:
+		ctx, cancel := t.limited(check.UsualLimit)
+		defer cancel()
+		return v, hooks.OfKafka(broker).HoldWrites(ctx, t.Name, v)
+	case *testenv.Pulsar:
+		var partitions []string
+		for p := range t.backend.partitions {
+			partitions = append(partitions, t.backend.pulsar.Partition(p))
+		}
+		rules.AddGate(frames.Gate(partitions, v))
+	case *testenv.RocketMQ:
+		hooks.OfRocketMQ(broker).HoldWrites(t.Name, v)
+	}
+	return v, nil
 }
 
 // follow calls found with each value of an output topic that tail has not read yet.

@@ -113,6 +113,7 @@ type Topic struct {
 	owners      *hooks.Owners
 	spec        Spec
 	form        clientcall.Form
+	broker      any
 	backend     backend
 	history     *history.History
 	messages    *referenceTopic
@@ -176,6 +177,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
 	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
 	t.owners = owners
+	t.broker = broker
 	t.results.topic = t
 	t.limit = newLimit()
 	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}

@@ -70,7 +70,8 @@ func (t *Topic) considerHandler(p overtaking, missing map[history.ID]bool, err e
 		return err
 	}
 	if t.results.isDeclared() {
-		return judge.WithSigns(verdict.Signs{CaseOmission: "the group has consumed the missing messages, and their results are missing"}, err)
+		const why = "the group has consumed the missing messages, and the case's consumer has not stored their results"
+		return judge.WithSigns(verdict.Signs{CaseOmission: why}, err)
 	}
 	if !t.history.Query(hasDeliveries) {
 		owners.Reject("the group %q has consumed the messages of %q, but Handled was never called: call it in the consumer's handler",

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,8 +14,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/clients/casetest"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
@@ -108,6 +112,12 @@ func TestResultsShowLossAndDuplicates(t *testing.T) {
 			d.remove("20")
 		}
 	}
+	rewinds := func(_ compactedCase, d *table, value string) {
+		d.insert(value)
+		if value == victim {
+			d.insert("1")
+		}
+	}
 	// rollsBack is a correct handler whose uncommitted row is visible.
 	rollsBack := func(c compactedCase, d *table, value string) {
 		if value == victim {
@@ -129,6 +139,7 @@ func TestResultsShowLossAndDuplicates(t *testing.T) {
 	runScripted(t, map[string]scriptedCase{
 		"correct":                 {spec: once, steps: storing{}.run},
 		"a loss":                  {fails: "not handled: #190", steps: storing{store: dropsVictim}.run},
+		"a rewind":                {fails: "committed, and handled again: #1 ", steps: storing{store: rewinds}.run},
 		"an allowed duplicate":    {steps: storing{store: repeatsVictim}.run},
 		"a forbidden duplicate":   {spec: once, fails: "handled twice: #190", steps: storing{store: repeatsVictim}.run},
 		"a result is overwritten": {fails: "had 1 of them earlier, so they were rolled back", steps: storing{store: overwrites}.run},
@@ -165,7 +176,8 @@ func TestOrderOfResultsIsJudgedAsFarAsTheListShowsIt(t *testing.T) {
 		"sorted by number":            {steps: storing{arrange: sortByNumber}.run},
 		"visible out of the ID order": {spec: numbered.Spec{Partitions: 2}, steps: commitsLate},
 	}
-	for name, arrange := range map[string]func([]string){"a map": shuffle, "as text": slices.Sort[[]string], "newest first": slices.Reverse[[]string]} {
+	orders := map[string]func([]string){"a map": shuffle, "as text": slices.Sort[[]string], "newest first": slices.Reverse[[]string]}
+	for name, arrange := range orders {
 		cases[name] = scriptedCase{omits: unordered, steps: storing{arrange: arrange}.run}
 		cases["a swap, "+name] = scriptedCase{fails: swapped, steps: storing{store: swapsVictim(moment), arrange: arrange}.run}
 	}
@@ -182,6 +194,7 @@ func TestValuesFromBeforeTheCaseAreNoResults(t *testing.T) {
 		d.insert(value)
 	}
 	upserts := func(_ compactedCase, d *table, value string) { d.upsert(value) }
+	hasVictim := func(_ compactedCase, d *table) { d.rows = []string{victim} }
 	afterAppend := func(c compactedCase, d *table) {
 		d.rows = numbersUpTo(200)
 		c.orders.Append(200)
@@ -197,11 +210,9 @@ func TestValuesFromBeforeTheCaseAreNoResults(t *testing.T) {
 		"a loss":                   {fails: "not handled: #190", steps: storing{prepare: earlierRun, store: dropsVictim}.run},
 		"a loss in the backlog":    {fails: "not handled: #190", steps: storing{prepare: afterAppend, store: dropsVictim}.run},
 		"the service truncates":    {spec: once, steps: storing{prepare: earlierRun, store: truncates}.run},
-		"an upsert":                {rejects: "delete the 2501 that precede the case", steps: storing{prepare: earlierRun, store: upserts}.run},
+		"an upsert":                {rejects: "delete the 2501 that precede", steps: storing{prepare: earlierRun, store: upserts}.run},
 		"they are first seen late": {rejects: "the values of an earlier run", steps: storing{prepare: lateDatabase}.run},
-		"an upsert hides one": {rejects: "had #190 before the case", steps: storing{store: upserts, prepare: func(_ compactedCase, d *table) {
-			d.rows = []string{victim}
-		}}.run},
+		"an upsert hides one":      {rejects: "had #190 before the case", steps: storing{prepare: hasVictim, store: upserts}.run},
 	})
 }
 
@@ -261,7 +272,7 @@ func TestUnreadableResultsBlameNobody(t *testing.T) {
 		"several columns": {rejects: `it has 2 columns ["id" "order_id"]`, steps: func(c compactedCase) {
 			c.orders.ReadResults(numbered.FromSQL(new(table).open(c), "*"))
 		}},
-		"the function panics": {rejects: "no such bucket", steps: reads(func(context.Context) ([]string, error) { panic("no such bucket") })},
+		"the function panics": {rejects: "no bucket", steps: reads(func(context.Context) ([]string, error) { panic("no bucket") })},
 		"the function hangs": {rejects: "context deadline exceeded", steps: reads(func(ctx context.Context) ([]string, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
@@ -327,4 +338,24 @@ func TestSlowReadsDecideNothing(t *testing.T) {
 			assert.Less(c.t, d.queries, int(time.Since(began)/(2*time.Second)), "the reads have no pauses")
 		})
 	}}})
+}
+
+// This test needs real sockets, because only package net reports the addresses that it dials.
+func TestResultsMustNotBeReadThroughTheLink(t *testing.T) {
+	t.Parallel()
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	defer server.Close()
+	o := casetest.Run(t, kgo.NewClient, func(env *testenv.Env) {
+		c := startTopic(t, env, numbered.Spec{})
+		link := env.Link("the database", server.Addr().String())
+		c.orders.ReadResults(numbered.FromFunc(func(ctx context.Context) ([]string, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", link.Address())
+			if err != nil {
+				return nil, err
+			}
+			return nil, conn.Close()
+		}))
+	})
+	o.RequireVerdict("environment", "through the link to the database")
 }

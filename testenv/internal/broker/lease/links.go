@@ -98,8 +98,8 @@ func (l *Lease) NewLinks(faults link.Inspector) (map[string]*link.Link, error) {
 	return l.plan.NewLinks(faults)
 }
 
-// Frames returns the rules for single frames on the links. For Kafka, it returns nil if the links see only encrypted
-// bytes.
+// Frames returns the rules for single frames on the links. For Kafka and Pulsar, it returns nil if the links see only
+// encrypted bytes.
 func (l *Lease) Frames() *framing.Rules { return l.plan.Frames() }
 
 // CacheLookups makes the links respond to repeated lookups themselves, until stop is called. It does nothing for

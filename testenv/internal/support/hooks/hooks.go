@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/record"
 )
@@ -137,6 +138,8 @@ type RocketMQ interface {
 	Requested() (topics, groups []string)
 	// Seen returns how many of these frames have reached the test's links. It ignores Nth.
 	Seen(f rocketmq.Frames) int
+	// HoldWrites makes the links hold the clients' writes to a topic, in both protocols, while a valve is closed.
+	HoldWrites(topic string, v *valve.Valve)
 }
 
 // RocketMQHandle lets [OfRocketMQ] reach the *testenv.RocketMQ that embeds it.

@@ -44,6 +44,13 @@ func (v *Valve) Close() {
 	v.isClosed = true
 }
 
+// IsClosed reports whether the valve would hold a request now.
+func (v *Valve) IsClosed() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.isClosed
+}
+
 // Held returns how many requests the valve holds.
 func (v *Valve) Held() int {
 	v.mu.Lock()

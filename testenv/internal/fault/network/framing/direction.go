@@ -17,7 +17,8 @@ type connection struct {
 	// foreign is set once one direction has seen bytes of another protocol.
 	foreign atomic.Bool
 	// mu guards the followers and replies of both directions.
-	mu sync.Mutex
+	mu        sync.Mutex
+	responses responseOrder
 }
 
 // direction is the filter of one direction of a connection.
@@ -49,6 +50,7 @@ type direction struct {
 	undecided bool
 	// ended means that nothing more is forwarded.
 	ended bool
+	gated gated
 }
 
 // Pass implements link.Filter. It forwards unaffected bytes in the chunks in which they arrived.
@@ -152,6 +154,7 @@ func (d *direction) sendReplies(flush func()) {
 }
 
 func (d *direction) End() {
+	d.gated.releasing.Wait()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.emit(d.whole)

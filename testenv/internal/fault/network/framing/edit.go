@@ -3,6 +3,8 @@ package framing
 import (
 	"slices"
 	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 )
 
 // Editor receives a whole frame, which it must not modify, and returns its outcome. Nil forwards the frame unchanged.
@@ -56,6 +58,9 @@ func firstHalf(end Outcome) Action {
 const resetPause = 50 * time.Millisecond
 
 func (d *direction) wantsWhole(frameType int) bool {
+	if len(d.conn.rules.allGates()) > 0 && (d.is == link.Up || d.conn.responses.isActive()) {
+		return true
+	}
 	d.conn.mu.Lock()
 	defer d.conn.mu.Unlock()
 	return len(d.followers) > 0 || d.conn.rules.editors(frameType, d.is) != nil
@@ -88,7 +93,16 @@ func (d *direction) edit(frameType int, frame []byte) {
 		}
 		d.apply(&Outcome{Opposite: o.Opposite, Following: o.Following})
 	}
-	d.emit(frame)
+	d.forward(frame)
+}
+
+// forward forwards a whole frame, unless a gate delays it.
+func (d *direction) forward(frame []byte) {
+	if d.is == link.Up {
+		d.forwardRequest(frame)
+	} else {
+		d.emit(d.conn.responses.take(frame))
+	}
 }
 
 func (d *direction) follow(frame []byte) []byte {
@@ -113,8 +127,11 @@ func (d *direction) apply(o *Outcome) {
 	}
 	d.opposite.replies = append(d.opposite.replies, o.Reply...)
 	d.conn.mu.Unlock()
-	if len(o.Forward) > 0 {
+	switch {
+	case o.Reset || o.HangUp: // Forward may be a part of a frame.
 		d.emit(o.Forward)
+	case len(o.Forward) > 0:
+		d.forward(o.Forward)
 	}
 	if len(o.Reply) > 0 {
 		// The reply needs its own goroutine, because the other direction may be idle, or blocked by its receiver.

@@ -16,6 +16,7 @@ type Rules struct {
 	protocol Protocol
 	lock     sync.Mutex
 	active   atomic.Pointer[[]*Rule] // replaced, never changed
+	gates    atomic.Pointer[[]*Gate] // replaced, never changed
 	seen     [2][Types]atomic.Int64  // by link.Direction
 }
 

@@ -68,14 +68,9 @@ func Decode(c *tally.Conn, s Service) (up, down tally.Reader) {
 		if !awaitsPreface {
 			return requests(data)
 		}
-		switch n := min(len(data), len(http2.ClientPreface)); {
-		case string(data[:n]) != http2.ClientPreface[:n]:
-			return 0, framing.ErrForeign
-		case n < len(http2.ClientPreface):
-			return 0, framing.ErrIncomplete
-		}
-		awaitsPreface = false
-		return len(http2.ClientPreface), nil
+		preface, err := readPreface(data)
+		awaitsPreface = err != nil
+		return preface.Bytes, err
 	}, frames(d.noteResponse)
 }
 
