@@ -7,13 +7,14 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // usualDowntime is long enough for the Feed of a numbered topic to append messages while no instance is running.
 const usualDowntime = time.Second
 
-// Service is the service under test, which runs in the test's process. [Env.RunService] returns one.
+// Service is the service under test. [Env.RunService] returns one for a function, and [Env.RunProgram] for a process.
 type Service struct {
 	runner *service.Runner
 	// program and env are nil for a function.
@@ -21,9 +22,9 @@ type Service struct {
 	env     *Env
 }
 
-// RunService calls run on a goroutine, and calls it again after each [Service.Redeploy]. Like a main function, run opens
-// the clients, works until its context is canceled, closes the clients and returns. The context is also canceled when
-// the test ends, and before the witness of [Env.WitnessAfterClose].
+// RunService calls run on a goroutine, and calls it again after each [Service.Redeploy] and [Service.Kill]. Like a main
+// function, run opens the clients, works until its context is canceled, closes the clients and returns. The context is also
+// canceled when the test ends, and before the witness of [Env.WitnessAfterClose].
 //
 // If run panics, or returns before its context is canceled, the check service/keeps-running fails. That failure is
 // reported in place of the next wait that does not succeed. If a supervisor restarts your service after an error, put
@@ -39,23 +40,43 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 	return &Service{runner: e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: run})}
 }
 
-// Redeploy returns the fault of a graceful restart. It cancels the context of the running instance, and takes effect once
-// that instance has returned. A second later, a new instance starts, and [Env.Inject] returns. [Fault.For] changes that
-// downtime. With For(0), the service stays down until [Injected.Heal].
+// Redeploy returns the fault of a graceful restart. It cancels the context of a function, or sends SIGTERM to a program, and
+// takes effect once that instance has ended. A second later, a new instance starts, and [Env.Inject] returns. [Fault.For]
+// changes that downtime. With For(0), the service stays down until [Injected.Heal].
 //
-// If the service consumes a numbered topic, it is stopped at work: it gets a burst of messages, and the topic's Handled
-// blocks until half a second after the cancellation. Once the function has returned, its goroutines can no longer save
-// a message that it has committed, because a real process would have ended.
+// If the service consumes a numbered topic, it is stopped at work: it gets a burst of messages, and its output is held until
+// half a second after the request to stop. That output is a [Link], a [Dependency], or the topic or the standard output that
+// has the results. If none of these holds the consumer up, it is the topic's Handled. The case ends with the verdict
+// environment if there is no such output. Once a function has returned, its goroutines can no longer save a message that it
+// has committed, because a real process would have ended.
 //
-// An instance that has not returned within [Fault.BitesWithin], by default 30 s, fails the check service/closes.
+// An instance that has not ended within [Fault.BitesWithin], by default 30 s, fails the check service/closes.
 //
 // The client has met the fault once it opens a connection, joins its group or subscribes after the restart. The fault
 // leaves the broker alone, so it excuses no loss, replay or reordering, and a [Case.Concurrent] case can inject it.
 //
 // A restart would repair a service that an earlier fault has broken, so a numbered topic first requires the recovery
-// from that fault, unless the case has checked it.
+// from that fault, unless the case has checked it. That wait lasts while the consumer makes progress.
 func (s *Service) Redeploy() Fault {
-	return Fault{Name: "the service is redeployed", ofClient: true, restartsClient: true, duration: usualDowntime}.with(s.runner.Redeploy())
+	return restartFault("the service is redeployed", s.runner.Redeploy())
+}
+
+// Kill returns the fault of a crash, which finds a consumer that commits a message before it has handled it. It is like
+// [Service.Redeploy], except that the output is held for six seconds, in which a client with default settings commits. One
+// request is held, and the other workers of a pool continue. A program then gets SIGKILL, and what was held is dropped.
+//
+// A function cannot be killed. A message that it has committed and not handled at that moment counts as lost, as does one that
+// it has reported as sent and that is not stored. The function then stops gracefully, so it does not get a message again that
+// a process would. If it keeps its position outside the group, or only queues what it sends, the case ends with the verdict
+// environment.
+func (s *Service) Kill() Fault {
+	f := restartFault("the service is killed", s.runner.Kill())
+	f.BitesWithin = time.Minute // A slow consumer has to reach the burst first.
+	return f
+}
+
+func restartFault(name string, steps fault.Steps) Fault {
+	return Fault{Name: name, ofClient: true, restartsClient: true, duration: usualDowntime}.with(steps)
 }
 
 // Dependency stands for something that a handler needs, such as a database. [Env.Dependency] returns one.
@@ -65,6 +86,7 @@ type Dependency struct{ state *service.Dependency }
 // it without a pause fails the check retries/back-off.
 func (e *Env) Dependency(name string) *Dependency {
 	state := &service.Dependency{Name: cmp.Or(name, "the dependency"), Judge: e.judge}
+	e.services.AddOutput(state.Name, &state.Valve)
 	e.judge.AtEnd(func() {
 		e.t.Helper()
 		e.endIf(state.RequireBackOff())
@@ -73,7 +95,8 @@ func (e *Env) Dependency(name string) *Dependency {
 }
 
 // Call returns an error while the dependency is down, and nil otherwise. Call it where the handler would use the real
-// dependency, and treat the error as the service would. Any goroutine may call it.
+// dependency, and treat the error as the service would. Any goroutine may call it. It blocks while
+// [Service.Redeploy] or [Service.Kill] keeps the service at work.
 func (d *Dependency) Call() error { return d.state.Call() }
 
 // Down returns the fault of an outage of the dependency, which lasts until it is healed. It takes effect, and the client

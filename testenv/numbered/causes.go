@@ -10,6 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
+const earlyCommitFix = "commit or mark the offset of a message only after it has been handled"
+
 // withEarlyCommit adds the cause to the error of a loss on Kafka, if the client has committed past a message that it
 // had received but not yet handled.
 func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
@@ -23,7 +25,7 @@ func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
 			const format = "%w; the client has committed offset %d of partition %d while message #%d, at offset %d, was not handled"
 			return &evidence.CausedError{
 				Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
-				Cause: evidence.EarlyCommit, Fix: "commit or mark the offset of a message only after it has been handled",
+				Cause: evidence.EarlyCommit, Fix: earlyCommitFix,
 			}
 		}
 	}

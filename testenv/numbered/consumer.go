@@ -187,6 +187,7 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 	began := time.Now()
 	isDone := func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 }
 	isInVain := t.watchOvertaken(topic)
+	hasProgressed := t.watchProgress(topic)
 	isStillDone := func() bool {
 		t.report.T.Helper()
 		if !isDone() {
@@ -197,9 +198,11 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 	}
 	for left := limit; left > 0 && !isStillDone() && t.env.Context().Err() == nil; left = limit - poll.Since(began) {
 		t.releaseDiscarded(topic)
-		t.releaseOutlived(topic)
 		t.await(min(left, max(time.Second, 4*t.pause())), isDone)
 		t.releaseCompacted(topic)
+		if hasProgressed() {
+			began = time.Now()
+		}
 		if isInVain() {
 			t.env.Note("the wait ends early: the handler and the group have passed a message, and order is required")
 			limit = min(limit, poll.Since(began).Round(time.Second))
@@ -220,12 +223,26 @@ func (t *Topic) awaitHandled(topic *check.Topic, limit time.Duration) (took time
 	return took, t.reportUnhandled(topic, result, limit)
 }
 
+// watchProgress returns a function that reports whether the budget of a wait for the messages of topic begins again.
+func (t *Topic) watchProgress(topic *check.Topic) func() bool {
+	if !t.deployments.precedesRestart {
+		return func() bool { return false }
+	}
+	left := countStored(topic, isUnhandled)
+	return func() bool {
+		former := left
+		left = countStored(topic, isUnhandled)
+		return left < former
+	}
+}
+
 // reportUnhandled fails the case, and reports whether the check has passed nevertheless.
 func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, limit time.Duration) bool {
 	t.report.T.Helper()
 	c := check.ConsumerComplete
 	unhandled := result.Violations
 	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	t.rejectOutsideCaller()
 	t.rejectUnseenMode(topic, unhandled)
 	if t.readsCompacted() && t.spec.Keys == 0 {
 		c.Hint = "from Pulsar 3.2 on, compaction drops the messages without a key from a ReadCompacted consumer: " +
@@ -239,7 +256,10 @@ func (t *Topic) reportUnhandled(topic *check.Topic, result check.Result, limit t
 	err = t.considerPoison(latest, unhandled, err)
 	if len(gone) < len(unhandled) || t.awaitsReplacement(latest, gone) {
 		c, err = t.explainUnhandled(c, result, err)
-		err = t.considerOutlived(unhandled, err)
+		err = t.considerUnfinished(unhandled, err)
+		if t.deployments.precedesRestart && c.Symptom == evidence.Stall {
+			c.Hint = cmp.Or(c.Hint, restartAdvice)
+		}
 		defer t.takeWitness()()
 	} else {
 		c.Symptom = evidence.Loss

@@ -18,7 +18,6 @@ const (
 	byExpiry      reason = "ExpireRecords may have removed them"
 	bySetUp       reason = "they had left the topic before the first fault"
 	beforeStart   reason = "the consumer has begun after them"
-	afterStop     reason = "an instance that had not committed them has handled them after its function had returned"
 	withoutResult reason = "a fault may have kept the producer from reporting their result"
 )
 

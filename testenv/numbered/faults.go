@@ -15,7 +15,7 @@ func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 	t.reviewResults()
 	t.rejectPoisonMistakes()
 	if next.RestartsClient {
-		t.prepareRedeploy()
+		t.prepareRestart()
 	}
 	var awaitCommit func()
 	if !t.hasFault {

@@ -189,7 +189,7 @@ func (r *results) record(partition int, number string) {
 		t.history.Append(history.Event{Kind: history.Collected, AsOf: r.readAt})
 	}
 	t.owners.Judge.NoteResult()
-	if t.limit.findExcess(number) == 0 {
+	if t.limit.findExcess(number) == 0 && !t.dropsReport(t.find(number), nil) {
 		t.handlings.Add(1)
 		t.recordHandled(partition, number)
 	}

@@ -1,9 +1,7 @@
 package numbered
 
 import (
-	"context"
-	"fmt"
-	"maps"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,44 +9,43 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
 const (
-	// minBurst and maxBurst bound the messages of each partition that a service gets before it is stopped. Between them, a
-	// burst is about two seconds of the consumer's work, so that a correct service can finish it in time.
-	minBurst, maxBurst = 3, 20
-	// startLimit is how long a redeployment waits to learn whether the service is the topic's consumer.
+	// startLimit is how long a restart waits to learn whether the topic has a consumer.
 	startLimit = 10 * time.Second
+	// nackLimit outlasts the minute after which Pulsar's clients ask for a rejected message again, by default.
+	nackLimit = 2 * time.Minute
 )
+
+const restartAdvice = "this is the wait for the recovery that precedes Redeploy and Kill, which lasts while the consumer makes " +
+	"progress; to allow more, call RequireHandled with a longer budget before that fault"
 
 // deployments is the [service.Topic] of a topic.
 type deployments struct {
 	topic *Topic
-	// isCalm says that the consumer had recovered when the latest redeployment began. canReceive says that no active fault
+	// isCalm says that the consumer had recovered when the latest restart began. canReceive says that no active fault
 	// keeps messages from it.
 	isCalm, canReceive atomic.Bool
-	// burstAfter is the latest message that precedes the burst.
-	burstAfter atomic.Int64
 	// handledAtStop has the messages that were handled when the latest redeployment began, with [Spec.CommitsAtClose].
 	handledAtStop *check.Topic
+	// precedesRestart says that the running check is the one before a restart. It belongs to the test's goroutine.
+	precedesRestart bool
+
+	// handler holds the calls of Handled, unless they are known to come from another service than target.
+	handler valve.Valve
+	target  atomic.Pointer[service.Runner]
+	burst   burst
+	stops   stops
 
 	mu sync.Mutex
-	// consumers has the services that have handled a message.
-	consumers map[*service.Runner]bool
-	stops     map[*service.Instance]*stop
-	// supplied has the last message of each partition that the latest redeployment has appended.
-	supplied []history.ID
+	// consumers and producers have the services whose goroutines have called Handled and Send. Any other caller counts as nil.
+	consumers, producers map[*service.Runner]bool
 }
 
-// stop is the state of a topic when an instance's function had returned.
-type stop struct {
-	latest     history.ID
-	position   []int64
-	deliveries deliveries
-	// outlived has the messages that the instance has reported as handled afterward.
-	outlived map[history.ID]bool
+func newDeployments(t *Topic) *deployments {
+	return &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
 }
 
 // Starting implements [service.Topic].
@@ -57,139 +54,122 @@ func (d *deployments) Starting(i *service.Instance) {
 	if d.isCalm.Load() {
 		d.topic.noteFloor()
 	}
+	d.topic.endStops(i)
 	d.topic.history.Append(history.Event{Kind: history.Started, Actor: i.Number})
 }
 
 // Stopped implements [service.Topic].
-func (d *deployments) Stopped(i *service.Instance) {
+func (d *deployments) Stopped(s service.Stop) {
 	t := d.topic
 	if t.env.Context().Err() != nil {
 		return
 	}
-	t.updatePosition()
-	s := &stop{latest: history.ID(t.history.Len()), position: t.position(), deliveries: t.readDeliveries(), outlived: map[history.ID]bool{}}
-	d.mu.Lock()
-	d.stops[i] = s
-	t.history.Append(history.Event{Kind: history.Stopped, Actor: i.Number})
-	d.mu.Unlock()
-	t.notePending(i)
+	if s.IsKill && s.IsProgram() {
+		d.handledAtStop = nil // A killed process does not close.
+	}
+	if s.IsHeld || s.IsKill {
+		t.noteUnfinished(s)
+	}
+	t.history.Append(history.Event{Kind: history.Stopped, Actor: s.Number})
+	t.notePending(s)
 }
 
 // Supplies implements [service.Topic].
 func (d *deployments) Supplies(i *service.Instance) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.consumers[i.Runner] && d.canReceive.Load()
+	return d.mayConsume(i.Runner) && d.canReceive.Load()
 }
 
-// Prime implements [service.Topic].
-func (d *deployments) Prime(ctx context.Context) error { return d.supply(ctx, 1) }
-
-func (d *deployments) supply(ctx context.Context, n int) error {
-	t := d.topic
-	t.owners.Record.Timeline().Add("note", "the reference client appends %s to each partition of %q", evidence.Plural(n, "message"), t.Name)
-	last, err := t.messages.AppendToAll(ctx, n)
+// mayConsume reports whether a service may be the topic's consumer. It is, unless each call of Handled is known to be another
+// service's, or the service is known only as a producer.
+func (d *deployments) mayConsume(r *service.Runner) bool {
+	isRead := d.topic.results.isDeclared() && d.topic.history.Query(hasDeliveries)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.supplied = last
-	return err
+	return d.consumers[r] || (d.consumers[nil] || isRead) && !d.producers[r]
 }
 
-// IsDrained implements [service.Topic].
-func (d *deployments) IsDrained() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return seq.All(d.supplied, d.topic.history.IsHandled)
-}
-
-// Burst implements [service.Topic]. A backlog that is large enough serves as the burst, so that the fault does not outwait it.
-func (d *deployments) Burst(ctx context.Context) error {
-	t := d.topic
-	speed, backlog := t.pace.load()
-	if backlog > 2*maxBurst*t.backend.partitions {
-		d.burstAfter.Store(0)
+// Handlers implements [service.Topic].
+func (d *deployments) Handlers(i *service.Instance) []service.Output {
+	if d.topic.results.isDeclared() {
 		return nil
 	}
-	d.burstAfter.Store(int64(t.history.Len()))
-	return d.supply(ctx, min(max(minBurst, speed/t.backend.partitions), maxBurst))
+	d.target.Store(i.Runner)
+	return []service.Output{{Name: "Handled", Valve: &d.handler}}
 }
 
-// admit reports whether a call of Handled counts. It blocks while a redeployment needs the message to be in hand.
+// CheckKill implements [service.Topic].
+func (d *deployments) CheckKill(i *service.Instance) error {
+	t := d.topic
+	const advice = ", so a function cannot show what a kill would lose: run the service with RunProgram, or use Redeploy"
+	switch {
+	case t.spec.OnlyQueues && len(t.sentBy(i)) > 0:
+		return errors.New("the producer only queues its messages, and a function cannot show whether they survive a kill: use Redeploy")
+	case !d.Supplies(i):
+		return nil
+	case t.spec.OwnOffsets || !t.hasJoined():
+		return errors.New("the consumer keeps its position outside the group" + advice)
+	case t.hidesAcknowledgements() && t.owners.Leases.Tally().Read().Unreadable:
+		return errors.New("the links cannot read the consumer's acknowledgements" + advice)
+	}
+	return nil
+}
+
+// admit reports whether a call of Handled counts. It blocks while a fault needs the message to be in hand.
 func (d *deployments) admit(id history.ID) bool {
-	i := d.topic.owners.Services.Caller()
-	if i == nil {
-		return true
-	}
-	i.AwaitRedeploy(func() bool { return int64(id) > d.burstAfter.Load() })
+	caller := d.topic.owners.Services.Starter()
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.consumers[i.Runner] = true
-	switch s := d.stops[i]; {
-	case s == nil:
-	case id > s.latest:
-		i.NoteShared()
-	default:
-		s.outlived[id] = true
-		d.topic.history.Append(history.Event{Kind: history.Outlived, Actor: i.Number, Span: history.One(id)})
-		return false
+	d.consumers[caller] = true
+	d.mu.Unlock()
+	d.stops.noteReport()
+	if caller == nil || caller == d.target.Load() {
+		d.handler.Pass(nil) // Whether a message is dropped depends on its commit, and not on the valve.
 	}
-	return true
+	return !d.topic.dropsReport(id, caller)
 }
 
-// outlived returns a copy of each stop after which its instance has reported messages.
-func (d *deployments) outlived() (found []stop) {
+// noteSend records a message of a producer, and returns the number of the calling instance, or zero.
+func (d *deployments) noteSend() int {
+	services := d.topic.owners.Services
 	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, s := range d.stops {
-		if len(s.outlived) > 0 {
-			found = append(found, stop{s.latest, s.position, s.deliveries, maps.Clone(s.outlived)})
-		}
+	d.producers[services.Starter()] = true
+	d.mu.Unlock()
+	if i := services.Caller(); i != nil {
+		return i.Number
 	}
-	return found
+	return 0
 }
 
-// releaseOutlived excuses the messages that a stopped instance has handled, and had not committed when it stopped. A real
-// process would have left them to its successor, whereas a goroutine that remains may also commit them.
-func (t *Topic) releaseOutlived(topic *check.Topic) {
-	for _, s := range t.deployments.outlived() {
-		isAcknowledged := setOf(s.deliveries.acknowledged(topic, s.position))
-		t.release(check.ConsumerComplete, afterStop, idsOf(topic.Query(func(v *check.View) []check.Violation {
-			return v.Where(func(p check.Placed) bool { return s.outlived[p.ID] && !p.Below(s.position) && !isAcknowledged[p.ID] })
-		})))
-	}
-}
-
-// considerOutlived adds to the error of a loss that the service's goroutines have handled the message too late.
-func (t *Topic) considerOutlived(unhandled []check.Violation, err error) error {
-	for _, s := range t.deployments.outlived() {
-		if n := seq.Count(unhandled, func(m check.Violation) bool { return s.outlived[m.ID] }); n > 0 {
-			return fmt.Errorf("%w; the service had committed %d of them, and handled them only after its function had returned, "+
-				"when a real process would have ended", err, n)
-		}
-	}
-	return err
-}
-
-// prepareRedeploy requires the recovery from the earlier faults, because a new instance would hide a stall.
-func (t *Topic) prepareRedeploy() {
+// prepareRestart requires the recovery from the earlier faults, because a new instance would hide a stall.
+func (t *Topic) prepareRestart() {
 	t.report.T.Helper()
+	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
 	if t.feeding || t.appended {
-		t.await(t.scaled(startLimit), func() bool { return t.history.Query(hasDeliveries) })
+		t.await(t.scaled(startLimit), hasConsumer)
 	}
-	t.deployments.mu.Lock()
-	isConsumed := len(t.deployments.consumers) > 0
-	t.deployments.mu.Unlock()
 	switch {
 	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
-	case t.coverage.consumerIsDue && isConsumed:
-		t.env.Note("the redeployment waits for the recovery from the earlier fault")
-		t.requireHandled(t.implicitBudget())
+	case t.coverage.consumerIsDue && hasConsumer():
+		t.env.Note("the restart waits for the recovery from the earlier fault")
+		t.requireHandledBeforeRestart()
 	case t.coverage.producerIsDue && t.mustResume():
 		t.requireResumption()
 	}
-	if t.spec.CommitsAtClose && isConsumed && t.owners.Faults.AllowWork() {
+	if t.spec.CommitsAtClose && hasConsumer() && t.owners.Faults.AllowWork() {
 		if topic := t.readNow(); topic != nil {
 			t.deployments.handledAtStop = t.onlyHandled(topic)
 		}
 	}
+}
+
+// requireHandledBeforeRestart checks the consumer within a budget that the case has not chosen. The budget therefore fits
+// the clients' default settings, and begins again with each message that is handled.
+func (t *Topic) requireHandledBeforeRestart() {
+	t.report.T.Helper()
+	limit := check.ConsumerLimit
+	if t.backend.kind == onPulsar {
+		limit = nackLimit
+	}
+	t.deployments.precedesRestart = true
+	defer func() { t.deployments.precedesRestart = false }()
+	t.requireHandled(max(t.implicitBudget(), t.scaled(limit)))
 }

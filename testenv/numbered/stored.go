@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,8 @@ import (
 
 // lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
 const lingerLimit = 10 * time.Second
+
+const queueAdvice = "if the function given to Send only queues the message, use Next, or set OnlyQueues in the topic's Spec"
 
 // RequireStored reads the topic back, and checks that each acknowledged message of [Topic.Send] and [Topic.Next] is
 // stored, in order, and no more often than the [Spec] allows. Pulsar and RocketMQ may store a retry twice, so duplicates
@@ -121,7 +124,8 @@ func (t *Topic) lingerLimit() time.Duration {
 func (t *Topic) judgeLoss(topic *check.Topic) {
 	t.report.T.Helper()
 	t.rejectUnknownStored(topic)
-	result := topic.Evaluate(check.TopicNoLoss)
+	c := check.TopicNoLoss
+	result := topic.Evaluate(c)
 	err := t.report.Describe(result)
 	if err == nil {
 		t.countExcused(check.TopicNoLoss, byCompaction, idsOf(topic.Query(func(v *check.View) []check.Violation {
@@ -132,9 +136,13 @@ func (t *Topic) judgeLoss(topic *check.Topic) {
 		if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
 			err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
 		}
-		err = judge.WithSigns(t.signsOfLostSends(countAcknowledged(topic), len(result.Violations)), err)
+		signs := t.signsOfLostSends(countAcknowledged(topic), len(result.Violations))
+		if signs.ClientAct != "" && t.callers.wereUsed() && !t.spec.OnlyQueues {
+			c.Hint = cmp.Or(c.Hint, queueAdvice)
+		}
+		err = judge.WithSigns(signs, err)
 	}
-	t.report.ConcludeWithResult(check.TopicNoLoss, &result, err)
+	t.report.ConcludeWithResult(c, &result, err)
 }
 
 func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {

@@ -119,7 +119,7 @@ type Topic struct {
 	messages    *referenceTopic
 	report      report.Reporter
 	group       group
-	deployments deployments
+	deployments *deployments
 	instances   instances
 	unflushed   unflushed
 	pace        *pace
@@ -181,8 +181,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.results.topic = t
 	t.limit = newLimit()
 	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}
-	t.unflushed = unflushed{pending: map[*service.Runner][]history.ID{}}
-	t.deployments = deployments{topic: t, consumers: map[*service.Runner]bool{}, stops: map[*service.Instance]*stop{}}
+	t.unflushed = unflushed{pending: map[*service.Runner][]history.ID{}, isFlushed: map[*service.Runner]bool{}}
+	t.deployments = newDeployments(t)
 	healthy := t.findHealthyNumber()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
@@ -223,7 +223,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
 	owners.Record.KeepHistory(t.history)
 	owners.Record.NoteTopic(t.Name, t.Group)
-	owners.Services.Add(&t.deployments)
+	owners.Services.Add(t.deployments)
 	owners.Programs.AtExit(t.evictDead)
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
@@ -257,7 +257,7 @@ func (t *Topic) Append(n int) {
 // message's value, or its number as text. For a value that was never sent, Handled returns zero. Before the first fault,
 // such a value counts as a mistake in the case. Afterward, it fails [Topic.RequireHandled].
 //
-// Handled returns immediately, except while [testenv.Service.Redeploy] keeps the service at work. If the handler is not
+// Handled returns immediately, except while a redeployment or a kill keeps the service at work. If the handler is not
 // yours to change, or stores its work somewhere, call [Topic.ReadResults] instead.
 func (t *Topic) Handled(value []byte) int {
 	if t.results.isDeclared() {
@@ -325,11 +325,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 	if t.history.Len() >= t.limit.messages {
 		return t.issueExcess(), func(err error) { t.sends.finish(call, err) }
 	}
-	instance := 0
-	if i := t.owners.Services.Caller(); i != nil {
-		instance = i.Number
-	}
-	message := t.messages.IssueFrom(instance, caller, 1)
+	message := t.messages.IssueFrom(t.deployments.noteSend(), caller, 1)
 	return t.form.Stored(message.First.String()), func(err error) {
 		defer t.sends.finish(call, err)
 		if err != nil {

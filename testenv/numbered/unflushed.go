@@ -20,21 +20,62 @@ const (
 	unconfirmedDelay = 500 * time.Millisecond
 )
 
-// unflushed finds the messages that an instance has reported as sent, and that only the goroutines which it has left behind
-// have stored. A real process would have lost them. It is safe for concurrent use.
+// unflushed finds the messages that an instance has reported as sent, and that were stored only after its stop, by the
+// goroutines which it has left behind. A real process would have lost them. It is safe for concurrent use.
 type unflushed struct {
 	mu sync.Mutex
-	// pending has the messages that were not stored when the latest instance of a service had returned.
+	// pending has the messages that were not stored at the latest stop of a service.
 	pending map[*service.Runner][]history.ID
+	// isFlushed says that all messages of a service were stored at its latest stop.
+	isFlushed map[*service.Runner]bool
 }
 
-// notePending records the messages of a stopped instance that are not stored yet. An instance without goroutines cannot
-// store them any more: either they are lost, or they wait in a store that survives, such as an outbox.
-func (t *Topic) notePending(i *service.Instance) {
-	if t.sends.read().acknowledged == 0 || !t.deployments.canReceive.Load() || !i.HasGoroutines() {
+// AwaitsResponses implements [service.Topic].
+func (d *deployments) AwaitsResponses() bool {
+	return d.topic.sends.read().queued > 0 && d.canReceive.Load() && !d.topic.sendsUnconfirmed()
+}
+
+func (t *Topic) sendsUnconfirmed() bool {
+	return slices.Contains(t.owners.Leases.Observed().Values(observed.Acks), "0")
+}
+
+// HasResumed implements [service.Topic].
+func (d *deployments) HasResumed(i *service.Instance) bool {
+	t := d.topic
+	t.unflushed.mu.Lock()
+	isFlushed := t.unflushed.isFlushed[i.Runner]
+	t.unflushed.mu.Unlock()
+	sent := t.sentBy(i)
+	return isFlushed && t.history.Query(func(s *history.State) bool {
+		return slices.ContainsFunc(sent, func(id history.ID) bool {
+			outcome, _ := s.Outcome(id)
+			return outcome == history.Acknowledged
+		})
+	})
+}
+
+func (t *Topic) sentBy(i *service.Instance) (sent []history.ID) {
+	for e := range t.history.EventsOf(history.Sent) {
+		if e.Instance == i.Number {
+			sent = append(sent, e.First)
+		}
+	}
+	return sent
+}
+
+// notePending records the messages of a stopped instance that are not stored yet. The links hold the clients' requests
+// meanwhile. An instance without goroutines cannot store them any more: either they are lost, or they wait in a store that
+// survives, such as an outbox.
+func (t *Topic) notePending(s service.Stop) {
+	u := &t.unflushed
+	u.mu.Lock()
+	delete(u.isFlushed, s.Runner)
+	u.mu.Unlock()
+	if t.sends.read().acknowledged == 0 || !t.deployments.canReceive.Load() {
 		return
 	}
-	if slices.Contains(t.owners.Leases.Observed().Values(observed.Acks), "0") {
+	asOf := t.history.Now()
+	if t.sendsUnconfirmed() { // No response orders such a request before the stop.
 		poll.Sleep(t.env.Context(), t.scaled(unconfirmedDelay))
 	}
 	ctx, cancel := t.limited(bestEffortLimit + t.messages.timeToRead())
@@ -44,20 +85,15 @@ func (t *Topic) notePending(i *service.Instance) {
 		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
 		return
 	}
-	missing := setOf(idsOf(lost(topic)))
-	if len(missing) == 0 || !i.HasGoroutines() { // Those of a closed client have ended by now.
-		return
-	}
-	var own []history.ID
-	for e := range t.history.EventsOf(history.Sent) {
-		if e.Instance == i.Number && missing[e.First] {
-			own = append(own, e.First)
-		}
-	}
-	u := &t.unflushed
+	isMissing := setOf(idsOf(lost(check.Peek(t.history, asOf, topic.Read.Partitions))))
+	own := slices.DeleteFunc(t.sentBy(s.Instance), func(id history.ID) bool { return !isMissing[id] })
+	isLeftBehind := len(own) > 0 && s.HasGoroutines() // Those of a closed client have ended by now.
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.pending[i.Runner] = own
+	u.isFlushed[s.Runner] = len(own) == 0
+	if isLeftBehind {
+		u.pending[s.Runner] = own
+	}
 }
 
 // noteUnflushed records the pending messages that are stored before the next instance of their service runs.
@@ -83,7 +119,7 @@ func (t *Topic) judgeUnflushed(topic *check.Topic) {
 	t.report.T.Helper()
 	if len(topic.Evaluate(check.ServiceFlushes).Violations) > 0 {
 		t.judgeWith(topic, check.ServiceFlushes, func(*check.Topic, history.ID) verdict.Signs {
-			return verdict.Signs{ClientAct: "its function has returned before its producer had sent them"}
+			return verdict.Signs{ClientAct: "it has stopped before its producer had sent them"}
 		})
 	}
 }

@@ -22,9 +22,10 @@ var (
 	})
 	ServiceFlushes = define(Check{
 		ID: "service/flushes", Text: "what the service has reported as sent is stored when it returns", Symptom: evidence.Loss,
-		Rule: unflushed, Heading: "stored only after the function had returned, when a real process would have ended",
-		Hint: "flush or close the producer before the function of RunService returns",
-		Doc:  "No message that a service of `RunService` has reported as sent is stored only by the goroutines that it has left behind.",
+		Rule: unflushed, Heading: "stored only after the service had stopped, when a real process would have ended",
+		Hint: "flush or close the producer before the function of RunService returns; " +
+			"to survive a kill, report a message as sent only once the broker has confirmed it",
+		Doc: "No message that a service of `RunService` has reported as sent is stored only by the goroutines that it has left behind.",
 	})
 	TopicNoDuplicates = define(Check{
 		ID:      "topic/no-duplicates",

@@ -35,7 +35,8 @@ type compactedCase struct {
 }
 
 func (c compactedCase) newProducer(options ...kgo.Opt) *kgo.Client {
-	client, err := casetest.NewClient(c.t, c.kafka, append(options, kgo.DefaultProduceTopic(c.orders.Name), kgo.ProducerLinger(0))...)
+	defaults := []kgo.Opt{kgo.DefaultProduceTopic(c.orders.Name), kgo.ProducerLinger(0)}
+	client, err := casetest.NewClient(c.t, c.kafka, append(defaults, options...)...)
 	require.NoError(c.t, err)
 	c.env.CloseAtEnd("the producer", client.Close)
 	return client

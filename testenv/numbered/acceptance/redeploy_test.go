@@ -68,11 +68,7 @@ func (d *deployment) outage()   { d.env.Inject(d.db.Down().For(200 * time.Millis
 func (d *deployment) redeploy() { d.env.Inject(d.service.Redeploy()) }
 func (d *deployment) check()    { d.orders.RequireHandled(budget) }
 
-// shortenBudget makes the checks that the case does not call itself wait for less than their default.
-func (d *deployment) shortenBudget() {
-	d.env.Inject(ownFault())
-	d.orders.RequireHandled(2 * short)
-}
+func (d *deployment) kill() { d.env.Inject(d.service.Kill()) }
 
 func (d *deployment) slowLinks() { d.env.Inject(d.kafka.Latency(10 * time.Millisecond).Lasting()) }
 
@@ -95,8 +91,11 @@ func TestRedeployHidesNoStallOfAnEarlierFault(t *testing.T) {
 	}
 	outage := (*deployment).outage
 	redeploy := (*deployment).redeploy
+	const advice = "this is the wait for the recovery"
 	runScripted(t, map[string]scriptedCase{
-		"the service stalls":                   {fails: "not handled", steps: inOrder(true, (*deployment).shortenBudget, outage, redeploy)},
+		"the service stalls":                   {fails: "not handled", advises: advice, steps: inOrder(true, outage, redeploy)},
+		"the service stalls before a kill":     {fails: "not handled", advises: advice, steps: inOrder(true, outage, (*deployment).kill)},
+		"a kill and a redeployment":            {steps: inOrder(false, outage, (*deployment).kill, redeploy)},
 		"the service recovers":                 {steps: inOrder(false, outage, redeploy)},
 		"a lasting fault":                      {steps: inOrder(false, (*deployment).slowLinks, redeploy)},
 		"the redeployment comes first":         {steps: inOrder(false, redeploy, outage)},
@@ -194,7 +193,7 @@ func TestRedeployStopsTheServiceAtWork(t *testing.T) {
 		})},
 		"it drains its queue": {steps: redeployed(budget, func(ctx context.Context, i instance) { i.enqueue(ctx, true, i.handle)() })},
 		"committed work outlives it": {
-			fails: "only after its function had returned",
+			fails: "had not handled them when it had stopped",
 			steps: redeployed(short, func(ctx context.Context, i instance) { i.enqueue(ctx, true, i.handle) }),
 		},
 		"uncommitted work outlives it": {steps: redeployed(budget, func(ctx context.Context, i instance) {
@@ -232,5 +231,47 @@ func TestCommitsAtCloseAreRequiredOnceDeclared(t *testing.T) {
 		"it never commits, and the broker does not describe its group": {
 			spec: declared, fails: "when the service had stopped", steps: undescribed,
 		},
+	})
+}
+
+// slowly returns a route whose writes take a time.
+func slowly(d time.Duration) route {
+	return func(c compactedCase) func(context.Context, []byte) {
+		return func(_ context.Context, value []byte) {
+			time.Sleep(d)
+			c.orders.Handled(value)
+		}
+	}
+}
+
+func TestSlowConsumerHasTimeForARestart(t *testing.T) {
+	t.Parallel()
+	finishesBurst := func(stop func(*testenv.Service) testenv.Fault, partitions int, d time.Duration) scriptedCase {
+		return scriptedCase{spec: numbered.Spec{Partitions: partitions}, steps: func(c compactedCase) {
+			service := commitsLast.start(c, slowly(d)(c))
+			c.orders.Feed()
+			c.env.Inject(stop(service))
+			c.orders.RequireHandled(2 * time.Minute)
+		}}
+	}
+	inTens := style{options: manualCommits, consume: func(ctx context.Context, client *kgo.Client, write func(*kgo.Record)) {
+		for ctx.Err() == nil {
+			records := client.PollRecords(ctx, 10).Records()
+			writeAll(records, write)
+			instance{client: client}.commit(ctx, records...)
+		}
+	}}
+	runScripted(t, map[string]scriptedCase{
+		"many partitions":         finishesBurst(redeploy, 48, 300*time.Millisecond),
+		"many partitions, killed": finishesBurst(kill, 48, 300*time.Millisecond),
+		"a very slow handler":     finishesBurst(redeploy, 8, 2*time.Second),
+		"its backlog takes minutes": {steps: func(c compactedCase) {
+			service := inTens.start(c, slowly(400*time.Millisecond)(c))
+			c.orders.Feed()
+			c.env.Inject(ownFault())
+			c.orders.Append(300)
+			c.env.Inject(service.Redeploy())
+			c.orders.RequireHandled(5 * time.Minute)
+		}},
 	})
 }

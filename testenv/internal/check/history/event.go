@@ -168,7 +168,7 @@ const (
 	// Started and Stopped bracket the life of the instance Actor of a service.
 	Started
 	Stopped
-	// Outlived says that the instance Actor has reported Span as handled after it had stopped.
+	// Outlived says that Span was reported as handled only after the instance Actor had stopped, which does not count.
 	Outlived
 	// Unflushed says that Span was reported as sent by an instance, and was stored only after that instance had stopped.
 	Unflushed

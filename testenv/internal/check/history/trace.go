@@ -92,7 +92,7 @@ func (e Event) describe() string {
 	case Withdrawn:
 		return "its result has disappeared"
 	case Outlived:
-		return fmt.Sprintf("instance %d reports it as handled after its function has returned", e.Actor)
+		return fmt.Sprintf("it is reported as handled after instance %d has stopped", e.Actor)
 	case Handled, Rejected:
 		return "by " + actor("member")
 	}

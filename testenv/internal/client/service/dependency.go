@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
@@ -17,6 +18,8 @@ import (
 type Dependency struct {
 	Name  string
 	Judge *judge.Judge
+	// Valve holds the calls while the service is to be stopped at work.
+	Valve valve.Valve
 	// down is nil while the dependency is up.
 	down atomic.Pointer[outage]
 
@@ -76,6 +79,9 @@ func (d *Dependency) RequireBackOff() (end error) {
 
 // Call returns an error while the dependency is down.
 func (d *Dependency) Call() error {
+	if !d.Valve.Pass(nil) {
+		return errors.New("the call of " + d.Name + " was dropped, because the service has ended")
+	}
 	o := d.down.Load()
 	if o == nil {
 		return nil

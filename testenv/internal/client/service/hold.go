@@ -3,8 +3,8 @@ package service
 import (
 	"context"
 	"errors"
-	"sync"
-	"sync/atomic"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -14,88 +14,187 @@ import (
 const (
 	// receiveFor lets a client receive the rest of a burst, and pass it to the service's own queues.
 	receiveFor = 300 * time.Millisecond
-	// holdAfterCancel lets a function return that does not wait for its handlers. It is shorter than any usual grace period.
-	holdAfterCancel = 500 * time.Millisecond
-	holdInterval    = 10 * time.Millisecond
+	// reportLag is how long a step waits for a report of its work, which the case's own reader of a store makes late.
+	reportLag    = 150 * time.Millisecond
+	holdInterval = 10 * time.Millisecond
+	// soakInterval spaces the readings of a long hold, each of which may query a store.
+	soakInterval = 200 * time.Millisecond
 )
 
-// hold blocks the handlers of an instance twice. The first time, a burst of messages gathers in the topic, so that the
-// consumer receives it as a whole. The second time, the consumer has that burst in hand, and the instance is stopped.
+var (
+	errNoOutput = errors.New("the consumer has no output that can be held, so it cannot be stopped with messages in hand: " +
+		"put env.Link in front of its store and give it the link's Address, or let its handler call a Dependency")
+	errNoWork = errors.New("the service handles no new message, so it cannot be stopped at work; if it waits for a full batch, call Feed")
+)
+
+// hold keeps an instance at work. It blocks the instance's outputs twice. The first time, a burst of messages gathers in
+// the topics, so that the consumer receives it as a whole. The second time, the consumer has that burst in hand.
 type hold struct {
-	beforeBurst, inBurst gate
+	instance *Instance
+	topics   []Topic
+	// outputs is empty if the instance consumes nothing, or if other instances have handled the burst.
+	outputs []Output
+	// isAtHandler says that the outputs are the topics' calls of Handled.
+	isAtHandler bool
+	// hasOthers says that other services run, which may share the topics and the outputs.
+	hasOthers bool
 }
 
-type gate struct {
-	isReached atomic.Bool
-	opened    chan struct{}
-	once      sync.Once
+// holdWork returns once the instance has had unfinished messages in hand for a time, and its outputs stay closed.
+//
+// The outputs in front of a store come first. Behind a store, a call of Handled may only report what is stored already.
+func (s *Set) holdWork(ctx context.Context, i *Instance, d time.Duration) (*hold, error) {
+	h := &hold{instance: i, hasOthers: s.hasOthers(i.Runner)}
+	h.topics = seq.Filter(s.Topics(), func(t Topic) bool { return t.Supplies(i) })
+	if len(h.topics) == 0 {
+		return h, nil
+	}
+	var handlers []Output
+	for _, t := range h.topics {
+		handlers = append(handlers, t.Handlers(i)...)
+	}
+	for n, outputs := range [][]Output{s.Outputs(), handlers} {
+		if len(outputs) == 0 {
+			continue
+		}
+		h.outputs = outputs
+		h.isAtHandler = n > 0
+		isHeld, err := h.fill(ctx, d)
+		if isHeld && err == nil {
+			return h, nil
+		}
+		h.each(Valve.Open)
+		if err != nil {
+			return nil, err
+		}
+	}
+	// Each call of Handled would have been held, so the instance is a standby.
+	if h.isAtHandler && h.hasOthers {
+		return &hold{instance: i, topics: h.topics}, nil
+	}
+	return nil, errNoOutput
 }
 
-func (g *gate) pass() {
-	g.isReached.Store(true)
-	<-g.opened
+func (h *hold) each(act func(Valve)) {
+	for _, o := range h.outputs {
+		act(o.Valve)
+	}
 }
 
-func (g *gate) open() { g.once.Do(func() { close(g.opened) }) }
+func (h *hold) held() []Output {
+	return seq.Filter(h.outputs, func(o Output) bool { return o.Held() > 0 })
+}
 
-// AwaitRedeploy blocks a handler while a redeployment needs it to hold a message.
-func (i *Instance) AwaitRedeploy(isOfBurst func() bool) {
-	if h := i.hold.Load(); h != nil {
-		h.beforeBurst.pass()
-		if isOfBurst() {
-			h.inBurst.pass()
+// String describes the state for the timeline.
+func (h *hold) String() string {
+	if len(h.outputs) == 0 {
+		return "holds no message, because other members of its group have handled them all"
+	}
+	names := seq.Map(h.held(), func(o Output) string { return o.Name })
+	return "holds messages that it has received and not finished" + seq.When(len(names) > 0, ", at "+strings.Join(names, " and "))
+}
+
+// fill reports whether the outputs keep the consumer from finishing a burst for a time.
+func (h *hold) fill(ctx context.Context, d time.Duration) (isHeld bool, err error) {
+	if err := h.supply(ctx, Topic.Prime); err != nil {
+		return false, err
+	}
+	if err := h.supply(ctx, Topic.Burst); err != nil {
+		return false, err
+	}
+	if err := h.stepIntoBurst(ctx); err != nil {
+		return false, err
+	}
+	poll.Sleep(ctx, receiveFor)
+	if d > 0 && (h.isAtHandler || !h.hasOthers) {
+		// The other workers of a pool continue, so that they can commit past the message that one of them holds. At an output
+		// that several services share, that message might be another service's.
+		h.each(Valve.KeepOne)
+	}
+	if isHeld, err := h.lasts(ctx, d); isHeld || err != nil {
+		return isHeld, err
+	}
+	// One step has stored the whole burst, or the request that was kept was not the handler's.
+	if err := h.supply(ctx, Topic.Burst); err != nil {
+		return false, err
+	}
+	poll.Sleep(ctx, receiveFor)
+	return h.lasts(ctx, d)
+}
+
+// supply closes the outputs, gives the consumer messages, and waits until they hold it up or it has handled them.
+func (h *hold) supply(ctx context.Context, give func(Topic, context.Context, bool) error) error {
+	h.each(Valve.Close)
+	for _, t := range h.topics {
+		if err := give(t, ctx, h.hasOthers); err != nil {
+			return err
+		}
+	}
+	_, err := h.awaitRequest(ctx)
+	return err
+}
+
+// awaitRequest waits until an output holds a request, or the consumer has handled all that it was given.
+func (h *hold) awaitRequest(ctx context.Context) (Progress, error) {
+	for {
+		isHeld := len(h.held()) > 0
+		p, err := h.progress(ctx)
+		if isHeld || p.IsDrained || err != nil {
+			return p, err
+		}
+		if h.instance.hasReturned() || !poll.Sleep(ctx, holdInterval) {
+			return p, errNoWork
 		}
 	}
 }
 
-// fill returns once the instance holds messages of the topics that it has received and not finished. Its handlers stay
-// blocked until release is called.
-func (i *Instance) fill(ctx context.Context, topics []Topic) (release func(), err error) {
-	h := &hold{beforeBurst: gate{opened: make(chan struct{})}, inBurst: gate{opened: make(chan struct{})}}
-	i.hold.Store(h)
-	release = func() {
-		h.beforeBurst.open()
-		h.inBurst.open()
-	}
-	var steps []func(context.Context) error
-	for _, t := range topics {
-		steps = append(steps, t.Prime)
-	}
-	steps = append(steps, i.reaches(&h.beforeBurst, topics))
-	for _, t := range topics {
-		steps = append(steps, t.Burst)
-	}
-	if err := poll.InOrder(steps...)(ctx); err != nil {
-		return release, err
-	}
-	h.beforeBurst.open()
-	err = i.reaches(&h.inBurst, topics)(ctx)
-	poll.Sleep(ctx, receiveFor)
-	return release, err
-}
-
-// reaches returns a step that waits until a handler of the instance is at a gate. The step also ends once other members
-// of its group have handled the messages, because the instance may be a standby.
-func (i *Instance) reaches(g *gate, topics []Topic) poll.Probe {
-	return func(ctx context.Context) error {
-		for !g.isReached.Load() && !seq.All(topics, Topic.IsDrained) {
-			if i.hasReturned() || !poll.Sleep(ctx, holdInterval) {
-				return errors.New("the service handles no new message, so it cannot be stopped at work; " +
-					"if it waits for a full batch, call Feed")
+// stepIntoBurst lets one request after another pass, until the next one is for a message of the burst.
+func (h *hold) stepIntoBurst(ctx context.Context) error {
+	for {
+		before, err := h.awaitRequest(ctx)
+		if before.IsInBurst || before.IsDrained || err != nil {
+			return err
+		}
+		h.each(Valve.Step)
+		for deadline := poll.In(reportLag); !deadline.HasPassed(); {
+			if !poll.Sleep(ctx, holdInterval) {
+				return errNoWork
+			}
+			if p, err := h.progress(ctx); p.Handled > before.Handled || err != nil {
+				break
 			}
 		}
-		return nil
 	}
 }
 
-// releaseAfterCancel calls release once the instance has returned, or has had time for that.
-func (i *Instance) releaseAfterCancel(release func()) {
-	defer release()
-	select {
-	case <-i.done:
-	case <-time.After(holdAfterCancel):
-		if i.isEnding.Load() { // A slow broker may delay the topics' record of the stop.
-			<-i.done
+// lasts reports whether a part of the burst is still not handled after a time.
+func (h *hold) lasts(ctx context.Context, d time.Duration) (bool, error) {
+	for deadline := poll.In(d); ; {
+		isOver := deadline.HasPassed()
+		p, err := h.progress(ctx)
+		if p.IsDrained || isOver || err != nil {
+			return !p.IsDrained, err
+		}
+		if !poll.Sleep(ctx, min(soakInterval, max(deadline.Left(), holdInterval))) {
+			return false, context.Cause(ctx)
 		}
 	}
+}
+
+// progress merges the progress of the topics.
+func (h *hold) progress(ctx context.Context) (Progress, error) {
+	var all []Progress
+	var sum Progress
+	for _, t := range h.topics {
+		p, err := t.Progress(ctx)
+		if err != nil {
+			return Progress{}, err
+		}
+		all = append(all, p)
+		sum.Handled += p.Handled
+	}
+	sum.HasBegunBurst = slices.ContainsFunc(all, func(p Progress) bool { return p.HasBegunBurst })
+	sum.IsInBurst = sum.HasBegunBurst || seq.All(all, func(p Progress) bool { return p.IsInBurst })
+	sum.IsDrained = seq.All(all, func(p Progress) bool { return p.IsDrained })
+	return sum, nil
 }

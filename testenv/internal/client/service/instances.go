@@ -10,46 +10,25 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
-// Set has the instances of all services of a test, and the topics that they may consume. The zero value is empty, and safe
-// for concurrent use.
+// Set has the instances of all services of a test, the topics that they may consume, and their outputs. The zero value is
+// empty, and safe for concurrent use.
 type Set struct {
+	// requests holds what the clients send to the brokers.
+	requests valve.Valve
+
 	mu        sync.Mutex
 	instances []*Instance
 	topics    []Topic
 	outputs   []Output
+	// caseLabels is the value that goroutineLabels returns on the goroutines of the case.
+	caseLabels unsafe.Pointer
 }
 
-// Topic is a workload's topic. Its methods may be called on any goroutine.
-type Topic interface {
-	// Starting is called before an instance runs, and Stopped once its function has returned.
-	Starting(*Instance)
-	Stopped(*Instance)
-	// Supplies reports whether the service of an instance handles the topic's messages.
-	Supplies(*Instance) bool
-	// Prime gives the consumer a message, and Burst gives it several.
-	Prime(context.Context) error
-	Burst(context.Context) error
-	// IsDrained reports whether those messages are handled.
-	IsDrained() bool
-}
-
-// Add registers a topic.
-func (s *Set) Add(t Topic) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.topics = append(s.topics, t)
-}
-
-// Topics returns the topics in the order in which they were added.
-func (s *Set) Topics() []Topic {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clip(s.topics)
-}
-
-// Instance is one call of a service's function.
+// Instance is one run of a service's [Body].
 type Instance struct {
 	// Number counts the instances of all services from 1.
 	Number int
@@ -61,13 +40,12 @@ type Instance struct {
 	done   chan struct{}
 	// labels is the value that goroutineLabels returns on the goroutines of the instance.
 	labels unsafe.Pointer
-	// hold is nil until a redeployment begins.
-	hold atomic.Pointer[hold]
-	// isEnding says that the function has returned. The topics are told of that before done is closed.
-	isEnding atomic.Bool
-	// isShared says that goroutines of the instance work for its successors.
-	isShared atomic.Bool
+	// atReturn is nil unless a redeployment has asked the instance to stop.
+	atReturn atomic.Pointer[func()]
 }
+
+// Done returns a channel that is closed once the instance has ended.
+func (i *Instance) Done() <-chan struct{} { return i.done }
 
 func (i *Instance) hasReturned() bool {
 	select {
@@ -78,15 +56,18 @@ func (i *Instance) hasReturned() bool {
 	}
 }
 
-// NoteShared records that a goroutine of a stopped instance works for the service's later instances, as one of a global
-// pool does. [Set.Caller] then returns the service's latest instance in its place.
-func (i *Instance) NoteShared() { i.isShared.Store(true) }
-
 // goroutineLabels returns a pointer to the profiler labels of the calling goroutine. A new goroutine inherits that pointer.
 // The runtime keeps this function for such callers (go.dev/issue/67401).
 //
 //go:linkname goroutineLabels runtime/pprof.runtime_getProfLabel
 func goroutineLabels() unsafe.Pointer
+
+// noteCase records that the calling goroutine is one of the case.
+func (s *Set) noteCase() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.caseLabels = goroutineLabels()
+}
 
 // add numbers an instance.
 func (s *Set) add(i *Instance) {
@@ -96,13 +77,20 @@ func (s *Set) add(i *Instance) {
 	s.instances = append(s.instances, i)
 }
 
+// hasOthers reports whether an instance of another service is running.
+func (s *Set) hasOthers(r *Runner) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.instances, func(i *Instance) bool { return i.Runner != r && !i.hasReturned() })
+}
+
 // runAs assigns the calling goroutine to an instance while f runs, and all goroutines that f starts.
-func (s *Set) runAs(i *Instance, f func()) {
-	pprof.Do(i.ctx, pprof.Labels("brokerfault.instance", i.label()), func(context.Context) {
+func (s *Set) runAs(i *Instance, f func(context.Context)) {
+	pprof.Do(i.ctx, pprof.Labels("brokerfault.instance", i.label()), func(ctx context.Context) {
 		s.mu.Lock()
 		i.labels = goroutineLabels()
 		s.mu.Unlock()
-		f()
+		f(ctx)
 	})
 }
 
@@ -116,20 +104,31 @@ func (i *Instance) HasGoroutines() bool {
 	return strings.Contains(profile.String(), strconv.Quote(i.label()))
 }
 
-// Caller returns the instance that has started the calling goroutine, or nil. The goroutines of the case have other labels.
-// One without any, such as that of a timer, counts for the latest instance.
-func (s *Set) Caller() *Instance {
-	labels := goroutineLabels()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, i := range slices.Backward(s.instances) {
-		switch {
-		case labels != nil && labels != i.labels:
-		case i.isShared.Load():
-			return i.Runner.current.Load()
-		default:
-			return i
-		}
+// Starter returns the service that is known to have started the calling goroutine, or nil.
+func (s *Set) Starter() *Runner {
+	if i, isKnown := s.find(goroutineLabels()); isKnown {
+		return i.Runner
 	}
 	return nil
+}
+
+// Caller returns the instance for which the calling goroutine works, or nil for a goroutine of the case. One that has
+// labels of its own, or none as that of a timer, counts for the latest instance.
+func (s *Set) Caller() *Instance {
+	i, _ := s.find(goroutineLabels())
+	return i
+}
+
+func (s *Set) find(labels unsafe.Pointer) (_ *Instance, isKnown bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.instances) == 0 || labels == s.caseLabels {
+		return nil, false
+	}
+	for _, i := range slices.Backward(s.instances) {
+		if labels != nil && labels == i.labels {
+			return i, true
+		}
+	}
+	return s.instances[len(s.instances)-1], false
 }

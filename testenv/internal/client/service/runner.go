@@ -1,5 +1,5 @@
-// Package service owns the service that a case runs as a function, and the dependencies of its handler. It has the steps
-// of their faults, which leave the broker alone.
+// Package service owns the services that a case runs as functions or programs, and the dependencies of their handlers.
+// It has the steps of their faults, which leave the broker alone.
 package service
 
 import (
@@ -8,14 +8,10 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync/atomic"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/record"
@@ -45,6 +41,7 @@ type Body struct {
 // Start starts the first instance. Each instance ends with the scope.
 func (s *Set) Start(life *scope.Scope, leases *lease.Set, rec *record.Record, j *judge.Judge, body Body) *Runner {
 	r := &Runner{scope: life, leases: leases, record: rec, judge: j, set: s, body: body}
+	s.noteCase()
 	r.start()
 	return r
 }
@@ -63,15 +60,14 @@ func (r *Runner) start() {
 			t.Starting(i)
 		}
 		defer func() {
-			i.isEnding.Store(true)
-			for _, t := range r.set.Topics() {
-				t.Stopped(i)
+			if noteReturn := i.atReturn.Load(); noteReturn != nil {
+				(*noteReturn)()
 			}
 		}()
 		r.record.Timeline().Add("service", "an instance starts")
-		r.set.runAs(i, func() {
+		r.set.runAs(i, func(ctx context.Context) {
 			close(running)
-			r.serve(i.ctx)
+			r.serve(ctx)
 		})
 	}()
 	<-running
@@ -131,76 +127,3 @@ func newCrash(value any) crash {
 
 func (c crash) Error() string   { return c.client.Error() }
 func (c crash) Unwrap() []error { return []error{c.client, c.stack} }
-
-// restart is the time at which a new instance was started, and the number of the clients' connections until then.
-type restart struct {
-	at        time.Time
-	connected int64
-}
-
-// Redeploy returns a fault that stops the running instance at work. Healing it starts the next one.
-func (r *Runner) Redeploy() fault.Steps {
-	var stopped atomic.Pointer[Instance]
-	var restarted atomic.Pointer[restart]
-	return fault.Steps{
-		Apply: func(ctx context.Context) error {
-			i, err := r.cancelCurrent(ctx)
-			stopped.Store(i)
-			restarted.Store(nil)
-			return err
-		},
-		Proof: func(context.Context) error {
-			if !stopped.Load().hasReturned() {
-				return judge.ErrServiceHangs
-			}
-			return nil
-		},
-		Heal: func(context.Context) error {
-			// An instance that hangs gets no successor, which would only hang too.
-			if i := stopped.Swap(nil); i != nil && i.hasReturned() {
-				restarted.Store(&restart{at: time.Now(), connected: r.leases.ClientCounts().Connected})
-				r.start()
-			}
-			return nil
-		},
-		Effect: func() string { return r.effectSince(restarted.Load()) },
-	}
-}
-
-// cancelCurrent cancels the context of the running instance. If it consumes a workload's topic, it first gets messages to hold.
-func (r *Runner) cancelCurrent(ctx context.Context) (*Instance, error) {
-	i := r.current.Load()
-	switch {
-	case i.ctx.Err() != nil:
-		return nil, errors.New("the service is stopped already: heal that fault first")
-	case i.hasReturned():
-		return nil, errors.New("the service is not running")
-	}
-	if topics := seq.Filter(r.set.Topics(), func(t Topic) bool { return t.Supplies(i) }); len(topics) > 0 {
-		release, err := i.fill(ctx, topics)
-		if err != nil {
-			release()
-			return nil, err
-		}
-		state := "holds messages that it has received and not finished"
-		if !i.hold.Load().inBurst.isReached.Load() {
-			state = "holds no message, because other members of its group have handled them all"
-		}
-		r.record.Timeline().Add("service", "the instance %s", state)
-		defer i.releaseAfterCancel(release)
-	}
-	i.cancel()
-	return i, nil
-}
-
-// effectSince returns what the links have seen of a new client, or "". If a function only uses a consumer that was opened
-// elsewhere, its restart does nothing to that consumer.
-func (r *Runner) effectSince(s *restart) string {
-	if s == nil {
-		return ""
-	}
-	if opened := r.leases.ClientCounts().Connected - s.connected; opened > 0 {
-		return "opened " + evidence.Plural(opened, "connection") + " after its restart"
-	}
-	return fault.EffectIf(r.leases.Tally().Read().HasStartedSince(s.at), "began anew on its old connections")
-}

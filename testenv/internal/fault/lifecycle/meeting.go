@@ -112,7 +112,8 @@ func (o Observation) isVisible() bool {
 func (o Observation) advice() string {
 	switch busy := o.Now.BusyClients > 0; {
 	case o.OfClient:
-		return "the links saw no new client after the restart, so open and close the client inside the function of RunService"
+		return "the links saw no new client after the restart, so open and close the client inside the function of RunService; " +
+			"if it shares its connections, as kafka-go's Writer does without a Transport, give it its own"
 	case o.Instance > 0:
 		return "give the addresses of NewInstance to one instance of the service, and keep it in use during the fault"
 	case o.isIdle() && busy:

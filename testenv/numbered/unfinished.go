@@ -1,0 +1,184 @@
+package numbered
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+// reportLimit is how long the case's own reader may take to report what is stored, and how long a function has to return to
+// show that it does not wait for a call of Handled. Only a case that is about to fail waits that long.
+const reportLimit = 5 * time.Second
+
+// stops has the stops of a service that have left committed messages unfinished. It is safe for concurrent use.
+type stops struct {
+	all atomic.Pointer[[]*stop]
+}
+
+// stop is the end of an instance. What the instance does afterward, a process would not have done. A report of an unfinished
+// message therefore does not count until the next instance starts, which may get that message again.
+type stop struct {
+	service.Stop
+	// unfinished has the messages that were committed and not handled at that moment.
+	unfinished map[history.ID]bool
+	// isOver says that the next instance has started.
+	isOver atomic.Bool
+	// succeeded is closed by the first call of Handled after that.
+	succeeded chan struct{}
+	succeed   func()
+	// blocked counts the calls of Handled that wait for succeeded, and isAwaited says that the function has waited for one.
+	blocked   atomic.Int64
+	isAwaited atomic.Bool
+}
+
+func (s *stops) list() []*stop {
+	if all := s.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+func (s *stops) noteReport() {
+	for _, earlier := range s.list() {
+		if earlier.isOver.Load() {
+			earlier.succeed()
+		}
+	}
+}
+
+// noteUnfinished records the messages that the group has committed at a stop, and that are not handled.
+func (t *Topic) noteUnfinished(at service.Stop) {
+	if !t.deployments.mayConsume(at.Runner) {
+		return
+	}
+	t.updatePosition()
+	position := t.position()
+	delivered := t.readDeliveries()
+	topic, err := t.readWithoutAppending(bestEffortLimit)
+	if err != nil {
+		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
+		return
+	}
+	isAcknowledged := setOf(delivered.acknowledged(topic, position))
+	find := func() []check.Placed {
+		return placedWhere(topic, func(_ *check.View, p check.Placed) bool {
+			return isUnhandled(p) && (p.Below(position) || isAcknowledged[p.ID])
+		})
+	}
+	if !t.awaitReports(at, func() bool { return len(find()) == 0 }) {
+		return
+	}
+	s := &stop{Stop: at, unfinished: setOf(seq.Map(find(), func(p check.Placed) history.ID { return p.ID }))}
+	if len(s.unfinished) == 0 {
+		return
+	}
+	s.succeeded = make(chan struct{})
+	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
+	t.deployments.stops.all.Store(new(append(slices.Clip(t.deployments.stops.list()), s)))
+	t.owners.Record.Timeline().Add("service", "the group has committed %s of %q that the instance has not handled",
+		evidence.Plural(len(s.unfinished), "message"), t.Name)
+}
+
+// endStops records that a service has its next instance. The results that its predecessor has stored are read first.
+func (t *Topic) endStops(next *service.Instance) {
+	for _, s := range t.deployments.stops.list() {
+		if s.Runner == next.Runner && !s.isOver.Load() {
+			_ = t.readResults() // A check reports the results that cannot be read.
+			s.isOver.Store(true)
+		}
+	}
+}
+
+func (t *Topic) readResults() error {
+	ctx, cancel := t.limited(check.UsualLimit)
+	defer cancel()
+	return t.results.catchUp(ctx)
+}
+
+// awaitReports lets the history catch up with what a service has stored, while its outputs are held. It reports whether that
+// has succeeded.
+func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
+	if t.results.isDeclared() {
+		return t.readResults() == nil
+	}
+	for deadline := poll.In(t.scaled(reportLimit)); !at.IsAtHandler && !isComplete() && !deadline.HasPassed(); {
+		if !poll.Sleep(t.env.Context(), t.pause()) {
+			return false
+		}
+	}
+	return true
+}
+
+// dropsReport reports whether a message counts as lost at a stop, although it is reported as handled now. caller is the service
+// that is known to report it, or nil.
+func (t *Topic) dropsReport(id history.ID, caller *service.Runner) bool {
+	s := seq.Find(t.deployments.stops.list(), func(s *stop) bool {
+		isOwn := caller == nil || caller == s.Runner
+		// All that reaches the store of a program was written while the program was running.
+		mayBeLate := s.IsAtHandler || !s.IsProgram()
+		return isOwn && mayBeLate && !s.isOver.Load() && s.unfinished[id]
+	})
+	if s == nil {
+		return false
+	}
+	t.history.Append(history.Event{Kind: history.Outlived, Actor: s.Number, Span: history.One(id)})
+	if s.IsAtHandler {
+		t.testCaller(s)
+	}
+	return true
+}
+
+// testCaller blocks a dropped call of Handled until the call is seen to be the service's own work: either the function waits
+// for it, or the next instance reports a message without it. A reader of a store, which outlives the service, shows neither.
+func (t *Topic) testCaller(s *stop) {
+	if s.isAwaited.Load() {
+		return
+	}
+	select {
+	case <-s.Done():
+	case <-time.After(t.scaled(reportLimit)):
+		s.isAwaited.Store(true)
+		return
+	}
+	s.blocked.Add(1)
+	defer s.blocked.Add(-1)
+	select {
+	case <-s.succeeded:
+	case <-t.env.Context().Done():
+	}
+}
+
+// rejectOutsideCaller ends the case if the consumer continues after a stop, and all its reports wait for a call that
+// testCaller blocks.
+func (t *Topic) rejectOutsideCaller() {
+	t.report.T.Helper()
+	if slices.ContainsFunc(t.deployments.stops.list(), func(s *stop) bool { return s.isOver.Load() && s.blocked.Load() > 0 }) {
+		t.owners.Reject("the caller of Handled outlives the service, so holding it has not stopped the consumer of %q at work: "+
+			"if it reads a store, replace it with ReadResults, and put env.Link in front of the store or let the handler call a "+
+			"Dependency; if it is a worker of the service, start it in the service's function", t.Name)
+	}
+}
+
+// considerUnfinished adds the cause to the error of a loss, if stops have left all missing messages unfinished.
+func (t *Topic) considerUnfinished(missing []check.Violation, err error) error {
+	all := t.deployments.stops.list()
+	isLeftBy := func(m check.Violation) func(*stop) bool { return func(s *stop) bool { return s.unfinished[m.ID] } }
+	if len(missing) == 0 || !seq.All(missing, func(m check.Violation) bool { return slices.ContainsFunc(all, isLeftBy(m)) }) {
+		return err
+	}
+	if seq.Find(all, isLeftBy(missing[0])).IsKill {
+		err = fmt.Errorf("%w; the service had committed them, and had not handled them when it was killed", err)
+	} else {
+		err = fmt.Errorf("%w; the service had committed them, and had not handled them when it had stopped", err)
+	}
+	return &evidence.CausedError{Err: err, Cause: evidence.EarlyCommit, Fix: earlyCommitFix}
+}
