@@ -28,8 +28,10 @@ brokerfault, it writes into the current directory. --package names another direc
 With --issue, --claim or --kind, the test is the skeleton of a case. It compiles, and fails at the call that you
 fill in (docs/writing-cases.md). --kind says whose bug the case is about:
   producer   a producer, or any other client that makes calls, is kept busy during a fault (the default)
-  consumer   a consumer has to handle numbered messages through a fault
+  consumer   a consumer has to handle numbered messages through an outage, a redeployment and a kill
   broker     the client is only a tool, and the broker has to respond correctly
+A consumer's case runs the service's main package as a program, if one uses the library. To choose another main
+package, or a package whose function the case calls, name it with --client.
 In a checkout of brokerfault, --package and --name are enough for a case, and a missing package is created.
 
 With --client alone, the test runs all claims and the sweep. It runs as it is; then call your wrapper in it

@@ -35,6 +35,8 @@ type ClientTest struct {
 	Client string
 	// Wrapper is the subject of a case, if it is not the zero value. Client is then the library under it.
 	Wrapper Wrapper
+	// Programs has the import paths of the service's main packages that use the client. A consumer's case runs the first.
+	Programs []string
 	// Version is the client's version in the service, or empty.
 	Version string
 	// Name is a wrapper's name, such as "orders-bus". It defaults to the client's name.
@@ -77,6 +79,7 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	if c.IsCase() {
 		skeleton := Case{Package: in, Name: cmp.Or(c.Name, "incident"), Issue: c.Issue, Claim: c.Claim, Kind: c.Kind}
 		skeleton.wrapper = c.Wrapper
+		skeleton.programs = c.Programs
 		return skeleton.writeInto(c.Dir, pins.Harness, module)
 	}
 	w := WrittenTest{File: filepath.Join(c.Dir, strings.ReplaceAll(name, "-", "")+"_test.go"), Test: "Test" + camel(name, true)}

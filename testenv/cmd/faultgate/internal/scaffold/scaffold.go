@@ -62,6 +62,8 @@ type Case struct {
 
 	// wrapper is the zero value if the case is about the library itself.
 	wrapper Wrapper
+	// programs is empty if a consumer's case runs a function.
+	programs []string
 }
 
 // Wrapper is code between a service and its client library.
@@ -180,7 +182,14 @@ func (c Case) writeInto(dir, harness, module string) (WrittenTest, error) {
 		imported = "_ " + strconv.Quote(c.wrapper.Package) + " // Remove the underscore once you call it."
 		entry.symbol = fmt.Sprintf("testenv.Client{Module: %q}", c.wrapper.name())
 	}
+	var program string
+	var others []string
+	if len(c.programs) > 0 {
+		program = c.programs[0]
+		others = c.programs[1:]
+	}
 	text, err := render(cmp.Or(c.Kind, Producer), map[string]string{
+		"Program": program, "OtherPrograms": strings.Join(others, ", "),
 		"Package": c.Package, "Harness": harness, "Import": imported, "Symbol": entry.symbol,
 		"Broker": broker.name, "BrokerID": lib.Broker, "Address": broker.address, "Red": s.Red,
 		"Test": s.Test, "Name": s.Case, "Claim": strings.Join(strings.Fields(c.Claim), " "), "Issue": c.Issue,

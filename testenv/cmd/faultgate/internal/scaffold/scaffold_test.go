@@ -60,6 +60,13 @@ func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 			require.Equal(t, "Test"+camel(name, true)+"7", written.Test)
 			replaced[filepath.Join(clients, pkg, name+"_test.go")] = written.File
 		}
+		program := ClientTest{
+			Dir: filepath.Join(dir, pkg), Client: lib.Module, Name: "program-7", Claim: "a \"quoted\" claim", Kind: Consumer,
+			Programs: []string{"example.com/orders", "example.com/orders/cmd/audit"},
+		}
+		written, err := program.Write()
+		require.NoError(t, err)
+		replaced[filepath.Join(clients, pkg, "program_test.go")] = written.File
 	}
 	text, err := json.Marshal(map[string]any{"Replace": replaced})
 	require.NoError(t, err)
@@ -71,7 +78,8 @@ func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 		require.NoError(t, err)
 		require.NoError(t, os.WriteFile(filepath.Join(dir, name), text, 0o600))
 	}
-	flags := []string{"test", "-c", "-vet=off", "-mod=mod", "-modfile=" + filepath.Join(dir, "go.mod"), "-overlay=" + overlay, "-o", dir + "/bin/"}
+	modfile := "-modfile=" + filepath.Join(dir, "go.mod")
+	flags := []string{"test", "-c", "-vet=off", "-mod=mod", modfile, "-overlay=" + overlay, "-o", dir + "/bin/"}
 	build := exec.CommandContext(t.Context(), "go", append(flags, packages...)...)
 	build.Dir = clients
 	out, err := build.CombinedOutput()
@@ -79,6 +87,7 @@ func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 
 	for test, toDo := range map[string]string{
 		"TestProducer7": "to do: return the call", "TestConsumer7": "to do: replace this line", "TestBroker7": "to do: make the call",
+		"TestProgram7": "to do: give your program",
 	} {
 		run := exec.CommandContext(t.Context(), filepath.Join(dir, "bin", "skeleton0.test"), "-test.v", "-test.run", test)
 		run.Dir = dir

@@ -185,6 +185,9 @@ func (e Editor) writeClientTest(ctx context.Context, t scaffold.ClientTest, dir 
 	if err != nil {
 		return scaffold.WrittenTest{}, err
 	}
+	if _, unknown := t.Module(); unknown != nil && t.Kind == scaffold.Consumer {
+		t = withNamedProgram(ctx, t, services)
+	}
 	if _, unknown := t.Module(); unknown != nil && t.IsCase() {
 		if t.Wrapper, t.Client, err = findWrapper(ctx, t.Client, append(slices.Clone(services), tests)); err != nil {
 			return scaffold.WrittenTest{}, err
@@ -197,6 +200,10 @@ func (e Editor) writeClientTest(ctx context.Context, t scaffold.ClientTest, dir 
 	t.Client = client
 	if owner != nil {
 		t.Version = owner.Source(client).Version
+	}
+	isOpen := t.Wrapper == (scaffold.Wrapper{}) && t.Programs == nil
+	if owner != nil && t.Kind == scaffold.Consumer && isOpen {
+		t.Programs = findPrograms(ctx, owner, client)
 	}
 	w, err := t.Write()
 	if err != nil {
@@ -329,7 +336,7 @@ const nextClientSteps = `%[1]s is in %[2]s. Run it on real brokers:
 `
 
 const aboutCases = `
-It fails until you fill in the call. Whenever you have imported another package, such as your service's code, run:
+It fails until you fill in the call or the command. Whenever you have imported another package, such as your service's code, run:
 
   %[5]s
 `
