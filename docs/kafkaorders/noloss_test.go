@@ -42,5 +42,6 @@ func TestNoLoss(t *testing.T) {
 	orders.Feed()                                  // Numbered messages keep arriving.
 	env.Inject(broker.Kill().For(2 * time.Second)) // The broker crashes, and comes back.
 	env.Inject(service.Redeploy())                 // Your consumer is stopped in mid-batch, and started again.
+	env.Inject(service.Kill())                     // It crashes with messages in hand, and is started again.
 	orders.RequireHandled(time.Minute)             // It must handle every message, in order.
 }

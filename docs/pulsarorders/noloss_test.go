@@ -49,5 +49,6 @@ func TestNoLoss(t *testing.T) {
 	orders.Feed()
 	env.Inject(broker.Cut().For(2 * time.Second))
 	env.Inject(service.Redeploy())
+	env.Inject(service.Kill())
 	orders.RequireHandled(time.Minute)
 }

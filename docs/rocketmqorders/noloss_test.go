@@ -53,5 +53,6 @@ func TestNoLoss(t *testing.T) {
 	orders.Feed()
 	env.Inject(broker.Cut().For(2 * time.Second))
 	env.Inject(service.Redeploy())
+	env.Inject(service.Kill())
 	orders.RequireHandled(90 * time.Second)
 }
