@@ -3,6 +3,7 @@ package testenv
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq/frames"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -45,6 +46,13 @@ func (p privateEnv) RecordFaults(name string, noEffect error) {
 func (p privateEnv) EndIf(reason error) {
 	p.e.t.Helper()
 	p.e.endIf(reason)
+}
+
+func (p privateEnv) ProgramOf(service any) *program.Runner {
+	if s, _ := service.(*Service); s != nil && s.env == p.e {
+		return s.program
+	}
+	return nil
 }
 
 // privateRocketMQ implements [hooks.RocketMQ].

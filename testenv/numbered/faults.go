@@ -41,6 +41,7 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 		t.pace.freezeBatchSize()
 	}
 	t.prepareInstance(next)
+	t.prepareTakeover(next)
 	if t.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
 		t.backlog, t.backlogErr = t.readWithoutAppending(bestEffortLimit)
 		if t.backlogErr == nil && countStored(t.backlog, isUnhandled) == 0 {

@@ -23,8 +23,8 @@ const (
 	resultsReadLimit = 10 * time.Second
 )
 
-// Results is the place in which a consumer stores its work. [FromSQL], [FromFunc] and [FromTopic] return one, for
-// [Topic.ReadResults].
+// Results is the place in which a consumer stores its work. [FromSQL], [FromFunc], [FromTopic] and [FromOutput]
+// return one, for [Topic.ReadResults].
 type Results struct {
 	// open returns the source for a topic. It runs on the test's goroutine, and its error describes a mistake in the case.
 	open func(*Topic) (source, error)

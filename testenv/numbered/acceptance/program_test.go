@@ -4,7 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,7 +16,10 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/clients/casetest"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
@@ -48,23 +51,25 @@ func runProgramCase(t *testing.T, steps func(*programCase), more ...testenv.Case
 func (c *programCase) start(mode string) *testenv.Service {
 	self, err := os.Executable()
 	require.NoError(c.t, err)
-	billing := c.env.RunProgram(testenv.ProgramSpec{Command: []string{self}, Args: []string{asBilling, mode}, Env: []string{
+	return c.env.RunProgram(testenv.ProgramSpec{Command: []string{self}, Args: []string{asBilling, mode}, Env: []string{
 		"BROKER=" + c.kafka.Addresses()[0], "GROUP=" + c.orders.Group, "TOPIC=" + c.orders.Name,
 		"POISON=" + c.poison, "SESSION=" + c.session, "PASSWORD=" + password,
 	}})
-	name := filepath.Base(self)
-	log := c.env.Log(name)
-	c.env.Go(func(ctx context.Context) {
-		for n := 0; poll.Sleep(ctx, 50*time.Millisecond); {
-			all := strings.Split(log.String(), "\n")
-			for ; n < len(all)-1; n++ {
-				if !strings.Contains(all[n], " ") {
-					c.orders.Handled([]byte(all[n]))
-				}
-			}
-		}
-	})
+}
+
+// consume starts the program as the only consumer, and feeds it.
+func (c *programCase) consume(mode string) *testenv.Service {
+	billing := c.start(mode)
+	c.orders.ReadResults(numbered.FromOutput(billing))
+	c.orders.Feed()
 	return billing
+}
+
+// members returns the IDs of the group's members.
+func (c *programCase) members() []string {
+	g, err := store.KafkaClient(c.env, c.kafka).Describe(c.env.Context(), c.orders.Group)
+	assert.NoError(c.t, err)
+	return g.Members
 }
 
 // corruption is a fault that makes each process exit at its next message. The program has met it after one exit.
@@ -84,8 +89,7 @@ func TestProgramSurvivesItsFaults(t *testing.T) {
 	t.Parallel()
 	o := runProgramCase(t, func(c *programCase) {
 		c.env.Strict()
-		billing := c.start("")
-		c.orders.Feed()
+		billing := c.consume("")
 		c.env.Inject(billing.Pause().For(moment))
 		c.env.Inject(billing.Redeploy())
 		c.orders.RequireHandled(budget)
@@ -100,8 +104,7 @@ func TestCrashedProgramIsRestartedAndItsMemberRemoved(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o := runProgramCase(t, func(c *programCase) {
-				c.start(mode)
-				c.orders.Feed()
+				c.consume(mode)
 				c.env.Inject(c.corruption()).Heal()
 				c.orders.RequireHandled(30 * time.Second) // The sessions of KIP-848 last 45 s.
 			})
@@ -110,12 +113,48 @@ func TestCrashedProgramIsRestartedAndItsMemberRemoved(t *testing.T) {
 	}
 }
 
+func TestOnlyTheMembersOfAnEndedProcessAreRemoved(t *testing.T) {
+	t.Parallel()
+	o := runProgramCase(t, func(c *programCase) {
+		poison := c.poison
+		first := c.start("")
+		c.poison = "" // The second program never exits.
+		c.orders.ReadResults(numbered.FromOutput(first, c.start("")))
+		c.poison = poison
+		c.orders.Feed()
+		var before []string
+		c.env.Within("both programs have joined", budget, poll.That("one has not", func() bool {
+			before = c.members()
+			return len(before) == 2
+		}))
+		c.env.Inject(c.corruption()).Heal()
+		c.orders.RequireHandled(budget)
+		assert.Len(t, seq.Filter(c.members(), func(id string) bool { return slices.Contains(before, id) }), 1)
+	})
+	o.RequireVerdict("recovered", "")
+}
+
+func TestSecondProgramTakesOverFromAPausedOne(t *testing.T) {
+	t.Parallel()
+	o := runProgramCase(t, func(c *programCase) {
+		c.session = "3s"
+		first := c.start("")
+		c.orders.ReadResults(numbered.FromOutput(first, c.start("")))
+		c.orders.Feed()
+		pause := c.env.Inject(first.Pause().Lasting())
+		c.orders.RequireHandled(budget)
+		assert.Len(t, c.members(), 1)
+		pause.Heal()
+		c.orders.RequireHandled(budget)
+	})
+	o.RequireVerdict("recovered", "")
+}
+
 func TestProgramThatKeepsExitingFailsInPlaceOfTheWait(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	o := runProgramCase(t, func(c *programCase) {
-		c.start("")
-		c.orders.Feed()
+		c.consume("")
 		forGood := c.corruption()
 		forGood.Heal = nil
 		c.env.Inject(forGood)
@@ -132,8 +171,7 @@ func TestProgramThatExitsBeforeAnyFaultEndsTheCase(t *testing.T) {
 	t.Parallel()
 	exits := func(c *programCase) {
 		require.NoError(t, os.WriteFile(c.poison, nil, 0o600))
-		c.start("")
-		c.orders.Feed()
+		c.consume("")
 		c.orders.RequireHandled(time.Hour)
 	}
 	o := runProgramCase(t, exits)
@@ -149,9 +187,8 @@ func TestProgramThatExitsBeforeAnyFaultEndsTheCase(t *testing.T) {
 func TestProgramThatIgnoresSIGTERMFails(t *testing.T) {
 	t.Parallel()
 	o := runProgramCase(t, func(c *programCase) {
-		redeploy := c.start(ignoresSIGTERM).Redeploy()
+		redeploy := c.consume(ignoresSIGTERM).Redeploy()
 		redeploy.BitesWithin = 15 * time.Second
-		c.orders.Feed()
 		c.env.Inject(redeploy)
 	})
 	o.RequireVerdict("not recovered", "after SIGTERM")
@@ -177,7 +214,28 @@ func TestMistakeInAProgramCaseIsOneError(t *testing.T) {
 	casetest.Run(t, testenv.NoClient, func(env *testenv.Env) {
 		env.RunProgram(testenv.ProgramSpec{Command: []string{"sh"}})
 	}).RequireVerdict("environment", "needs a client under test")
+	idle := func(ctx context.Context) error {
+		<-ctx.Done()
+		return nil
+	}
 	casetest.Run(t, kgo.NewClient, func(env *testenv.Env) {
-		env.Inject(env.RunService(func(ctx context.Context) error { <-ctx.Done(); return nil }).Pause())
+		env.Inject(env.RunService(idle).Pause())
 	}).RequireVerdict("environment", "only a program can be paused")
+	runProgramCase(t, func(c *programCase) {
+		c.orders.ReadResults(numbered.FromOutput(c.env.RunService(idle)))
+	}).RequireVerdict("environment", "a service that RunProgram has returned")
+}
+
+func TestProgramThatIgnoresSIGTERMAtTheEndFailsAndIsKilled(t *testing.T) {
+	tier.Harness(t)
+	t.Parallel()
+	var marker string
+	o := runProgramCase(t, func(c *programCase) {
+		marker = "TOPIC=" + c.orders.Name
+		c.consume(ignoresSIGTERM)
+		c.orders.RequireHandled(budget)
+	}, testenv.Case{NoFault: true})
+	o.RequireVerdict("not recovered", "after SIGTERM")
+	assert.True(t, o.HasFailed("service/closes"), o.Text())
+	assert.Empty(t, supervisor.Marked(marker))
 }

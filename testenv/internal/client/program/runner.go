@@ -39,7 +39,8 @@ type Runner struct {
 	// Name is unique in the test.
 	Name string
 	// Log has the standard output and error of all processes.
-	Log *Log
+	Log    *Log
+	Stdout Stdout
 
 	set       *Set
 	events    Events
@@ -122,14 +123,8 @@ func (r *Runner) execute(c supervisor.Command, log, _ io.Writer) (*Process, erro
 	if r.ended != nil {
 		<-r.ended
 	}
-	toLog := func(line []byte) {
-		if line[len(line)-1] != '\n' {
-			line = append(line, '\n')
-		}
-		_, _ = log.Write(line)
-	}
 	r.logStart.Store(int64(r.Log.Size()))
-	p, err := Launch(c, r.dir, &lines{emit: toLog}, &lines{emit: toLog})
+	p, err := r.Stdout.launch(c, r.dir, log)
 	if err != nil {
 		return nil, err
 	}

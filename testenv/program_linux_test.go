@@ -1,0 +1,47 @@
+package testenv_test
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+)
+
+// runStubbornProgram starts three processes with a marker. They ignore SIGTERM, and one has left the process group.
+func runStubbornProgram(t *testing.T, name string) {
+	env := testenv.Incident(t, "", testenv.Program("stubborn"))
+	const script = `trap '' TERM; setsid sh -c 'echo detached; exec sleep 600' & sleep 600 & wait`
+	env.RunProgram(testenv.ProgramSpec{Command: []string{"sh", "-c", script}, Env: []string{"STUBBORN=" + name}})
+	hasStarted := func() bool { return env.Log("sh").String() != "" && len(supervisor.Marked("STUBBORN="+name)) == 3 }
+	require.Eventually(t, hasStarted, time.Minute, 10*time.Millisecond)
+	fmt.Println("started")
+	time.Sleep(time.Minute)
+}
+
+func TestNoProcessOfAProgramOutlivesAKilledTest(t *testing.T) {
+	const setting = "NAME_OF_PROGRAM"
+	if name := os.Getenv(setting); name != "" {
+		runStubbornProgram(t, name)
+		return
+	}
+	name := testenv.UniqueName("program")
+	self, err := os.Executable()
+	require.NoError(t, err)
+	test := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$")
+	test.Env = append(os.Environ(), setting+"="+name)
+	stdout, err := test.StdoutPipe()
+	require.NoError(t, err)
+	require.NoError(t, test.Start())
+	line, _ := bufio.NewReader(stdout).ReadString('\n')
+	require.Equal(t, "started\n", line)
+	require.NoError(t, test.Process.Kill())
+	require.Error(t, test.Wait())
+	require.Eventually(t, func() bool { return len(supervisor.Marked("STUBBORN="+name)) == 0 }, time.Minute, 10*time.Millisecond)
+}
