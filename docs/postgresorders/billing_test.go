@@ -1,60 +1,29 @@
-package postgresorders
+package main
 
 import (
-	"context"
-	"fmt"
+	"strings"
+	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// handler processes one order.
-type handler func(ctx context.Context, db *pgxpool.Pool, order *kgo.Record) error
-
-// charge is idempotent, because a retry has the same request ID.
-func charge(ctx context.Context, db *pgxpool.Pool, order *kgo.Record) error {
-	request := fmt.Sprint(order.Partition, "/", order.Offset)
-	_, err := db.Exec(ctx, "INSERT INTO charges (request, value) VALUES ($1, $2) ON CONFLICT DO NOTHING", request, string(order.Value))
-	return err
-}
-
-// retrying gives each call of a handler a second, and repeats it after a pause until it succeeds.
-func retrying(handle handler, pause time.Duration) handler {
-	return func(ctx context.Context, db *pgxpool.Pool, order *kgo.Record) error {
-		for ctx.Err() == nil {
-			call, cancel := context.WithTimeout(ctx, time.Second)
-			err := handle(call, db, order)
-			cancel()
-			if err == nil {
-				return nil
-			}
-			time.Sleep(pause)
-		}
-		return ctx.Err()
-	}
-}
-
-// runBilling is the service under test. It commits the orders that it has handled.
-func runBilling(ctx context.Context, brokers []string, group, topic, database string, handle handler) error {
-	db, err := pgxpool.New(ctx, database)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit())
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	for ctx.Err() == nil {
-		orders := client.PollFetches(ctx).Records()
-		for _, order := range orders {
-			if err := handle(ctx, db, order); err != nil {
-				return err
-			}
-		}
-		_ = client.CommitRecords(ctx, orders...) // The next commit covers these orders too.
-	}
-	return nil
+func TestEachOrderIsChargedOnce(t *testing.T) {
+	t.Parallel()
+	env := testenv.Incident(t, "https://example.com/incidents/21", testenv.Program("billing"), testenv.Case{Concurrent: true})
+	kafka := env.StartKafka(testenv.KafkaSpec{})
+	orders := numbered.NewTopic(env, kafka, numbered.Spec{ExactlyOnce: true})
+	postgres := startPostgres(t)
+	orders.ReadResults(numbered.FromSQL(postgres.Open(t), "SELECT value FROM charges ORDER BY id"))
+	db := env.Link("the database", postgres.Address)
+	billing := env.RunProgram(testenv.ProgramSpec{
+		Package: ".",
+		Args:    []string{"-brokers", strings.Join(kafka.Addresses(), ","), "-topic", orders.Name, "-group", orders.Group},
+		Env:     []string{"DATABASE_URL=" + postgres.URL(db.Address())},
+	})
+	orders.Feed()
+	env.Inject(db.LoseResponses())
+	env.Inject(billing.Kill())
+	orders.RequireHandled(30 * time.Second)
 }

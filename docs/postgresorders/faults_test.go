@@ -1,4 +1,4 @@
-package postgresorders
+package main
 
 import (
 	"context"
@@ -65,11 +65,11 @@ func TestFaultsOfALinkExcuseNothing(t *testing.T) {
 				kafka := env.StartKafka(testenv.KafkaSpec{})
 				orders := numbered.NewTopic(env, kafka, numbered.Spec{ExactlyOnce: true})
 				postgres := server.withNewTable(t)
+				orders.ReadResults(postgres.charges(t))
 				db := env.Link("the database", postgres.Address)
 				env.RunService(func(ctx context.Context) error {
 					return runBilling(ctx, kafka.Addresses(), orders.Group, orders.Name, postgres.URL(db.Address()), test.handle)
 				})
-				postgres.reportRows(t, env, orders)
 				orders.Feed()
 				env.Inject(test.fault(db))
 				orders.RequireHandled(15 * time.Second)

@@ -1,8 +1,9 @@
-package postgresorders
+package main
 
 import (
 	"context"
 	"crypto/rand"
+	"database/sql"
 	"net"
 	"os"
 	"os/exec"
@@ -15,8 +16,11 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	_ "github.com/jackc/pgx/v5/stdlib" // It registers the driver "pgx".
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
 // postgres is a schema with a table of charges, on a running server.
@@ -31,8 +35,23 @@ func (p postgres) URL(address string) string {
 	return "postgres://billing:" + p.password + "@" + address + "/postgres?sslmode=disable&search_path=" + p.schema
 }
 
-// serve runs the server until its standard input ends, so that the server and its files do not outlive a killed test.
-const serve = `
+// Open connects to the server's own address, so no fault of a link hits the connection.
+func (p postgres) Open(t testing.TB) *sql.DB {
+	t.Helper()
+	db, err := sql.Open("pgx", p.URL(p.Address))
+	require.NoError(t, err)
+	t.Cleanup(func() { db.Close() })
+	return db
+}
+
+// charges returns the rows of the table as the results of a topic.
+func (p postgres) charges(t testing.TB) numbered.Results {
+	t.Helper()
+	return numbered.FromSQL(p.Open(t), "SELECT value FROM charges ORDER BY id")
+}
+
+// runServer runs the server until its standard input ends, so that the server and its files do not outlive a killed test.
+const runServer = `
 "$1/postgres" -D data -F -N 200 -p "$2" -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c shared_buffers=8MB &
 read -r _
 kill -QUIT $!
@@ -62,7 +81,7 @@ func startPostgres(t *testing.T) postgres {
 
 	address := freeAddress(t)
 	_, port, _ := net.SplitHostPort(address)
-	server := command("sh", "-c", serve, "sh", bin, port, dir)
+	server := command("sh", "-c", runServer, "sh", bin, port, dir)
 	input, err := server.StdinPipe()
 	require.NoError(t, err)
 	require.NoError(t, server.Start())

@@ -1,4 +1,4 @@
-package postgresorders
+package main
 
 import (
 	"context"
@@ -94,6 +94,7 @@ func (r rhythm) run(ctx context.Context, client *kgo.Client, db *pgxpool.Pool, i
 func (r rhythm) losesResponses(t testing.TB, env *testenv.Env, postgres postgres, isIdempotent bool) {
 	kafka := env.StartKafka(testenv.KafkaSpec{})
 	orders := numbered.NewTopic(env, kafka, numbered.Spec{ExactlyOnce: true})
+	orders.ReadResults(postgres.charges(t))
 	link := env.Link("the database", postgres.Address)
 	env.RunService(func(ctx context.Context) error {
 		db, err := pgxpool.New(ctx, postgres.URL(link.Address()))
@@ -110,7 +111,6 @@ func (r rhythm) losesResponses(t testing.TB, env *testenv.Env, postgres postgres
 		r.run(ctx, client, db, isIdempotent)
 		return nil
 	})
-	postgres.reportRows(t, env, orders)
 	orders.Feed()
 	env.Inject(link.LoseResponses())
 	orders.RequireHandled(30 * time.Second)

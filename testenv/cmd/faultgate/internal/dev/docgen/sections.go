@@ -62,7 +62,7 @@ func ExampleSections(root string) ([]Section, error) {
 	pulsar, errPulsar := lastFunction(root + "docs/pulsarorders/noloss_test.go")
 	rocketmq, errRocketMQ := lastFunction(root + "docs/rocketmqorders/noloss_test.go")
 	ordinary, errOrdinary := lastFunction(root + "docs/kafkaorders/ordinary_test.go")
-	database, errDatabase := lastFunction(root + "docs/postgresorders/lostresponse_test.go")
+	database, errDatabase := lastFunction(root + "docs/postgresorders/billing_test.go")
 	takeover, errTakeover := lastFunction(root + "docs/kafkaorders/takeover_test.go")
 	starter, errStarter := adapters.Standalone{
 		Module: "github.com/IBM/sarama", Package: "brokertests", Test: "TestOrdersBus", Name: "orders-bus", Prefix: "ordersBus",
