@@ -98,6 +98,39 @@ func TestProgramSurvivesItsFaults(t *testing.T) {
 	assert.Contains(t, o.Text(), "goroutines/no-busy-loop is not checked")
 }
 
+func TestKillOfAProgramFindsAnEarlyCommit(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		mode    string
+		isQuiet bool
+	}{
+		"correct": {}, "correct, without a feed": {isQuiet: true},
+		"early": {mode: commitsEarly}, "early, without a feed": {commitsEarly, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := runProgramCase(t, func(c *programCase) {
+				billing := c.start(test.mode)
+				c.orders.ReadResults(numbered.FromOutput(billing))
+				if test.isQuiet {
+					c.orders.Append(1)
+					c.orders.RequireHandled(budget)
+				} else {
+					c.orders.Feed()
+				}
+				c.env.Inject(billing.Kill())
+				c.orders.RequireHandled(budget)
+			})
+			if test.mode != commitsEarly {
+				o.RequireVerdict("recovered", "")
+				return
+			}
+			o.RequireVerdict("not recovered", "not handled")
+			assert.Equal(t, "client", o.Attrs["at_fault"], o.Text())
+		})
+	}
+}
+
 func TestCrashedProgramIsRestartedAndItsMemberRemoved(t *testing.T) {
 	t.Parallel()
 	for name, mode := range map[string]string{"classic": "", "static": isStatic, "KIP-848": usesKIP848} {
