@@ -36,8 +36,9 @@
 //   - Keep the client in use with [Env.Busy], and require its recovery with [BusyClient.Survives].
 //   - Choose a [Fault]. [Broker] has the process and network faults, and [Kafka], [Pulsar] and [RocketMQ] have the
 //     faults of their protocols.
-//   - Run a consumer with [Env.RunService], so that [Service.Redeploy] can restart it. [Env.Dependency] gives its handler
-//     a database that can be down, and [Env.Link] disturbs a real one. [Kafka.NewInstance] lets a fault hit one instance.
+//   - Run a consumer with [Env.RunProgram] or [Env.RunService], so that [Service.Kill] and [Service.Redeploy] can restart
+//     it. [Env.Dependency] gives its handler a database that can be down, and [Env.Link] disturbs a real one.
+//     [Kafka.NewInstance] lets a fault hit one instance.
 //   - To write the steps yourself, use [Env.Inject], the waits [Env.Within], [Env.Holds], [Env.Recovers] and
 //     [Env.Check], and [Env.Witness]. A case that needs no fault sets [Case.NoFault].
 //   - Package numbered checks messages for loss, duplicates and order.

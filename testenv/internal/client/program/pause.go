@@ -14,10 +14,18 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"
 )
 
+var errNotRunning = errors.New("the program is not running")
+
 // Pause returns a fault that freezes the process group until it is healed.
 func (r *Runner) Pause() fault.Steps {
 	var frozen atomic.Pointer[Process]
 	var wasFrozen atomic.Bool
+	freeze := func() error {
+		p := r.instance.Process()
+		frozen.Store(p)
+		r.paused.Store(p)
+		return p.Signal(supervisor.Freeze)
+	}
 	return fault.Steps{
 		Apply: func(context.Context) error {
 			if r.IsPaused() {
@@ -26,18 +34,13 @@ func (r *Runner) Pause() fault.Steps {
 			if r.instance.IsStopping() {
 				return errors.New("the program is stopped: heal that fault first")
 			}
-			frozen.Store(nil)
-			return nil
+			return freeze()
 		},
-		// The signal is sent here, and again each time, because the program may be between two processes.
 		Proof: func(ctx context.Context) error {
-			p := r.instance.Process()
-			frozen.Store(p)
-			r.paused.Store(p)
-			if err := p.Signal(supervisor.Freeze); err != nil {
-				return err
+			if frozen.Load().HasEnded() { // The program was between two processes.
+				return errors.Join(errNotRunning, freeze())
 			}
-			if err := p.requireFrozen(ctx); err != nil {
+			if err := frozen.Load().requireFrozen(ctx); err != nil {
 				return err
 			}
 			wasFrozen.Store(true)
@@ -68,25 +71,26 @@ func (r *Runner) resume() error {
 
 // requireFrozen returns an error unless the system reports the process and all of its descendants as stopped.
 func (p *Process) requireFrozen(ctx context.Context) error {
-	if p.HasEnded() {
-		return errors.New("the program is not running")
-	}
-	for _, pid := range p.pids() {
-		states := platform.ThreadStates(pid)
-		if !platform.Linux {
-			out, _ := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output() // It fails after the exit.
-			states = fmt.Sprintf("%.1s", strings.TrimSpace(string(out)))
-		}
-		hasExited := strings.Trim(states, "Z") == ""
-		if hasExited && pid == p.pid {
-			return errors.New("the program is not running")
-		}
-		if strings.Trim(states, "TZ") != "" {
+	isStopped := false
+	for _, pid := range platform.WithDescendants([]int{p.pid}) {
+		states := threadStates(ctx, pid)
+		// A thread in state D stops before it returns from the kernel. One that has called vfork stays there while its child is stopped.
+		if strings.Trim(states, "TZD") != "" {
 			return fmt.Errorf("process %d of the program is not stopped; SIGSTOP reaches only the program's process group", pid)
 		}
+		isStopped = isStopped || strings.Contains(states, "T")
+	}
+	if !isStopped {
+		return errNotRunning
 	}
 	return nil
 }
 
-// pids returns the process and its descendants. Without /proc, it finds no descendants.
-func (p *Process) pids() []int { return platform.WithDescendants([]int{p.pid}) }
+// threadStates is like [platform.ThreadStates]. Without /proc, it returns the state of the whole process.
+func threadStates(ctx context.Context, pid int) string {
+	if platform.Linux {
+		return platform.ThreadStates(pid)
+	}
+	out, _ := exec.CommandContext(ctx, "ps", "-o", "state=", "-p", strconv.Itoa(pid)).Output() // It fails after the exit.
+	return fmt.Sprintf("%.1s", strings.TrimSpace(string(out)))
+}
