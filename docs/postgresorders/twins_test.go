@@ -63,9 +63,10 @@ func TestFaultyTwinsOfTheProgramFail(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			bug := testenv.Combination{Check: twin.check, Symptom: twin.symptom, Open: "on purpose"}
+			c := testenv.Case{Concurrent: true, KnownBad: []testenv.Combination{bug}}
 			reported := testdouble.Subtest(t, "case", func(t *testdouble.T) {
 				t.ShowsAttrs = true
-				env := testenv.Incident(t, "", testenv.Program("billing"), testenv.Case{Concurrent: true, KnownBad: []testenv.Combination{bug}})
+				env := testenv.Incident(t, "", testenv.Program("billing"), c)
 				kafka := env.StartKafka(testenv.KafkaSpec{})
 				orders := numbered.NewTopic(env, kafka, numbered.Spec{ExactlyOnce: true})
 				postgres := server.withNewTable(t)

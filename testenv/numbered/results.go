@@ -44,6 +44,8 @@ type source struct {
 	valve service.Valve
 	// advice says how to get a message's number out of a value. If it is empty, the topic's Spec.Decode has to do that.
 	advice string
+	// emptyAdvice says what to try if the source has no result at all. It may be empty.
+	emptyAdvice string
 }
 
 // ReadResults tells the topic where its consumer stores its work. A message then counts as handled once it is found there, so

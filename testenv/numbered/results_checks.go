@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // The functions in this file join the checks to [Topic.ReadResults]. They do nothing for a topic whose handler calls Handled.
@@ -86,7 +87,7 @@ func (r *results) errNoResult(partition int) error {
 	if final != nil {
 		return poll.Stop(final)
 	}
-	advice := formatAdvice
+	advice := seq.Join("; ", r.source.emptyAdvice, formatAdvice)
 	if old := r.list.countOld(); old > 0 {
 		advice = fmt.Sprintf("if it stores each value only once, delete the %d that precede the case; %s", old, advice)
 	}

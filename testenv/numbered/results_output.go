@@ -43,7 +43,8 @@ func FromOutput(programs ...*testenv.Service) Results {
 			}
 			return nil
 		}
-		return source{name: "the standard output", follow: follow}, nil
+		const advice = "the program has to flush each line, as Python does with -u, and a line has to be a message's value or number"
+		return source{name: "the standard output", follow: follow, emptyAdvice: advice}, nil
 	}}
 }
 

@@ -76,7 +76,8 @@ func TestPasswordIsHiddenWhicheverCharactersAreEscaped(t *testing.T) {
 			printed = append(printed, encode(password))
 		}
 		inURL := url.URL{Scheme: "postgres", User: url.UserPassword("app", password), Host: "db"}
-		for _, value := range []string{password, inURL.String(), "app:" + password + "@tcp(db:3306)/shop", "host=db password=" + strconv.Quote(password)} {
+		dsn := "app:" + password + "@tcp(db:3306)/shop"
+		for _, value := range []string{password, inURL.String(), dsn, "host=db password=" + strconv.Quote(password)} {
 			hidden := newSecrets([]string{"V=" + value})
 			for _, text := range printed {
 				require.Equal(t, "${V}", strings.Trim(hidden.Hide(text), `\":`), "%s in %s, printed as %s", password, value, text)
