@@ -96,46 +96,87 @@ func receive(t *testing.T, e *Env, messages int) {
 	framingtest.Through(t, e.leases.Tally().Tap(decode, link.Unchanged))
 }
 
-func TestOnlyUnhandledMessagesAllowFurtherRetries(t *testing.T) {
-	const backlog = 5_000
+// callOften calls a dependency n times, at 100,000 calls a second.
+func callOften(ctx context.Context, db *Dependency, n int) {
+	for ; n > 0 && poll.Sleep(ctx, time.Millisecond); n -= 100 {
+		for range 100 {
+			_ = db.Call()
+		}
+	}
+}
+
+func TestBacklogAllowsOnlyTheRetriesOfMessagesThatAreSetAside(t *testing.T) {
+	const backlog = 50_000
+	loops := func(ctx context.Context, db *Dependency) { callOften(ctx, db, 4*backlog) }
 	for name, tt := range map[string]struct {
-		before, handled, during, after int
-		check                          string
+		retry func(context.Context, *Dependency)
+		// isRedelivered says that the client receives its backlog twice.
+		isRedelivered bool
+		check         string
 	}{
-		"the backlog was handled before":     {before: backlog, handled: backlog, check: "retries/back-off"},
-		"the backlog arrives afterward":      {after: backlog, check: "retries/back-off"},
-		"the backlog waits":                  {before: backlog},
-		"a further backlog arrives":          {before: backlog, handled: backlog, during: backlog},
-		"the links have missed earlier ones": {handled: backlog, during: backlog},
+		"a loop on the first message": {retry: loops, check: "retries/back-off"},
+		"each message is nacked":      {retry: loops, isRedelivered: true},
+		"each message is kept": {retry: func(ctx context.Context, db *Dependency) {
+			callOften(ctx, db, backlog)
+			poll.Sleep(ctx, 300*time.Millisecond)
+			callOften(ctx, db, backlog)
+		}},
+		"each message has a timer": {retry: func(ctx context.Context, db *Dependency) {
+			var retry func()
+			retry = func() {
+				if db.Call() != nil && ctx.Err() == nil {
+					time.AfterFunc(100*time.Millisecond, retry)
+				}
+			}
+			for i := range backlog / 10 {
+				time.AfterFunc(time.Duration(i)*20*time.Microsecond, retry)
+			}
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := timedScenario(t, func(tb testing.TB) {
 				t := tb.(*testdouble.T).TB.(*testing.T) // Its clean-up runs on the virtual clock.
 				e := New(tb, Case{})
 				db := e.Dependency("the database")
-				// These are the calls of a tight loop, or of a queue that retries each message of the backlog after 100 ms.
-				e.Go(func(ctx context.Context) {
-					for poll.Sleep(ctx, time.Millisecond) {
-						for range backlog / 100 {
-							_ = db.Call()
-						}
-					}
-				})
-				receive(t, e, tt.before)
-				for range tt.handled {
-					e.judge.NoteWork()
+				receive(t, e, backlog)
+				e.Go(func(ctx context.Context) { tt.retry(ctx, db) })
+				e.Inject(db.Down().For(2 * time.Second))
+				if tt.isRedelivered {
+					receive(t, e, backlog)
 				}
-				down := e.Inject(db.Down())
-				receive(t, e, tt.during)
-				time.Sleep(2 * time.Second)
-				down.Heal()
-				time.Sleep(2 * time.Second)
-				receive(t, e, tt.after)
+				for range backlog {
+					e.judge.NoteResult()
+				}
 				e.Recovers("it works", time.Minute, succeeds)
 			})
 			requireCheck(t, d, tt.check)
 		})
 	}
+}
+
+func TestRedeliveredBatchesAllowRetriesForEachOfTheirMessages(t *testing.T) {
+	const batches, backlog = 50, 50_000
+	d := timedScenario(t, func(tb testing.TB) {
+		t := tb.(*testdouble.T).TB.(*testing.T) // Its clean-up runs on the virtual clock.
+		e := New(tb, Case{})
+		db := e.Dependency("the database")
+		e.Go(func(ctx context.Context) { callOften(ctx, db, 4*backlog) })
+		e.Inject(db.Down().For(2 * time.Second))
+		deliverTwice := func(c *tally.Conn) (requests, responses tally.Reader) {
+			source := tally.Source{Group: "billing", Topic: "orders"}
+			for n := range int64(2 * batches) {
+				c.Push(source, n%batches)
+			}
+			c.Acknowledge(source, 0, batches-1)
+			return nil, nil
+		}
+		framingtest.Through(t, e.leases.Tally().Tap(deliverTwice, link.Unchanged))
+		for range backlog {
+			e.judge.NoteResult()
+		}
+		e.Recovers("it works", time.Minute, succeeds)
+	})
+	requireCheck(t, d, "")
 }
 
 func TestDependencyMustBeRetriedWithAPause(t *testing.T) {

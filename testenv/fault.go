@@ -57,8 +57,6 @@ type Fault struct {
 	ofLinks bool
 	// ofClient says that the fault hits only the service or its handler, and leaves the broker and the network alone.
 	ofClient bool
-	// dependency is the link that the fault hits, if that does not lead to a broker.
-	dependency *lease.Dependency
 	// restartsClient says that a new instance of the service replaces the running one.
 	restartsClient bool
 	// followUps are the functions passed to Then. If tests share a fault that only one of them applies, the others

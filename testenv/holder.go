@@ -73,11 +73,6 @@ func (h *holder) watch(f Fault) func() lifecycle.Reading {
 	return func() lifecycle.Reading {
 		r := read()
 		r.OnlyDenials = f.ofAccess
-		if d := f.dependency; d != nil { // The check of back-off counts its failed connections too.
-			r.All.Lost += d.Link.Clients().Lost
-			r.Connections = d.Link.Open()
-			r.HasOneAddress = true
-		}
 		return r
 	}
 }

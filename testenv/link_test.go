@@ -33,7 +33,8 @@ func keepEchoing(ctx context.Context, address string) {
 func TestFaultOfALinkIsProvenOnlyByTraffic(t *testing.T) {
 	server := linktest.Serve(t, linktest.Echo)
 	for name, fault := range map[string]func(*Link) Fault{
-		"cut": (*Link).Cut, "reset": (*Link).ResetConnections, "silence": (*Link).SilenceConnections, "loss": (*Link).LoseResponses,
+		"cut": (*Link).Cut, "reset": (*Link).ResetConnections, "silence": (*Link).SilenceConnections,
+		"requests": (*Link).LoseRequests, "responses": (*Link).LoseResponses,
 		"latency": func(l *Link) Fault { return l.Latency(time.Millisecond) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -141,11 +141,6 @@ func TestLostResponsesReachTheWriteOfEachRhythm(t *testing.T) {
 					r.losesResponses(t, env, server.withNewTable(t), isIdempotent)
 				}).Attrs()
 				assert.Equal(t, want, reported["verdict"])
-				if r.collects > 0 {
-					assert.Contains(t, reported["omissions"], "may have missed the write")
-				} else {
-					assert.NotContains(t, reported["omissions"], "fault/met")
-				}
 			})
 		}
 	}

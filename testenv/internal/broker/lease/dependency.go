@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +13,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -24,8 +27,14 @@ type Dependency struct {
 	// Valve holds the requests of the service before they reach the server.
 	Valve valve.Valve
 
-	set    *Set
-	losses link.Losses
+	set *Set
+	// address is that of the server.
+	address string
+	losses  link.Losses
+
+	mu sync.Mutex
+	// cuts has a meter for each cut so far.
+	cuts []*retries.Meter
 }
 
 // LinkTo opens a link to a running server. [Set.Stop] closes it, so that it outlasts the holder's clients.
@@ -42,7 +51,7 @@ func (s *Set) LinkTo(name, address string) (*Dependency, error) {
 	if err != nil {
 		return nil, evidence.Environmentf(evidence.NotStarted, "link to %s: %v", name, err)
 	}
-	d := &Dependency{Name: name, Link: l, set: s}
+	d := &Dependency{Name: name, Link: l, set: s, address: address}
 	l.Forward(func() (string, error) { return address, nil })
 	l.SetValve(&d.Valve)
 	l.Inspect(d.losses.Inspect)
@@ -50,9 +59,38 @@ func (s *Set) LinkTo(name, address string) (*Dependency, error) {
 	return d, nil
 }
 
-// Cut returns a fault that resets all connections, open and new.
-func (d *Dependency) Cut() fault.Steps {
-	return d.untilHealed("cut", lostConnections, d.Link.Cut, d.Link.Restore)
+// Dependencies returns the links that [Set.LinkTo] has opened.
+func (s *Set) Dependencies() []*Dependency { return s.dependencies }
+
+// Reach returns an error if the server accepts no connection now. It also works after the test's context has ended.
+func (d *Dependency) Reach() error {
+	return tryDial(context.WithoutCancel(d.set.ctx()), d.address, d.set.o.Settings.Scaled(dial.Limit))
+}
+
+// Cut returns a fault that resets all connections, open and new. handled returns how many messages the service has handled.
+func (d *Dependency) Cut(handled func() int64) fault.Steps {
+	var meter atomic.Pointer[retries.Meter]
+	cut := func() {
+		const batch = 0
+		meter.Store(retries.Begin(handled(), batch))
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.cuts = append(d.cuts, meter.Load())
+		d.Link.OnRefusal(meter.Load().Attempt)
+		d.Link.Cut()
+	}
+	restore := func() {
+		d.Link.Restore()
+		meter.Load().End()
+	}
+	return d.untilHealed("cut", lostConnections, cut, restore)
+}
+
+// Outages returns how the service has retried during each cut.
+func (d *Dependency) Outages() []retries.Outage {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return seq.Map(d.cuts, (*retries.Meter).Read)
 }
 
 // Latency returns a fault that delays each direction by delay.

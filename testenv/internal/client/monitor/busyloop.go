@@ -110,6 +110,13 @@ func (b *BusyLoops) Close() {
 	maps.DeleteFunc(b.scores, func(_ string, score int) bool { return score < suspectScore })
 }
 
+// HasScore reports whether a function was running in recent samples.
+func (b *BusyLoops) HasScore(function string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.scores[function] > 0
+}
+
 // Has reports whether a sampled function or instance is in a busy loop.
 func (b *BusyLoops) Has(key string) bool {
 	b.mu.Lock()

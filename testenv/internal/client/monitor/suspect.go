@@ -52,6 +52,20 @@ func (s Suspect) RunningIn(profile string) map[string]string {
 	return running
 }
 
+// AtLocksIn returns the names of the goroutines that wait for a mutex or a condition variable in the suspect's code.
+func (s Suspect) AtLocksIn(profile string) (names []string) {
+	for _, stack := range s.stacks(profile) {
+		frames := stack.Frames()
+		waits := slices.ContainsFunc(lockWaits, func(function string) bool { return hasFunction(frames, function) })
+		if name := s.NameOf(frames); waits && name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+var lockWaits = []string{"sync.(*Cond).Wait", "sync.(*Mutex).Lock", "sync.(*RWMutex).Lock", "sync.(*RWMutex).RLock"}
+
 // NameOf names a goroutine after its outermost function in the suspect's code. It returns "" if there is none.
 func (s Suspect) NameOf(frames []runtime.Frame) string {
 	known := s.known(frames)

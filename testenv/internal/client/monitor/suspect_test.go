@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/pprof"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -58,3 +59,20 @@ func TestLoopCountsInTheClientAndInTheCodeAroundIt(t *testing.T) {
 		})
 	}
 }
+
+func TestGoroutineAtALockIsNamed(t *testing.T) {
+	var lock sync.Mutex
+	lock.Lock()
+	defer lock.Unlock()
+	run, _ := pprof.Label(panicking.LabelRun(t.Name(), t), panicking.RunLabel)
+	go awaitLock(&lock)
+	go func() { <-t.Context().Done() }()
+	client := Suspect{Test: t.Name(), Run: run, IsOfService: func(runtime.Frame) bool { return false }}
+	panicking.Label("the observer")
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		names := client.AtLocksIn(Profile())
+		assert.Equal(c, []string{"monitor.awaitLock"}, names)
+	}, time.Minute, 10*time.Millisecond)
+}
+
+func awaitLock(lock sync.Locker) { lock.Lock() }

@@ -55,6 +55,11 @@ func (s *Set) NoteCalm() {
 	s.mu.Lock()
 	s.calmSince = time.Now()
 	s.mu.Unlock()
+	s.ResetBackoffs()
+}
+
+// ResetBackoffs makes each program's next restart as prompt as its first.
+func (s *Set) ResetBackoffs() {
 	for _, r := range s.All() {
 		r.instance.ResetBackoff()
 	}

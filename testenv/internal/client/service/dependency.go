@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
@@ -27,42 +28,19 @@ type Dependency struct {
 	outages []*outage
 }
 
-// A service may call the dependency once for each message of a batch before it pauses. So only the calls beyond maxBatch
-// count as retries, until no call arrives for minPause.
-const (
-	maxBatch = 10_000
-	minPause = 5 * time.Millisecond
-)
+// maxBatch is how many calls in a row are no retries. A service may call the dependency once for each message of a batch
+// before it pauses.
+const maxBatch = 10_000
 
 // outage counts the calls that one injection has failed.
 type outage struct {
 	failed atomic.Int64
-
-	mu   sync.Mutex
-	seen judge.Outage
-	// streak counts the calls since the latest pause.
-	streak int
+	meter  *retries.Meter
 }
 
 func (o *outage) noteCall() {
 	o.failed.Add(1)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	now := time.Now()
-	if now.Sub(o.seen.Latest) >= minPause {
-		o.streak = 0
-	}
-	o.seen.Latest = now
-	o.streak++
-	if o.streak > maxBatch {
-		o.seen.Retries++
-	}
-}
-
-func (o *outage) read() judge.Outage {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.seen
+	time.Sleep(o.meter.Attempt())
 }
 
 // RequireBackOff checks that the callers have paused between their retries in each outage.
@@ -70,7 +48,7 @@ func (d *Dependency) RequireBackOff() (end error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, o := range d.outages {
-		if end := d.Judge.RequireBackOffOfCalls(d.Name+" is down", o.read()); end != nil {
+		if end := d.Judge.RequireBackOffOfCalls(d.Name+" is down", o.meter.Read()); end != nil {
 			return end
 		}
 	}
@@ -96,7 +74,7 @@ func (d *Dependency) Down() fault.Steps {
 	latest.Store(new(outage))
 	return fault.Steps{
 		Apply: func(context.Context) error {
-			o := &outage{seen: judge.Outage{Began: time.Now(), Handled: d.Judge.Handled()}}
+			o := &outage{meter: retries.Begin(d.Judge.Handled(), maxBatch)}
 			if !d.down.CompareAndSwap(nil, o) {
 				return fmt.Errorf("%s is down already: heal that fault first", d.Name)
 			}
@@ -113,7 +91,9 @@ func (d *Dependency) Down() fault.Steps {
 			return nil
 		},
 		Heal: func(context.Context) error {
-			d.down.CompareAndSwap(latest.Load(), nil)
+			if o := latest.Load(); d.down.CompareAndSwap(o, nil) {
+				o.meter.End()
+			}
 			return nil
 		},
 		Effect: func() string {

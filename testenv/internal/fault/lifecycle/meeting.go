@@ -149,8 +149,6 @@ type Reading struct {
 	OnlyDenials bool
 	// Open is the number of open connections on the links that Hit counts, and Connections that on all links.
 	Open, Connections int
-	// HasOneAddress says that Connections are those to a dependency, whose clients have no other address to try.
-	HasOneAddress bool
 	// BehindOthers says that clients reach those nodes only through other nodes.
 	BehindOthers bool
 	// BusyClients counts the clients of Env.Busy, and FailedCalls and SlowCalls count their calls.

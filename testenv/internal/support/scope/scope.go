@@ -117,6 +117,13 @@ func (s *Scope) StopAtEnd(name string, stop func()) {
 	s.add(closer{name: name, close: stop, isService: true})
 }
 
+// CountClosers returns how many clients and instances of a service are registered.
+func (s *Scope) CountClosers() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.closers)
+}
+
 func (s *Scope) add(c closer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

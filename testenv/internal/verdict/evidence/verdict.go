@@ -63,6 +63,8 @@ const (
 	BeforeFault ReasonKind = "before-fault"
 	// BrokerExited is a broker that exited unexpectedly.
 	BrokerExited ReasonKind = "broker-exited"
+	// DependencyDown is a server behind a link that was down although no fault had stopped it.
+	DependencyDown ReasonKind = "dependency-down"
 	// DiskFull is a disk of this machine, or of its container engine, that was full.
 	DiskFull ReasonKind = "disk-full"
 	// OutOfTime is the end of go test's own -timeout.

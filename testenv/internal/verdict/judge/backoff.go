@@ -2,10 +2,10 @@ package judge
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -34,6 +34,23 @@ func (j *Judge) judgeBackOff() (end error) {
 			}
 		}
 	}
+	return j.judgeRedials()
+}
+
+// judgeRedials checks the rate of the connections during each cut of a link to a dependency.
+func (j *Judge) judgeRedials() (end error) {
+	j.t.Helper()
+	if !j.JudgesClient() {
+		return nil
+	}
+	for _, d := range j.leases.Dependencies() {
+		for _, o := range d.Outages() {
+			w := j.windowOf(o, "failed connections", dialsPerTry*max(1, o.Callers))
+			if end := j.requireBackOff("the link to "+d.Name+" is cut", w); end != nil {
+				return end
+			}
+		}
+	}
 	return nil
 }
 
@@ -47,10 +64,7 @@ func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window
 	}
 	took := end.At.Sub(o.Start.At)
 	during := end.All.Since(o.Start.All)
-	clients := max(1, o.Start.Connections, callers)
-	if !o.Start.HasOneAddress {
-		clients = max(clients, minClients)
-	}
+	clients := max(minClients, o.Start.Connections, callers)
 	calls := int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity)
 	dials := monitor.Window{Unit: "failed connections", Took: took, Attempts: int(during.Lost + during.FailedDials)}
 	dials.Limit = monitor.AttemptLimit(dialsPerTry*took, clients, calls)
@@ -59,32 +73,39 @@ func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window
 	return []monitor.Window{dials, requests}
 }
 
-// Outage is what the callers of a dependency did while it was down.
-type Outage struct {
-	// Began is when the dependency went down, and Latest is the time of the latest call that has failed.
-	Began, Latest time.Time
-	// Handled is the result of [Judge.Handled] when the outage began.
-	Handled int64
-	// Retries counts the calls that came without a pause.
-	Retries int
-}
-
-// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit allows for a pool of workers,
-// and for one worker for each message that was received and not yet handled, because each may have its own timer.
-func (j *Judge) RequireBackOffOfCalls(fault string, o Outage) (end error) {
+// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit always allows for a pool of workers.
+func (j *Judge) RequireBackOffOfCalls(fault string, o retries.Outage) (end error) {
 	j.t.Helper()
 	if !j.hasClient() {
 		return nil
 	}
 	const usualPool = 100
-	// The marks of a series are thinned out, so a delivery may be dated slightly late.
-	received := j.leases.Tally().Read().Deliveries.Until(o.Latest.Add(time.Second))
-	// The links may count a batch as one message, so the difference alone can be too low.
-	unhandled := max(received.Count()-o.Handled, received.Since(o.Began).Count())
-	workers := max(usualPool, int(j.goroutines.callers.Load()), int(unhandled))
-	took := max(0, o.Latest.Sub(o.Began))
-	limit := monitor.AttemptLimit(took, workers, 0)
-	return j.requireBackOff(fault, monitor.Window{Unit: "calls without a pause", Took: took, Attempts: o.Retries, Limit: limit})
+	return j.requireBackOff(fault, j.windowOf(o, "calls without a pause", max(usualPool, o.Callers)))
+}
+
+// windowOf returns the retries of an outage, with the limit for a number of workers.
+func (j *Judge) windowOf(o retries.Outage, unit string, workers int) monitor.Window {
+	took := max(0, o.Latest.Sub(o.Began)-o.Held)
+	limit := monitor.AttemptLimit(took, workers, int(j.countSetAside(o)))
+	return monitor.Window{Unit: unit, Took: took, Attempts: o.Retries, Limit: limit}
+}
+
+// countSetAside returns how often the service may have tried a message during an outage, and have continued with the next one.
+// A backlog alone does not count, because a loop may be retrying its first message. A service that has set messages aside
+// receives them again, or never handles them, or keeps them in memory and rests when it has tried them all.
+func (j *Judge) countSetAside(o retries.Outage) int64 {
+	deliveries := j.leases.Tally().Read().Deliveries
+	handled := j.Handled()
+	var repeated, repeatedSince int64
+	for _, s := range j.leases.Tally().Streams() {
+		repeated += s.Repeated.Count()
+		repeatedSince += s.Repeated.Since(o.Began).Count()
+	}
+	// The links may count a batch as one message.
+	perDelivery := max(1, handled/max(1, deliveries.Count()-repeated))
+	notHandled := max(deliveries.Count()-handled, repeatedSince*perDelivery)
+	backlog := max(deliveries.Count(), handled) - o.Handled
+	return notHandled + int64(o.Rests)*max(0, backlog)
 }
 
 func (j *Judge) requireBackOff(fault string, w monitor.Window) (end error) {

@@ -85,7 +85,7 @@ func (j *Judge) asEnvironment(claim string, err error) (end error) {
 		kind = evidence.HarnessFailed
 		suffix = tooEarly + harnessAdvice(err)
 	case j.judging():
-		return nil
+		return j.asOutage(claim, err)
 	case errors.As(err, new(*poll.NotWithin)):
 		kind = evidence.BeforeFault
 		suffix = tooEarly + "; on a slow machine, set BROKERFAULT_SCALE=2"

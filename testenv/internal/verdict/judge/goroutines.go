@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -43,6 +44,8 @@ type goroutines struct {
 	wantsQuiet atomic.Bool
 	// beforeFaults and atEnd count the client's goroutines before the first fault, and before the clients are closed.
 	beforeFaults, atEnd monitor.Census
+	// callersBefore and closersBefore count the service's goroutines, and what the clean-up closes, before the first fault.
+	callersBefore, closersBefore int
 }
 
 // WatchGoroutines begins to take a goroutine profile each second, if the case has a broker and a client in this process.
@@ -71,15 +74,34 @@ func (j *Judge) WatchGoroutines() {
 			g.callers.Store(max(g.callers.Load(), int64(suspect.Callers(profile))))
 			var running map[string]string
 			if bytes-formerBytes <= maxQuietBytes && messages-formerMessages <= maxQuietMessages {
-				running = suspect.RunningIn(profile)
-				// A busy loop also waits for a moment, for a lock or the garbage collector, so a suspect gets a second profile.
-				if !g.loops.Decided() {
-					maps.Copy(running, suspect.RunningIn(monitor.Profile()))
-				}
+				running = j.findRunning(suspect, profile)
 			}
 			g.loops.Sample(running)
 		}
 	})
+}
+
+// findRunning returns the goroutines that run in a profile, or soon after it. A busy loop also waits for a moment, so a suspect
+// gets a second profile. A loop that hands work to another goroutine may wait for a lock half of the time, so it gets several.
+func (j *Judge) findRunning(suspect *monitor.Suspect, profile string) map[string]string {
+	const lockProfiles, lockInterval = 4, 20 * time.Millisecond
+	loops := &j.goroutines.loops
+	running := suspect.RunningIn(profile)
+	atLocks := suspect.AtLocksIn(profile)
+	if !loops.Decided() {
+		maps.Copy(running, suspect.RunningIn(monitor.Profile()))
+	}
+	isActive := len(running) > 0
+	for range lockProfiles {
+		atLocks = seq.Filter(atLocks, func(name string) bool { return running[name] == "" && (isActive || loops.HasScore(name)) })
+		if len(atLocks) == 0 || !j.scope.Pause(lockInterval) {
+			break
+		}
+		later := suspect.RunningIn(monitor.Profile())
+		maps.DeleteFunc(later, func(name, _ string) bool { return !slices.Contains(atLocks, name) })
+		maps.Copy(running, later)
+	}
+	return running
 }
 
 // countCallers replaces the watch on a virtual clock. That clock advances only while all goroutines wait, so it has no
@@ -197,6 +219,45 @@ func (j *Judge) census() monitor.Census {
 	return suspect.Census(monitor.Profile())
 }
 
+// countBeforeFaults takes the counts with which those at the end of the case are compared.
+func (j *Judge) countBeforeFaults() {
+	g := &j.goroutines
+	suspect := g.suspect.Load()
+	if suspect == nil {
+		return
+	}
+	profile := monitor.Profile()
+	g.beforeFaults = suspect.Census(profile)
+	g.callersBefore = suspect.Callers(profile)
+	g.closersBefore = j.scope.CountClosers()
+}
+
+// judgeOpenClients reports the clients that a service has piled up, although it may close them when it stops. It waits only
+// while there seem to be some, because the service may still be closing them.
+func (j *Judge) judgeOpenClients() (end error) {
+	j.t.Helper()
+	g := &j.goroutines
+	if g.beforeFaults == nil || g.functions.Load() == 0 || !j.IsPassing() {
+		return nil
+	}
+	owners := monitor.Owners{Workers: g.callersBefore, Added: max(0, j.scope.CountClosers()-g.closersBefore)}
+	open := j.census()
+	kinds := g.suspect.Load().OfClients(monitor.PiledUp(g.beforeFaults, open, owners))
+	if len(kinds) == 0 {
+		return nil
+	}
+	areGone, end := j.linger(boundedClaim, time.Now(), monitor.LingerLimit, func() bool {
+		open = j.census()
+		remaining := monitor.PiledUp(g.beforeFaults, open, owners)
+		kinds = seq.Filter(kinds, func(kind string) bool { return slices.Contains(remaining, kind) })
+		return len(kinds) == 0
+	})
+	if areGone || end != nil {
+		return end
+	}
+	return j.failPileUp("still running while the service runs", open, kinds)
+}
+
 // judgePileUp reports the clients that were opened since the first fault, and that still run after the case has closed
 // its clients. It waits only while there seem to be some, because a closed client's goroutines may take time to end.
 func (j *Judge) judgePileUp() (end error) {
@@ -213,9 +274,14 @@ func (j *Judge) judgePileUp() (end error) {
 	if areGone || end != nil {
 		return end
 	}
-	grown := seq.Map(kinds, func(kind string) string { return open.DescribeGrowth(base, kind) })
+	return j.failPileUp("still running after the clients were closed", open, kinds)
+}
+
+func (j *Judge) failPileUp(state string, open monitor.Census, kinds []string) (end error) {
+	j.t.Helper()
+	grown := seq.Map(kinds, func(kind string) string { return open.DescribeGrowth(j.goroutines.beforeFaults, kind) })
 	err := &evidence.HintedError{
-		Err:  fmt.Errorf("grown since the first fault, and still running after the clients were closed: %s", strings.Join(grown, ", ")),
+		Err:  fmt.Errorf("grown since the first fault, and %s: %s", state, strings.Join(grown, ", ")),
 		Hint: "close a client before you replace it",
 	}
 	signs := verdict.Signs{ClientAct: "it has opened what is left, and has not closed it"}

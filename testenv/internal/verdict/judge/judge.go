@@ -65,6 +65,8 @@ type Judge struct {
 	obstacles       []func() string
 	requests        requests
 	goroutines      goroutines
+	// isEnding says that the test's function has returned.
+	isEnding bool
 	// leavesNodeDown says that the clean-up may not heal a fault, so a correct client may not finish its work.
 	leavesNodeDown bool
 
@@ -118,7 +120,7 @@ func (j *Judge) PrepareFault(next lifecycle.Fault) (end error) {
 		finish()
 	}
 	if j.faults.Latest() == nil {
-		j.goroutines.beforeFaults = j.census()
+		j.countBeforeFaults()
 	}
 	return j.RequireRunningService()
 }
@@ -129,6 +131,7 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if _, panics := panicking.Where(); panics || !j.IsPassing() {
 		return nil
 	}
+	j.isEnding = true
 	j.goroutines.loops.Close() // A deferred Close may make a loop spin from now on.
 	if end := j.judgeRecoveries(); end != nil {
 		return end
@@ -148,6 +151,9 @@ func (j *Judge) RunFinalChecks() (end error) {
 		return end
 	}
 	if end := j.judgeBackOff(); end != nil {
+		return end
+	}
+	if end := j.judgeOpenClients(); end != nil {
 		return end
 	}
 	return j.judgeBusyLoops()

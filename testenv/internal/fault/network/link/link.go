@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
@@ -35,6 +36,7 @@ type Link struct {
 	host     host
 	counts   counters
 	clients  clientCounters
+	dials    dialLog
 	shape    atomic.Pointer[shape]
 	dropping [2]atomic.Bool
 	// reading is closed or nil while the link reads from clients.
@@ -61,6 +63,7 @@ type Link struct {
 	target   func() (string, error)
 	inspect  Inspector
 	settled  func(ctx context.Context, address string)
+	holdFor  func() time.Duration
 	cut      bool
 	refusing bool
 	closed   bool
@@ -142,6 +145,14 @@ func (l *Link) Cut() {
 	}
 }
 
+// OnRefusal sets a function that is called for each new connection of a client during a Cut. The connection is reset after the
+// duration that it returns. The function must not block.
+func (l *Link) OnRefusal(holdFor func() time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.holdFor = holdFor
+}
+
 // Restore ends a Cut.
 func (l *Link) Restore() {
 	l.mu.Lock()
@@ -199,7 +210,7 @@ func (l *Link) admit(client transport.Conn, counts *clientCounters, target func(
 	if l.cut || l.refusing || l.closed {
 		l.counts.refused.Add(1)
 		counts.harm(&counts.lost, 1)
-		reset(client)
+		l.turnAway(client, counts == &l.clients)
 		return nil
 	}
 	s := newSession(l, client)
@@ -212,6 +223,22 @@ func (l *Link) admit(client transport.Conn, counts *clientCounters, target func(
 		s.serve(target, inspect)
 	})
 	return s
+}
+
+// turnAway resets a connection that was not admitted. The caller holds mu.
+func (l *Link) turnAway(conn transport.Conn, isOfClient bool) {
+	var hold time.Duration
+	if isOfClient && l.holdFor != nil && !l.closed {
+		hold = l.holdFor()
+	}
+	if hold == 0 {
+		reset(conn)
+		return
+	}
+	l.worker.Go(func() {
+		poll.Sleep(l.life, hold)
+		reset(conn)
+	})
 }
 
 func (l *Link) forget(s *session) {

@@ -73,7 +73,11 @@ func (s *session) dial(target func() (string, error)) (transport.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dialTarget(s.life, address)
+	conn, err := dialTarget(s.life, address)
+	if err != nil && s.life.Err() == nil {
+		s.link.dials.note(err)
+	}
+	return conn, err
 }
 
 func dialTarget(ctx context.Context, address string) (transport.Conn, error) {
