@@ -21,15 +21,19 @@ func TestConsumersResumeAfterBrokerHung(t *testing.T) {
 
 	// Fault: the broker is paused for a while.
 	hung := env.Inject(c.broker.BrokerNode().Pause())
-	env.Holds("nothing comes while the broker hangs", env.ByProfile(5*time.Second, 60*time.Second), func(context.Context) error {
+	nothingComes := func(context.Context) error {
 		for _, one := range c.all {
 			if err := same(before, one.got.all()); err != nil {
 				return err
 			}
 		}
 		return nil
-	})
+	}
+	env.Holds("nothing comes while the broker hangs", env.ByProfile(5*time.Second, 60*time.Second), nothingComes)
 	hung.Heal()
+	// The broker only now begins the long polls that the consumers have sent meanwhile, and will soon abandon. A message that
+	// such a poll takes blocks its queue for the invisible time, which is the subject of incident_test.go.
+	env.Holds("nothing comes until the old polls have ended", 5*time.Second, nothingComes)
 
 	// Expectation: both get three new messages within 30 s, in order, and no acknowledged one again.
 	c.requireResumed(resumeBudget)
