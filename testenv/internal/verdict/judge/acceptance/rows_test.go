@@ -40,7 +40,7 @@ func runKafkaRows(t *testing.T, rows ...row) {
 }
 
 func (r row) check(t *testing.T, got *testdouble.T) {
-	assert.Equal(t, r.atFault, got.Attrs()["at_fault"])
+	assert.Equal(t, r.atFault, got.Attrs()["at_fault"], got.Text())
 	assert.Equal(t, r.atFault == "", got.Attrs()["verdict"] == "recovered", got.Attrs()["reason"])
 	for _, text := range r.says {
 		assert.Regexp(t, text, got.Text())
