@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
@@ -126,4 +127,40 @@ func TestOutputTopicIsHeldWhileCommitsPass(t *testing.T) {
 		c.env.Inject(ownFault())
 		c.orders.RequireHandled(short)
 	}}})
+}
+
+func TestKillShowsWhetherAForwarderCommitsBeforeItsWrite(t *testing.T) {
+	t.Parallel()
+	forwards := func(commitsFirst bool) func(compactedCase) {
+		return func(c compactedCase) {
+			invoices := numbered.NewTopic(c.env, c.kafka, numbered.Spec{})
+			c.orders.ReadResults(numbered.FromTopic(invoices))
+			service := c.env.RunService(func(ctx context.Context) error {
+				client, err := c.newMember(kgo.DisableAutoCommit(), kgo.DefaultProduceTopic(invoices.Name))
+				if err != nil {
+					return err
+				}
+				defer client.Close()
+				finishing := context.WithoutCancel(ctx)
+				for ctx.Err() == nil {
+					batch := client.PollFetches(ctx).Records()
+					if commitsFirst {
+						_ = client.CommitRecords(finishing, batch...) // The next commit covers them too.
+					}
+					for _, r := range batch {
+						if err := client.ProduceSync(finishing, kgo.SliceRecord(r.Value)).FirstErr(); err != nil {
+							return err
+						}
+					}
+					_ = client.CommitRecords(finishing, batch...) // The next commit covers them too.
+				}
+				return nil
+			})
+			c.orders.Feed()
+			c.env.Inject(service.Kill())
+			c.orders.RequireHandled(2 * short)
+		}
+	}
+	expectation{}.runOnTopic(t, "correct", numbered.Spec{}, forwards(false))
+	expectation{"consumer/complete", testenv.Loss, "committed"}.runOnTopic(t, "commits first", numbered.Spec{}, forwards(true))
 }
