@@ -30,6 +30,18 @@ func TestCutResetsOpenAndNewConnectionsUntilRestore(t *testing.T) {
 	require.EqualValues(t, 2, l.Clients().Lost)
 }
 
+func TestCutDoesNotCountAConnectionThatItsClientHasJustClosed(t *testing.T) {
+	l := open(t, linktest.Serve(t, linktest.Echo))
+	for range 100 {
+		conn := dial(t, l.Address())
+		roundTrip(t, conn)
+		require.NoError(t, conn.Close())
+		l.Cut()
+		l.Restore()
+	}
+	require.Zero(t, l.Clients().Lost)
+}
+
 func TestCutReachesTheServerSide(t *testing.T) {
 	ended := make(chan error, 1)
 	l := open(t, linktest.Serve(t, func(conn *net.TCPConn) {

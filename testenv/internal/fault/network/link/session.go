@@ -113,6 +113,10 @@ func (s *session) abort() bool {
 		return false
 	}
 	s.aborted = true
+	// The client may have closed its connection just before, and the link may have yet to read that.
+	if s.target != nil && transport.IsClosedByPeer(s.client) {
+		s.counted.Store(true)
+	}
 	s.countLoss()
 	s.end()
 	reset(s.client)
