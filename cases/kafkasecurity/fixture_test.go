@@ -46,7 +46,9 @@ type secrets struct {
 // fixture is a service that sends and consumes orders. It reads its secrets from a store whenever it connects.
 type fixture struct {
 	*franzkit.Topic
-	store    atomic.Pointer[secrets]
+	// store has the secrets for the clients, and latestRead those that a client has read last.
+	store, latestRead atomic.Pointer[secrets]
+
 	producer *kgo.Client
 	consumer *kgo.Client
 }
@@ -77,6 +79,21 @@ func (f *fixture) currentSecrets() *secrets {
 // updateStore puts the brokers' current secrets into the store.
 func (f *fixture) updateStore() { f.store.Store(f.currentSecrets()) }
 
+// readStore is how the clients get their secrets.
+func (f *fixture) readStore() *secrets {
+	s := f.store.Load()
+	f.latestRead.Store(s)
+	return s
+}
+
+// hasReadStore succeeds if a client has connected or authenticated with the secrets that the store has now.
+func (f *fixture) hasReadStore(context.Context) error {
+	if f.latestRead.Load() != f.store.Load() {
+		return errors.New("no client has read the new secrets")
+	}
+	return nil
+}
+
 // withSecrets returns the options of a client that calls load whenever it connects or authenticates.
 func withSecrets(load func() *secrets) []kgo.Opt {
 	return []kgo.Opt{
@@ -89,7 +106,7 @@ func withSecrets(load func() *secrets) []kgo.Opt {
 
 // newSecureClient returns a client that reads its secrets from the store.
 func (f *fixture) newSecureClient(logName string, options ...kgo.Opt) *kgo.Client {
-	return f.NewClient(logName, append(withSecrets(f.store.Load), options...)...)
+	return f.NewClient(logName, append(withSecrets(f.readStore), options...)...)
 }
 
 // freshClientSends is the witness. Its client has the current secrets, whatever the store holds.

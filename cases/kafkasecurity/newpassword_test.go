@@ -20,10 +20,12 @@ func TestClientsReauthenticateWithTheNewPassword(t *testing.T) {
 	f := newFixture(t, env)
 
 	// Fault: the password is changed on the brokers and in the store.
-	env.Inject(f.Kafka.ChangePassword().Then(func(context.Context) error {
+	changed := f.Kafka.ChangePassword().Then(func(context.Context) error {
 		f.updateStore()
 		return nil
-	}))
+	})
+	changed.Met = f.hasReadStore // A client that uses the new password gets no error.
+	env.Inject(changed)
 
 	// Expectation: every record is delivered for the length of two sessions.
 	env.Holds("records are delivered for two SASL sessions", 2*session, f.delivers)

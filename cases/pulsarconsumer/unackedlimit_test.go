@@ -2,8 +2,10 @@ package pulsarconsumer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,9 +25,10 @@ func TestConsumerIsUnblockedByItsAcknowledgements(t *testing.T) {
 	// Setup: without a limit, a consumer receives and acknowledges five messages, one by one.
 	shop := pulsarkit.NewTopicInNamespace(t, env, env.StartPulsar(testenv.PulsarSpec{}))
 	client := shop.NewClient("client", pulsar.ClientOptions{})
+	var hasReceived atomic.Bool
 	// Each probe has a new topic and a new consumer, so it is its own witness.
 	getsAll := func(ctx context.Context) error {
-		return getsFive(ctx, client, shop.Namespace+"/"+env.UniqueName("orders"))
+		return getsFive(ctx, client, shop.Namespace+"/"+env.UniqueName("orders"), &hasReceived)
 	}
 	env.Witness("a fresh consumer gets all five", getsAll)
 	env.Within("a consumer without a limit gets all five", 10*time.Second, getsAll)
@@ -43,7 +46,15 @@ func TestConsumerIsUnblockedByItsAcknowledgements(t *testing.T) {
 			}
 			return fmt.Errorf("the limit is %d", n)
 		},
+		// The broker blocks a consumer without an error, as soon as that consumer has a message.
+		Met: func(context.Context) error {
+			if !hasReceived.Load() {
+				return errors.New("no consumer has reached the limit")
+			}
+			return nil
+		},
 	})
+	hasReceived.Store(false)
 
 	// Expectation: a consumer still gets all five messages.
 	env.Recovers(getsAllFive, 15*time.Second, testenv.InARow(2, getsAll))
@@ -66,8 +77,8 @@ const (
 	getsAllFive       = "a consumer that may have one unacknowledged message gets all five"
 )
 
-// getsFive sends five messages, and receives and acknowledges them one by one.
-func getsFive(ctx context.Context, client pulsar.Client, topic string) error {
+// getsFive sends five messages, and receives and acknowledges them one by one. It sets hasReceived at the first.
+func getsFive(ctx context.Context, client pulsar.Client, topic string, hasReceived *atomic.Bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 6*time.Second)
 	defer cancel()
 	consumer, err := client.Subscribe(pulsar.ConsumerOptions{
@@ -90,6 +101,7 @@ func getsFive(ctx context.Context, client pulsar.Client, topic string) error {
 	for i := range 5 {
 		m, err := consumer.Receive(ctx)
 		if err == nil {
+			hasReceived.Store(true)
 			err = consumer.Ack(m)
 		}
 		if err != nil {

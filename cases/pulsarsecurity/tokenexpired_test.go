@@ -20,14 +20,22 @@ func TestProducerSendsWithNextTokenAfterExpiry(t *testing.T) {
 	const valid = 3 * time.Second
 	f := newFixture(t, env, valid)
 	before := f.supplied.Load()
+	hasAsked := func(context.Context) error {
+		if f.supplied.Load() == before {
+			return errors.New("the client has not asked its supplier for a new token")
+		}
+		return nil
+	}
 
 	// Fault: the current token expires.
-	env.Inject(f.Broker.ExpireToken(f.Broker.Token(valid)))
+	expiry := f.Broker.ExpireToken(f.Broker.Token(valid))
+	expiry.Met = hasAsked // A client that presents the next token gets no error.
+	env.Inject(expiry)
 
 	// Expectation: the client asks its supplier, and the same producer keeps sending while three more tokens expire.
 	env.Recovers("the same producer sends with another token", 10*time.Second, func(ctx context.Context) error {
-		if f.supplied.Load() == before {
-			return errors.New("the client has not asked its supplier for a new token")
+		if err := hasAsked(ctx); err != nil {
+			return err
 		}
 		return f.sends(ctx)
 	})

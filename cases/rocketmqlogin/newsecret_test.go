@@ -20,7 +20,9 @@ func TestProducerSendsWithNewSecret(t *testing.T) {
 	send := f.startProducer(t, config)
 
 	// Fault: the secret key is changed on the brokers, and then in the producer's configuration.
-	env.Inject(f.broker.ChangeSecret().Lasting())
+	changed := f.broker.ChangeSecret().Lasting()
+	changed.Met = send // The brokers reject the old key, so a send that succeeds was signed with the new one.
+	env.Inject(changed)
 	_, config.Credentials.AccessSecret = f.broker.Credentials()
 
 	// Expectation: the same producer sends within 10 s.
