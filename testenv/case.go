@@ -98,6 +98,9 @@ type Combination struct {
 	// must contain Client, the version that was tested. The other versions are only assumed to fail, so with them the
 	// test passes if the claim holds. Empty means only Client.
 	Versions string `json:"versions,omitempty"`
+	// Row is the name of the row of [Env.Run] that has the bug. Join the names of nested rows with a slash. An entry without
+	// Row covers only the first row that fails as it describes, and the checks outside all rows.
+	Row string `json:"row,omitempty"`
 }
 
 func (c Case) private() *subject.Case {

@@ -54,8 +54,8 @@ func TestCloseThatHangsAtTheEndFailsTheCase(t *testing.T) {
 		"the service hangs":   {steps: stopsIn(time.Minute), check: "service/closes"},
 		"the service is slow": {steps: stopsIn(25 * time.Second)},
 		"no client is tested": {c: Case{Client: NoClient}, steps: closesIn(10 * time.Minute)},
-		"the broker stays down": {steps: func(e *Env) {
-			closesIn(10 * time.Minute)(e)
+		"Close is slow, and the broker stays down": {steps: func(e *Env) {
+			closesIn(time.Minute)(e)
 			e.Inject(down.Lasting())
 		}},
 		"a later Close ends it": {steps: func(e *Env) {
@@ -74,6 +74,19 @@ func TestCloseThatHangsAtTheEndFailsTheCase(t *testing.T) {
 			requireCheck(t, d, tt.check)
 		})
 	}
+}
+
+func TestCloseThatHangsWhileANodeIsDownHasNoVerdict(t *testing.T) {
+	down := harmless
+	down.endsUnhealed = true
+	d := timedScenario(t, func(tb testing.TB) {
+		e := New(tb, Case{})
+		e.CloseAtEnd("the consumer", func() { time.Sleep(10 * time.Minute) })
+		e.Inject(down.Lasting())
+		e.Recovers("it works", time.Minute, succeeds)
+	})
+	d.RequireVerdict(t, "environment")
+	assert.Contains(t, d.Attrs()["reason"], "heal that fault")
 }
 
 func TestKnownHangOfCloseCanBeListed(t *testing.T) {

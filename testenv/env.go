@@ -157,7 +157,6 @@ func checkVersions(ctx context.Context, t testing.TB, c *subject.Case, r *record
 	warning, err := c.CheckVersions(ctx)
 	if warning != "" {
 		r.Note("warning: %s", warning)
-		r.ShowWarning(evidence.Explanation{Headline: "your service may ship older clients than the test has; -v says why"})
 	}
 	return err
 }

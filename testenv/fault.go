@@ -32,7 +32,7 @@ type Fault struct {
 	Heal func(ctx context.Context) error
 	// Met succeeds once the fault has affected the client under test. Set it only if the effect does not show in the
 	// client's traffic, as with a new partition. With nil, the client counts as affected once it loses a connection,
-	// has to wait, or gets an error response.
+	// has to wait, or gets an error response. A case whose client is not affected ends with the verdict environment.
 	Met Probe
 
 	// hits selects the nodes whose links show the fault's effect on clients. It is nil for other faults.
@@ -41,6 +41,10 @@ type Fault struct {
 	freezes bool
 	// slows says that the nodes in hits respond, but slowly.
 	slows bool
+	// hidesDials says that the links cannot see a dial that still waits when the fault is healed.
+	hidesDials bool
+	// joins is the consumer group in which the fault has a member that handles nothing, or "".
+	joins string
 	// causesErrors says that a client which meets the fault gets an error response, and that the links can read it.
 	causesErrors bool
 	// ofAccess says that the fault changes Kafka's permissions or secrets, so that its only error responses are denials.
@@ -140,7 +144,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		ApplyLimit: limit, ProofLimit: limit, HealLimit: h.Settings.Scaled(lease.HealLimit),
 		OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient, RestartsClient: f.restartsClient,
 		MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
-		HitsNodes: hitsNodes, SparesNodes: sparesNodes,
+		HitsNodes: hitsNodes, SparesNodes: sparesNodes, Joins: f.joins,
 		Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable, Spent: f.spent,
 		StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 	}

@@ -24,7 +24,9 @@ func (b *Broker) Cut() Fault {
 // over; for that, use [Broker.PowerOff]. Healing resets the connections that lost bytes. TCP
 // keep-alive probes are still acknowledged.
 func (b *Broker) Unreachable() Fault {
-	return b.onLinks(b.nodes.Name()+" is unreachable", b.nodes.Unreachable())
+	f := b.onLinks(b.nodes.Name()+" is unreachable", b.nodes.Unreachable())
+	f.hidesDials = true
+	return f
 }
 
 // CutToBroker returns a one-way network partition: nothing that clients send reaches the broker, but they still receive

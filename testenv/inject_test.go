@@ -136,22 +136,25 @@ func TestTimelineSaysHowTheClientHasMetAFault(t *testing.T) {
 
 func TestFaultWhoseEffectTheLinksCannotSeeNeedsMet(t *testing.T) {
 	for name, tt := range map[string]struct {
-		met     Probe
-		verdict string
-		warns   bool
+		met           Probe
+		maySkip       []string
+		verdict, says string
 	}{
-		"without Met":  {nil, "recovered", true},
-		"Met fails":    {ToDo("meet it"), "environment", false},
-		"Met succeeds": {isReady, "recovered", false},
+		"without Met":          {nil, nil, "environment", "set Fault.Met"},
+		"declared":             {nil, []string{"fault/met"}, "recovered", "skipped fault/met"},
+		"Met fails":            {ToDo("meet it"), nil, "environment", "has not succeeded"},
+		"declared, but it can": {ToDo("meet it"), []string{"fault/met"}, "environment", "has not succeeded"},
+		"Met succeeds":         {isReady, nil, "recovered", "was affected by it"},
 	} {
 		d, _ := scenario(t, func(tb testing.TB) {
 			e := New(tb, Case{})
+			e.MaySkip(tt.maySkip...)
 			conn := connected(t, echoBroker(t, e, "one"), "one")
 			e.Inject(Fault{Name: "a partition is added", Apply: isReady, Bites: isReady, Met: tt.met})
 			e.Recovers("the client works", 10*time.Second, func(context.Context) error { return echoes(conn) })
 		})
 		d.RequireVerdict(t, tt.verdict)
-		assert.Equal(t, tt.warns, d.Attrs()["warnings"] != "", name)
+		assert.Contains(t, d.Attrs()["reason"]+d.Text(), tt.says, name)
 	}
 }
 

@@ -163,6 +163,7 @@ func (k *Kafka) withMember(name, group string, restarts bool) Fault {
 		return k.control.Opaque() || k.holder.Case.Client.IsNone || slices.Contains(k.holder.leases.Observed().Values("group"), group)
 	}
 	f := k.withErrors(name, k.control.AddMember(group, restarts, mayBeOfClient))
+	f.joins = group
 	f.BitesWithin = time.Minute
 	return f
 }

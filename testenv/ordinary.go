@@ -82,10 +82,12 @@ type ordinaryTest struct {
 	// ending is why a call of the harness has ended the test, or nil.
 	ending error
 
-	// mu guards faults, and the calls of the record and the leases that follow from them, because parallel subtests may
+	// mu guards the faults, and the calls of the record and the leases that follow from them, because parallel subtests may
 	// inject faults.
 	mu     sync.Mutex
 	faults lifecycle.Faults
+	// toMeet has the faults that have to hit a client, by the test that has injected them.
+	toMeet map[testing.TB][]*ordinaryInjection
 }
 
 // beginOrdinary prepares a holder for a test. It ends the test if no broker may start.
@@ -100,7 +102,7 @@ func beginOrdinary(t testing.TB, broker string, sharing []Sharing) *ordinaryTest
 		c.Concurrent = how == Shared
 		c.Shares = how == Reused
 	}
-	o := &ordinaryTest{t: t}
+	o := &ordinaryTest{t: t, toMeet: map[testing.TB][]*ordinaryInjection{}}
 	// The scope outlives the test's context, because the test's clean-up functions may still use the broker.
 	life := scope.New(context.Background(), t.Helper, o.noteCleanup)
 	limitByTimeout(t, life)

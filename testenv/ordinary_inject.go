@@ -25,6 +25,9 @@ import (
 // heal undoes the fault, and returns once the broker works again. Any goroutine may call it, and a second call does
 // nothing. A fault that is still active is healed when t ends. t may be a subtest of the test that has started the broker.
 //
+// A fault of the network, such as [Broker.Cut], has to hit a client, or t fails when it ends. With [Fault.For], the fault is
+// over when Inject returns, so the client has to be at work before. A broker may be killed or restarted without a client.
+//
 // A fault of single requests, such as [Kafka.Lose], takes effect only when a client sends such a request. Inject therefore
 // returns as soon as that fault is in place, unless it has [Fault.Then] or [Fault.For]. heal then waits for the effect, and
 // fails the test if there is none.
@@ -48,6 +51,8 @@ func (b *Broker) Inject(t testing.TB, f Fault) (heal func()) {
 	if isOneShot || f.duration > 0 {
 		o.holder.Scope.Pause(f.duration)
 		i.heal()
+	} else {
+		i.returned = time.Now()
 	}
 	return i.heal
 }
@@ -61,6 +66,9 @@ type ordinaryInjection struct {
 	life     *lifecycle.Injection
 	// laterProof is the proof of a fault that waits for a request. It is nil if the injection includes the proof.
 	laterProof Probe
+	// hasDuration says that Inject heals the fault. returned is when Inject has left it active, or zero.
+	hasDuration bool
+	returned    time.Time
 
 	healing sync.Mutex
 	isOver  bool
@@ -69,14 +77,22 @@ type ordinaryInjection struct {
 // begin records a fault that is about to be applied.
 func (o *ordinaryTest) begin(injector testing.TB, f Fault) *ordinaryInjection {
 	o.t.Helper()
-	i := &ordinaryInjection{ordinaryTest: o, injector: injector}
+	i := &ordinaryInjection{ordinaryTest: o, injector: injector, hasDuration: f.duration > 0}
 	steps := o.holder.stepsOf(f)
 	if f.needsRequest && len(f.followUps) == 0 && f.duration == 0 {
 		i.laterProof = f.Bites
 		steps.Proof = func(context.Context) error { return nil }
 	}
+	mustMeet := f.ofLinks && f.hits != nil // A fault of requests has its proof in the request.
+	if mustMeet {
+		steps.Read = i.watch(f)
+	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	o.settleEarlier()
+	if mustMeet {
+		o.expectMeeting(i)
+	}
 	if f.harms {
 		o.holder.leases.MarkHarmed()
 	}
@@ -125,6 +141,7 @@ func (i *ordinaryInjection) heal() {
 	i.t.Helper()
 	i.isOver = true
 	i.awaitEffect()
+	i.noteEnd()
 	if err := i.life.Undo(i.holder.Scope.Context()); err != nil {
 		i.injector.Errorf("heal %q: %v", i.life.Name, err)
 		return
@@ -163,5 +180,6 @@ func (i *ordinaryInjection) end() {
 		i.isOver = true
 		return
 	}
+	i.settleIfActive()
 	i.heal()
 }

@@ -32,8 +32,7 @@ func TestOrdinaryTestPassesWithoutAFaultAWaitOrAClient(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(testing.TB, *Broker){
 		"no fault":    func(testing.TB, *Broker) {},
-		"healed":      func(t testing.TB, b *Broker) { b.Inject(t, b.Cut())() },
-		"left active": func(t testing.TB, b *Broker) { b.Inject(t, b.Cut()) },
+		"killed":      func(t testing.TB, b *Broker) { b.Inject(t, b.Kill())() },
 		"left killed": func(t testing.TB, b *Broker) { b.Inject(t, b.Kill()) },
 		"one-shot":    func(t testing.TB, b *Broker) { b.Inject(t, Fault{Apply: succeeds, Bites: succeeds}) },
 	} {
@@ -47,18 +46,106 @@ func TestOrdinaryTestPassesWithoutAFaultAWaitOrAClient(t *testing.T) {
 	}
 }
 
+// echoAt returns a function that makes a round trip as a client, on a new connection.
+func echoAt(b *Broker) func() error {
+	return func() error { return roundTrip(b.nodes.Links()["kafka-1/client"])(context.Background()) }
+}
+
 func TestOrdinaryFaultLastsUntilItIsHealed(t *testing.T) {
 	t.Parallel()
 	b := newEchoRuntime(t).startOrdinary(t)
+	echo := echoAt(b)
 	for _, f := range []Fault{b.Cut(), b.Kill()} {
 		heal := b.Inject(t, f)
-		require.Error(t, linkHandshake(t.Context(), b, "kafka-1"), f.Name)
+		require.Error(t, echo(), f.Name)
 		heal()
 		heal()
-		require.NoError(t, linkHandshake(t.Context(), b, "kafka-1"), f.Name)
+		require.NoError(t, echo(), f.Name)
 	}
 	b.Inject(t, b.Cut().For(time.Millisecond))
-	require.NoError(t, linkHandshake(t.Context(), b, "kafka-1"))
+	require.NoError(t, echo())
+}
+
+func TestOrdinaryFaultOfTheNetworkHasToHitAClient(t *testing.T) {
+	t.Parallel()
+	for name, fault := range linkFaults {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, _ := scenario(t, func(tb testing.TB) {
+				b := newEchoRuntime(t).startOrdinary(tb)
+				b.Inject(tb, fault(b).For(2*timeToDial))
+				assert.NoError(t, echoAt(b)())
+			})
+			assert.True(t, d.Failed(), d.Text())
+			assert.Contains(t, d.Text(), "has hit no client")
+			assert.Contains(t, d.Text(), "a fault with For is over when Inject returns")
+		})
+	}
+}
+
+func TestOrdinaryTestCountsOnlyTheHitsOfEachFault(t *testing.T) {
+	t.Parallel()
+	hits := func(tb testing.TB, b *Broker, f Fault) {
+		defer b.Inject(tb, f)()
+		assert.Error(t, echoAt(b)())
+	}
+	for name, row := range map[string]struct {
+		run    func(testing.TB, *Broker)
+		misses string
+	}{
+		"no client":             {func(tb testing.TB, b *Broker) { b.Inject(tb, b.Cut())() }, "are cut"},
+		"no client, no healing": {func(tb testing.TB, b *Broker) { b.Inject(tb, b.Cut()) }, "are cut"},
+		"a dial fails":          {func(tb testing.TB, b *Broker) { hits(tb, b, b.Cut()) }, ""},
+		"connections are lost": {func(tb testing.TB, b *Broker) {
+			for _, f := range []Fault{b.ResetConnections(), b.CloseConnections(), b.Cut().For(time.Millisecond), b.Cut()} {
+				connected(t, b, "kafka-1")
+				b.Inject(tb, f)
+			}
+		}, ""},
+		"a dial waits for the healing": {func(tb testing.TB, b *Broker) {
+			time.AfterFunc(5*timeToDial, b.Inject(tb, b.Unreachable()))
+			assert.NoError(t, echoAt(b)())
+		}, ""},
+		"an open connection is spared": {func(tb testing.TB, b *Broker) {
+			conn := connected(t, b, "kafka-1")
+			b.Inject(tb, b.RefuseConnections())
+			assert.NoError(t, echoes(conn))
+		}, "are refused"},
+		"a silent connection is not used": {func(tb testing.TB, b *Broker) {
+			connected(t, b, "kafka-1")
+			b.Inject(tb, b.SilenceConnections())
+		}, "go silent"},
+		"only the next fault hits": {func(tb testing.TB, b *Broker) {
+			b.Inject(tb, b.RefuseConnections())()
+			hits(tb, b, b.Cut())
+		}, "are refused"},
+		"one of two repeats hits": {func(tb testing.TB, b *Broker) {
+			b.Inject(tb, b.Cut())()
+			hits(tb, b, b.Cut())
+		}, ""},
+		"only the fault of a subtest hits": {func(tb testing.TB, b *Broker) {
+			row, _ := scenario(tb, func(row testing.TB) { hits(row, b, b.Cut()) })
+			assert.False(t, row.Failed(), row.Text())
+			b.Inject(tb, b.Cut())()
+		}, "are cut"},
+		"only the fault of a later subtest hits": {func(tb testing.TB, b *Broker) {
+			b.Inject(tb, b.Cut())()
+			scenario(tb, func(row testing.TB) { hits(row, b, b.Cut()) })
+		}, "are cut"},
+		"the test is skipped": {func(tb testing.TB, b *Broker) {
+			b.Inject(tb, b.Cut())
+			tb.SkipNow()
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, _ := scenario(t, func(tb testing.TB) { row.run(tb, newEchoRuntime(t).startOrdinary(tb)) })
+			assert.Equal(t, row.misses != "", d.Failed(), d.Text())
+			if row.misses != "" {
+				assert.Contains(t, d.Text(), row.misses+`" has hit no client`)
+			}
+		})
+	}
 }
 
 func TestOrdinaryFaultNeedsItsProof(t *testing.T) {
@@ -276,15 +363,21 @@ func TestOrdinaryTestOfKafkaShowsWhyItsSendFailed(t *testing.T) {
 func TestOrdinaryTestsOfPulsarAndRocketMQInjectFaults(t *testing.T) {
 	fullProfile(t)
 	t.Parallel()
+	hitDial := func(t *testing.T, b *Broker) {
+		defer b.Inject(t, b.Cut())()
+		for _, l := range b.nodes.Links() {
+			require.Error(t, roundTrip(l)(t.Context()))
+		}
+	}
 	t.Run("pulsar", func(t *testing.T) {
 		pulsar := StartPulsar(t, PulsarSpec{}, Shared)
-		pulsar.Inject(t, pulsar.Cut())()
+		hitDial(t, pulsar.Broker)
 		require.NoError(t, pulsar.Admin(t.Context(), http.MethodGet, "/admin/v2/clusters", nil, nil))
 		require.NoError(t, responds(pulsar.Broker)(t.Context()))
 	})
 	t.Run("rocketmq", func(t *testing.T) {
 		rocketmq := StartRocketMQ(t, RocketMQSpec{}, Shared)
-		rocketmq.Inject(t, rocketmq.Cut())()
+		hitDial(t, rocketmq.Broker)
 		require.NoError(t, rocketmq.CreateTopic(t.Context(), RocketMQTopic{Name: UniqueName("orders")}))
 		require.NoError(t, responds(rocketmq.Broker)(t.Context()))
 	})

@@ -44,15 +44,18 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 	t.Parallel()
 	const short = time.Second
 	for name, tt := range map[string]struct {
-		end               func(e *Env, call Probe)
-		warns, isUnproven bool
+		end        func(e *Env, call Probe)
+		isUnproven bool
 	}{
 		"a round trip": {end: func(e *Env, call Probe) { e.Recovers("it works", time.Minute, call) }},
 		"an error, and then a round trip": {end: func(e *Env, call Probe) {
 			e.Recovers("the call returns", time.Minute, isReady)
 			e.Recovers("it works", time.Minute, call)
 		}},
-		"only Close": {warns: true, end: func(e *Env, _ Probe) { e.Within("it closes", time.Minute, isReady) }},
+		"only Close, as declared": {end: func(e *Env, _ Probe) {
+			e.MaySkip("fault/recovery-seen")
+			e.Within("it closes", time.Minute, isReady)
+		}},
 		"no traffic": {isUnproven: true, end: func(e *Env, _ Probe) { e.Recovers("it works", short, isReady) }},
 		"the traffic of a witness": {isUnproven: true, end: func(e *Env, call Probe) {
 			e.Recovers("it works", short, isReady)
@@ -72,7 +75,6 @@ func TestRecoveryNeedsAnExchangeAfterTheFault(t *testing.T) {
 			})
 			assert.Equal(t, tt.isUnproven, d.Failed(), d.Text())
 			assert.Equal(t, tt.isUnproven, d.Attrs()["reason_kind"] == string(evidence.RecoveryNotSeen), d.Text())
-			assert.Equal(t, tt.warns, strings.Contains(d.Attrs()["warnings"], evidence.RecoverySeenCheck), d.Text())
 		})
 	}
 }

@@ -23,8 +23,11 @@ import (
 //	}
 //
 // A check that fails then ends only its row, and the other rows are judged as if it had not run. The faults that a row has
-// injected are healed when it ends. The case has one verdict, which is that of its first failure. Rows cannot be parallel:
-// for that, or for a verdict of each row, begin a case in each row, with [Case.Concurrent].
+// injected are healed when it ends. By then they have to affect the client, and the links have to confirm its recoveries,
+// whatever the other rows have shown. An entry of KnownBad covers one row; see [Combination.Row].
+//
+// The case has one verdict, which is that of its first failure. Rows cannot be parallel: for that, or for a verdict of each
+// row, begin a case in each row, with [Case.Concurrent].
 func (e *Env) Run(name string, row func(t *testing.T)) bool {
 	e.t.Helper()
 	parent, hasSubtests := e.table.current().(interface {
@@ -38,7 +41,7 @@ func (e *Env) Run(name string, row func(t *testing.T)) bool {
 	passed := parent.Run(name, func(t *testing.T) {
 		isRunning = true
 		e.table = table{test: e.t, row: t, goroutine: goroutineID()}
-		endRow := e.judge.BeginRow(t)
+		endRow := e.judge.BeginRow(t, name)
 		t.Cleanup(func() {
 			endRow()
 			isRunning = false
@@ -53,13 +56,15 @@ func (e *Env) Run(name string, row func(t *testing.T)) bool {
 	return passed
 }
 
-// finishRow heals the faults of a row, and ends the row if it has continued after a failed check.
+// finishRow heals the faults of a row, and ends the row if it lacks its proof, or has continued after a failed check.
 func (e *Env) finishRow(earlier []*lifecycle.Injection) {
 	e.t.Helper()
 	if _, panics := panicking.Where(); panics {
 		return
 	}
+	unproven := e.judge.JudgeRow()
 	e.healActive(func(i *lifecycle.Injection) bool { return !slices.Contains(earlier, i) })
+	e.endIf(unproven)
 	if e.judge.Continues() {
 		e.endIf(judge.ErrStop)
 	}

@@ -179,7 +179,6 @@ func (e *Env) Named(id string, needs ...string) NamedCheck {
 func (e *Env) named(c judge.Check) NamedCheck {
 	e.t.Helper()
 	e.endIf(c.Validate())
-	e.judge.Declare(c.ID)
 	return NamedCheck{e, c}
 }
 

@@ -148,8 +148,8 @@ func (d *T) RequireVerdict(t testing.TB, want string) {
 	require.Equal(t, want, d.Attrs()["verdict"], d.Text())
 }
 
-// ExpectsWarnings keeps the warnings of the case out of the output of go test.
-func (*T) ExpectsWarnings() {}
+// IsDouble tells the harness that the case is no real test, so that go test may cache the result of the test around it.
+func (*T) IsDouble() {}
 
 // Shortens tells the conformance engine to wait less for a check that is meant to fail.
 func (d *T) Shortens(check string) bool { return slices.Contains(d.Shortened, check) }

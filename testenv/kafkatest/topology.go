@@ -140,7 +140,7 @@ func (d *driver) cutBootstrap(r *engine.Run) {
 	limit := r.Limit(check.ProducerNewTopic)
 	_, err := poll.Until(d.env.Context(), poll.Options{Budget: limit}, func(ctx context.Context) error { return d.sendTo(ctx, invoices) })
 	if err != nil && d.connectsForEachTopic(r) {
-		hooks.Of(d.env).Judge.NotChecked(check.ProducerNewTopic.ID, "the client creates a producer for each topic")
+		hooks.Of(d.env).Judge.LeftOut(check.ProducerNewTopic.ID, "the client creates a producer for each topic")
 		return
 	}
 	r.Verify(check.ProducerNewTopic, func(context.Context) error { return err })

@@ -171,9 +171,9 @@ func (t *Topic) owesCommits() bool {
 	others := seq.Filter(t.owners.Leases.Tally().GroupsOf(t.topicOnTheWire()), func(name string) bool { return name != t.Group })
 	switch err := t.group.err.Load(); {
 	case t.hidesAcknowledgements() && (requests.Unreadable || requests.Forgets):
-		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, "the links have not followed every delivery and acknowledgement")
+		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, unfollowed)
 	case t.position() == nil && err != nil && *err != nil:
-		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error())
+		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error()+"; keep the group's position readable, or set OwnOffsets")
 	case !isJoined && len(others) > 0:
 		t.owners.Reject("the consumer of %q uses the group %q, and not %q, so its commits cannot be checked: "+
 			"set Group in the topic's Spec, or OwnOffsets if it keeps no position in a group", t.Name, others[0], t.Group)

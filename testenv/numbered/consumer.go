@@ -49,6 +49,7 @@ func (t *Topic) RequireHandled(budget time.Duration) {
 func (t *Topic) requireHandled(limit time.Duration) {
 	t.report.T.Helper()
 	t.rejectExcess()
+	t.rejectIdleMember()
 	t.coverage.hasCheckedConsumer = true
 	t.owners.Judge.SkipGroup(t.Group)
 	t.owners.Judge.AwaitMeeting()
@@ -62,7 +63,7 @@ func (t *Topic) requireHandled(limit time.Duration) {
 	}
 	topic := t.readForConsumer()
 	took, isComplete := t.awaitHandled(topic, limit)
-	canWork := t.owners.Faults.AllowWork() && !t.isReadOnly()
+	canWork := t.canWork()
 	t.coverage.consumerIsDue = !canWork || t.isInstanceAway()
 	var debt *debt
 	if isComplete {

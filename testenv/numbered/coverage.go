@@ -5,7 +5,12 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 )
+
+// unfollowed is why a check that needs each delivery and acknowledgement cannot run, with the remedies.
+const unfollowed = "the links have not followed every delivery: " +
+	"stay below 100,000 deliveries, and keep the broker's default settings for TLS"
 
 // coverage says what the checks of a case have yet to see. It belongs to the test's goroutine.
 type coverage struct {
@@ -15,6 +20,24 @@ type coverage struct {
 	consumerIsDue, producerIsDue bool
 	// hasCheckedLoss says that RequireStored has followed the latest fault.
 	hasCheckedLoss bool
+	// isEnding says that the test function has returned, so that the case will heal no more faults.
+	isEnding bool
+}
+
+// canWork reports whether all checks of the clients are due now. They wait for a fault that the case has yet to heal.
+func (t *Topic) canWork() bool {
+	return (t.coverage.isEnding || t.owners.Faults.Unhealed() == nil) && !t.isReadOnly()
+}
+
+// rejectIdleMember ends the case if a fault's member of the group keeps partitions from the consumer.
+func (t *Topic) rejectIdleMember() {
+	t.report.T.Helper()
+	for _, i := range t.owners.Faults.All() {
+		if i.IsActive() && i.Joins == t.Group {
+			t.owners.Reject("the fault %q is still active, and its member keeps partitions from the consumer until it is healed: "+
+				"give it a duration with For, or heal it before RequireHandled", i.Name)
+		}
+	}
 }
 
 // implicitBudget returns the budget of a check that the case has not called itself.
@@ -32,15 +55,13 @@ func (t *Topic) judgeAtEnd() {
 	t.reviewResults()
 	consumes := (t.coverage.consumerIsDue || !t.coverage.hasCheckedConsumer) && t.history.Query(hasDeliveries)
 	produces := t.coverage.producerIsDue && t.sends.read().queued > 0
-	const isActive = "the case ends while a fault is active that may stop any client"
-	switch canWork := t.owners.Faults.AllowWork() && !t.isReadOnly(); {
-	case consumes && !canWork:
-		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, isActive)
-		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, isActive)
-	case produces && !canWork:
-		if !t.coverage.hasCheckedLoss {
-			t.owners.Judge.NotChecked(check.TopicNoLoss.ID, isActive)
-		}
+	t.coverage.isEnding = true
+	active := cmp.Or(t.owners.Faults.Unhealed(), t.owners.Faults.Blocker())
+	switch {
+	case consumes && t.isReadOnly():
+		t.owners.Judge.NotChecked(check.ConsumerResumes.ID, t.preventsWrites.LeftActive())
+	case !consumes && produces && active != nil && t.stopsProducer(active):
+		t.owners.Judge.NotChecked(check.ProducerResumes.ID, active.LeftActive())
 	case consumes:
 		t.requireRunningConsumer()
 		t.requireHandled(t.implicitBudget())
@@ -54,6 +75,22 @@ func (t *Topic) judgeAtEnd() {
 	}
 }
 
+// stopsProducer reports whether an active fault keeps the producer's remaining checks from running, because no message has
+// been sent and acknowledged under it.
+func (t *Topic) stopsProducer(active *lifecycle.Injection) bool {
+	t.report.T.Helper()
+	isForgotten := !active.Lasting && t.owners.Judge.JudgesClient()
+	mayPreventRead := active.OfBroker && !t.coverage.hasCheckedLoss
+	if !isForgotten && !mayPreventRead {
+		return false
+	}
+	works := func() bool { return t.sends.read().workedAt > active.ProvenAt }
+	if t.mustResume() {
+		t.await(t.implicitBudget(), works)
+	}
+	return !works()
+}
+
 // requireRunningConsumer ends the case without a verdict if its consumer handles nothing any more, because the test
 // function may have closed it on its return.
 func (t *Topic) requireRunningConsumer() {
@@ -63,8 +100,12 @@ func (t *Topic) requireRunningConsumer() {
 	defer t.startFeed()()
 	t.await(t.implicitBudget(), isRunning)
 	t.requireResults()
-	if !isRunning() {
-		t.owners.Reject("the consumer of %q handles no new message at the end of the case: either it has stalled, or the case has "+
-			"closed it; call RequireHandled after the last fault has ended", t.Name)
+	if isRunning() {
+		return
 	}
+	advice := "either it has stalled, or the case has closed it; call RequireHandled after the last fault has ended"
+	if active := t.owners.Faults.Blocker(); active != nil {
+		advice = active.LeftActive()
+	}
+	t.owners.Reject("the consumer of %q handles no new message at the end of the case: %s", t.Name, advice)
 }

@@ -89,11 +89,7 @@ func (t *Topic) readDeadLetters(ctx context.Context) error {
 // requireDeadLetters checks that the poison messages of a read arrive in the dead-letter topic, and that no others do.
 func (t *Topic) requireDeadLetters(topic *check.Topic, limit time.Duration, canWork bool) {
 	t.report.T.Helper()
-	switch {
-	case t.DeadLetters == "", t.owners.Judge.HasFailures():
-		return
-	case !canWork:
-		t.owners.Judge.NotChecked(check.ConsumerDeadLetter.ID, "a fault is active that may stop any client")
+	if t.DeadLetters == "" || t.owners.Judge.HasFailures() || !canWork {
 		return
 	}
 	c := check.ConsumerDeadLetter.Saying("each poison message arrives in the dead-letter topic")
@@ -236,7 +232,7 @@ func (t *Topic) judgeFalseDeadLetters(topic *check.Topic) bool {
 	})
 	countsDeliveries := t.backend.kind == onPulsar || t.backend.store.HidesDelivered()
 	if requests := t.owners.Leases.Tally().Read(); len(suspects) > 0 && countsDeliveries && (requests.Unreadable || requests.Forgets) {
-		t.owners.Judge.NotChecked(c.ID, "the links have not followed every delivery")
+		t.owners.Judge.NotChecked(c.ID, unfollowed)
 		return true
 	}
 	delivered := t.readDeliveries()

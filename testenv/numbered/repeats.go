@@ -55,7 +55,7 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 	suspects := setOf(idsOf(topic.Evaluate(c).Violations))
 	if len(suspects) > 0 && t.group.isAtRisk.Load() {
 		if requests := t.owners.Leases.Tally().Read(); requests.Unreadable || requests.Forgets {
-			t.owners.Judge.NotChecked(c.ID, "the fault may have undone commits, and the links have not followed every delivery")
+			t.owners.Judge.NotChecked(c.ID, "the fault may have undone commits, and "+unfollowed)
 			return true
 		}
 		// The history is read first, because the links count a delivery before the handler gets it.

@@ -135,7 +135,7 @@ func (t *Topic) noteListOrder(topic *check.Topic) {
 	}
 	t.history.Append(history.Event{Kind: history.Shuffled})
 	if len(topic.Glance(check.ConsumerOrder).Violations) == 0 {
-		t.owners.Judge.NotChecked(check.ConsumerOrder.ID, t.results.source.name+" does not list the results in the order in which "+
+		t.owners.Judge.LeftOut(check.ConsumerOrder.ID, t.results.source.name+" does not list the results in the order in which "+
 			"they were stored, so a brief reordering does not show; order them by a growing ID, or set AnyOrder")
 	}
 }

@@ -216,8 +216,7 @@ func (t *Topic) requireResumption() {
 		return
 	}
 	c := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
-	if !t.owners.Faults.AllowWork() {
-		t.owners.Judge.NotChecked(c.ID, "the active fault may stop the sends of any client")
+	if !t.canWork() {
 		return
 	}
 	mustResume := t.mustResume()

@@ -37,7 +37,7 @@ func (t *Topic) RequireStored() {
 	t.coverage.hasCheckedProducer = true
 	t.coverage.hasCheckedLoss = true
 	t.requireResumption()
-	t.coverage.producerIsDue = !t.owners.Faults.AllowWork()
+	t.coverage.producerIsDue = !t.canWork()
 	topic := t.appendAndRead(t.messages.Read)
 	if topic == nil {
 		return

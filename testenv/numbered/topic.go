@@ -200,8 +200,8 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	case t.form.Value(t.form.Stored(healthy)) != healthy:
 		owners.Reject("Spec.Decode must return the number that Spec.Encode was given: set both, or neither")
 	}
-	for _, c := range check.All() {
-		owners.Judge.Declare(c.ID)
+	if spec.Finite { // The producer may have nothing left to send after a fault.
+		owners.Judge.MaySkip(evidence.RecoverySeenCheck)
 	}
 	t.form.Decode = t.decode
 	t.recognizePoison()

@@ -142,6 +142,8 @@ type setting struct {
 	// hides lists the bugs that may pass if the result names their check, and undecided those that may end the case without a
 	// verdict. All others have to fail.
 	hides, undecided []string
+	// why is a part of the reason why such a case has no verdict.
+	why string
 }
 
 // runCell runs a setting with the bug of a name.
@@ -153,7 +155,7 @@ func (s setting) runCell(t *testing.T, name string, client any, c testenv.Case) 
 		consumer.orders.RequireHandled(b.budget)
 	}, c)
 	if slices.Contains(s.undecided, name) && o.Attrs["verdict"] == "environment" {
-		o.RequireVerdict("environment", "the links cannot tell")
+		o.RequireVerdict("environment", s.why)
 		return
 	}
 	judgeCell(t, o, b, slices.Contains(s.hides, name))
@@ -260,7 +262,7 @@ func TestEachBugIsNoticedOnKafka(t *testing.T) {
 			c.orders.Append(keys.Keys + 1)
 			f.fake.Compact()
 		}},
-		"compaction and a second group": {undecided: []string{"drop"}, run: func(t *testing.T, c *plantedConsumer) {
+		"compaction and a second group": {undecided: []string{"drop"}, why: "cannot tell", run: func(t *testing.T, c *plantedConsumer) {
 			f := startFake(t, c, keys).configure("cleanup.policy", "compact").consume()
 			f.join("auditors", func(*kgo.Client, *kgo.Record) {})
 			c.suffer(f.kafka.ResetConnections())
@@ -275,7 +277,7 @@ func TestEachBugIsNoticedOnKafka(t *testing.T) {
 			f := startFake(t, c, numbered.Spec{}).consume(kgo.ConsumeStartOffset(kgo.NewOffset().At(1)))
 			c.suffer(f.kafka.ResetConnections())
 		}},
-		"an active fault": {hides: []string{"no acknowledgement"}, run: func(t *testing.T, c *plantedConsumer) {
+		"an active fault": {undecided: []string{"no acknowledgement"}, why: "is still active", run: func(t *testing.T, c *plantedConsumer) {
 			fault := ownFault()
 			fault.Heal = fault.Apply
 			startFake(t, c, numbered.Spec{}).consume().suffer(fault.Lasting())

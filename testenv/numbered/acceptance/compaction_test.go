@@ -90,8 +90,7 @@ func TestCompactionExcusesOnlyWhatItHasRemoved(t *testing.T) {
 			c.orders.RequireStored()
 			c.orders.RequireStored()
 		}},
-		"a strict case of a correct producer": {"recovered", "excused 8 messages in topic/no-loss (compaction", func(c compactedCase) {
-			c.env.Strict()
+		"a correct producer has excused messages": {"recovered", "excused 8 messages in topic/no-loss (compaction", func(c compactedCase) {
 			c.send(12, 0)
 			c.orders.Append(1)
 			c.fake.Compact()

@@ -70,7 +70,6 @@ func TestEachClientIsCheckedAfterTheLastFault(t *testing.T) {
 	}
 	onlyRequireHandled := func(dropped int) func(compactedCase) {
 		return func(c compactedCase) {
-			c.env.Strict()
 			c.consume()
 			c.env.Inject(ownFault())
 			c.send(3, dropped)

@@ -123,9 +123,9 @@ func TestLoopPassesIfItResumesOrIsFinite(t *testing.T) {
 		cases[name] = scriptedCase{steps: tt.steps}
 	}
 	for name, tt := range loopsThatEnd {
-		// A case warns if its client does not use the broker after the fault.
-		warns := seq.When(tt.after+tt.late == "", "fault/recovery-seen")
-		cases[name] = scriptedCase{spec: numbered.Spec{Finite: true}, warns: warns, steps: tt.steps}
+		// The result says so if the client does not use the broker after the fault.
+		omits := seq.When(tt.after+tt.late == "", "fault/recovery-seen")
+		cases[name] = scriptedCase{spec: numbered.Spec{Finite: true}, omits: omits, steps: tt.steps}
 	}
 	runScripted(t, cases)
 }

@@ -88,7 +88,6 @@ func (c *programCase) corruption() testenv.Fault {
 func TestProgramSurvivesItsFaults(t *testing.T) {
 	t.Parallel()
 	o := runProgramCase(t, func(c *programCase) {
-		c.env.Strict()
 		billing := c.consume("")
 		c.env.Inject(billing.Pause().For(moment))
 		c.env.Inject(billing.Redeploy())

@@ -87,7 +87,6 @@ func TestFaultsOfAServiceExcuseNothing(t *testing.T) {
 	} {
 		// The case injects the fault that reveals the bug, or both faults if there is none.
 		want.runOnTopic(t, defect, numbered.Spec{}, func(c compactedCase) {
-			c.env.Strict() // No check may be skipped.
 			a := &application{compactedCase: c, db: c.env.Dependency("the database"), defect: defect}
 			service := c.env.RunService(a.run)
 			c.orders.Feed()

@@ -45,12 +45,16 @@ func (c *Client) hasToPoll(j *judge.Judge, deadline poll.Deadline) bool {
 	const margin = 2 // The calls may slow down.
 	from, calls := c.forecast(deadline)
 	requests := c.set.leases.Tally().Read()
-	if !c.set.hasPolledAfter(from) && margin*requests.LatestBurst() > calls {
-		j.NotChecked(evidence.RecoverySeenCheck, "the consumer may have prefetched enough for its calls")
+	hasPolled := func() bool { return c.set.hasPolledAfter(from) }
+	const advice = ": let its handler report to a numbered topic"
+	if !hasPolled() && margin*requests.LatestBurst() > calls {
+		if !j.ChecksConsumer() && !c.set.sees(deadline.Left(), hasPolled) {
+			j.NotChecked(evidence.RecoverySeenCheck, "the consumer may have prefetched enough for its calls"+advice)
+		}
 		return false
 	}
-	if len(requests.Groups) > 1 {
-		j.NotChecked(evidence.RecoverySeenCheck, "the requests for messages may be those of another group")
+	if len(requests.Groups) > 1 && !j.ChecksConsumer() {
+		j.NotChecked(evidence.RecoverySeenCheck, "the consumer's requests for messages may be those of another group"+advice)
 	}
 	return true
 }

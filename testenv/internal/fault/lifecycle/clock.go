@@ -18,6 +18,8 @@ type Clock struct {
 	// Hidden is how long the follow-up steps (Then) of the latest fault of connections or frames took, until a recovery
 	// resets it. If it exceeds a budget, the client may have stalled and recovered unseen, so the wait proves nothing.
 	Hidden time.Duration
+	// Recorded is the place of the latest call of [Clock.Record], or zero.
+	Recorded order.Place
 	// Slowest holds the slowest recovery of each wait, by the wait's description.
 	Slowest map[string]evidence.Recovery
 	// Tightest is the recovery that came nearest to its budget. It is zero if there was none.
@@ -51,6 +53,7 @@ func (c *Clock) Record(claim string, took, budget time.Duration) {
 	if c.Slowest == nil {
 		c.Slowest = map[string]evidence.Recovery{}
 	}
+	c.Recorded = order.Next()
 	wait := evidence.OneLine(claim)
 	if took.Milliseconds() >= c.Slowest[wait].MS {
 		c.Slowest[wait] = evidence.Recovery{MS: took.Milliseconds(), BudgetMS: budget.Milliseconds()}

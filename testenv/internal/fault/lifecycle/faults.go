@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // Faults has the injections of one test. The zero value has none. It is not safe for concurrent use.
@@ -17,6 +18,8 @@ type Faults struct {
 	// proven counts the faults that have taken effect, including those that a workload has injected itself.
 	proven             int
 	waited, unprepared bool
+	// row is the number of the row of a table that is running, or zero. rows counts the rows so far.
+	row, rows int
 }
 
 // Begin adds a fault that is about to be applied.
@@ -24,14 +27,30 @@ func (fs *Faults) Begin(f Fault) *Injection {
 	if len(fs.all) == 0 {
 		fs.unprepared = !fs.waited
 	}
-	fs.all = append(fs.all, Begin(f))
-	return fs.Latest()
+	i := Begin(f)
+	i.row = fs.row
+	fs.all = append(fs.all, i)
+	return i
+}
+
+// BeginRow makes the later faults those of a new row of a table, until end is called.
+func (fs *Faults) BeginRow() (end func()) {
+	outer := fs.row
+	fs.rows++
+	fs.row = fs.rows
+	return func() { fs.row = outer }
+}
+
+// Own returns the injections of the row that is running, or else those outside all rows.
+func (fs *Faults) Own() []*Injection {
+	return seq.Filter(fs.all, func(i *Injection) bool { return i.row == fs.row })
 }
 
 // NoteProven records that a fault has taken effect. i is nil for the faults of a workload.
 func (fs *Faults) NoteProven(i *Injection) {
 	if i != nil {
 		i.proven = true
+		i.ProvenAt = order.Next()
 		if i.Read != nil {
 			i.proof = i.Read()
 		}
@@ -104,13 +123,36 @@ func (fs *Faults) AwaitsHealing() bool {
 }
 
 // AllowWork reports whether a correct client can write and commit under the faults that are active.
-func (fs *Faults) AllowWork() bool {
-	return !fs.Any(func(i *Injection) bool {
-		failsOver := i.Lasting && i.OfBroker && i.SparesNodes
-		canReconnect := i.OfClient && i.Avoidable
-		allowsWork := failsOver || canReconnect || fs.sparesInstance(i) || i.Slows || i.Spent
-		return i.IsActive() && !allowsWork
-	})
+func (fs *Faults) AllowWork() bool { return fs.Blocker() == nil }
+
+// Blocker returns the latest active fault that may keep a correct client from working, or nil.
+func (fs *Faults) Blocker() *Injection { return fs.latestWhere(fs.blocks) }
+
+// Unhealed is like [Faults.Blocker] for the faults that are not lasting, so that the case is expected to heal them.
+func (fs *Faults) Unhealed() *Injection {
+	return fs.latestWhere(func(i *Injection) bool { return fs.blocks(i) && !i.Lasting })
+}
+
+// IsInOutage reports whether a fault is [Faults.Unhealed], and no recovery has been claimed since it took effect.
+func (fs *Faults) IsInOutage() bool {
+	i := fs.Unhealed()
+	return i != nil && i.ProvenAt > fs.Clock.Recorded
+}
+
+func (fs *Faults) blocks(i *Injection) bool {
+	failsOver := i.Lasting && i.OfBroker && i.SparesNodes
+	canReconnect := i.OfClient && i.Avoidable
+	allowsWork := failsOver || canReconnect || fs.sparesInstance(i) || i.Slows || i.Spent
+	return i.IsActive() && !allowsWork
+}
+
+func (fs *Faults) latestWhere(condition func(*Injection) bool) *Injection {
+	for _, i := range slices.Backward(fs.all) {
+		if condition(i) {
+			return i
+		}
+	}
+	return nil
 }
 
 // sparesInstance reports whether a fault hits one instance of the service, and the active faults leave another one to take over.
@@ -145,30 +187,30 @@ func (fs *Faults) SettleEarlier() []*Injection {
 	return fs.settle(func(i *Injection) bool { return i.healed && fs.waited })
 }
 
-// SettleAll finalizes the remaining meetings at the end of the test, and returns their faults.
+// SettleAll finalizes the remaining meetings of [Faults.Own] at the end of a row or of the test, and returns their faults.
 func (fs *Faults) SettleAll() []*Injection {
-	return fs.settle(func(i *Injection) bool { return i.proven })
+	return fs.settle(func(i *Injection) bool { return i.proven && i.row == fs.row })
 }
 
 func (fs *Faults) settle(isDue func(*Injection) bool) (settled []*Injection) {
 	for _, i := range fs.all {
 		if i.meeting == nil && isDue(i) {
-			i.meeting = new(i.Meeting())
+			i.Settle()
 			settled = append(settled, i)
 		}
 	}
 	return settled
 }
 
-// Unmet returns the first injection of each fault that never affected the client. Repetitions of a fault, even on
+// Unmet returns the first injection of each of these faults that never affected the client. Repetitions of a fault, even on
 // different nodes, count as one, unless they hit different instances.
-func (fs *Faults) Unmet() (unmet []*Injection) {
-	for _, i := range fs.all {
+func Unmet(all []*Injection) (unmet []*Injection) {
+	for _, i := range all {
 		isSame := func(other *Injection) bool {
 			return other.Instance == i.Instance && WithoutNumbers(other.Name) == WithoutNumbers(i.Name)
 		}
 		isMet := func(other *Injection) bool { return isSame(other) && other.Meeting().Met }
-		if !fs.Any(isMet) && !slices.ContainsFunc(unmet, isSame) {
+		if !slices.ContainsFunc(all, isMet) && !slices.ContainsFunc(unmet, isSame) {
 			unmet = append(unmet, i)
 		}
 	}

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
@@ -37,6 +38,8 @@ type Traits struct {
 	// Instance is the number of the one instance of the service whose links it affects, or zero. Instances is then how many
 	// instances use that broker.
 	Instance, Instances int
+	// Joins is the consumer group in which the fault has a member that handles nothing, or "".
+	Joins string
 	// RestartsClient says that a new instance of the service replaces the running one.
 	RestartsClient bool
 	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
@@ -64,9 +67,11 @@ type Traits struct {
 type Injection struct {
 	Fault
 	Began time.Time
-	// Ended is zero until the fault is over.
-	Ended          order.Place
-	proven, healed bool
+	// ProvenAt is zero until the fault has taken effect, and Ended until it is over.
+	ProvenAt, Ended order.Place
+	proven, healed  bool
+	// row is the number of the row of a table that has injected the fault, or zero.
+	row int
 	// start and end are readings from before the fault and from its end. end is nil while the fault is active.
 	start Reading
 	end   *Reading
@@ -142,6 +147,16 @@ func (f Fault) PausesClient() bool { return f.OfClient && f.Freezes }
 // IsActive reports whether the fault still has to be healed.
 func (i *Injection) IsActive() bool { return !i.healed }
 
+// LeftActive returns the reason why a check is impossible under this active fault, with the remedy.
+func (i *Injection) LeftActive() string {
+	reason := fmt.Sprintf("the fault %q is still active, and may keep any client from working: "+
+		"give it a duration with For, or heal it before the last check", i.Name)
+	if i.Lasting {
+		return reason
+	}
+	return reason + "; if the client has to work during the fault, make it Lasting"
+}
+
 // Observe returns what has been observed since the fault began.
 func (i *Injection) Observe() Observation {
 	return Observation{Traits: i.Traits, Start: i.start, Proven: i.proof, End: i.end, Now: i.Read()}
@@ -169,6 +184,9 @@ func (i *Injection) Meeting() Meeting {
 	}
 	return m
 }
+
+// Settle makes the [Meeting] final, so that later effects do not count for this fault.
+func (i *Injection) Settle() { i.meeting = new(i.Meeting()) }
 
 // BeginAwaiting reports whether the client should still get time to notice the fault. It returns true at most once.
 func (i *Injection) BeginAwaiting() bool {

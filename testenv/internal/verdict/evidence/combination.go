@@ -27,6 +27,7 @@ type Combination struct {
 	Check     string  `json:"check,omitempty"`
 	Symptom   Symptom `json:"symptom,omitempty"`
 	Versions  string  `json:"versions,omitempty"`
+	Row       string  `json:"row,omitempty"`
 }
 
 // String returns "client v0.17.0 on broker 3.0.2".
@@ -110,6 +111,6 @@ func (c Combination) Literal() string {
 	}
 	return "{" + seq.Join(", ",
 		field("Client", c.Client), field("Versions", c.Versions), field("Broker", c.Broker), field("Check", c.Check), symptom,
-		field("Fails", c.Fails), field("Open", c.Open), seq.When(c.Sometimes, "Sometimes: true"),
+		field("Fails", c.Fails), field("Row", c.Row), field("Open", c.Open), seq.When(c.Sometimes, "Sometimes: true"),
 	) + "}"
 }

@@ -260,6 +260,6 @@ var environmentCauses = map[ReasonKind]struct{ responsible, hint string }{
 	OutOfTime:     {"the time limit of go test", "raise -timeout"},
 
 	DependencyDown:  {"the test environment: a server behind a link was down", ""},
-	CheckSkipped:    {"the case: it requires a check that could not run", "remove that reason, or name the checks for Strict"},
+	CheckSkipped:    {"the case: one of its checks could not run", ""},
 	RecoveryNotSeen: {"the case: its waits pass whether or not the client has recovered", ""},
 }

@@ -98,11 +98,11 @@ func (f FailedCheck) String() string {
 	return fmt.Sprintf("%s in %s", f.Symptom, f.Check)
 }
 
-// FaultMetCheck is the ID of the warning that a fault did not affect the client. It blames the case, not the client.
+// FaultMetCheck is the ID of the check that a fault has affected the client. The reports of earlier releases have it as a
+// warning, which blames the case, not the client.
 const FaultMetCheck = "fault/met"
 
-// RecoverySeenCheck is the ID of the warning that the client has not used the broker after the fault. It blames the
-// case, not the client.
+// RecoverySeenCheck is like [FaultMetCheck] for the check that the client has used the broker after the fault.
 const RecoverySeenCheck = "fault/recovery-seen"
 
 // CommitsCheck is the ID of the check that a group commits what it handles.

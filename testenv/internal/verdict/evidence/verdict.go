@@ -52,7 +52,7 @@ const (
 	FaultNotMet ReasonKind = "fault-not-met"
 	// RecoveryNotSeen is a case whose waits have passed, although its client was not seen to work after the fault.
 	RecoveryNotSeen ReasonKind = "recovery-not-seen"
-	// CheckSkipped is a case that has skipped a check which Env.Strict requires.
+	// CheckSkipped is a case that could not run one of its checks, and has not declared that with Env.MaySkip.
 	CheckSkipped ReasonKind = "check-skipped"
 	// ProofFailed means that the probe that verifies a fault could not run, so it is unknown whether the fault took
 	// effect.

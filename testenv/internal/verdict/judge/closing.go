@@ -28,10 +28,12 @@ func (j *Judge) JudgeClosing() {
 	if crashed := j.TakeServicePanic(); crashed != nil {
 		j.NoteCleanup("stop the scenario's goroutines", 0, crashed)
 	}
-	if end := j.judgeClosing(); end != nil && !errors.Is(end, ErrStop) {
-		j.recordEnding(verdict.Environment(j.leases.Diagnose(end)))
+	if end := j.judgeClosing(); !errors.Is(end, ErrStop) {
+		j.noteEnding(end)
 	}
-	j.judgeStrictness()
+	if j.IsPassing() {
+		j.noteEnding(j.rejectSkips(j.omissions.takeSkips(0)))
+	}
 }
 
 func (j *Judge) judgeClosing() (end error) {
@@ -62,16 +64,16 @@ func (j *Judge) awaitClose(c scope.Closing) (end error) {
 	if c.IsService {
 		check = closeCheck{serviceStopsCheck, serviceStopsClaim, stopLimit}
 	}
-	if j.leavesNodeDown {
-		j.NotChecked(check.id, "the case ends while a node is down; heal that fault")
-		return nil
-	}
 	if c.IsService && j.findHungProgram() != nil {
 		check.claim = programStopsClaim
 	}
 	hasReturned, end := j.linger(check.claim, c.Began, check.limit, c.HasReturned)
 	if hasReturned || end != nil {
 		return end
+	}
+	if j.leavesNodeDown {
+		j.NotChecked(check.id, c.Name+" has not stopped, but a node is still down: heal that fault before the case ends")
+		return nil
 	}
 	err := fmt.Errorf("%s has not stopped in the %v since the end of the test", c.Name, poll.Since(c.Began).Round(time.Second))
 	signs := verdict.Signs{ClientAct: "the call hangs, which no fault excuses"}

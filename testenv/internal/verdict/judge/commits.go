@@ -19,17 +19,20 @@ const commitsClaim = "a group that committed before the fault commits after it"
 // to commit within the budget if it committed before the first fault, and has kept consuming.
 func (j *Judge) requireCommits(since time.Time, budget time.Duration) (end error) {
 	j.t.Helper()
-	debt := j.findDebt(since)
-	if debt != nil && !j.faults.AllowWork() {
-		j.NotChecked(evidence.CommitsCheck, "the lasting fault may stop the commits of any client")
-		return nil
-	}
 	defer j.record.Announce(commitsClaim)()
 	deadline := poll.In(max(budget-poll.Since(since), j.settings.Scaled(CommitLimit)))
+	debt := j.findDebt(since)
 	for debt != nil && !deadline.HasPassed() && j.scope.Pause(time.Second) {
 		debt = j.findDebt(since)
 	}
-	if debt == nil {
+	switch active := j.faults.Blocker(); {
+	case debt == nil:
+		return nil
+	case active != nil:
+		j.NotChecked(evidence.CommitsCheck, active.LeftActive())
+		return nil
+	case evidence.IsOfHarness(debt):
+		j.NotChecked(evidence.CommitsCheck, debt.Error()+"; keep the group's coordinator available, or use a numbered topic")
 		return nil
 	}
 	if seq.Count(j.leases.Tally().Streams(), func(s tally.Stream) bool { return s.Topic == "" }) > 1 {
@@ -42,7 +45,8 @@ func (j *Judge) requireCommits(since time.Time, budget time.Duration) (end error
 	return end
 }
 
-// findDebt describes a group that keeps consuming, and has committed nothing new since a time. It returns nil if there is none.
+// findDebt describes a group that keeps consuming, and has committed nothing new since a time. It returns nil if there is none,
+// and an error of the harness if it cannot tell.
 func (j *Judge) findDebt(since time.Time) error {
 	r := j.leases.Tally().Read()
 	for _, s := range j.leases.Tally().Streams() {
@@ -54,7 +58,11 @@ func (j *Judge) findDebt(since time.Time) error {
 		messages := s.Delivered.Since(since).Count()
 		delivered := s.Delivered.Latest().At
 		if s.Topic == "" { // A Kafka fetch does not name its group.
-			messages = j.backlog(s.Group)
+			backlog, err := j.backlog(s.Group)
+			if err != nil {
+				return evidence.OfHarness(fmt.Errorf("read the backlog of %q: %w", s.Group, err))
+			}
+			messages = backlog
 			delivered = r.Delivered
 		}
 		// A consumer may commit only full batches, so a few messages prove nothing unless more keep coming.
@@ -71,17 +79,17 @@ func (j *Judge) findDebt(since time.Time) error {
 }
 
 // backlog returns how many records a Kafka group with a member has yet to commit.
-func (j *Judge) backlog(group string) (records int64) {
+func (j *Judge) backlog(group string) (records int64, _ error) {
 	ctx, cancel := poll.WithTimeout(j.scope.Context(), j.settings.Scaled(lease.ResponseLimit))
 	defer cancel()
 	for _, l := range j.leases.All() {
 		if read := l.Plan().Backlog; read != nil {
 			n, err := read(ctx, group)
-			records += int64(n)
 			if err != nil {
-				j.NotChecked(evidence.CommitsCheck, fmt.Sprintf("read the backlog of %q: %v", group, err))
+				return 0, err
 			}
+			records += int64(n)
 		}
 	}
-	return records
+	return records, nil
 }

@@ -61,6 +61,13 @@ func (j *Judge) recordEnding(r verdict.Result) {
 	}
 }
 
+// noteEnding sets the verdict environment during the clean-up, unless why is nil.
+func (j *Judge) noteEnding(why error) {
+	if why != nil {
+		j.recordEnding(verdict.Environment(j.leases.Diagnose(why)))
+	}
+}
+
 // IsFaultless reports whether the case declares NoFault.
 func (j *Judge) IsFaultless() bool { return j.c.NoFault }
 

@@ -50,10 +50,7 @@ func (j *Judge) explainable() evidence.Result {
 
 func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
 	details := j.record.Timeline().Details()
-	f.Fault = details.FaultNames()
-	if j.faults.AnyActive() {
-		f.Fault += " (still active)"
-	}
+	f.Fault = j.markActive(details.FaultNames())
 	if times := details.FaultTimes(j.faults.AnyActive()); times != "" {
 		f.When = times + "; the check failed at " + j.now()
 	}
@@ -119,7 +116,7 @@ func (j *Judge) hint(f failure) string {
 	if f.Listed || f.Symptom == evidence.Incompatible {
 		return ""
 	}
-	var hints []string
+	hints := j.rowHints(f)
 	// A suite's hint suggests accepting duplicates, but duplicates from an idempotent producer are a bug.
 	isIdempotent := slices.Contains(j.leases.Observed().Values(observed.Idempotence), "on")
 	promisesOnce := j.c.OfSuite && f.Symptom == evidence.Duplicates && isIdempotent

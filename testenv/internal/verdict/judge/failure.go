@@ -77,7 +77,6 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	if j.followsServiceExit(err) {
 		return j.RequireRunningService()
 	}
-	c.Advisory = c.Advisory && !j.strictness.covers(c.ID)
 	defer j.reportSoFar()
 	if warned, end := j.warn(c, claim, err); warned || end != nil {
 		return end
@@ -89,6 +88,9 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	}
 	found, end := j.classify(c, claim, err)
 	if end != nil {
+		return end
+	}
+	if end := j.rejectStallUnderFault(found, budget > 0); end != nil {
 		return end
 	}
 	continues := true
@@ -154,6 +156,7 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	clientIsGone := f.Check == serviceRunsCheck || f.Check == programStaysUpCheck || j.witnessHasClosedClients()
 	f.explainsAll = (f.byTextOnly() && !record.KeepsGoing()) || clientIsGone
 	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
+	j.assignEntry(f)
 	j.add(f)
 	j.failures.stalled = j.failures.stalled || f.Symptom == evidence.Stall
 	return nil

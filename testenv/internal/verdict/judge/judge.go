@@ -44,13 +44,14 @@ type Judge struct {
 	record   *record.Record
 
 	// row is the subtest that Env.Run is running, or nil.
-	row Test
+	row *row
+	// rowsByEntry has, for each entry of KnownBad, the test name of the row that has failed as the entry describes.
+	rowsByEntry map[evidence.Combination]string
 
-	failures   failures
-	warnings   []evidence.FailedCheck
-	omissions  omissions
-	strictness strictness
-	witness    *Witness
+	failures  failures
+	warnings  []evidence.FailedCheck
+	omissions omissions
+	witness   *Witness
 	// ending is why the test has ended early, if no check is the reason.
 	ending verdict.Result
 	// result is the verdict, which is set during the clean-up.
@@ -112,6 +113,9 @@ func (j *Judge) PrepareFault(next lifecycle.Fault) (end error) {
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
+	if end := j.rejectRestartInSilence(next); end != nil {
+		return end
+	}
 	var begun []func()
 	for _, step := range j.beforeEachFault {
 		begun = append(begun, step(next))
@@ -156,7 +160,10 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if end := j.judgeOpenClients(); end != nil {
 		return end
 	}
-	return j.judgeBusyLoops()
+	if end := j.judgeBusyLoops(); end != nil {
+		return end
+	}
+	return j.requireTraffic()
 }
 
 // Finish runs the checks that depend on the final state of the faults, before the clean-up heals them.
@@ -165,8 +172,10 @@ func (j *Judge) Finish() {
 	if j.t.Failed() {
 		j.preserve()
 	}
-	j.judgeMeetings()
-	j.warnOfSilence()
+	j.ReportMeetings(j.faults.SettleAll())
+	if j.IsPassing() {
+		j.noteEnding(j.requireMeetings())
+	}
 	j.warnBesideFailure()
 	j.prepareClosing()
 	j.endControl()

@@ -54,7 +54,7 @@ func (j *Judge) knownBad() (tested, inferred []evidence.Combination) {
 			inferred = append(inferred, bad)
 		}
 	}
-	return tested, inferred
+	return seq.Filter(tested, j.appliesToRow), seq.Filter(inferred, j.appliesToRow)
 }
 
 func (j *Judge) appliesToBroker(c evidence.Combination) bool {

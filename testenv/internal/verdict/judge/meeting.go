@@ -7,7 +7,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -50,41 +49,27 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 	}
 	limit := poll.Options{Budget: j.settings.Scaled(MeetLimit), Every: 50 * time.Millisecond}
 	hasMet := func() bool { return len(latest.Meeting().Effects) > 0 }
-	// A timeout is no error here, because judgeMeetings later reports a fault that the client has not met.
+	// A timeout is no error here, because requireMeetings later reports a fault that the client has not met.
 	r, _ := poll.Until(j.scope.Context(), limit, poll.That("the client has not met the fault", hasMet))
 	return r.Probes > 1
 }
 
-// judgeMeetings sets the verdict environment if a fault has not affected the client. It only warns if the links may have
-// missed the effect, because a correct client can adopt a new secret, for example, without any error. It runs before the
-// clean-up heals anything.
-func (j *Judge) judgeMeetings() {
+// requireMeetings returns an error if a fault of the row that is running, or else of the case, has not affected the client.
+// Call it before those faults are healed for the last time, because healing may reset connections.
+func (j *Judge) requireMeetings() (end error) {
 	j.t.Helper()
 	j.ReportMeetings(j.faults.SettleAll())
-	if !j.IsPassing() {
-		return
-	}
-	for _, i := range j.faults.Unmet() {
+	for _, i := range lifecycle.Unmet(j.faults.Own()) {
 		m := i.Meeting()
-		if !m.Visible {
-			j.warnOfUnmetFault(i)
+		// A correct client can adopt a new secret, for example, without any error.
+		if !m.Visible && j.omissions.maySkip(evidence.FaultMetCheck) {
+			j.LeftOut(evidence.FaultMetCheck, fmt.Sprintf("the links cannot see the effect of the fault %q", i.Name))
 			continue
 		}
-		reason := fmt.Sprintf("the client did not meet the fault %q, so the case proves nothing: %s; %s", i.Name, noEffect, m.Advice)
-		j.recordEnding(verdict.Environment(evidence.FaultNotMet, reason))
+		return evidence.Environmentf(evidence.FaultNotMet, "the client did not meet the fault %q, so the case proves nothing: "+
+			"it lost no connection, waited for nothing and got no error response; %s", i.Name, m.Advice)
 	}
-}
-
-const noEffect = "it lost no connection, waited for nothing and got no error response"
-
-func (j *Judge) warnOfUnmetFault(i *lifecycle.Injection) {
-	j.t.Helper()
-	const claim = "the client meets the fault"
-	j.addWarning(evidence.FailedCheck{
-		Check: evidence.FaultMetCheck, Symptom: evidence.Violation, Warning: true, Claim: claim, Reason: claim + ": " + noEffect,
-		Fault: i.Name, Expected: claim, Observed: noEffect + ", so the case may prove nothing",
-		Responsible: "the case", Hint: i.Meeting().Advice,
-	})
+	return nil
 }
 
 // control is the state of a control run, which checks that a case can fail: the client is kept from its broker after a

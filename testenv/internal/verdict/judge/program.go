@@ -3,7 +3,6 @@ package judge
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +26,6 @@ func (j *Judge) NoteProgram(p *program.Runner) {
 	if j.programCount.Add(1) > 1 {
 		return
 	}
-	j.Declare(programStaysUpCheck)
 	j.AtEnd(j.awaitSettledPrograms)
 	j.AtEnd(j.noteUnseenGoroutines)
 }
@@ -73,17 +71,12 @@ func (j *Judge) awaitSettledPrograms() {
 	_, _ = poll.Until(j.scope.Context(), limit, poll.That("a program has just been restarted", isKnown))
 }
 
-// noteUnseenGoroutines says that the checks of goroutines do not cover the programs. Only a case that demands one of
-// them by its ID ends for that reason.
+// noteUnseenGoroutines says that the checks of goroutines do not cover the programs.
 func (j *Judge) noteUnseenGoroutines() {
 	j.t.Helper()
 	const why = "the goroutines of a program are not visible to the test"
 	for _, id := range []string{evidence.BusyLoopCheck, evidence.BoundedCheck} {
-		if slices.Contains(j.strictness.ids, id) {
-			j.NotChecked(id, why)
-		} else {
-			j.NotApplicable(id, why)
-		}
+		j.NotApplicable(id, why)
 	}
 }
 

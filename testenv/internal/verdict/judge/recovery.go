@@ -182,7 +182,9 @@ func (j *Judge) JudgeRecovery(r *Recovery, advice string) (end error) {
 	if j.Continues() {
 		return nil // The failure explains the silence.
 	}
-	j.judgeMeetings() // A client that has not even met the fault needs other advice.
+	if end := j.requireMeetings(); end != nil { // A client that has not even met the fault needs other advice.
+		return end
+	}
 	return evidence.Environmentf(evidence.RecoveryNotSeen,
 		"%s: the probe succeeds without the broker, so the client may be stalled: %v; %s",
 		r.Claim, r.Missing, awaitResponse+advice)
@@ -240,30 +242,44 @@ func (j *Judge) recordRecovery(r Reading, hasOwnClock bool) {
 	clock.Record(r.Claim, took, r.Limit)
 }
 
-// warnOfSilence warns of a case that passes although its client has not used the broker since the last fault was over.
-// That is correct in a case that only requires Close or an error, and for a client that has nothing more to send.
-func (j *Judge) warnOfSilence() {
+// requireTraffic returns an error if a case would pass although its client has not used the broker since the last fault
+// was over. The client gets a budget for that, because it may work in bursts.
+func (j *Judge) requireTraffic() (end error) {
 	j.t.Helper()
 	hasRecovered := j.faults.Clock.Tightest.Budget > 0
-	neverOver := j.faults.AwaitsHealing() || (j.IsCutOff() && !hasRecovered)
+	neverOver := j.faults.Unhealed() != nil || (j.IsCutOff() && !hasRecovered)
 	if !j.IsPassing() || neverOver {
-		return
+		return nil
 	}
 	confirm := j.confirmation(lifecycle.ReportedRecovery{})
-	missing := confirm()
-	hint := "that is expected if the case only requires Close or an error; otherwise " + awaitResponse
-	if missing == nil && hasRecovered {
-		missing = j.unseenRecovery()
-		hint = "check the messages with a numbered topic"
+	advice := ""
+	findMissing := func() error {
+		advice = awaitResponse
+		if err := confirm(); err != nil || !hasRecovered {
+			return err
+		}
+		advice = "check the messages with a numbered topic"
+		return j.unseenRecovery()
 	}
-	if missing == nil || j.hasWarned(evidence.FaultMetCheck) {
-		return
+	missing := findMissing()
+	if missing == nil || len(lifecycle.Unmet(j.faults.Own())) > 0 { // A fault that was not met needs other advice.
+		return nil
+	}
+	if j.omissions.maySkip(evidence.RecoverySeenCheck) {
+		j.LeftOut(evidence.RecoverySeenCheck, missing.Error())
+		return nil
 	}
 	const claim = "the client works with the broker again"
-	j.addWarning(evidence.FailedCheck{
-		Check: evidence.RecoverySeenCheck, Symptom: evidence.Violation, Warning: true, Claim: claim,
-		Reason: fmt.Sprintf("%s: %v", claim, missing),
-		Fault:  j.faults.Recovering().Name, Expected: claim, Observed: missing.Error() + ", so the case proves no recovery",
-		Responsible: "the case", Hint: hint,
-	})
+	defer j.record.Announce(claim)()
+	for deadline := poll.In(j.Budget()); missing != nil && !deadline.HasPassed(); missing = findMissing() {
+		if !j.scope.Pause(tallyInterval) {
+			return evidence.Environmentf(j.Interrupted(nil), "%s: %v", claim, context.Cause(j.scope.Context()))
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return evidence.Environmentf(evidence.RecoveryNotSeen,
+		"%v, so the case proves no recovery: %s; if the case only requires Close or an error, call env.MaySkip(%q)",
+		missing, advice, evidence.RecoverySeenCheck)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -14,7 +15,7 @@ import (
 
 const (
 	requestsClaim = "the requests that worked before the fault work again"
-	unreadable    = "the links cannot read every connection"
+	unreadable    = "the links cannot read every connection: check the messages with a numbered topic"
 	// usualBudget is the time allowed for a recovery if the case has set none.
 	usualBudget = 30 * time.Second
 	// CommitLimit is how long a consumer gets to commit what it has handled. Most commit every five seconds at the latest.
@@ -55,68 +56,73 @@ func (j *Judge) Requests() (tally.Reading, tally.Window) { return j.leases.Tally
 // failing or a commit is due, and fails the case when the budget expires.
 func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end error) {
 	j.t.Helper()
-	hasWarned := j.hasWarned(evidence.RequestsCheck) || j.hasWarned(evidence.CommitsCheck)
+	isOfRequests := func(o evidence.Omission) bool { return o.Check == evidence.RequestsCheck }
 	switch {
-	case j.faults.Clock.Start.IsZero(), !j.JudgesClient(), !j.IsPassing(), hasWarned:
+	case j.faults.Clock.Start.IsZero(), !j.JudgesClient(), !j.IsPassing():
 		return nil
-	case j.faults.AwaitsHealing():
-		j.NotChecked(evidence.RequestsCheck, "the fault is still active")
+	case j.faults.IsInOutage(), j.IsCutOff():
+		j.NotApplicable(evidence.RequestsCheck, "the case ends during its fault")
+		return nil
+	case j.leases.Tally().Read().Unreadable && j.record.History() != nil:
+		j.NotApplicable(evidence.RequestsCheck, "the links cannot read every connection, so only the messages are checked")
 		return nil
 	case j.leases.Tally().Read().Unreadable:
 		j.NotChecked(evidence.RequestsCheck, unreadable)
-		if len(j.requests.skippedGroups) == 0 {
-			j.NotChecked(evidence.CommitsCheck, unreadable)
-		}
+		j.NotChecked(evidence.CommitsCheck, unreadable)
 		return nil
-	case j.faults.Clock.Tightest.Budget == 0:
-		// The case may end with the errors that it requires. If no request keeps failing, the check holds anyway.
-		if progress, broken := j.leases.Tally().Read().Progress(j.window(), budget); progress != tally.Working {
-			j.NotChecked(evidence.RequestsCheck, broken.Kind.Name+" keeps failing, but the case claims no recovery")
-		}
-	default:
-		limit := max(budget, j.settings.Scaled(CommitLimit))
-		if broken, isOverdue := j.awaitRequests(limit); broken.Count() > 0 {
-			onlyWarns := !isOverdue
-			return j.failRequests(broken, onlyWarns)
+	case !slices.ContainsFunc(j.omissions.pendingSkips(), isOfRequests):
+		if broken := j.awaitRequests(max(budget, j.settings.Scaled(CommitLimit))); broken.Count() > 0 {
+			return j.failRequests(broken)
 		}
 	}
 	return j.requireCommits(since, budget)
 }
 
-// awaitRequests waits until the client's requests work again. If a request has never succeeded since the fault, it
-// returns that request's errors. They are overdue once the budget has expired, unless a lasting fault explains them.
-// A fault under which a correct client can work does not explain redirects, because the client has to follow those.
-func (j *Judge) awaitRequests(budget time.Duration) (broken tally.Errors, isOverdue bool) {
+// awaitRequests waits until the client's requests work again. If a request has only failed for the whole budget, it returns
+// that request's errors, unless even a correct client may get them.
+func (j *Judge) awaitRequests(budget time.Duration) (overdue tally.Errors) {
 	defer j.record.Announce(requestsClaim)()
 	for {
-		w := j.window()
-		progress, broken := j.leases.Tally().Read().Progress(w, budget)
-		mustFollow := broken.Code.Redirects && j.faults.AllowWork()
-		isExplained := j.faults.AnyActive() && !mustFollow
+		progress, broken := j.leases.Tally().Read().Progress(j.window(), budget)
+		if progress == tally.Working {
+			return tally.Errors{}
+		}
+		excuse := j.excuseErrors(broken)
+		isDecided := progress == tally.Overdue || j.omissions.maySkip(evidence.RequestsCheck)
 		switch {
-		case progress == tally.Working:
-			return tally.Errors{}, false
-		case isExplained && len(broken.Since(w.Ended)) > 1:
-			return broken, false
-		case isExplained:
-			j.NotChecked(evidence.RequestsCheck, "the lasting fault may explain the error of "+broken.Kind.Name)
-			return tally.Errors{}, false
+		case excuse != "" && isDecided:
+			j.NotChecked(evidence.RequestsCheck, broken.Kind.Name+" keeps failing with "+broken.Code.Name+", but "+excuse)
+			return tally.Errors{}
 		case progress == tally.Overdue:
-			return broken, true
+			return broken
 		case !j.scope.Pause(tallyInterval):
-			return tally.Errors{}, false
+			return tally.Errors{}
 		}
 	}
 }
 
-func (j *Judge) failRequests(broken tally.Errors, warns bool) (end error) {
+// excuseErrors returns why a correct client may keep getting these errors, with the remedy, or "". A fault under which a
+// correct client can work does not explain redirects, because the client has to follow those.
+func (j *Judge) excuseErrors(broken tally.Errors) string {
+	if j.faults.Clock.Tightest.Budget == 0 {
+		return "the case claims no recovery: wait for one with Recovers"
+	}
+	if broken.Code.Redirects && j.faults.AllowWork() {
+		return ""
+	}
+	for _, i := range slices.Backward(j.faults.All()) {
+		if i.IsActive() && !i.Slows && !i.Spent {
+			return i.LeftActive()
+		}
+	}
+	return ""
+}
+
+func (j *Judge) failRequests(broken tally.Errors) (end error) {
 	j.t.Helper()
 	err := fmt.Errorf("%s has only failed in the %v since the %s, with %s", broken.Kind.Name,
 		poll.Since(j.faults.Clock.Start).Round(time.Second), j.faults.Clock.Event, broken.Code.Name)
-	if warns { // The case continues after a warning, so no witness runs: it might close the client.
-		defer j.WithWitness("", nil)()
-	}
-	_, end = j.Report(Check{ID: evidence.RequestsCheck, Advisory: warns}, requestsClaim, WithSymptom(evidence.Stall, err))
+	_, end = j.Report(Check{ID: evidence.RequestsCheck}, requestsClaim, WithSymptom(evidence.Stall, err))
 	return end
 }
 
@@ -133,8 +139,19 @@ func (j *Judge) unseenRecovery() error {
 	switch {
 	case r.Unreadable && !j.requests.probeNeedsBroker && now.FailedCalls+now.SlowCalls == 0:
 		return errors.New("the links cannot see the messages inside this TLS, and the fault has made no probe fail or wait")
-	case now.BusyClients == 0 && r.SendsHaveCeased(j.window()):
+	case now.BusyClients == 0 && r.SendsHaveCeased(j.window()) && !sparesSends(i, r):
 		return lifecycle.ErrNoMessage
 	}
 	return nil
 }
+
+// sparesSends reports whether a fault has left the producer alone, so that it cannot be why the sends have ended: it has cost
+// no connection, and the latest send was made during the fault and has succeeded.
+func sparesSends(i *lifecycle.Injection, r tally.Reading) bool {
+	o := i.Observe()
+	sends := r.Of(tally.Send)
+	return o.Now.All.Lost == o.Start.All.Lost && sends.Asked.After(i.Began) && !sends.Worked.Before(sends.Asked)
+}
+
+// ChecksConsumer reports whether a workload checks what a consumer handles, which proves more than the consumer's traffic.
+func (j *Judge) ChecksConsumer() bool { return len(j.requests.skippedGroups) > 0 }

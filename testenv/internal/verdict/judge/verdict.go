@@ -50,12 +50,6 @@ func (j *Judge) Conclude() (end error) {
 	o := record.Outcome{Result: j.result, Summary: j.summary(), HasFailures: j.HasFailures(), Omissions: j.Omissions()}
 	for _, w := range j.warnings {
 		o.Warnings = append(o.Warnings, explainWarning(w).String())
-		if !j.t.Failed() { // A failure names the warnings itself.
-			j.record.ShowWarning(explainWarning(w))
-		}
-	}
-	if j.c.OfUser && j.result.Verdict == evidence.NotRecovered && !j.t.Failed() {
-		j.record.ShowKnownBug(j.explain().Headline)
 	}
 	j.record.Save(o)
 	if j.Continues() && !j.t.Failed() {

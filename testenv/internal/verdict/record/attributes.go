@@ -103,7 +103,6 @@ func (r *Record) ReportClient() {
 	if !hasComparedBuild.Swap(true) {
 		if text := built.Differences(); text != "" {
 			r.Say("client", "%s", text)
-			r.show(evidence.Explanation{Headline: text})
 		}
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"os"
 	"sync"
-	"syscall"
-	"testing"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
@@ -21,7 +19,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// Test is the part of [testing.TB] that a record writes to.
+// Test is the part of testing.TB that a record writes to.
 type Test interface {
 	Name() string
 	Helper()
@@ -96,26 +94,8 @@ func (r *Record) NoteBriefly(format string, args ...any) {
 	r.log(r.timeline.AddWait(nil, "note", format, args...), isBrief)
 }
 
-// double is a test that stands in for a real one, and whose warnings are expected. See package testdouble.
-type double interface{ ExpectsWarnings() }
-
-// ShowWarning prints a warning directly unless -v is set. Without -v, go test hides the log of a passing test.
-func (r *Record) ShowWarning(x evidence.Explanation) {
-	x.Headline = fmt.Sprintf("warning: %s: %s", r.t.Name(), x.Headline)
-	r.show(x)
-}
-
-// ShowKnownBug prints that a known bug has skipped the test, which go test says only with -v.
-func (r *Record) ShowKnownBug(headline string) {
-	r.show(evidence.Explanation{Headline: fmt.Sprintf("skipped for a known bug: %s: %s", r.t.Name(), headline)})
-}
-
-func (r *Record) show(x evidence.Explanation) {
-	if _, isDouble := r.t.(double); isDouble || testing.Verbose() {
-		return
-	}
-	printPastGoTest(x.Fit(evidence.Columns).FitHeadline(evidence.Columns, evidence.Columns).String() + "\n")
-}
+// double is a test that stands in for a real one. See package testdouble.
+type double interface{ IsDouble() }
 
 // DisableCache keeps go test from reusing the result of a real test.
 func (r *Record) DisableCache() error {
@@ -123,24 +103,6 @@ func (r *Record) DisableCache() error {
 		return nil
 	}
 	return settings.DisableCache()
-}
-
-// printPastGoTest prints to the go command's standard error through /proc, because go test with package arguments
-// discards a passing package's output. It falls back to os.Stderr if the parent process is not the go command, or if
-// the go command's standard error is a regular file, in which the text would overwrite other output.
-func printPastGoTest(text string) {
-	out := os.Stderr
-	parent := fmt.Sprintf("/proc/%d/", os.Getppid())
-	name, _ := os.ReadFile(parent + "comm")
-	info, err := os.Stat(parent + "fd/2")
-	isStream := err == nil && !info.Mode().IsRegular()
-	if string(name) == "go\n" && isStream {
-		if theirs, err := os.OpenFile(parent+"fd/2", os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
-			defer theirs.Close()
-			out = theirs
-		}
-	}
-	_, _ = out.WriteString(text)
 }
 
 // SayWait is Say for the beginning or the end of a wait.

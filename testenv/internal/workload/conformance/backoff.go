@@ -20,7 +20,7 @@ func (r *Run) BacksOff(d time.Duration, failing func() int) {
 	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
 	w, isConclusive := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note)
 	if !isConclusive {
-		hooks.Of(r.env).Judge.NotChecked(check.RetriesBackOff.ID, "the machine stayed overloaded")
+		hooks.Of(r.env).Judge.NotChecked(check.RetriesBackOff.ID, "the machine stayed overloaded: run fewer tests at a time")
 	} else if !r.Verify(check.RetriesBackOff, w.NoStorm) {
 		r.busy.Excuse()
 	}

@@ -110,7 +110,7 @@ func withoutPileUp(n int, steps ...Step) Step {
 	return func(r *Run) {
 		if !platform.Linux {
 			const why = "only Linux can count the sockets that stay open after their connection has ended"
-			hooks.Of(r.env).Judge.NotChecked(check.ResourcesBounded.ID, why)
+			hooks.Of(r.env).Judge.LeftOut(check.ResourcesBounded.ID, why)
 		}
 		r.Do(steps...)
 		base := r.resources()

@@ -68,7 +68,7 @@ func (r *Run) awaitConsumer(topic *check.Topic) bool {
 	commitsAreHidden := offsets == nil && err == nil
 	if commitsAreHidden {
 		for _, c := range []check.Check{check.ConsumerCommitsAll, check.ConsumerNoEarlyCommit} {
-			hooks.Of(r.env).Judge.NotChecked(c.ID, "the claim cannot observe the group's commits")
+			hooks.Of(r.env).Judge.LeftOut(c.ID, "the claim cannot observe the group's commits")
 		}
 	} else if settled {
 		settled = r.awaitRule(topic, check.ConsumerCommitsAll, r.trickle())

@@ -40,7 +40,7 @@ func (r reporter) nameWaivers(s *session) {
 			continue
 		}
 		for _, c := range waivedByForgetting(kind) {
-			hooks.Of(r.Env).Judge.NotChecked(c.ID, forgotten)
+			hooks.Of(r.Env).Judge.LeftOut(c.ID, forgotten)
 		}
 	}
 }

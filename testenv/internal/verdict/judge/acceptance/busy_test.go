@@ -42,14 +42,17 @@ func TestBusyConsumerHasToAskForMessagesAgain(t *testing.T) {
 		row{
 			name:  "it has done so after an earlier fault",
 			run:   polling{isFed: true, burst: 5000}.run,
-			says:  patterns("prefetched enough"),
-			omits: patterns("warning"),
+			omits: patterns("warning", "is not checked"),
 		},
 		row{
 			name:  "another group asks for it",
 			run:   polling{isFed: true, hasSibling: true}.run,
-			says:  patterns("those of another group"),
-			omits: patterns("warning"),
+			omits: patterns("warning", "is not checked"),
+		},
+		row{
+			name:   "the other group hides whether it asks",
+			run:    polling{backlog: 10, hasSibling: true, isUnreported: true}.run,
+			unable: "those of another group",
 		},
 		row{name: "the consumer is another client", run: consumerBesideABusyClientIsClosed},
 	)
@@ -62,6 +65,8 @@ type polling struct {
 	isFed, pauses  bool
 	// hasSibling starts a consumer of another group after the busy one.
 	hasSibling bool
+	// isUnreported keeps the consumer's messages from the numbered topic.
+	isUnreported bool
 }
 
 func (p polling) run(t testing.TB) {
@@ -83,7 +88,12 @@ func (p polling) run(t testing.TB) {
 		return func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
 			defer cancel()
-			client.PollRecords(ctx, int(perCall.Load())).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value); unready = nil })
+			for _, r := range client.PollRecords(ctx, int(perCall.Load())).Records() {
+				unready = nil
+				if !p.isUnreported {
+					orders.Handled(r.Value)
+				}
+			}
 			return unready
 		}, testenv.Closer(client.Close), err
 	})
@@ -115,8 +125,10 @@ func (p polling) run(t testing.TB) {
 	cut.Last(3 * time.Second)
 	cut.Heal()
 	consumer.Recovers(budget)
-	perCall.Store(1000)
-	orders.RequireHandled(healthyBudget)
+	if !p.isUnreported {
+		perCall.Store(1000)
+		orders.RequireHandled(healthyBudget)
+	}
 }
 
 func consumerBesideABusyClientIsClosed(t testing.TB) {

@@ -37,9 +37,9 @@ func TestKafkaVerdictsFollowItsCredentials(t *testing.T) {
 			says: patterns("work-again is not checked"),
 		},
 		row{
-			name: "an old certificate",
-			run:  oldCertificate,
-			says: patterns("cannot see the messages inside this TLS", "work-again is not checked"),
+			name:   "an old certificate",
+			run:    oldCertificate,
+			unable: "cannot see the messages inside this TLS",
 		},
 	)
 }
@@ -60,6 +60,7 @@ func oldPassword(withTLS bool) func(testing.TB) {
 // newCertificate runs a healthy producer whose requests the links can read only before the fault.
 func newCertificate(t testing.TB) {
 	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{ClientCertificate: true})
+	env.MaySkip("requests/work-again", "consumer/commits", "fault/recovery-seen")
 	producer := env.Busy(queueing(k, topic, func() []kgo.Opt { return nil }))
 	env.Inject(k.RevokeClientCertificate())
 	env.Inject(k.ResetConnections())

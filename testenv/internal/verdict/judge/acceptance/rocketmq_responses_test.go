@@ -38,9 +38,9 @@ func TestRocketMQVerdictsFollowItsResponses(t *testing.T) {
 			says:    patterns("lost: .*consumer/complete"),
 		},
 		row{
-			name: "a lasting fault rejects every acknowledgement",
-			run:  acknowledgementsAreRejected,
-			says: patterns(`rejected \(warning\)`, `AckMessage .*(\n.*){1,2} \d+ got INVALID_RECEIPT_HANDLE`),
+			name:   "a lasting fault rejects every acknowledgement",
+			run:    acknowledgementsAreRejected,
+			unable: "give it a duration with For",
 		},
 		row{
 			name:  "a consumer drops those duplicates",

@@ -18,6 +18,8 @@ type row struct {
 	run func(testing.TB)
 	// atFault is empty for a case that has to pass.
 	atFault string
+	// unable is a part of the reason of a case that has to end as environment instead.
+	unable string
 	// says lists the patterns that the log must contain, and omits lists those it must not.
 	says, omits []string
 }
@@ -41,7 +43,8 @@ func runKafkaRows(t *testing.T, rows ...row) {
 
 func (r row) check(t *testing.T, got *testdouble.T) {
 	assert.Equal(t, r.atFault, got.Attrs()["at_fault"], got.Text())
-	assert.Equal(t, r.atFault == "", got.Attrs()["verdict"] == "recovered", got.Attrs()["reason"])
+	assert.Equal(t, r.atFault+r.unable == "", got.Attrs()["verdict"] == "recovered", got.Attrs()["reason"])
+	assert.Contains(t, got.Attrs()["reason"], r.unable)
 	for _, text := range r.says {
 		assert.Regexp(t, text, got.Text())
 	}
