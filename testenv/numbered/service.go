@@ -15,8 +15,9 @@ import (
 const (
 	// startLimit is how long a restart waits to learn whether the topic has a consumer.
 	startLimit = 10 * time.Second
-	// nackLimit outlasts the minute after which Pulsar's clients ask for a rejected message again, by default.
-	nackLimit = 2 * time.Minute
+	// nackLimit outlasts the default delay of a Pulsar message after a Nack. That is a minute, and pulsar-client-go looks for such
+	// messages only once a minute.
+	nackLimit = 150 * time.Second
 )
 
 const restartAdvice = "this is the wait for the recovery that precedes Redeploy and Kill, which lasts while the consumer makes " +

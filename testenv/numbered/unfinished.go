@@ -30,6 +30,8 @@ type stop struct {
 	service.Stop
 	// unfinished has the messages that were committed and not handled at that moment.
 	unfinished map[history.ID]bool
+	// latest is the newest message at that moment.
+	latest history.ID
 	// isOver says that the next instance has started.
 	isOver atomic.Bool
 	// succeeded is closed by the first call of Handled after that.
@@ -81,6 +83,7 @@ func (t *Topic) noteUnfinished(at service.Stop) {
 	if len(s.unfinished) == 0 {
 		return
 	}
+	s.latest = history.ID(t.history.Len())
 	s.succeeded = make(chan struct{})
 	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
 	t.deployments.stops.all.Store(new(append(slices.Clip(t.deployments.stops.list()), s)))
@@ -168,17 +171,19 @@ func (t *Topic) rejectOutsideCaller() {
 	}
 }
 
-// considerUnfinished adds the cause to the error of a loss, if stops have left all missing messages unfinished.
+// considerUnfinished adds the cause to the error of a loss, if a stop has left the first missing message unfinished, and no
+// later message is missing. missing is sorted by number.
 func (t *Topic) considerUnfinished(missing []check.Violation, err error) error {
 	all := t.deployments.stops.list()
-	isLeftBy := func(m check.Violation) func(*stop) bool { return func(s *stop) bool { return s.unfinished[m.ID] } }
-	if len(missing) == 0 || !seq.All(missing, func(m check.Violation) bool { return slices.ContainsFunc(all, isLeftBy(m)) }) {
+	s := seq.Find(all, func(s *stop) bool { return s.unfinished[missing[0].ID] })
+	if s == nil || missing[len(missing)-1].ID > all[len(all)-1].latest {
 		return err
 	}
-	if seq.Find(all, isLeftBy(missing[0])).IsKill {
-		err = fmt.Errorf("%w; the service had committed them, and had not handled them when it was killed", err)
-	} else {
-		err = fmt.Errorf("%w; the service had committed them, and had not handled them when it had stopped", err)
+	how := "had stopped"
+	if s.IsKill {
+		how = "was killed"
 	}
+	n := seq.Count(missing, func(m check.Violation) bool { return s.unfinished[m.ID] })
+	err = fmt.Errorf("%w; the service had committed %d of them, and had not handled them when it %s", err, n, how)
 	return &evidence.CausedError{Err: err, Cause: evidence.EarlyCommit, Fix: earlyCommitFix}
 }

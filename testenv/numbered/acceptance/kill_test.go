@@ -251,8 +251,8 @@ func (s style) under(stop func(*testenv.Service) testenv.Fault, r route, fails s
 var kill, redeploy = (*testenv.Service).Kill, (*testenv.Service).Redeploy
 
 const (
-	lostByKill = "the service had committed them, and had not handled them when it was killed"
-	lostByStop = "the service had committed them, and had not handled them when it had stopped"
+	lostByKill = "of them, and had not handled them when it was killed"
+	lostByStop = "of them, and had not handled them when it had stopped"
 )
 
 func TestKillFindsAnEarlyCommitHoweverTheWorkIsReported(t *testing.T) {
