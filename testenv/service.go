@@ -11,8 +11,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// usualDowntime is long enough for the Feed of a numbered topic to append messages while no instance is running.
-const usualDowntime = time.Second
+// These downtimes are long enough for the Feed of a numbered topic to append messages while no instance is running.
+const redeployDowntime, killDowntime = time.Second, 200 * time.Millisecond
 
 // Service is the service under test. [Env.RunService] returns one for a function, and [Env.RunProgram] for a process.
 type Service struct {
@@ -58,25 +58,26 @@ func (e *Env) RunService(run func(ctx context.Context) error) *Service {
 // A restart would repair a service that an earlier fault has broken, so a numbered topic first requires the recovery
 // from that fault, unless the case has checked it. That wait lasts while the consumer makes progress.
 func (s *Service) Redeploy() Fault {
-	return restartFault("the service is redeployed", s.runner.Redeploy())
+	return restartFault("the service is redeployed", s.runner.Redeploy()).For(redeployDowntime)
 }
 
 // Kill returns the fault of a crash, which finds a consumer that commits a message before it has handled it. It is like
 // [Service.Redeploy], except that the output is held for six seconds, in which a client with default settings commits. One
 // request is held, and the other workers of a pool continue. A program then gets SIGKILL, and what was held is dropped.
+// The next instance starts 200 ms later.
 //
 // A function cannot be killed. A message that it has committed and not handled at that moment counts as lost, as does one that
 // it has reported as sent and that is not stored. The function then stops gracefully, so it does not get a message again that
 // a process would. If it keeps its position outside the group, or only queues what it sends, the case ends with the verdict
 // environment.
 func (s *Service) Kill() Fault {
-	f := restartFault("the service is killed", s.runner.Kill())
+	f := restartFault("the service is killed", s.runner.Kill()).For(killDowntime)
 	f.BitesWithin = time.Minute // A slow consumer has to reach the burst first.
 	return f
 }
 
 func restartFault(name string, steps fault.Steps) Fault {
-	return Fault{Name: name, ofClient: true, restartsClient: true, duration: usualDowntime}.with(steps)
+	return Fault{Name: name, ofClient: true, restartsClient: true}.with(steps)
 }
 
 // Dependency stands for something that a handler needs, such as a database. [Env.Dependency] returns one.

@@ -17,8 +17,8 @@ import (
 const (
 	// holdAfterCancel lets a function return that does not wait for its work. It is shorter than any usual grace period.
 	holdAfterCancel = 500 * time.Millisecond
-	// holdBeforeKill outlasts the five seconds at which the clients of Kafka and RocketMQ commit by default.
-	holdBeforeKill = 6 * time.Second
+	// holdBeforeKill follows receiveFor. Together, they outlast the five seconds at which the clients of Kafka and RocketMQ commit by default.
+	holdBeforeKill = 6*time.Second - receiveFor
 )
 
 // Stop is the moment at which a fault ends an instance: its kill, or the return from a graceful stop. The instance's
