@@ -96,6 +96,7 @@ func (d *deployments) Progress(ctx context.Context) (service.Progress, error) {
 			b.next++
 		}
 		p := service.Progress{Handled: t.handlings.Load(), IsInBurst: b.next > b.before, IsDrained: b.next > b.last}
+		p.IsCurrent = t.results.isDeclared()
 		for id := b.before + 1; id <= b.last && !p.HasBegunBurst; id++ {
 			p.HasBegunBurst = len(s.Record(id).Deliveries) > 0
 		}

@@ -272,6 +272,59 @@ func TestKillFindsAnEarlyCommitHoweverTheWorkIsReported(t *testing.T) {
 	runScripted(t, cases)
 }
 
+func TestKillHoldsTheRequestThatStoresAMessage(t *testing.T) {
+	t.Parallel()
+	// The handler makes three requests for a message, and commits it after some of them.
+	commitsAfter := func(requests int, r route, fails string) scriptedCase {
+		return scriptedCase{fails: fails, steps: func(c compactedCase) {
+			db := c.env.Dependency("the database")
+			store := r(c)
+			s := style{options: manualCommits, consume: eachPoll(func(ctx context.Context, i instance, records batch, _ action) {
+				for _, record := range records {
+					for n := 1; n <= 3; n++ {
+						assert.NoError(c.t, db.Call())
+						if n == 3 {
+							store(ctx, record.Value)
+						}
+						if n == requests {
+							i.commit(ctx, record)
+						}
+					}
+				}
+			})}
+			service := s.start(c, nil)
+			c.orders.Feed()
+			c.env.Inject(service.Kill())
+			c.orders.RequireHandled(15 * time.Second)
+		}}
+	}
+	cases := map[string]scriptedCase{}
+	for name, r := range map[string]route{"directly": directly, "by the case's own reader": byOwnReader, "by ReadResults": byResults} {
+		cases["after its first request/"+name] = commitsAfter(1, r, lostByKill)
+		cases["before its last request/"+name] = commitsAfter(2, r, lostByKill)
+		cases["after its last request/"+name] = commitsAfter(3, r, "")
+	}
+	runScripted(t, cases)
+}
+
+func TestKillOutlastsTheIntervalOfRareCommits(t *testing.T) {
+	t.Parallel()
+	every := func(d time.Duration, s style, fails string) scriptedCase {
+		s.options = append(slices.Clone(s.options), kgo.AutoCommitInterval(d))
+		return scriptedCase{fails: fails, steps: func(c compactedCase) {
+			service := s.start(c, directly(c))
+			c.orders.Feed()
+			c.env.Inject(service.Kill())
+			c.orders.RequireHandled(2 * time.Minute)
+		}}
+	}
+	runScripted(t, map[string]scriptedCase{
+		"early, every 8 s":   every(8*time.Second, autocommitsBeforeQueue, lostByKill),
+		"early, every 30 s":  every(30*time.Second, autocommitsBeforeQueue, lostByKill),
+		"correct, every 8 s": every(8*time.Second, marksAfterQueue, ""),
+	})
+}
+
 func TestRedeployJudgesAlikeHoweverTheWorkIsReported(t *testing.T) {
 	t.Parallel()
 	cases := map[string]scriptedCase{}

@@ -17,6 +17,8 @@ const (
 	// reportLag is how long a step waits for a report of its work, which the case's own reader of a store makes late.
 	reportLag    = 150 * time.Millisecond
 	holdInterval = 10 * time.Millisecond
+	// maxSteps bounds the requests that are counted for one message.
+	maxSteps = 32
 	// soakInterval spaces the readings of a long hold, each of which may query a store.
 	soakInterval = 200 * time.Millisecond
 )
@@ -105,7 +107,9 @@ func (h *hold) fill(ctx context.Context, d time.Duration) (isHeld bool, err erro
 	if err := h.stepIntoBurst(ctx); err != nil {
 		return false, err
 	}
-	poll.Sleep(ctx, receiveFor)
+	if err := h.settle(ctx, d); err != nil {
+		return false, err
+	}
 	if d > 0 && (h.isAtHandler || !h.hasOthers) {
 		// The other workers of a pool continue, so that they can commit past the message that one of them holds. At an output
 		// that several services share, that message might be another service's.
@@ -118,8 +122,28 @@ func (h *hold) fill(ctx context.Context, d time.Duration) (isHeld bool, err erro
 	if err := h.supply(ctx, Topic.Burst); err != nil {
 		return false, err
 	}
-	poll.Sleep(ctx, receiveFor)
+	if err := h.settle(ctx, d); err != nil {
+		return false, err
+	}
 	return h.lasts(ctx, d)
+}
+
+// settle lets the consumer receive the burst. Before a long hold, it also advances to the request that stores a message.
+func (h *hold) settle(ctx context.Context, d time.Duration) error {
+	defer poll.Sleep(ctx, receiveFor)
+	if d == 0 || h.isAtHandler {
+		return nil
+	}
+	// A handler may read before it commits, so only the last of its requests is certain to follow an early commit. The first
+	// message shows how many there are.
+	steps, p, err := h.stepToResult(ctx, maxSteps)
+	if err == nil && p.IsDrained && steps > 0 {
+		err = h.supply(ctx, Topic.Burst)
+	}
+	if err == nil {
+		_, _, err = h.stepToResult(ctx, steps-1)
+	}
+	return err
 }
 
 // supply closes the outputs, gives the consumer messages, and waits until they hold it up or it has handled them.
@@ -155,16 +179,44 @@ func (h *hold) stepIntoBurst(ctx context.Context) error {
 		if before.IsInBurst || before.IsDrained || err != nil {
 			return err
 		}
-		h.each(Valve.Step)
-		for deadline := poll.In(reportLag); !deadline.HasPassed(); {
-			if !poll.Sleep(ctx, holdInterval) {
-				return errNoWork
-			}
-			if p, err := h.progress(ctx); p.Handled > before.Handled || err != nil {
-				break
-			}
+		if _, err := h.step(ctx, before); err != nil {
+			return err
 		}
 	}
+}
+
+// stepToResult lets up to limit requests pass one after another, until a further message is handled. It returns their number.
+func (h *hold) stepToResult(ctx context.Context, limit int) (steps int, p Progress, err error) {
+	first, err := h.awaitRequest(ctx)
+	for p = first; steps < limit && p.Handled == first.Handled && !p.IsDrained && err == nil; steps++ {
+		if p, err = h.step(ctx, p); p.Handled == first.Handled && err == nil {
+			p, err = h.awaitRequest(ctx)
+		}
+	}
+	return steps, p, err
+}
+
+// step lets the held requests pass, and returns the progress that they have made.
+func (h *hold) step(ctx context.Context, before Progress) (p Progress, err error) {
+	released := h.count()
+	h.each(Valve.Step)
+	for deadline := poll.In(reportLag); ; {
+		if !poll.Sleep(ctx, holdInterval) {
+			return before, errNoWork
+		}
+		hasNext := h.count() >= released
+		p, err = h.progress(ctx)
+		if p.Handled > before.Handled || hasNext && p.IsCurrent || deadline.HasPassed() || err != nil {
+			return p, err
+		}
+	}
+}
+
+func (h *hold) count() (held int) {
+	for _, o := range h.outputs {
+		held += o.Held()
+	}
+	return held
 }
 
 // lasts reports whether a part of the burst is still not handled after a time.
@@ -195,6 +247,7 @@ func (h *hold) progress(ctx context.Context) (Progress, error) {
 	}
 	sum.HasBegunBurst = slices.ContainsFunc(all, func(p Progress) bool { return p.HasBegunBurst })
 	sum.IsInBurst = sum.HasBegunBurst || seq.All(all, func(p Progress) bool { return p.IsInBurst })
+	sum.IsCurrent = seq.All(all, func(p Progress) bool { return p.IsCurrent })
 	sum.IsDrained = seq.All(all, func(p Progress) bool { return p.IsDrained })
 	return sum, nil
 }

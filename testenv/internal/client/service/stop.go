@@ -19,6 +19,8 @@ const (
 	holdAfterCancel = 500 * time.Millisecond
 	// holdBeforeKill follows receiveFor. Together, they outlast the five seconds at which the clients of Kafka and RocketMQ commit by default.
 	holdBeforeKill = 6*time.Second - receiveFor
+	// longestHold is for a consumer that is seen to commit less often.
+	longestHold = 35 * time.Second
 )
 
 // Stop is the moment at which a fault ends an instance: its kill, or the return from a graceful stop. The instance's
@@ -137,7 +139,7 @@ func (r *Runner) kill(ctx context.Context, i *Instance) error {
 			return err
 		}
 	}
-	h, err := r.holdWork(ctx, i, holdBeforeKill)
+	h, err := r.holdWork(ctx, i, r.timeToCommit(i))
 	if err != nil {
 		return err
 	}
@@ -151,6 +153,21 @@ func (r *Runner) kill(ctx context.Context, i *Instance) error {
 	}
 	r.noteStop(h, true)
 	return nil
+}
+
+// timeToCommit returns how long an instance has to be held, so that a timer of its client commits meanwhile.
+func (r *Runner) timeToCommit(i *Instance) time.Duration {
+	d := holdBeforeKill
+	for _, t := range r.set.Topics() {
+		switch lag, hasCommitted := t.CommitLag(); {
+		case lag <= holdBeforeKill || !t.Supplies(i):
+		case hasCommitted: // Its timer has started before its first message.
+			d = max(d, 2*lag)
+		default:
+			d = longestHold
+		}
+	}
+	return min(d, longestHold)
 }
 
 // requestHolder returns a function that holds the clients' requests to the brokers, if a producer waits for their responses.

@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"slices"
+	"time"
 )
 
 // Topic is a workload's topic, which a service may consume or produce to. Its methods may be called on any goroutine.
@@ -20,6 +21,8 @@ type Topic interface {
 	Burst(ctx context.Context, everywhere bool) error
 	// Progress returns how far the consumer has got with them.
 	Progress(context.Context) (Progress, error)
+	// CommitLag returns how long the consumer was seen to keep handled messages uncommitted, and whether it has then committed.
+	CommitLag() (lag time.Duration, hasCommitted bool)
 	// CheckKill returns an error if the run cannot see what the kill of a function would lose.
 	CheckKill(*Instance) error
 
@@ -37,6 +40,8 @@ type Progress struct {
 	IsInBurst, HasBegunBurst bool
 	// IsDrained says that all of them are handled.
 	IsDrained bool
+	// IsCurrent says that the results were read just now, so that no report can lag behind them.
+	IsCurrent bool
 }
 
 // Add registers a topic.
