@@ -19,7 +19,8 @@ import (
 // lingerLimit is how long a producer gets to send the messages that it has acknowledged early.
 const lingerLimit = 10 * time.Second
 
-const queueAdvice = "if the function given to Send only queues the message, use Next, or set OnlyQueues in the topic's Spec"
+const queueAdvice = "return each error from the function given to Send; " +
+	"if that function only queues the message, use Next, or set OnlyQueues in the topic's Spec"
 
 // RequireStored reads the topic back, and checks that each acknowledged message of [Topic.Send] and [Topic.Next] is
 // stored, in order, and no more often than the [Spec] allows. Pulsar and RocketMQ may store a retry twice, so duplicates
