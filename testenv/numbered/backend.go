@@ -45,7 +45,9 @@ func (b backend) partitionOf(m tally.Move) (partition int, isKnown bool) {
 		return m.Partition, m.Partition >= 0 && m.Partition < b.partitions
 	}
 	for master := range b.partitions / b.queues {
-		if m.Broker == rocketmq.BrokerName(master+1) {
+		id := master + 1
+		isAtNode := m.Node == rocketmq.NodeName(id) || m.Node == rocketmq.ReplicaName(id)
+		if m.Broker == rocketmq.BrokerName(id) || m.Broker == "" && isAtNode {
 			return master*b.queues + m.Partition, m.Partition < b.queues
 		}
 	}

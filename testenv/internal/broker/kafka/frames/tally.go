@@ -3,6 +3,7 @@ package frames
 import (
 	"encoding/binary"
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
@@ -272,9 +273,10 @@ func noteShareRequest(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Re
 	acknowledge := kindOf(shareAcknowledge)
 	asked := maps.Collect(partitionsIn(c, fieldsOf(request)))
 	for at, p := range asked {
-		for _, batch := range children("AcknowledgementBatches", p) {
-			first, last := offsetsOf(batch)
-			c.TryToAcknowledge(at.Source(group), first, last)
+		for first, last := range settledBy(children("AcknowledgementBatches", p)) {
+			if first <= last {
+				c.TryToAcknowledge(at.Source(group), first, last)
+			}
 		}
 	}
 	isFetch := request.Key() == int16(shareFetch)
@@ -290,7 +292,9 @@ func noteShareRequest(c *tally.Conn, request kmsg.Request) (confirm func(kmsg.Re
 			switch {
 			case len(batches) == 0:
 			case code == 0:
-				noteShareAcknowledgements(c, source, batches)
+				for first, last := range settledBy(batches) {
+					c.Acknowledge(source, first, last)
+				}
 				c.Succeed(acknowledge)
 			case isFetch:
 				c.Fail(acknowledge, codeOf(shareAcknowledge, code, false))
@@ -309,21 +313,26 @@ func offsetsOf(batch reflect.Value) (first, last int64) {
 	return batch.FieldByName("FirstOffset").Int(), batch.FieldByName("LastOffset").Int()
 }
 
-// noteShareAcknowledgements records acknowledgement batches. A batch has a single acknowledge type, or one per record.
-func noteShareAcknowledgements(c *tally.Conn, source tally.Source, batches []reflect.Value) {
+// settledBy yields the ranges of offsets that acknowledgement batches settle. A batch has a single acknowledge type, or one
+// per record. The range of a release or a renewal is empty.
+func settledBy(batches []reflect.Value) iter.Seq2[int64, int64] {
 	const release, renew = 2, 4
-	for _, batch := range batches {
-		first, last := offsetsOf(batch)
-		types := children("AcknowledgeTypes", batch)
-		for i, kind := range types {
-			from, to := first+int64(i), first+int64(i)
-			if len(types) == 1 {
-				to = last
+	return func(yield func(first, last int64) bool) {
+		for _, batch := range batches {
+			first, last := offsetsOf(batch)
+			types := children("AcknowledgeTypes", batch)
+			for i, kind := range types {
+				from, to := first+int64(i), first+int64(i)
+				if len(types) == 1 {
+					to = last
+				}
+				if kind.Int() == release || kind.Int() == renew {
+					to = from - 1
+				}
+				if !yield(from, to) {
+					return
+				}
 			}
-			if kind.Int() == release || kind.Int() == renew {
-				to = from - 1 // The range is empty, because these types do not settle a record.
-			}
-			c.Acknowledge(source, from, to)
 		}
 	}
 }

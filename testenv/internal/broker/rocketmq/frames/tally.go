@@ -149,7 +149,8 @@ func noteProgress(c *tally.Conn, request string, fields map[string]string) (conf
 	case isPull:
 		steps = append(steps, func() { c.DeliverBatch(commit.Source) })
 	case commits:
-		steps = append(steps, c.Commit(commit.Source, commit.Broker+"/"+fields["queueId"], offset))
+		master := cmp.Or(commit.Broker, c.Node()) // rocketmq-client-go v2.1.0 and v2.1.1 do not name the broker.
+		steps = append(steps, c.Commit(commit.Source, master+"/"+fields["queueId"], offset))
 	}
 	return func() {
 		for _, step := range steps {

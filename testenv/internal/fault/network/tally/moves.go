@@ -25,7 +25,9 @@ type Move struct {
 	// The topic of the Source is never empty. On Pulsar it names the partition.
 	Source
 	// Broker is the name of the RocketMQ broker, which numbers its own queues. It is empty if the request does not have it.
-	Broker    string
+	Broker string
+	// Node is the argument of [Decoder.At] for the client's connection.
+	Node      string
 	Partition int
 	Offset    int64
 	// Instance is the argument of [Decoder.Of] for the client's connection.
@@ -60,6 +62,7 @@ func (t *Tally) report(m Move) (confirm func()) {
 // Move notes a move. If it is a commit, call confirm once it has succeeded.
 func (c *Conn) Move(m Move) (confirm func()) {
 	var watched func()
+	m.Node = c.node
 	m.Instance = c.instance
 	c.update(func(t *Tally, _ time.Time) { watched = t.report(m) })
 	return func() {

@@ -13,28 +13,29 @@ import (
 )
 
 func TestShareAcknowledgementCountsAsAnAttemptWithoutItsResponse(t *testing.T) {
-	fetch := func(offsets ...int64) []byte {
+	const accept, release, reject, renew = 1, 2, 3, 4
+	fetch := func(types ...int8) []byte {
 		var p kmsg.ShareFetchRequestTopicPartition
-		for _, offset := range offsets {
-			batch := kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{FirstOffset: offset, LastOffset: offset}
-			batch.AcknowledgeTypes = []int8{1}
+		for offset, kind := range types {
+			batch := kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{FirstOffset: int64(offset), LastOffset: int64(offset)}
+			batch.AcknowledgeTypes = []int8{kind}
 			p.AcknowledgementBatches = append(p.AcknowledgementBatches, batch)
 		}
 		topics := []kmsg.ShareFetchRequestTopic{{Partitions: []kmsg.ShareFetchRequestTopicPartition{p}}}
 		return kafkaRequest(&kmsg.ShareFetchRequest{Version: 1, GroupID: new("billing"), Topics: topics})
 	}
-	p := kmsg.ShareFetchResponseTopicPartition{AcquiredRecords: []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{{LastOffset: 2}}}
+	p := kmsg.ShareFetchResponseTopicPartition{AcquiredRecords: []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{{LastOffset: 4}}}
 	topics := []kmsg.ShareFetchResponseTopic{{Partitions: []kmsg.ShareFetchResponseTopicPartition{p}}}
 	acquired := kafkaResponse(&kmsg.ShareFetchResponse{Version: 1, Topics: topics})
 	named := &kmsg.MetadataResponse{Version: 10, Topics: []kmsg.MetadataResponseTopic{{Topic: new(orders.Topic)}}}
 
 	counted := exchange(t, kafkaframes.Tally,
-		kafkaRequest(&kmsg.MetadataRequest{Version: 10}), kafkaResponse(named), fetch(), acquired, fetch(1))
+		kafkaRequest(&kmsg.MetadataRequest{Version: 10}), kafkaResponse(named), fetch(), acquired, fetch(renew, accept, release, reject))
 	isOwed := map[int64]bool{}
 	for _, m := range counted.MessagesOf(orders.Source("billing")) {
 		isOwed[m.ID] = m.Owes(0)
 	}
-	assert.Equal(t, map[int64]bool{0: true, 1: false, 2: true}, isOwed)
+	assert.Equal(t, map[int64]bool{0: true, 1: false, 2: true, 3: false, 4: true}, isOwed)
 }
 
 func TestEachMessageOfAPulsarBatchIsOwedUntilAnAckSetClearsIt(t *testing.T) {

@@ -149,6 +149,9 @@ func (t *Tally) newConn(conn link.Conn) *Conn {
 	return &Conn{tally: t, link: conn, open: map[ID][]*Request{}}
 }
 
+// Node returns the argument of [Decoder.At], or "".
+func (c *Conn) Node() string { return c.node }
+
 // begin is called for the first bytes, which show whether the connection is that of a broker node.
 func (c *Conn) begin() {
 	c.hasBegun = true

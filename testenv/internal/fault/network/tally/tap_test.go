@@ -192,6 +192,21 @@ func TestEachRocketMQBrokerNumbersItsOwnQueues(t *testing.T) {
 	assert.Zero(t, exchange(t, rocketmqframes.Tally, frames...).Read().Rewound)
 }
 
+func TestLinkNamesTheRocketMQBrokerIfACommitDoesNot(t *testing.T) {
+	counted := new(tally.Tally)
+	var nodes []string
+	counted.Watch(tally.Source{Topic: "orders"}, func(m tally.Move) func() {
+		nodes = append(nodes, m.Node)
+		return nil
+	})
+	for _, at := range [][2]string{{"broker", "9"}, {"broker-2", "2"}} {
+		w := framingtest.Through(t, counted.Tap(tally.Decoder(rocketmqframes.Tally).At(at[0]), link.Unchanged))
+		w.Up.Pass(sized(sized([]byte(`{"code":15,"extFields":{"topic":"orders","queueId":"0","commitOffset":"` + at[1] + `"}}`))))
+	}
+	assert.Zero(t, counted.Read().Rewound)
+	assert.Equal(t, []string{"broker", "broker-2"}, nodes)
+}
+
 func TestShareFetchDeliversAndAcknowledges(t *testing.T) {
 	fetch := func(types ...int8) []byte {
 		p := kmsg.ShareFetchRequestTopicPartition{}
