@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
@@ -22,8 +23,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/record"
 )
 
-// StartKafka starts Kafka for an ordinary test, and returns once it is ready. Such a test is not a case: it has no
-// verdict, the gate does not run it, and its own assertions decide whether it passes. [Broker.Inject] injects its faults.
+// StartKafka starts Kafka for an ordinary test, and returns once it is ready. Such a test is not a case: its own
+// assertions decide whether it passes, also in faultgate run -own and compare -own. [Broker.Inject] injects its faults.
 // If it fails, its log shows the broker's errors and the clients' requests. Like a case, it fails immediately if it is built
 // with another version of a client than its service ships.
 //
@@ -118,6 +119,7 @@ func beginOrdinary(t testing.TB, broker string, sharing []Sharing) *ordinaryTest
 	t.Cleanup(o.cleanup)
 	o.holder.endIf(o.record.DisableCache())
 	o.holder.endIf(checkVersions(life.Context(), t, &subject.Case{Broker: broker}, o.record))
+	o.record.ReportBuiltOn(built.ImportedClients(broker))
 	return o
 }
 
@@ -163,15 +165,14 @@ func countCluster(t testing.TB) (earlier int) {
 func (o *ordinaryTest) end(reason error) {
 	o.t.Helper()
 	o.ending = reason
-	_, text := o.holder.leases.Diagnose(reason)
+	kind, text := o.holder.leases.Diagnose(reason)
+	o.record.ReportOrdinaryEnd(kind, text)
 	o.t.Fatal(text)
 }
 
 func (o *ordinaryTest) progress(e lease.Event) {
 	o.t.Helper()
-	if e.Attr == "" { // Attributes describe a case.
-		o.record.Progress(e)
-	}
+	o.record.Progress(e)
 }
 
 func (o *ordinaryTest) noteCleanup(step string, _ time.Duration, err error) {

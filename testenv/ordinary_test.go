@@ -41,6 +41,8 @@ func TestOrdinaryTestPassesWithoutAFaultAWaitOrAClient(t *testing.T) {
 			assert.False(t, d.Failed() || d.Skipped(), d.Text())
 			assert.NotContains(t, d.Attrs(), "case")
 			assert.NotContains(t, d.Attrs(), "verdict")
+			assert.Contains(t, d.Attrs(), "runtime")
+			assert.Contains(t, d.Attrs()["built_on"], "franz-go")
 			assert.NotContains(t, d.Text(), "broker log")
 		})
 	}

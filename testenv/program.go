@@ -58,6 +58,7 @@ func (e *Env) RunProgram(spec ProgramSpec) *Service {
 	built()
 	e.endIfNotStarted(err)
 	e.faults.Clock.Postpone(poll.Since(began))
+	e.endIfNotStarted(e.record.ReportProgram(command.Args[0]))
 	note := func(format string, args ...any) { e.record.Timeline().Add("service", format, args...) }
 	p, err := e.programs.Add(command, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
 	e.endIfNotStarted(err)

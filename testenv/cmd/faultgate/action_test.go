@@ -277,7 +277,7 @@ func TestActionGatesPullRequestsWithTheTeamsOwnTests(t *testing.T) {
 		code    int
 		summary string
 	}{
-		{"no change", func() {}, 0, "allow: both have the same versions"},
+		{"no change", func() {}, 0, "allow: nothing but documents has changed"},
 		{"harmless bump", bump("example.com/client@v1.1.0"), 0, "allow: client v1.0.0 → v1.1.0"},
 		{"bad bump", bump("example.com/client@v1.2.0"), 1, "| regressed | brokertests/orders |"},
 		{"harmless bump of the codec", bump("example.com/codec@v1.1.0"), 0, "allow: codec v1.0.0 → v1.1.0"},

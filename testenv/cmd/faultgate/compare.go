@@ -56,7 +56,8 @@ func newCompare() *cobra.Command {
   faultgate compare -within 5m -base-broker kafka=3.9.2 -broker kafka=4.0.0`,
 		Long: "compare reads the client versions from two go.mod files or two git revisions, and from their go.work if they\n" +
 			"have one. For each client whose version differs, it runs the cases on both sides, and reports what changed.\n" +
-			"Forks, commits and directories are compared like releases; --own also compares your own code.\n" +
+			"Forks, commits and directories are compared like releases.\n" +
+			"With --own it runs every test of the module, unless only documents have changed; each side builds its own code.\n" +
 			"With --base-broker it compares two versions or images of a broker, and rolls a cluster from one to the other.\n" +
 			"It also runs the sweep and random episodes of each changed client. Cases, trials and schedules whose\n" +
 			"results differ are repeated on both sides, and a regression is printed as soon as it is confirmed.\n" +
@@ -119,6 +120,9 @@ func (p *compare) run(c *cobra.Command, goTestFlags []string) error {
 	s, err := p.suite(c, goTestFlags)
 	if err != nil {
 		return err
+	}
+	if p.own {
+		s = s.WithOrdinaryTests()
 	}
 	if p.within > 0 {
 		s.Grace = limitGrace
@@ -280,14 +284,16 @@ func ofComparison(result *gate.Comparison, both *results.Report, at about) print
 	}
 }
 
-// unchanged reports a change that touches no broker client.
+// unchanged reports a change that touches no broker client or, with --own, only documents.
 func (p *compare) unchanged(c *cobra.Command, sc *changes.Scope, at about) error {
 	same, err := sc.Unchanged()
-	if err != nil {
-		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have %w", p.base, p.head, err))
-	}
 	nothing := "allow: both have the same versions of the clients under test: " + same.String()
-	if same.IsZero() {
+	switch {
+	case sc.ComparesFiles():
+		nothing = "allow: nothing but documents has changed"
+	case err != nil:
+		return exitNothing(c, fmt.Errorf("nothing to compare: %s and %s have %w", p.base, p.head, err))
+	case same.IsZero():
 		nothing = "allow: --ignore names every client that changed"
 	}
 	base := cmp.Or(same.Label(), p.base)
@@ -322,8 +328,8 @@ func (p *compare) runPlan(ctx context.Context, plan *comparison.Plan) (*gate.Com
 	return plan.Run(ctx)
 }
 
-// isRequired reports whether a time-limited decision requires a case. A user's own cases are required, because each
-// reproduces an incident.
+// isRequired reports whether a time-limited decision requires a case. A user's ordinary tests are required, and
+// so are their cases, each of which reproduces an incident.
 func (p *compare) isRequired(e results.Entry) bool {
 	return comparison.IsCore(e.Case) || p.own && e.ClaimID == ""
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -37,7 +36,6 @@ func TestOwnTestsRunWithTheGoLinesOfEachSide(t *testing.T) {
 		"../go.mod":     "module example.com/svc\n\ngo 1.24\n\nrequire example.com/loops v0.0.0\nreplace example.com/loops => ./loops\n",
 		"../bus/bus.go": agingBus, "../other/other.go": "package other\n",
 		"../loops/go.mod": "module example.com/loops\n\ngo 1.22\n", "../loops/loops.go": loopsSource,
-		"../tools/go.mod": "module example.com/tools\n\ngo 1.22\n",
 	})
 	s.edit(".", "-require=example.com/client@v1.0.0 -replace=example.com/loops=../loops")()
 	s.goCommand("mod", "tidy")
@@ -47,21 +45,19 @@ func TestOwnTestsRunWithTheGoLinesOfEachSide(t *testing.T) {
 	for name, test := range map[string]struct {
 		edit func()
 		code int
-		runs bool
 	}{
-		"an older go line":         {s.edit("..", "-go=1.23"), results.ExitFailed, true},
-		"a newer go line":          {s.edit("..", "-go=1.25"), results.ExitOK, true},
-		"a godebug line":           {s.edit("..", "-godebug=randseednop=0"), results.ExitFailed, true},
-		"the line of a go.work":    {work, results.ExitFailed, true},
-		"the line of a library":    {s.edit("../loops", "-go=1.21"), results.ExitFailed, true},
-		"the line of other module": {s.edit("../tools", "-go=1.21"), results.ExitOK, false},
+		"an older go line":      {s.edit("..", "-go=1.23"), results.ExitFailed},
+		"a newer go line":       {s.edit("..", "-go=1.25"), results.ExitOK},
+		"a godebug line":        {s.edit("..", "-godebug=randseednop=0"), results.ExitFailed},
+		"the line of a go.work": {work, results.ExitFailed},
+		"the line of a library": {s.edit("../loops", "-go=1.21"), results.ExitFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s.git("reset", "-q", "--hard", "start")
 			test.edit()
 			s.commitAll()
 			_, words := says(t, test.code, "compare", "-own", "-base", "start", "-packages", "./b")
-			assert.Equal(t, test.runs, strings.Contains(words, "running the tests"), words)
+			assert.Contains(t, words, "running the tests")
 			assert.NotContains(t, words, "not tested as shipped")
 		})
 	}

@@ -208,15 +208,6 @@ func requireNoteInEveryFormat(t *testing.T, note string) {
 	}
 }
 
-func TestChangedCodeThatNoCaseIsBuiltFromIsInEveryFormat(t *testing.T) {
-	s := newOwnService(t, ".")
-	const note = "no selected case is built from this changed code: other/other.go"
-	s.replace("other/other.go", "package other", "package other // edited")()
-	requireNoteInEveryFormat(t, note)
-	s.replace("bus/bus.go", "package bus", "package bus // edited")()
-	requireNoteInEveryFormat(t, note)
-}
-
 func TestModuleThatIsNotTestedAsShippedIsInEveryFormat(t *testing.T) {
 	s := newOwnService(t, "brokertests")
 	publish(t, retryModule, "v1.3.0", "", map[string]string{"retry.go": "package retry\n\nconst Version, Added = \"v1.3.0\", 1\n"})
@@ -242,13 +233,16 @@ func TestRemovalOfEverySelectedCaseIsNotReportedAsATypo(t *testing.T) {
 	assert.Contains(t, words, "removed: a/orders, b/orders: ")
 }
 
-func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {
+func TestOwnTestsRunForEveryChangeOfAModule(t *testing.T) {
 	s := newOwnService(t, "brokertests")
-	s.goCommand("-C", "..", "get", unusedModule+"@v1.1.0")
-	s.replace("../other/other.go", "package other", "package other // edited")()
+	writeFiles(t, map[string]string{"../README.md": "edited"})
 	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
-	assert.Contains(t, out, "allow: both have the same versions")
+	assert.Contains(t, out, "allow: nothing but documents has changed")
 	assert.NotContains(t, words, "running the tests")
+
+	s.goCommand("-C", "..", "get", unusedModule+"@v1.1.0")
+	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
+	assert.Contains(t, out, "allow: unused v1.0.0 → v1.1.0\n")
 
 	s.reset()
 	s.goCommand("-C", "..", "get", retryModule+"@v1.1.0")
@@ -266,7 +260,7 @@ func TestOwnTestsRunForTheModulesThatTheyAreBuiltFrom(t *testing.T) {
 	s.replace("go.mod", "retry v1.2.0", "retry v1.1.0")()
 	s.goCommand("mod", "tidy")
 	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
-	assert.Contains(t, out, "allow: go.mod\n", "the tests run, but not with a release that only the tests module has")
+	assert.Contains(t, out, "allow: go.mod, go.sum\n", "the tests run, but not with a release that only the tests module has")
 }
 
 func TestRevisionAsTheHeadIsComparedByItsCode(t *testing.T) {

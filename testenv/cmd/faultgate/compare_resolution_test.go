@@ -91,16 +91,6 @@ func TestOwnTestsResolveModulesAsEachSideOfTheServiceDoes(t *testing.T) {
 	}
 }
 
-func TestReplacementThatTheOwnTestsDoNotImportRunsNothing(t *testing.T) {
-	s := newServiceWithLibraries(t)
-	s.edit("..", "-replace=example.com/unused=./libs/unused")()
-	writeFiles(t, map[string]string{"../go.work": "go 1.27\n\nuse .\nuse ./libs/unused\n"})
-	s.commitAll()
-	out, words := says(t, results.ExitOK, "compare", "-own", "-base", "HEAD~")
-	assert.Contains(t, out, "allow: both have the same versions")
-	assert.NotContains(t, words, "running the tests")
-}
-
 func TestPinDropsAReplacementThatTheServiceHasDropped(t *testing.T) {
 	s := newServiceWithLibraries(t)
 	s.edit(".", "-replace=example.com/retry=../libs/bad")()

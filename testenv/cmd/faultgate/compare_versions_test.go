@@ -76,7 +76,7 @@ func TestModuleOfTestsComparesTheVersionsOfItsService(t *testing.T) {
 	require.NoError(t, os.Mkdir("cmd", 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join("cmd", "main.go"), []byte("package main\n\nfunc main() {}\n"), 0o600))
 	out, _ = says(t, results.ExitOK, "compare", "-own", "-base", "HEAD")
-	require.Contains(t, out, "allow: both have the same versions")
+	require.Contains(t, out, "allow: main.go\n")
 }
 
 func workingDirectory(t *testing.T) string {

@@ -28,7 +28,7 @@ func newPlan() *cobra.Command {
 		Example: `  faultgate plan -shards 4`,
 		Long: "plan selects cases as run does, splits them into shards of about the same duration, and prints a\n" +
 			"matrix: each \"args\" has the shell-quoted arguments of faultgate run; append the same go test flags.\n" +
-			"Tests that are not cases are left out.",
+			"Without --own, tests that are not cases are left out.",
 		Args: noArguments,
 		RunE: p.split,
 	}
@@ -66,6 +66,9 @@ func (p *plan) split(c *cobra.Command, goTestFlags []string) error {
 	s, err := p.suite(c, goTestFlags)
 	if err != nil {
 		return err
+	}
+	if p.own {
+		s = s.WithOrdinaryTests()
 	}
 	query := p.query(c, s)
 	query.Search.Record = catalogue.Embedded()

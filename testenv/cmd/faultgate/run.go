@@ -176,6 +176,9 @@ func (r *run) build(c *cobra.Command, goTestFlags []string, sets []suite.Set) (b
 	if err != nil {
 		return b, err
 	}
+	if r.own && !r.tryUpgrades && !r.trials.areWanted() {
+		b.suite = b.suite.WithOrdinaryTests()
+	}
 	if r.at != "" {
 		former, err := changes.AtRevision(c.Context(), b.suite, b.sets, r.at)
 		if err != nil {

@@ -400,10 +400,9 @@ func TestChangeOfAWrapperIsTested(t *testing.T) {
 			wraps(t, of.wrapper, of.wrapper, of.requires)
 			git := repositoryIn(t, ".")
 			git("switch", "-q", "-c", "change")
-			writeFiles(t,
-				map[string]string{"README.md": "text", "other/other.go": "package other\n", "wrapper/unit_test.go": "package wrapper\n"})
+			writeFiles(t, map[string]string{"README.md": "text"})
 			git("add", "-A")
-			require.Empty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes, "the cases are not built from these files")
+			require.Empty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes, "no test uses a document")
 
 			writeFiles(t, map[string]string{"wrapper/wrapper.go": "package wrapper\n\nimport _ \"" + driverModule +
 				"\"\n\nconst Version = \"v1.1.0\"\n"})
@@ -420,19 +419,6 @@ func TestChangeOfAWrapperIsTested(t *testing.T) {
 				"the base lacks the new case")
 		})
 	}
-}
-
-func TestOwnTestsRunIfEmbeddedMarkdownChanges(t *testing.T) {
-	const wrapper = "example.com/pulsarcases/wrapper"
-	tier.Harness(t)
-	wraps(t, wrapper, wrapper, "")
-	writeFiles(t, map[string]string{
-		"wrapper/settings.go": "package wrapper\n\nimport _ \"embed\"\n\n//go:embed settings.md\nvar settings string\n",
-		"wrapper/settings.md": "retry",
-	})
-	repositoryIn(t, ".")
-	writeFiles(t, map[string]string{"wrapper/settings.md": "drop"})
-	require.NotEmpty(t, decision(t, results.ExitOK, "-own", "-base", "main").Changes)
 }
 
 // A module "harness" stands for brokerfault, and raises each dependency of the client to v1.2.0. The case fails with

@@ -37,6 +37,9 @@ func buildVariables(pkg goPackage) ([]string, error) {
 	if work == "" && workspace.Disabled(pkg.testsRoot, os.ReadFile) == "" {
 		work = workspace.Disabled(pkg.root, os.ReadFile)
 	}
+	if strings.Contains(gocmd.Flags(), "-overlay=") { // faultgate has set the flags for the service's module too.
+		return []string{gocmd.InWorkspace(work), flagsWithout("modfile")}, nil
+	}
 	return []string{gocmd.InWorkspace(work), flagsWithout("mod", "modfile")}, nil
 }
 

@@ -3,6 +3,7 @@ package subject
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -57,14 +58,19 @@ func (c *Case) Library() (module, version string) {
 func (c *Case) BaseRelease() string { return built.BaseOf(c.Client.Built().Library(c.broker())) }
 
 // BuiltOn returns the underlying libraries of a wrapper, each as "MODULE VERSION", separated by commas.
-func (c *Case) BuiltOn() string {
-	under := c.Client.Built().Under(c.broker())
-	return strings.Join(seq.Map(under, func(d pins.Dependency) string { return d.Module + " " + versionOf(d.Source) }), ", ")
+func (c *Case) BuiltOn() string { return Describe(c.Client.Built().Under(c.broker())) }
+
+// Describe returns each library as "MODULE VERSION", separated by commas.
+func Describe(libraries []pins.Dependency) string {
+	return strings.Join(seq.Map(libraries, func(d pins.Dependency) string { return d.Module + " " + versionOf(d.Source) }), ", ")
 }
 
 // ChosenClients returns what faultgate chose to build, by module, for the case's client, its underlying libraries, and
 // their submodules.
 func (c *Case) ChosenClients() map[string]string {
+	if c.Client.IsProgram { // It may use any of them.
+		return evidence.ChosenClients()
+	}
 	client := c.Client.Built()
 	used := []string{client.Path}
 	for _, d := range client.Under(c.broker()) {
@@ -89,4 +95,16 @@ func (c *Case) CheckVersions(ctx context.Context) (warning string, err error) {
 		return "", evidence.Environmentf(evidence.BadSettings, "%v", err)
 	}
 	return warning, nil
+}
+
+// CheckProgram returns an error if the case would report another version of its library than a program is built with.
+func (c *Case) CheckProgram(libraries []pins.Dependency) error {
+	module, version := c.Library()
+	for _, l := range libraries {
+		if l.Module == module && versionOf(l.Source) != version {
+			return fmt.Errorf("the program is built with %s %s, but the case names %s: let Package build the program, "+
+				`or make testenv.Program("NAME") the client of the case`, module, versionOf(l.Source), version)
+		}
+	}
+	return nil
 }

@@ -18,6 +18,8 @@ const (
 	ExplorationCase Kind = "exploration"
 	// TrialCase is a trial of a sweep or an exploration. It is named PARENT/TRIAL.
 	TrialCase Kind = "trial"
+	// OrdinaryTest is a test of the user's module that names no case. Only faultgate sets this kind.
+	OrdinaryTest Kind = "test"
 )
 
 // About says whether a case's verdict depends on the client's version only ([AboutClient]), on the broker's version

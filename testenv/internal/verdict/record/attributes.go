@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logkinds"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -105,6 +108,31 @@ func (r *Record) ReportClient() {
 			r.Say("client", "%s", text)
 		}
 	}
+}
+
+// ReportBuiltOn records the client libraries of a test that names none: an ordinary test, or the case of a program.
+func (r *Record) ReportBuiltOn(libraries []pins.Dependency) {
+	if len(libraries) > 0 {
+		r.builtOn = seq.Distinct(append(r.builtOn, libraries...))
+		r.Attr("built_on", subject.Describe(r.builtOn))
+	}
+}
+
+// ReportProgram records the client libraries of an executable that the case starts. If the case names a library itself, it
+// returns an error unless the program has the same version.
+func (r *Record) ReportProgram(path string) error {
+	libraries := built.ClientsOfProgram(path)
+	if r.c.Client.IsProgram {
+		r.ReportBuiltOn(libraries)
+	}
+	return r.c.CheckProgram(libraries)
+}
+
+// ReportOrdinaryEnd records that the harness has ended an ordinary test, so that faultgate does not blame the tested code.
+func (r *Record) ReportOrdinaryEnd(kind evidence.ReasonKind, reason string) {
+	r.Attr("verdict", string(evidence.Environment))
+	r.Attr("reason_kind", string(kind))
+	r.Attr("reason", reason)
 }
 
 // hasComparedBuild keeps the tests of one binary from repeating how it differs from the build of faultgate.

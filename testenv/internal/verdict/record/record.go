@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
@@ -42,6 +43,8 @@ type Record struct {
 	began    time.Time
 	// firstLocationWidth is the [locationWidth] of the line that has begun the case.
 	firstLocationWidth int
+	// builtOn are the libraries that [Record.ReportBuiltOn] has reported.
+	builtOn []pins.Dependency
 
 	timeline  *evidence.Timeline
 	held      heldLog

@@ -296,11 +296,29 @@ func (ch *Change) baseAlwaysPanics() bool {
 }
 
 // failsInOwnCode reports whether both sides failed in the test's own code, outside any wait, which says nothing about
-// the client.
+// the client. An ordinary test has only such failures. They count as the same on both sides if their lines are.
 func (ch *Change) failsInOwnCode() bool {
+	if ch.Head.IsOrdinary() {
+		return ch.failsElsewhere()
+	}
 	return seq.All([]*results.Cell{ch.Base, ch.Head}, func(c *results.Cell) bool {
 		return len(c.FailedChecks) == 0 && (c.ReasonKind == evidence.Asserted || c.ReasonKind == evidence.Panicked)
 	})
+}
+
+// failsElsewhere reports whether an ordinary test fails on both sides, and on the head always in a line in which it never does
+// on the base.
+func (ch *Change) failsElsewhere() bool {
+	base := seq.Filter(ch.BaseRuns.cells, (*results.Cell).Fails)
+	hasNewLine := func(head *results.Cell) bool {
+		for test, line := range head.FailedAt {
+			if !slices.ContainsFunc(base, func(c *results.Cell) bool { return c.FailedAt[test] == line }) {
+				return true
+			}
+		}
+		return false
+	}
+	return len(base) > 0 && seq.All(ch.HeadRuns.verdicts(), hasNewLine)
 }
 
 // expectedToVary reports whether a failure is expected in only some runs, so that its absence on the head does not
@@ -323,7 +341,12 @@ func (ch *Change) headFailsAsListed() bool {
 func (c *Comparison) NothingPassed() bool {
 	neverPassed := func(ch Change) bool { return seq.Count(ch.HeadRuns.cells, (*results.Cell).Holds) == 0 }
 	failsUnlisted := func(ch Change) bool { return ch.FailsOnBoth && !ch.headFailsAsListed() }
-	return !c.Blocks() && seq.All(c.Changes, neverPassed) && slices.ContainsFunc(c.Changes, failsUnlisted)
+	noneOf := func(some []Change) bool {
+		return seq.All(some, neverPassed) && slices.ContainsFunc(some, failsUnlisted)
+	}
+	// A unit test passes with any adapter and without a broker.
+	withBroker := seq.Filter(c.Changes, func(ch Change) bool { return !ch.cell().IsOrdinary() || ch.cell().Broker != "" })
+	return !c.Blocks() && (noneOf(c.Changes) || noneOf(withBroker))
 }
 
 // isUneventful reports whether a run shows no sign that its case is flaky.

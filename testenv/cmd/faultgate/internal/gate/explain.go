@@ -41,7 +41,7 @@ func (c *Comparison) Remarks() []string {
 	}
 	for _, ch := range c.Changes {
 		for i, cell := range []*results.Cell{ch.Base, ch.Head} {
-			if cell == nil || cell.BuiltOn == "" {
+			if cell == nil || cell.BuiltOn == "" || cell.IsOrdinary() {
 				continue
 			}
 			text := fmt.Sprintf("%s: %s is built on %s", []string{"base", "head"}[i], cell.Client, cell.BuiltOn)
@@ -93,7 +93,8 @@ func (ch Change) Reason() string {
 	case ch.Kind == Environment && n.weight() == suspected && n.Head < n.HeadRuns:
 		return "only the head fails, but too rarely to decide (compare this case with -- -count=20): " + n.example.Reason
 	case ch.Kind == Environment && ch.Base.Fails() && ch.Head.Fails():
-		return fmt.Sprintf("both sides fail, but in different waits; the head: %s; the base: %s", ch.Head.Reason, ch.Base.Reason)
+		places := cmp.Or(seq.When(ch.Head.IsOrdinary(), "lines"), "waits")
+		return fmt.Sprintf("both sides fail, but in different %s; the head: %s; the base: %s", places, ch.Head.Reason, ch.Base.Reason)
 	case ch.FailsOnBoth && ch.Head.EndedEarly():
 		return "the remaining checks did not run: " + ch.Head.Reason
 	case ch.Flaky && len(ch.Checks) == 0:

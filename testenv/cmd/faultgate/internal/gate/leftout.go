@@ -42,7 +42,7 @@ var gapReasons = map[Gap]string{
 	ListedForBoth:   "it fails on the head in a way that the base lists too, so it was not compared",
 	NotFinished:     "the comparison ended before the head had a result",
 	NotCompiled:     "its package does not compile on the head",
-	NotSelected:     "a flag excludes it, or it is not about what has changed",
+	NotSelected:     "a flag excludes it, or it does not apply to this change",
 	SkippedByBase:   "the base skips it, and the head skips it too or fails as listed",
 }
 
@@ -57,6 +57,8 @@ type LeftOut struct {
 	Test   string `json:"test,omitempty"`
 	Why    Gap    `json:"why"`
 	Reason string `json:"reason"`
+	// Ordinary means that Case names an ordinary test.
+	Ordinary bool `json:"ordinary,omitempty"`
 	// Required means that the decision cannot be "allow" without the case.
 	Required bool `json:"required,omitempty"`
 	// Ignored means that --ignore has accepted the gap.
@@ -99,8 +101,9 @@ func DescribeLeftOut(group ...LeftOut) string {
 		return text + seq.When(first.Why == Removed, ", which a change of tests alone may do")
 	}
 	cases := seq.Distinct(seq.Map(group, func(o LeftOut) string { return o.Case }))
+	isNamedCase := func(o LeftOut) bool { return o.Why == Removed && o.Test == "" && !o.Ordinary }
 	advice := "\nThe change also has code or versions. Undo that edit, or merge it first in a change of tests alone."
-	if whole := seq.Find(group, func(o LeftOut) bool { return o.Why == Removed && o.Test == "" }); whole.Case != "" {
+	if whole := seq.Find(group, isNamedCase); whole.Case != "" {
 		advice = "\n" + RenameAdvice(whole.Case) + advice
 	}
 	return text + advice + seq.When(len(cases) <= maxNamed, "\nTo accept it here, add "+ignore.Flag(strings.Join(cases, ",")))

@@ -171,6 +171,7 @@ func (c *Comparison) leaveOut(p Policy, o LeftOut) (isRequired bool) {
 		c.Ignored.Hide(p.Known.Ignored.Case(o.Case), "that "+o.Name()+" is "+string(o.Why))
 	}
 	o.Reason = gapReasons[o.Why]
+	o.Ordinary = p.Listing.Base.Entry(o.Case).IsOrdinary()
 	c.LeftOut = append(c.LeftOut, o)
 	return o.Required
 }

@@ -28,7 +28,11 @@ func DecideByListing(p Policy, unlisted []results.Failure) *Comparison {
 	return c
 }
 
-// AddsCase reports whether the head has a case that the base lacks. A removed case may then have only a new name.
-func (l *Listing) AddsCase() bool {
-	return slices.ContainsFunc(l.Head, func(is results.Entry) bool { return !l.Base.Named(is.Case) })
+// MayRenameCase reports whether each side has a case that the other lacks. Ordinary tests do not count, because they cannot
+// keep a former name.
+func (l *Listing) MayRenameCase() bool {
+	hasOther := func(side, other results.Catalogue) bool {
+		return slices.ContainsFunc(side, func(e results.Entry) bool { return !e.IsOrdinary() && !other.Named(e.Case) })
+	}
+	return hasOther(l.Head, l.Base) && hasOther(l.Base, l.Head)
 }

@@ -123,6 +123,12 @@ func (c Client) Under(broker string) []pins.Dependency {
 	return nil
 }
 
+// ImportedClients returns the client modules for a broker that the running test's package imports, directly or not.
+func ImportedClients(broker string) []pins.Dependency {
+	g, _ := load()
+	return g.clients(g.tests, "", broker)
+}
+
 // clients returns the client modules for a broker that some packages import, directly or not, apart from the module own.
 func (g graph) clients(packages []string, own, broker string) []pins.Dependency {
 	var found []pins.Dependency
@@ -131,6 +137,11 @@ func (g graph) clients(packages []string, own, broker string) []pins.Dependency 
 			found = append(found, pins.Dependency{Module: m, Source: g.sources[m]})
 		}
 	}
+	return withoutParts(found)
+}
+
+// withoutParts removes the modules that are below another one and are no client, as kmsg is below franz-go.
+func withoutParts(found []pins.Dependency) []pins.Dependency {
 	return seq.Filter(found, func(d pins.Dependency) bool {
 		isParent := func(o pins.Dependency) bool { return o != d && pins.Within(d.Module, o.Module) }
 		return isSupported(d.Module) || !slices.ContainsFunc(found, isParent)

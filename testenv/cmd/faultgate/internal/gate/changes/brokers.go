@@ -37,8 +37,8 @@ func (sc *Scope) findBrokerClients() (libraries []string) {
 	return libraries
 }
 
-// selectCases returns the cases whose verdict a change of clients or brokers can alter. It adds a note on the omitted
-// cases that involve a changed client or broker.
+// selectCases returns the cases whose verdict a change of clients or brokers can alter, or all of the user's own. It adds
+// a note on the omitted cases that involve a changed client or broker.
 func (sc *Scope) selectCases() results.Catalogue {
 	var selected results.Catalogue
 	var ofBroker, pinned []string
@@ -46,14 +46,13 @@ func (sc *Scope) selectCases() results.Catalogue {
 	for _, e := range sc.cases {
 		one := results.Catalogue{e}
 		u, upgraded := sc.Brokers.Of(suite.BrokerOf(e))
-		// The user's code may use a client that its case does not name.
-		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0 || sc.Own && len(sc.changed) > 0
+		byClient := len(one.Of(pathsOf(sc.changed)...)) > 0
 		testsUpgrade := upgraded && (sc.brokerClients == nil || e.TestsBroker() || len(one.Of(sc.brokerClients...)) > 0)
 		// A case whose broker is unknown may use any of the upgraded ones.
 		byBroker := testsUpgrade || suite.BrokerOf(e) == "" && len(sc.Brokers) > 0
 		switch {
 		case e.ClaimID == settings.UpgradeClaim && u.NotRolled != "":
-		case sc.code, sc.Own && len(sc.imports) > 0, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
+		case sc.Own, ofImporters.Named(e.Case), byClient && e.About.Client(), byBroker && e.About.Broker():
 			selected = append(selected, e)
 		case byBroker:
 			pinned = append(pinned, e.Case)

@@ -109,7 +109,8 @@ func (sc *Scope) findImports(ctx context.Context) error {
 	return nil
 }
 
-// findImportsOfOwnTests adds the changed modules that the user's tests are built from, apart from the broker clients.
+// findImportsOfOwnTests adds the changed modules that the user's tests are built from, apart from the broker clients. It sets
+// sc.others.
 func (sc *Scope) findImportsOfOwnTests(ctx context.Context, services []service) error {
 	clients := slices.Concat(sc.tested, seq.Map(sc.untested, func(u gate.Untested) string { return u.Module }))
 	for _, ch := range slices.Concat(sc.changed, sc.same) {
@@ -128,18 +129,23 @@ func (sc *Scope) findImportsOfOwnTests(ctx context.Context, services []service) 
 			return err
 		}
 		if hasWorkspace { // It also provides modules that the service's go.mod does not list.
-			candidates = seq.Filter(slices.Sorted(maps.Keys(isLocal)), isCandidate)
+			candidates = seq.Set(candidates, seq.Filter(slices.Collect(maps.Keys(isLocal)), isCandidate))
 		}
-		changes, err := s.changesOf(ctx, seq.Filter(candidates, func(m string) bool {
-			_, isInput := isLocal[m]
-			return isInput
-		}))
+		changes, err := s.changesOf(ctx, candidates)
 		if err != nil {
 			return err
 		}
-		// A directory that the tests are built from is compared by its files.
-		changes = slices.DeleteFunc(changes, func(ch importChange) bool { return ch.isLocal() && isLocal[ch.head.module] })
-		if err := sc.addChanges(changes); err != nil {
+		var ofTests []importChange
+		for _, ch := range changes {
+			switch isDirectory, isInput := isLocal[ch.head.module]; {
+			case ch.isLocal() && (isDirectory || !isInput): // It is compared by its files.
+			case isInput:
+				ofTests = append(ofTests, ch)
+			default:
+				sc.others = append(sc.others, ch)
+			}
+		}
+		if err := sc.addChanges(ofTests); err != nil {
 			return err
 		}
 	}
@@ -277,7 +283,7 @@ func (sc *Scope) compile(ctx context.Context, imports []importChange) error {
 	if err := sc.setImports(ctx, imports, &base, &head); err != nil {
 		return err
 	}
-	if sc.code && !sc.Base.IsNew { // The head's code may need the head's versions.
+	if sc.baseHasOwnSource() && !sc.Base.IsNew { // The head's code may need the head's versions.
 		dir, err := sc.baseDir(ctx)
 		if err != nil {
 			return err

@@ -67,12 +67,14 @@ type Scope struct {
 	untested []gate.Untested
 	// ignored are the changed clients that --ignore accepts.
 	ignored []clientChange
-	// code reports whether the source of the user's own cases, or of what they test, changed.
+	// others are the remaining changed modules of the user's services. Only their programs may be built from those.
+	others []importChange
+	// differs reports whether the user's own tests have to run, because more than documents has changed.
+	differs bool
+	// files are the changed files apart from documents, if git knows them.
+	files []string
+	// code reports whether more has changed than the files that select versions.
 	code bool
-	// codeFiles are the changed files, if git knows them.
-	codeFiles []string
-	// onlyTestFiles reports whether files have changed, and no service is built from any of them.
-	onlyTestFiles bool
 	// isPartial reports whether a note names a case or a changed module that is not tested.
 	isPartial bool
 	// tested are the clients that there are cases for.
@@ -116,7 +118,7 @@ func (sc *Scope) Find(ctx context.Context) (err error) {
 		err = sc.classify(changes)
 	}
 	for _, step := range []func(context.Context) error{
-		sc.findKnown, sc.findHiddenChanges, sc.findImports, sc.findChangedCode, sc.listCases, sc.keepBuildableImports,
+		sc.findKnown, sc.findHiddenChanges, sc.findImports, sc.findChangedFiles, sc.listCases, sc.keepBuildableImports,
 		sc.findRegressions, sc.checkTestsModules,
 	} {
 		if err == nil {
@@ -150,12 +152,12 @@ func (sc *Scope) IsBlocked() bool { return sc.FailFast && len(sc.Known.Retracted
 
 // IsEmpty reports whether nothing has changed that needs a verdict.
 func (sc *Scope) IsEmpty() bool {
-	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.code
+	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.Brokers) == 0 && !sc.differs
 }
 
 // HasSameVersions reports whether both sides have the same clients, brokers and other modules.
 func (sc *Scope) HasSameVersions() bool {
-	return len(sc.changed)+len(sc.imports)+len(sc.untested)+len(sc.ignored)+len(sc.Brokers) == 0
+	return len(sc.changed)+len(sc.imports)+len(sc.others)+len(sc.untested)+len(sc.ignored)+len(sc.Brokers) == 0
 }
 
 // Unchanged returns the clients under test that both sides have. It returns an error if there are none and no change
@@ -255,7 +257,7 @@ func (sc *Scope) classify(changes []clientChange) error {
 			if !sc.Own { // The user's cases may import it, and are compared by their files.
 				sc.Note(ch.note("it is local code; compare --own runs your tests of it"))
 			}
-		case !tested:
+		case !tested && (errVersion != nil || len(sc.cases.MayUse(module)) == 0):
 			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
 		case !sc.Own && slices.ContainsFunc(sc.changed, sibling):
 			sc.untested = append(sc.untested, ch.untested("the library changed under both of its module paths; "+ch.oneAtATime()))

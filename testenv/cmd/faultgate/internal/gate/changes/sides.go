@@ -39,7 +39,7 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 				plan.Base.Clients = append(plan.Base.Clients, after...)
 				plan.Head.Clients = append(plan.Head.Clients, after...)
 			}
-		case len(sc.cases.Of(ch.module())) == 0:
+		case len(sc.cases.MayUse(ch.module())) == 0:
 			sc.untested = append(sc.untested, ch.untested(sc.noCase(ch)))
 		case ch.differs() && slices.Equal(before, after):
 			const why = "this repository does not track the directory, so its state at the base is unknown; " +
@@ -65,19 +65,23 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	matching := onBase.Matching(sc.Pattern)
 	plan.Head.Listed = slices.Concat(sc.cases, seq.Filter(onBase, func(e results.Entry) bool { return !matching.Named(e.Case) }))
 	plan.IsPartial = sc.isPartial || len(sc.ignored) > 0
-	plan.OnlyTests, err = sc.changesOnlyTests(ctx)
-	return plan, err
+	plan.OnlyTests = sc.changesOnlyTests()
+	return plan, nil
 }
 
-// casesOnBase returns the cases that the base has. If the code differs, it makes the base use its own source.
+// casesOnBase returns the cases that the base has. If files differ, it makes the base use its own source.
 func (sc *Scope) casesOnBase(ctx context.Context, plan *comparison.Plan) (cases results.Catalogue, err error) {
 	if sc.code {
 		plan.Head.Code = sc.Head.Label()
 		return sc.casesInSourceOfBase(ctx, &plan.Base)
 	}
-	cases = sc.cases
-	if sc.Own && len(sc.changed)+len(sc.imports) > 0 { // A test may skip a version before it names its case.
+	switch {
+	case sc.baseHasOwnSource():
+		cases, err = sc.casesInSourceOfBase(ctx, &plan.Base)
+	case sc.Own && len(sc.changed)+len(sc.imports) > 0: // A test may skip a version before it names its case.
 		cases, err = sc.listBase(ctx, &plan.Base)
+	default:
+		cases = sc.cases
 	}
 	ofNew := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base == nil }))...)
 	ofOld := cases.Of(pathsOf(seq.Filter(sc.changed, func(ch clientChange) bool { return ch.base != nil }))...)
@@ -93,7 +97,7 @@ func (sc *Scope) casesInSourceOfBase(ctx context.Context, base *comparison.Side)
 		return nil, err
 	}
 	base.Dir = dir
-	base.Code = sc.Base.Label()
+	base.Code = seq.When(sc.code, sc.Base.Label())
 	return sc.listBase(ctx, base)
 }
 
@@ -115,6 +119,7 @@ func (sc *Scope) removedCasesError(ctx context.Context) error {
 	if sc.Base.Commit == "" && (!sc.Base.InPlace() || sc.Base.Dir() == sc.Head.Dir()) {
 		return nil // The base has no source of its own.
 	}
+	sc.code = true // The head has lost its cases.
 	onBase, err := sc.casesInSourceOfBase(ctx, &comparison.Side{})
 	if err != nil {
 		return results.EnvironmentError{Err: fmt.Errorf("the head has no selected case, and those of the base are unknown: %w", err)}

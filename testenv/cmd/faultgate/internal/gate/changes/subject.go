@@ -30,12 +30,16 @@ func (sc *Scope) Subject() string {
 	for _, u := range sc.Brokers {
 		parts = append(parts, transition(u.Broker, u.From, u.To))
 	}
-	parts = append(parts, seq.Map(sc.codeFiles, filepath.Base)...)
-	if sc.code && len(sc.codeFiles) == 0 {
+	if sc.code && (len(sc.files) == 0 || sc.Base.IsNew) {
 		parts = append(parts, "your code")
+	} else {
+		parts = append(parts, seq.Map(sc.codeFiles(), filepath.Base)...)
 	}
-	for _, ch := range sc.imports {
+	for _, ch := range slices.Concat(sc.imports, sc.others) {
 		parts = append(parts, changedModules(build{ch.base}.clients(), build{ch.head}.clients())...)
+	}
+	if len(parts) == 0 {
+		parts = seq.Map(sc.files, filepath.Base)
 	}
 	if more := len(parts) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(parts[:maxNamed], ", "), more)
@@ -82,7 +86,8 @@ func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 		cases := sc.cases.Of(ch.module())
 		reason, judged := "", false
 		for _, one := range result.Changes {
-			if h := one.Head; h != nil && cases.Named(h.SweepCase()) {
+			h := one.Head
+			if h != nil && (cases.Named(h.SweepCase()) || len(h.VersionsOf(ch.module())) > 0) {
 				judged = judged || one.Kind == gate.Regressed || h.HasVerdict()
 				if h.Reason != "" {
 					reason = cmp.Or(reason, ": "+h.Reason)
@@ -94,7 +99,11 @@ func (sc *Scope) withoutVerdict(result *gate.Comparison) []gate.Untested {
 				reason = cmp.Or(reason, ": "+u.Reason())
 			}
 		}
-		if !judged {
+		switch {
+		case judged:
+		case len(cases) == 0 && reason == "":
+			all = append(all, ch.untested(sc.noCase(ch)))
+		default:
 			all = append(all, ch.untested("none of its cases has a verdict"+reason))
 		}
 	}

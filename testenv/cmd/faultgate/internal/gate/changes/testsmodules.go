@@ -16,15 +16,13 @@ import (
 )
 
 // checkTestsModules returns an error if the user's cases cannot show what the change does to their service.
-func (sc *Scope) checkTestsModules(ctx context.Context) (err error) {
+func (sc *Scope) checkTestsModules(ctx context.Context) error {
 	if !sc.OwnCode {
 		return nil
 	}
 	var changed []string
 	if sc.Base.Commit != "" {
-		if changed, err = buildlist.ChangedFiles(ctx, sc.Base, sc.Head); err != nil {
-			return err
-		}
+		changed = slices.Clone(sc.files)
 	}
 	if err := sc.checkTestsUseService(ctx, changed); err != nil {
 		return err
@@ -143,18 +141,9 @@ func (sc *Scope) checkVanishedTests(ctx context.Context, changed []string) error
 		})
 		return isInVanished || sc.isTestFile(file)
 	})
-	inputs, err := sc.inputsOn(ctx, sc.Head, "", changed)
-	if err != nil {
-		return err
-	}
-	sameVersions, err := sc.servicesKeepVersions(ctx)
-	if err != nil {
-		return err
-	}
-	changesCode := len(inputs) > 0 || slices.ContainsFunc(changed, isGoFile)
 	names := seq.Map(vanished, func(m *buildlist.Module) string { return m.Path() + " in " + m.Dir() })
 	gone := "the head no longer has the cases of the tests module " + strings.Join(names, " and ")
-	if !changesCode && sameVersions && len(sc.Brokers) == 0 {
+	if len(changed) == 0 && sc.HasSameVersions() {
 		sc.isPartial = true
 		sc.Note(gone + "; the change has only tests")
 		return nil

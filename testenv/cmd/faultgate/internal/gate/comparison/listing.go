@@ -54,7 +54,7 @@ func (p *Plan) decideByListing() *gate.Comparison {
 	policy.Head = p.Head.Name
 	policy.Listing = p.listing()
 	result := gate.DecideByListing(policy, p.Head.Unlisted)
-	if result == nil || policy.Listing.AddsCase() {
+	if result == nil || policy.Listing.MayRenameCase() {
 		return result
 	}
 	required := seq.Filter(result.LeftOut, func(o gate.LeftOut) bool { return o.Required })

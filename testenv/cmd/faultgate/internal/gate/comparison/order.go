@@ -104,7 +104,8 @@ func (r *runner) groups() (groups []*group) {
 	if r.plan.Within > 0 {
 		order = limitedOrder
 	}
-	r.hasCore = r.plan.InCore != nil && slices.ContainsFunc(left, func(e results.Entry) bool { return !e.IsFeature() && r.plan.InCore(e) })
+	isCoreWithFault := func(e results.Entry) bool { return !e.IsFeature() && !e.IsOrdinary() && r.plan.InCore(e) }
+	r.hasCore = r.plan.InCore != nil && slices.ContainsFunc(left, isCoreWithFault)
 	for _, t := range order {
 		g := &group{tier: t, cases: seq.Filter(left, func(e results.Entry) bool { return t.has(r, e) })}
 		left = seq.Filter(left, func(e results.Entry) bool { return !g.cases.Named(e.Case) })

@@ -13,6 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // Side is the base or the head of a comparison.
@@ -104,8 +105,24 @@ func (p *Plan) runJob(ctx context.Context, goTest suite.Runner, j *job) *results
 		return report
 	case j.side.Cache != "" && !j.isFollowUp():
 		return goTest.RunCached(ctx, j.side.Set, j.side.Cache)
+	case j.times > 1 && slices.ContainsFunc(j.cases, results.Entry.IsOrdinary):
+		return repeatInNewProcesses(ctx, goTest, j)
 	}
 	return goTest.Run(ctx, j.side.Set)
+}
+
+// repeatInNewProcesses runs a job that repeats ordinary tests. Many of those fail if one process runs them twice, as when
+// they register a handler or a metric.
+func repeatInNewProcesses(ctx context.Context, goTest suite.Runner, j *job) *results.Report {
+	report := results.NewReport()
+	ordinary := goTest.WithCases(seq.Filter(j.cases, results.Entry.IsOrdinary)).WithCount(1)
+	for i := 0; i < j.times && ctx.Err() == nil; i++ {
+		report.Add(ordinary.Run(ctx, j.side.Set))
+	}
+	if cases := slices.DeleteFunc(slices.Clone(j.cases), results.Entry.IsOrdinary); len(cases) > 0 && ctx.Err() == nil {
+		report.Add(goTest.WithCases(cases).Run(ctx, j.side.Set))
+	}
+	return report
 }
 
 // runs returns how often a job runs each case by default.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
@@ -43,6 +44,33 @@ func (m *Module) Export(ctx context.Context, dir string) (string, error) {
 		return dir, nil
 	}
 	return copied, nil
+}
+
+// CopyIgnoredCode adds the working tree's Go files that git ignores, such as generated code, to the copy that [Module.Export]
+// has made. It leaves out vendored files, which belong to the versions of the working tree.
+func (m *Module) CopyIgnoredCode(ctx context.Context) error {
+	if m.copy == "" {
+		return nil
+	}
+	files, err := m.commit.untracked(ctx, "--ignored", "--", "*.go")
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		rel, _ := m.commit.rel(file)
+		// A module cache may be in the working tree too. Its directories have versions in their names.
+		if strings.Contains("/"+rel, "/vendor/") || strings.Contains(rel, "@") {
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if err == nil {
+			err = write(filepath.Join(m.copy, rel), text)
+		}
+		if err != nil {
+			return unresolved("copy the generated code for %s: %w", m.Name, err)
+		}
+	}
+	return nil
 }
 
 func (m *Module) copyCommit(ctx context.Context) error {

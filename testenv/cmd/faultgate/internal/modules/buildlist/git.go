@@ -1,6 +1,7 @@
 package buildlist
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -114,9 +115,29 @@ func ChangedFiles(ctx context.Context, base, head *Module) ([]string, error) {
 	if err != nil || head.commit != nil {
 		return files, err
 	}
-	untracked, err := base.commit.paths(ctx, "ls-files", "--others", "--exclude-standard", "-z", "--", "*.go")
+	untracked, err := base.commit.untracked(ctx, "--", "*.go")
 	return append(files, untracked...), err
 }
+
+// UntrackedFiles returns the files that git neither tracks nor ignores, if one side is the working tree and the other a git
+// revision.
+func UntrackedFiles(ctx context.Context, base, head *Module) ([]string, error) {
+	if base.commit != nil && head.commit != nil {
+		return nil, nil
+	}
+	return cmp.Or(base.commit, head.commit).untracked(ctx)
+}
+
+// untracked lists untracked files with further arguments of git ls-files. It leaves out hidden directories, in which CI jobs
+// keep their caches.
+func (c *commit) untracked(ctx context.Context, args ...string) ([]string, error) {
+	files, err := c.paths(ctx, append([]string{"ls-files", "--others", "--exclude-standard", "-z"}, args...)...)
+	isHidden := func(file string) bool { return strings.Contains(strings.TrimPrefix(filepath.Dir(file), c.top), "/.") }
+	return slices.DeleteFunc(files, isHidden), err
+}
+
+// Repository returns the top of the working tree of two sides, of which at least one is a git revision.
+func Repository(base, head *Module) string { return cmp.Or(base.commit, head.commit).top }
 
 // EditedFiles returns the files that both sides have, with different content. base is a git revision.
 func EditedFiles(ctx context.Context, base, head *Module) ([]string, error) {

@@ -6,9 +6,6 @@ import (
 	"golang.org/x/mod/modfile"
 )
 
-// GoLine returns the version in the go line, which is the language version of the module's code.
-func (m *Module) GoLine() string { return goLine(m.gomod, "1.16") }
-
 // goLine returns the version in a file's go line, or the one that the go command assumes without that line.
 func goLine(f *modfile.File, assumed string) string {
 	if f.Go == nil {
@@ -21,7 +18,7 @@ func goLine(f *modfile.File, assumed string) string {
 // line. In a workspace, that file is the go.work.
 func (m *Module) mainFile(ctx context.Context) (f *modfile.File, release string, err error) {
 	if m.work == "" {
-		return m.gomod, m.GoLine(), nil
+		return m.gomod, goLine(m.gomod, "1.16"), nil
 	}
 	text, err := m.readFile(ctx)(m.work)
 	if err == nil {

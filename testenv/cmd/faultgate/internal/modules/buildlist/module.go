@@ -4,6 +4,7 @@
 package buildlist
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -91,6 +92,9 @@ func OpenOne(ctx context.Context, name string) (*Module, error) {
 func (m *Module) SameFile(other *Module) bool {
 	return m.Commit == "" && other.Commit == "" && workspace.Same(m.file, other.file)
 }
+
+// HasSameGoMod reports whether the go.mod files of two modules have the same text.
+func (m *Module) HasSameGoMod(other *Module) bool { return bytes.Equal(m.text, other.text) }
 
 // useMergeBase sets m.Commit to the merge base with head if m names a branch, because later commits of the branch are
 // not part of the head's change.

@@ -144,7 +144,7 @@ func namedIn(message string, modules []ModuleVersion) []ModuleVersion {
 // Package is a package as go list describes it.
 type Package struct {
 	ImportPath, ForTest, Name, Dir string
-	GoFiles, EmbedFiles            []string
+	GoFiles                        []string
 	Imports, Deps                  []string
 	Module                         pins.Listed
 	Error                          *struct{ Err string }

@@ -15,8 +15,12 @@ func (c *Collector) Report(interrupted bool) *Report {
 	r.Interrupted = interrupted
 	r.BuildMS = c.built.Milliseconds()
 	r.flagsRefused = c.flagsRefused()
+	r.WithoutCase = c.withoutCase()
 	for _, t := range c.order {
-		switch {
+		switch ordinary := c.ordinaryTestOf(t); {
+		case ordinary == t:
+			r.Cells = append(r.Cells, c.ordinaryCell(t))
+		case ordinary != nil: // The cell has the results of the subtests.
 		case t.attrs["case"] != "":
 			cell, bad := c.cell(t)
 			r.Cells = append(r.Cells, cell)

@@ -26,6 +26,8 @@ type Entry struct {
 	Kind evidence.Kind `json:"kind,omitempty"`
 	// BuiltOn lists the client modules that Client wraps, if it is a wrapper.
 	BuiltOn []string `json:"built_on,omitempty"`
+	// AnyClient marks a test whose libraries only its result names, in [Cell.BuiltOn]: an ordinary test, or a program's case.
+	AnyClient bool `json:"-"`
 	// Broker is the broker that the case names. If it is empty, the name of the package determines the broker.
 	Broker string `json:"broker,omitempty"`
 	// About says whether the verdict depends only on the client, only on the broker, or on neither. Empty means both.
@@ -61,6 +63,7 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 			}
 			e.Kind = cell.Kind
 			e.About = l.about
+			e.AnyClient = cell.Client != "" && cell.ClientVersion == ""
 			byName[cell.Case] = e
 			for _, list := range []struct {
 				text string
@@ -104,6 +107,11 @@ func (c Catalogue) Of(modules ...string) Catalogue {
 	})
 }
 
+// MayUse is like [Catalogue.Of], and also returns the tests with [Entry.AnyClient].
+func (c Catalogue) MayUse(modules ...string) Catalogue {
+	return seq.Filter(c, func(e Entry) bool { return e.AnyClient || len(Catalogue{e}.Of(modules...)) > 0 })
+}
+
 // Among returns the cases with these names.
 func (c Catalogue) Among(names ...string) Catalogue {
 	return seq.Filter(c, func(e Entry) bool { return slices.Contains(names, e.Case) })
@@ -132,6 +140,7 @@ func (r *Report) Keep(c Catalogue) {
 
 // AddNew adds the other report's cells for the tests that have no cell in this report.
 func (r *Report) AddNew(other *Report) {
+	r.WithoutCase = append(r.WithoutCase, other.WithoutCase...)
 	has := map[key]bool{}
 	for _, c := range r.Cells {
 		has[key{c.Package, c.Test}] = true

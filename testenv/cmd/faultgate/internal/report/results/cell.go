@@ -25,7 +25,8 @@ type Cell struct {
 	Test          string `json:"test"`
 	Client        string `json:"client"`
 	ClientVersion string `json:"client_version"`
-	// BuiltOn names the libraries that Client wraps: "MODULE VERSION", joined by ", ".
+	// BuiltOn names the libraries that Client wraps, or that a program or an ordinary test is built with:
+	// "MODULE VERSION", joined by ", ".
 	BuiltOn       string `json:"built_on,omitempty"`
 	Broker        string `json:"broker"`
 	BrokerVersion string `json:"broker_version"`
@@ -68,6 +69,8 @@ type Cell struct {
 	FailedWait string              `json:"failed_wait,omitempty"`
 	// FailedChecks are all failures of the run, in order. Reports of earlier versions have none.
 	FailedChecks []evidence.FailedCheck `json:"failed_checks,omitempty"`
+	// FailedAt has the file and the line of the first error of an ordinary test, and of each of its subtests that failed.
+	FailedAt map[string]string `json:"failed_at,omitempty"`
 	// Partial is empty unless a comparison has ended the run after a failure, before its remaining checks.
 	Partial Partial `json:"partial,omitempty"`
 	// Warnings are the advisory checks that failed.
@@ -139,18 +142,30 @@ func (c Cell) Outcome() Outcome {
 	return Environment
 }
 
-// IsFaultless reports whether the case injects no fault.
-func (c Cell) IsFaultless() bool { return c.NoFault || Entry{ClaimID: c.ClaimID}.IsFeature() }
+// IsFaultless reports whether the case injects no fault. The faults of an ordinary test are unknown, so it has none.
+func (c Cell) IsFaultless() bool {
+	return c.NoFault || c.IsOrdinary() || Entry{ClaimID: c.ClaimID}.IsFeature()
+}
 
 // ClientName returns the client's common name.
 func (c Cell) ClientName() string { return evidence.LibraryName(c.Client) }
 
 // Version returns the client's version, and for a wrapper the libraries under it.
 func (c Cell) Version() string {
-	if c.BuiltOn == "" {
-		return c.ClientVersion
+	if c.BuiltOn == "" || c.IsOrdinary() {
+		return cmp.Or(c.ClientVersion, c.BuiltOn)
 	}
 	return strings.TrimSpace(strings.TrimPrefix(c.ClientVersion, "unversioned") + " with " + c.BuiltOn)
+}
+
+// VersionsOf returns the versions of a module that the run has reported: as its client, or among those that it is built on.
+func (c Cell) VersionsOf(module string) (versions []string) {
+	for _, built := range append(strings.Split(c.BuiltOn, ", "), c.Client+" "+c.ClientVersion) {
+		if version, found := strings.CutPrefix(built, module+" "); found {
+			versions = append(versions, version)
+		}
+	}
+	return versions
 }
 
 // Claimed reports whether the cell is the result of a conformance suite's claim.
@@ -182,6 +197,9 @@ func (c *Cell) NeedsBase() bool { return c.Fails() || c.HasVerdict() && len(c.cl
 // Checks returns the failed checks and warnings of a run. If testenv recorded none, as for an assertion or in
 // an early report, it derives one from the verdict.
 func (c *Cell) Checks() []evidence.FailedCheck {
+	if c.IsOrdinary() {
+		return c.ordinaryChecks()
+	}
 	if len(c.FailedChecks) > 0 || !c.Fails() {
 		return slices.Concat(c.FailedChecks, c.clientWarnings())
 	}
@@ -209,6 +227,10 @@ func (c *Cell) Has(is func(evidence.FailedCheck) bool) bool {
 
 // EndedEarly reports whether a failure kept the run from its remaining checks.
 func (c *Cell) EndedEarly() bool {
+	if c.IsOrdinary() {
+		_, hasFailedItself := c.FailedAt[c.Test]
+		return hasFailedItself || c.ReasonKind == evidence.Panicked
+	}
 	failedOutsideChecks := c.Fails() && len(c.FailedChecks) == 0
 	return failedOutsideChecks || c.Has(func(f evidence.FailedCheck) bool { return f.Check == evidence.ScenarioCheck })
 }

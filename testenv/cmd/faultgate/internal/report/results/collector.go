@@ -29,6 +29,12 @@ type key struct{ pkg, name string }
 // test is a test, or a package if the name in its key is empty.
 type test struct {
 	key
+	parent   *test
+	subtests []*test
+	// errors are the first lines that t.Error and t.Fatal have printed. firstError is the file and the line of the first call.
+	errors     []string
+	firstError string
+
 	result         string
 	elapsed        float64
 	attrs          map[string]string
@@ -59,6 +65,8 @@ type Collector struct {
 	Finished func(Progress)
 	// Echo, if set, receives the output of the tests.
 	Echo func(line string)
+	// Ordinary, if set, returns the name of the cell that a test gets if it has no case, or "" if it gets none.
+	Ordinary func(TestID) string
 
 	began  time.Time     // the zero value until the first Begin
 	built  time.Duration // from began to the first test
@@ -91,7 +99,7 @@ type Progress struct {
 	WaitsFor, Case string
 	// Trials is set if the test is a sweep that is about to run this many more trials.
 	Trials int
-	// Cell is nil if the test is not a case. If it is [Unfinished], the case is still running, and will be reported again.
+	// Cell is nil if the test has none. If it is [Unfinished], the case is still running, and will be reported again.
 	Cell *Cell
 	// BuiltOn has the versions of the clients that a wrapper is built on: "sarama v1.61.1".
 	BuiltOn string
@@ -141,6 +149,12 @@ func (c *Collector) test(k key) *test {
 		c.tests = map[key]*test{}
 	}
 	t := &test{key: k, attrs: map[string]string{}}
+	for name := parentOf(k.name); name != "" && t.parent == nil; name = parentOf(name) { // A name may have slashes of its own.
+		t.parent = c.tests[key{k.pkg, name}]
+	}
+	if t.parent != nil {
+		t.parent.subtests = append(t.parent.subtests, t)
+	}
 	c.tests[k] = t
 	c.order = append(c.order, t)
 	return t
@@ -178,6 +192,9 @@ func (c *Collector) event(t *test, e Event) {
 		}
 		c.watch(t, line, strings.HasSuffix(e.Output, "\n"))
 		t.addOutput(line)
+		if strings.HasPrefix(e.OutputType, "error") {
+			t.addError(line)
+		}
 		c.finishEarly(t, line)
 	case "pause", "cont":
 		t.paused = e.Action == "pause"
@@ -234,9 +251,14 @@ func (c *Collector) finish(t *test) {
 		return
 	}
 	p := Progress{Package: t.pkg, Test: t.name, Result: t.result, Elapsed: t.elapsed}
-	if t.attrs["case"] != "" {
+	switch ordinary := c.ordinaryTestOf(t); {
+	case t.attrs["case"] != "":
 		cell, _ := c.cell(t)
 		p.Cell = &cell
+	case ordinary == t:
+		p.Cell = new(c.ordinaryCell(t))
+	case ordinary != nil:
+		return
 	}
 	c.Finished(p)
 }
@@ -286,6 +308,7 @@ type Event struct {
 	Test        string
 	Elapsed     float64
 	Output      string
+	OutputType  string
 	Key         string
 	Value       string
 	Path        string

@@ -191,7 +191,14 @@ func (c *Collector) Rewind(pkg string, withheld []string, runs int) (done []stri
 			continue
 		}
 		t.exitLine = ""
-		switch {
+		switch ordinary := c.ordinaryTestOf(t); {
+		case ordinary != nil && slices.ContainsFunc(ordinary.withSubtests(), func(sub *test) bool { return sub.crash != nil }):
+			results[ordinary.name] += runs
+		case ordinary != nil: // It has one cell, so it runs again as a whole, or not at all.
+			forgotten[t] = ordinary.isUnfinished()
+			if t == ordinary && !forgotten[t] {
+				results[t.name]++
+			}
 		case t.name != "" && t.crash != nil:
 			results[t.name] += runs
 		case t.name == "", incomplete(t), c.inUnfinishedCase(t),

@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// Failure is a failed test that is not a case, or a package that failed without a failed test.
+// Failure is a failed test that has no cell, or a package that failed without a failed test.
 type Failure struct {
 	Package string `json:"package"`
 	Test    string `json:"test,omitempty"`
@@ -33,6 +33,8 @@ type Report struct {
 	// SkippedWithoutCase are the tests that were skipped without naming a case. They have not failed: Failure only holds
 	// their names and output.
 	SkippedWithoutCase []Failure `json:"-"`
+	// WithoutCase are the outermost tests that have run, and that neither are nor have a case.
+	WithoutCase []TestID `json:"-"`
 	// CutShort are the packages whose process exited before their tests finished, with its output.
 	CutShort []Failure `json:"-"`
 	// Uncompiled are the packages that do not compile, with the compiler's errors. Environment has them too.

@@ -149,7 +149,7 @@ func (q Query) narrow(cases results.Catalogue, set suite.Set) (results.Catalogue
 		return nil, err
 	}
 	if len(modules) > 0 {
-		cases = cases.Of(modules...)
+		cases = cases.MayUse(modules...)
 	}
 	cases, unknown := suite.About(cases, set.Brokers)
 	if len(unknown) > 0 {
@@ -165,7 +165,7 @@ func (q Query) narrow(cases results.Catalogue, set suite.Set) (results.Catalogue
 // covered returns an error if no case tests one of the client modules.
 func covered(c results.Catalogue, modules []string) error {
 	for _, m := range modules {
-		if len(c.Of(m)) == 0 {
+		if len(c.MayUse(m)) == 0 {
 			return fmt.Errorf("no case here is about %s; they are about %v", m, c.Clients())
 		}
 	}

@@ -26,6 +26,7 @@ import (
 // them. It ignores errors of the go command, which List reports later.
 func (s Suite) Requires(ctx context.Context, modules ...string) error {
 	modules = slices.DeleteFunc(slices.Clone(modules), s.embeds)
+	modules = slices.DeleteFunc(modules, s.Module().IsUsedByService) // A case may run the service's program.
 	if len(modules) == 0 {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -78,17 +79,29 @@ func (r moduleRun) skipping(tests []string) string {
 	return strings.Join(patterns, "|")
 }
 
-// keepCrash sets the replay command of a crashed case, and saves its log and stack.
-func (r moduleRun) keepCrash(cell *results.Cell) error {
+// replayOf returns the command that repeats a run whose test has not reported one.
+func (r moduleRun) replayOf(cell *results.Cell) string {
 	s, set := r.Suite, r.set
+	isSetting := func(variable string) bool { return strings.HasPrefix(variable, settings.Prefix) }
 	replay := evidence.Replay{
-		Settings: slices.Concat(s.Env, set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
+		Settings: slices.Concat(seq.Filter(s.Env, isSetting), set.Settings()), Package: cell.Package, Test: cell.Test, Case: cell.Case,
 		Installed: pins.Within(cell.Package, rootModule), Own: true, Clients: seq.Map(set.Clients, ModuleVersion.Flag),
+	}
+	replay.Dependencies = seq.Map(set.Dependencies, ModuleVersion.Flag)
+	for _, variable := range s.Env {
+		if commit, found := strings.CutPrefix(variable, evidence.RevisionSetting+"="); found {
+			replay.Revision = commit
+		}
 	}
 	for _, flag := range extractFlags(s.Flags, "tags") {
 		_, replay.Tags, _ = strings.Cut(flag, "=")
 	}
-	cell.Replay = cmp.Or(cell.Replay, replay.String())
+	return replay.String()
+}
+
+// keepCrash sets the replay command of a crashed case, and saves its log and stack.
+func (r moduleRun) keepCrash(cell *results.Cell) error {
+	cell.Replay = cmp.Or(cell.Replay, r.replayOf(cell))
 	if r.Artifacts == "" {
 		return nil
 	}

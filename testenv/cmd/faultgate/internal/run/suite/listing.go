@@ -82,6 +82,9 @@ func (s Suite) List(ctx context.Context, search Search) (Listing, error) {
 	if err := all.CompileError(); err != nil && (len(all.Cases) == 0 || !search.SkipsUncompiled) {
 		return all, err
 	}
+	if len(all.Cases) == 0 && s.hasOrdinary {
+		return all, fmt.Errorf("%w and no other test in %s", ErrNoCase, strings.Join(s.Packages, " "))
+	}
 	if len(all.Cases) == 0 {
 		return all, fmt.Errorf("%w in %s: a case is a test that begins with testenv.New", ErrNoCase, strings.Join(s.Packages, " "))
 	}
@@ -122,6 +125,8 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 	packages := r.Suite.Packages
 	if len(src.packages) > 0 { // Otherwise all packages are listed, because a test can be a case without testenv.
 		packages = src.packages
+	} else {
+		src.testFiles = nil // The listing runs all of them.
 	}
 	if len(packages) > 2 {
 		label = cmp.Or(label, fmt.Sprintf("%d packages", len(packages)))
@@ -157,6 +162,14 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 	}
 	for i := range cases {
 		cases[i].BuiltOn = below[cases[i].Client]
+		cases[i].AnyClient = cases[i].AnyClient && !r.Suite.builtin
+	}
+	if r.Suite.hasOrdinary {
+		ordinary, err := r.Suite.ordinaryTests(src, report)
+		if err != nil {
+			return Listing{}, fmt.Errorf("list the tests: %w", err)
+		}
+		cases = append(cases, ordinary...)
 	}
 	return Listing{Cases: cases, Uncompiled: report.Uncompiled, search: search}, nil
 }
@@ -206,7 +219,7 @@ func (r Runner) askForNames(ctx context.Context, src *source, clients []ModuleVe
 		}
 	}
 	for _, f := range report.Failures {
-		if !cut[f.Package] && src.mayBeCase(f.Package, f.Test) {
+		if !cut[f.Package] && src.mayBeCase(f.Package, f.Test) && !src.mentions(f.Package, f.Test, startsOwnBroker) {
 			errs = append(errs, fmt.Errorf("%s in %s failed before it named its case; fix it, or leave it out with -- -skip:\n%s",
 				f.Test, f.Package, f.Output))
 		}

@@ -61,6 +61,9 @@ func (r moduleRun) report(ctx context.Context) *results.Report {
 	for i := range report.Cells {
 		set.name(&report.Cells[i])
 		set.verify(&report.Cells[i])
+		if cell := &report.Cells[i]; cell.IsOrdinary() && cell.Fails() {
+			cell.Replay = r.replayOf(cell)
+		}
 		if report.Cells[i].Crashed() {
 			if err := r.keepCrash(&report.Cells[i]); err != nil {
 				report.Environment = append(report.Environment, results.Failure{Output: err.Error()})
@@ -110,11 +113,16 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		return nil, err
 	}
 	defer removeTemp()
+	clients, modfile, removeOverlay, err := module.ForPrograms(ctx, clients, set.modules())
+	if err != nil {
+		return nil, err
+	}
+	defer removeOverlay()
 	env := slices.Concat(module.OwnVendor(), s.Env, clients, temp, set.Settings(), set.sourceSettings())
 	env = append(env, labeledTracebacks(), raceOptions, evidence.InstalledSetting+"="+strconv.FormatBool(s.installed))
 	env = append(env, r.compilerSettings(ctx)...)
 	args := append([]string{"test", "-json", "-count=1", "-vet=off"}, packageLimit(gocmd.Flags(), r.budgets())...)
-	args = append(args, r.binaryFlags()...)
+	args = slices.Concat(args, modfile, r.binaryFlags())
 	if r.Artifacts != "" {
 		dir, err := filepath.Abs(r.Artifacts)
 		if err != nil {
@@ -125,7 +133,7 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	out := results.Collector{Finished: set.namingBuiltOn(r.Finished)}
+	out := results.Collector{Finished: set.namingBuiltOn(r.Finished), Ordinary: r.ordinaryNames()}
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
@@ -136,7 +144,9 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 	began := time.Now()
 	out.Begin()
 	failed, err := test(s.Packages, s.Flags, 0)
-	if err == nil && r.purpose == toRun && !slices.Contains(s.Flags, "-failfast") {
+	// An ordinary test that crashes must not keep the other tests from being listed.
+	resumes := r.purpose == toRun || r.purpose == toList && s.hasOrdinary
+	if err == nil && resumes && !slices.Contains(s.Flags, "-failfast") {
 		err = r.rerunCrashed(ctx, &out, func(pkg, skip string) error {
 			spent := time.Since(began) - out.BuildTime()
 			_, err := test([]string{pkg}, withFlags(s.Flags, "-skip="+skip), spent, out.CrashedSchedules(pkg)...)

@@ -220,35 +220,35 @@ func (s Set) name(cell *results.Cell) {
 	}
 }
 
-// verify discards the verdict of a cell that did not run with the requested client release, which a go test flag can
-// cause.
+// verify discards the verdict of a cell that did not run with the requested client release, which a go test flag or a
+// program that was built beforehand can cause.
 func (s Set) verify(cell *results.Cell) {
 	for _, c := range s.Clients {
-		got := cell.ClientVersion
+		got := cell.VersionsOf(c.Module)
 		exact := c.IsDirectory() || semver.Canonical(c.Version)+semver.Build(c.Version) == c.Version
-		if c.Module != cell.Client || got == c.Version || !semver.IsValid(got) || !exact {
+		isOther := func(version string) bool { return version != c.Version && semver.IsValid(version) }
+		if len(got) == 0 || !seq.All(got, isOther) || !exact {
 			continue
 		}
 		cell.Verdict = evidence.Environment
 		cell.AtFault = ""
 		cell.ReasonKind = evidence.NoVerdict
-		cell.Reason = fmt.Sprintf("the test ran with %s %s, not with the requested %s", c.Module, got, c.Version)
+		cell.Reason = fmt.Sprintf("the test ran with %s %s, not with the requested %s", c.Module, got[0], c.Version)
 	}
 }
 
-// About returns the cases that use one of these brokers, or all cases if no broker is given. unknown names the cases
-// for which [BrokerOf] returns "".
+// About returns the cases that use one of these brokers, or all cases if no broker is given. An ordinary test may use
+// any broker. unknown names the other cases for which [BrokerOf] returns "".
 func About(c results.Catalogue, brokers []Broker) (about results.Catalogue, unknown []string) {
 	if len(brokers) == 0 {
 		return c, nil
 	}
 	for _, e := range c {
-		name := BrokerOf(e)
-		if name == "" {
-			unknown = append(unknown, e.Case)
-		}
-		if slices.ContainsFunc(brokers, func(b Broker) bool { return b.Name == name }) {
+		switch name := BrokerOf(e); {
+		case e.IsOrdinary(), slices.ContainsFunc(brokers, func(b Broker) bool { return b.Name == name }):
 			about = append(about, e)
+		case name == "":
+			unknown = append(unknown, e.Case)
 		}
 	}
 	return about, unknown

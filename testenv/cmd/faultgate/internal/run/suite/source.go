@@ -28,6 +28,10 @@ type source struct {
 	// packages are the import paths of the packages with such tests. Packages that cannot have a case that the
 	// search wants are omitted.
 	packages []string
+	// candidates are like packages, but with those that the name filter omits.
+	candidates []string
+	// testFiles are the paths of each package's test files.
+	testFiles map[string][]string
 	// declared are the top-level declarations of each package's tests, by name.
 	declared map[string]declarations
 	// imported are the packages that the tests are built from, by import path.
@@ -44,6 +48,9 @@ type declarations map[string]map[string]bool
 // usesTestenv represents a reference to testenv or to a package that depends on it.
 const usesTestenv = "testenv."
 
+// startsOwnBroker represents a call such as testenv.StartKafka, which only an ordinary test makes.
+const startsOwnBroker = "testenv.Start"
+
 // harnessPackage matches the packages whose tests use testenv to test the harness, and have no cases.
 var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(internal/|cmd/|clients/attached$|servicetest$|numbered(/|$))`)
 
@@ -56,12 +63,13 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 		return nil, err
 	}
 	defer done()
-	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,EmbedFiles,Imports,Module"}, flags...)
+	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, flags...)
 	packages, err := quiet.ListPackages(ctx, env, flags...)
 	if err != nil {
 		return nil, err
 	}
 	src := &source{declared: map[string]declarations{}, imported: map[string]gobuild.Package{}, built: map[string]string{}}
+	src.testFiles = map[string][]string{}
 	named := s.nameFilter(search)
 	// The go command lists dependencies first, so linked has a package's imports by the time the loop reaches it.
 	linked := src.built
@@ -98,6 +106,9 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 				return nil, fmt.Errorf("read the tests of %s: %w", p.ForTest, err)
 			}
 			mentions[p.ForTest] = mentions[p.ForTest] || bytes.Contains(text, []byte(named)) || derivesName(text, p.ForTest, named)
+			if isTestFile(file) {
+				src.testFiles[p.ForTest] = append(src.testFiles[p.ForTest], filepath.Join(p.Dir, file))
+			}
 			if bytes.Contains(text, []byte("Incident(")) {
 				src.incidents = append(src.incidents, p.Imports...)
 			}
@@ -124,6 +135,7 @@ func (s Suite) read(ctx context.Context, search Search, flags ...string) (*sourc
 		src.packages = slices.Collect(maps.Keys(recording))
 	}
 	src.packages = seq.Set(src.packages)
+	src.candidates = slices.Clone(src.packages)
 	// The names of a suite's cases begin with the package name. If no package has the wanted name, it may be the name
 	// of a claim.
 	isPackage := slices.ContainsFunc(src.packages, func(p string) bool { return built.PackageName(p)+"/" == named })
@@ -175,6 +187,10 @@ func (d declarations) parse(path string, text []byte, names map[string]string) e
 			case *ast.Ident:
 				mentions[n.Name] = true
 				mentions[usesTestenv] = mentions[usesTestenv] || linked[n.Name] || linked["."] || n.Name == "Attr"
+			case *ast.SelectorExpr:
+				if id, is := n.X.(*ast.Ident); is && id.Name == "testenv" && strings.HasPrefix(n.Sel.Name, "Start") {
+					mentions[startsOwnBroker] = true
+				}
 			case *ast.BasicLit:
 				mentions[n.Value] = true
 			}

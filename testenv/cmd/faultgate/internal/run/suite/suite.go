@@ -39,6 +39,8 @@ type Suite struct {
 
 	// builtin reports whether Dir has brokerfault's root module.
 	builtin bool
+	// hasOrdinary reports whether the suite comes from [Suite.WithOrdinaryTests].
+	hasOrdinary bool
 	// installed reports whether Dir is the checkout that the command was installed from, and not where it runs.
 	installed bool
 	// shipped and cache are shared by the copies of a suite, and are safe for concurrent use. They are nil unless the suite
