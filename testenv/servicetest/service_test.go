@@ -97,7 +97,11 @@ func TestOnlyPlaceholdersAreReplaced(t *testing.T) {
 }
 
 func TestPromiseThatCannotBeCheckedIsRejected(t *testing.T) {
-	withoutOutput := func(s *Service) { s.Out, s.Command[3], s.Verify = "", "-", "true" }
+	withoutOutput := func(s *Service) {
+		s.Out = ""
+		s.Command[3] = "-"
+		s.Verify = "true"
+	}
 	for name, tt := range map[string]struct {
 		change    func(*Service)
 		isChecked bool

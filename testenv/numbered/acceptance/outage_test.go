@@ -66,7 +66,7 @@ func (s connectingService) isDown(ctx context.Context) error {
 	if err == nil {
 		return errors.Join(errors.New("it accepts connections"), conn.Close())
 	}
-	return nil //nolint:nilerr // The failed dial is the proof.
+	return nil // The failed dial is the proof.
 }
 
 func TestServerThatIsDownIsNotBlamedOnTheClient(t *testing.T) {

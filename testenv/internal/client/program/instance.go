@@ -11,7 +11,10 @@ import (
 )
 
 // The pause before a restart doubles with each exit.
-const firstBackoff, MaxBackoff = time.Second, 8 * time.Second
+const (
+	firstBackoff = time.Second
+	MaxBackoff   = 8 * time.Second
+)
 
 // Instance is a copy of the service. Like an orchestrator, it restarts a program that exits.
 type Instance struct {

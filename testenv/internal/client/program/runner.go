@@ -15,7 +15,10 @@ import (
 )
 
 // A program is in a crash loop after MaxExits, and has settled once a process has run for SettledAfter.
-const MaxExits, SettledAfter = 5, 15 * time.Second
+const (
+	MaxExits     = 5
+	SettledAfter = 15 * time.Second
+)
 
 // Events receives what happens to a program. Any goroutine may call its functions.
 type Events struct {

@@ -17,7 +17,8 @@ import (
 const (
 	// holdAfterCancel lets a function return that does not wait for its work. It is shorter than any usual grace period.
 	holdAfterCancel = 500 * time.Millisecond
-	// holdBeforeKill follows receiveFor. Together, they outlast the five seconds at which the clients of Kafka and RocketMQ commit by default.
+	// holdBeforeKill follows receiveFor. Together, they outlast the five seconds at which the clients of Kafka and
+	// RocketMQ commit by default.
 	holdBeforeKill = 6*time.Second - receiveFor
 	// longestHold is for a consumer that is seen to commit less often.
 	longestHold = 35 * time.Second

@@ -20,7 +20,9 @@ func TestGateLetsACommitPassAndKeepsTheOrderOfWritesAndResponses(t *testing.T) {
 		return request(id, &kmsg.ProduceRequest{Version: 7, Acks: acks, Topics: []kmsg.ProduceRequestTopic{{Topic: topic}}})
 	}
 	response := func(id uint32) []byte { return binary.BigEndian.AppendUint32([]byte{0, 0, 0, 4}, id) }
-	other, first, commit := write(1, "audit", 1), write(2, "invoices", 1), request(3, &kmsg.OffsetCommitRequest{Version: 7})
+	other := write(1, "audit", 1)
+	first := write(2, "invoices", 1)
+	commit := request(3, &kmsg.OffsetCommitRequest{Version: 7})
 	unanswered, last := write(4, "invoices", 0), write(5, "invoices", 1)
 	hold := func(t *testing.T) (*valve.Valve, *framingtest.Wire) {
 		v, rules := new(valve.Valve), frames.New()
