@@ -307,6 +307,34 @@ func TestKillHoldsTheRequestThatStoresAMessage(t *testing.T) {
 	runScripted(t, cases)
 }
 
+func TestKillHoldsABatchBesideOtherTraffic(t *testing.T) {
+	t.Parallel()
+	batched := func(commitsFirst bool, fails string) scriptedCase {
+		return scriptedCase{fails: fails, steps: func(c compactedCase) {
+			db := c.env.Dependency("the database")
+			c.env.Go(func(ctx context.Context) {
+				for poll.Sleep(ctx, 70*time.Millisecond) {
+					_ = db.Call() // It is never down.
+				}
+			})
+			s := style{options: manualCommits, consume: eachPoll(func(ctx context.Context, i instance, records batch, write action) {
+				if commitsFirst {
+					i.commit(ctx, records...)
+				}
+				time.Sleep(time.Second)
+				_ = db.Call() // It is never down.
+				writeAll(records, write)
+				i.commit(ctx, records...)
+			})}
+			service := s.start(c, byResults(c))
+			c.orders.Feed()
+			c.env.Inject(service.Kill())
+			c.orders.RequireHandled(15 * time.Second)
+		}}
+	}
+	runScripted(t, map[string]scriptedCase{"it commits first": batched(true, lostByKill), "it commits last": batched(false, "")})
+}
+
 func TestKillOutlastsTheIntervalOfRareCommits(t *testing.T) {
 	t.Parallel()
 	every := func(d time.Duration, s style, fails string) scriptedCase {
