@@ -66,7 +66,7 @@ linters:
         brokers-and-below:
           files:
             - "**/testenv/internal/**"
-            - "!**/testenv/internal/{workload,support/hooks}/**"
+            - "!**/testenv/internal/{workload,hooks}/**"
             - "!**/testenv/internal/*/{busy,judge,lease,lifecycle,record,scope,service,subject}/**"
             - "!**/testenv/internal/**/{framingtest,linktest}/**"
             - "!$test"
@@ -83,7 +83,7 @@ linters:
         ground:
           files:
             - "**/testenv/internal/{broker/cluster,check/history,client/gomod,client/monitor,fault,support,verdict}/**"
-            - "!**/testenv/internal/*/{hooks,judge,lifecycle,record}/**"
+            - "!**/testenv/internal/*/{judge,lifecycle,record}/**"
             - "!$test"
           deny:
             - {pkg: github.com/brokerfault/brokerfault/testenv/internal/broker/kafka$, desc: &ground the brokers lie above this layer}

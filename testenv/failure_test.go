@@ -18,7 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"

@@ -4,7 +4,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"

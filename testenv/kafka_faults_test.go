@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 func TestImpossibleKafkaTopologyIsRejectedBeforeAnyStart(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/rewrite"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )

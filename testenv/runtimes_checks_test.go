@@ -31,7 +31,7 @@ import (
 	brokerruntime "github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 

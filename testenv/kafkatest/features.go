@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/workload/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/features"

@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	engine "github.com/brokerfault/brokerfault/testenv/internal/workload/conformance"
 )
 

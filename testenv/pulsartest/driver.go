@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"

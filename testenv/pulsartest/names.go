@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/reference"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // isGiven reports whether a name is that of the claim's topic, or of one of its partitions.

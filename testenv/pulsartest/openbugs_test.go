@@ -12,7 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
 	"github.com/brokerfault/brokerfault/testenv"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 func TestOpenBugOfTheLibraryAcceptsNoLossInAUsersTest(t *testing.T) {

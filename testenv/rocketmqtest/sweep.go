@@ -7,7 +7,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/sweep"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/explore"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/requesttable"

@@ -3,7 +3,7 @@ package servicetest
 import (
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 func init() {

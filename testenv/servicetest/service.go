@@ -56,7 +56,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/container"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/textfile"
 )

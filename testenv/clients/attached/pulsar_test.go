@@ -23,7 +23,7 @@ import (
 	harness "github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/certificates"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )

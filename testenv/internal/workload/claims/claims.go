@@ -22,7 +22,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/sweep"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/clientcall"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance/workload"

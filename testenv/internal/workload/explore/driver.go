@@ -21,7 +21,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/rawgrpc"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )

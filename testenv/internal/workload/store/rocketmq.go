@@ -11,7 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 )
 
 // RocketMQServer returns a client of the node behind a client address. A restart may change the node's own address.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"

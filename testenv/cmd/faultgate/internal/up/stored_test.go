@@ -10,7 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
