@@ -82,7 +82,7 @@ linters:
             - {pkg: testing$, desc: return an error and let Env end the test}
         ground:
           files:
-            - "**/testenv/internal/{broker/cluster,check/history,client/gomod,client/monitor,fault,support,verdict}/**"
+            - "**/testenv/internal/{broker/cluster,check/history,client/monitor,fault,support,verdict}/**"
             - "!**/testenv/internal/*/{judge,lifecycle,record}/**"
             - "!$test"
           deny:

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 

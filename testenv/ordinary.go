@@ -11,10 +11,10 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"

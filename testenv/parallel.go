@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit/ignore"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/escape"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )

@@ -27,7 +27,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/render"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

@@ -18,8 +18,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/selection"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 )
 
 // build compiles a main package into the empty directory bin.

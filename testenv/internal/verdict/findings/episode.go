@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/sweep"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 

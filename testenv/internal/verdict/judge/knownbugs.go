@@ -12,10 +12,10 @@ import (
 	"al.essio.dev/pkg/shellescape"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"

@@ -12,9 +12,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logkinds"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"

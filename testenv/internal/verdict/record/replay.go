@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

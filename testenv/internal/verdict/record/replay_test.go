@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

@@ -13,8 +13,8 @@ import (
 	"text/template"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit/ignore"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 

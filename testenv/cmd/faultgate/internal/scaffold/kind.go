@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 )
 
 // Kind says whose bug a case is about, and selects its skeleton. It is the value of a flag. Empty means Producer.

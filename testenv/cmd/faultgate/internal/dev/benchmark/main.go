@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/repo"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

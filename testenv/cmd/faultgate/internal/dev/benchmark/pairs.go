@@ -21,8 +21,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate/comparison"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/gitcmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/buildlist"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 var documentName = regexp.MustCompile(`(?i)\.(md|markdown|rst|adoc)$|^(README|LICENSE|NOTICE|AUTHORS|CHANGELOG)(\.txt)?$`)

@@ -11,7 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/gitcmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 )
 
 // Revision has what runs the current tests against the service's code and client versions at a git revision.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/buildlist"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

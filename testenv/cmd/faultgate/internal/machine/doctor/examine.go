@@ -18,7 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/dist"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/auto"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/container"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/directory"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )
 

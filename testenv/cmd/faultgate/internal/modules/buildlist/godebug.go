@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/godebug"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/godebug"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

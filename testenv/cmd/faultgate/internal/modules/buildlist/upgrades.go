@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 // upgrade edits the copies of a module and of its go.work, so that the go command reads the requirements of each upgrade

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

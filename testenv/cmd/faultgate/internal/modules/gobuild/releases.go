@@ -11,7 +11,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

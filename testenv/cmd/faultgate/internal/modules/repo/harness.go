@@ -17,8 +17,8 @@ import (
 	"golang.org/x/mod/modfile"
 	gomodule "golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 // Harness is a revision of brokerfault, as a tests module names it.

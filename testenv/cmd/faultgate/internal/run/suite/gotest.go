@@ -16,7 +16,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/scheduler"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 )
 
 // goTest runs the go command in a new process group, and returns when its output ends. Canceling ctx interrupts the

@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/progress"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime/auto"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 

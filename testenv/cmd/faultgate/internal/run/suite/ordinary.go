@@ -14,7 +14,7 @@ import (
 	"golang.org/x/mod/modfile"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

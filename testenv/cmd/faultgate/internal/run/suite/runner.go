@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 )
 
 // Runner runs the tests of a suite. Its copies can run concurrently.

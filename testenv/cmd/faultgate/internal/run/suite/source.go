@@ -16,9 +16,9 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/gobuild"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/built"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

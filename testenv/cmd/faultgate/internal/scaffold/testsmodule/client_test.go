@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/scaffold"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 func TestClientsAreThoseThatTheServiceImportsOrElseItsIndirectOnes(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/escape"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/progress"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 const findingHarness = "finding the revision of brokerfault"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 // pinnedTests is a tests module that has pinned the version of kafka-go that the service begins with. It has no test file,

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 )
 
 // invent publishes a copy of a release in a module proxy's directory, under a higher version that no real release will

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/run/suite"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 

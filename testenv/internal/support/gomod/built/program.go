@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 // ClientsOfProgram returns the client modules that an executable was built with. It returns none for a file that is not a

@@ -9,8 +9,8 @@ import (
 
 	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/internal/tier"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/gocmd"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 func TestProgramNamesTheClientsThatItIsBuiltWith(t *testing.T) {

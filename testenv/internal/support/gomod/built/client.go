@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/library"
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )

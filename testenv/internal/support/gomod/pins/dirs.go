@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
@@ -144,7 +144,7 @@ func anyPackage(root string, match func(*build.Package) bool) bool {
 }
 
 // Harness is the module path of brokerfault.
-var Harness = strings.TrimSuffix(reflect.TypeFor[Module]().PkgPath(), "/testenv/internal/client/gomod/pins")
+var Harness = strings.TrimSuffix(reflect.TypeFor[Module]().PkgPath(), "/testenv/internal/support/gomod/pins")
 
 // IsBrokerfault reports whether a module or package path belongs to this project.
 func IsBrokerfault(path string) bool { return Within(path, Harness) }

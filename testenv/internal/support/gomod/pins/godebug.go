@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/godebug"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/godebug"
 )
 
 // godebugMark distinguishes the godebug directives that follow the service from the user's own.

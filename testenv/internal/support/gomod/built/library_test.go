@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/gomod/pins"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 )
 
 func TestHelperModuleDoesNotHideTheLibrary(t *testing.T) {
