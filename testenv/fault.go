@@ -63,6 +63,8 @@ type Fault struct {
 	ofClient bool
 	// restartsClient says that a new instance of the service replaces the running one.
 	restartsClient bool
+	// addsInstance says that a new instance of the service starts beside the running ones.
+	addsInstance bool
 	// followUps are the functions passed to Then. If tests share a fault that only one of them applies, the others
 	// still call theirs.
 	followUps []func(ctx context.Context) error
@@ -144,7 +146,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		ApplyLimit: limit, ProofLimit: limit, HealLimit: h.Settings.Scaled(lease.HealLimit),
 		OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient, RestartsClient: f.restartsClient,
 		MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
-		HitsNodes: hitsNodes, SparesNodes: sparesNodes, Joins: f.joins,
+		HitsNodes: hitsNodes, SparesNodes: sparesNodes, Joins: f.joins, AddsInstance: f.addsInstance,
 		Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable, Spent: f.spent,
 		StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
 	}

@@ -11,6 +11,21 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
+// ScaleOut returns a one-shot fault: another instance of the service starts beside the running ones, and runs until the test
+// ends. It is a further call of the service's function, or a further process of its program with the same arguments and
+// variables, which therefore must not name a fixed port. The fault takes effect once the links have seen a new client. It
+// leaves the broker alone, so a [Case.Concurrent] case can inject it.
+//
+// The RequireHandled of a numbered topic then waits until the new instance has joined the group and has had its share of
+// the messages. The broker may keep it as a standby, so give the topic a partition for each instance. If it never joins,
+// the test ends as an environment failure.
+//
+// A new instance would hide that an earlier fault has broken the others, so a numbered topic first requires the recovery
+// from that fault, unless the case has checked it.
+func (s *Service) ScaleOut() Fault {
+	return Fault{Name: "another instance of the service starts", ofClient: true, addsInstance: true}.with(s.runner.ScaleOut())
+}
+
 // Instance has the network faults that hit one instance of a service, and no other client. [Kafka.NewInstance],
 // [Pulsar.NewInstance] and [RocketMQ.NewInstance] return one, together with the instance's own addresses of the broker.
 // A client that starts from those addresses discovers no others. The faults of the broker still hit every instance.

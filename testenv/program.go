@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -59,14 +60,27 @@ func (e *Env) RunProgram(spec ProgramSpec) *Service {
 	e.endIfNotStarted(err)
 	e.faults.Clock.Postpone(poll.Since(began))
 	e.endIfNotStarted(e.record.ReportProgram(command.Args[0]))
-	note := func(format string, args ...any) { e.record.Timeline().Add("service", format, args...) }
-	p, err := e.programs.Add(command, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
+	p, body, err := e.addProgram(command)
 	e.endIfNotStarted(err)
-	e.Log(p.Name).follow(p.Log)
-	e.judge.NoteProgram(p)
-	runner := e.services.Start(e.scope, e.leases, e.record, e.judge, service.Body{Run: p.Run, Kill: p.Kill})
+	runner := e.services.Start(e.scope, e.leases, e.record, e.judge, body)
 	e.endIfNotStarted(p.AwaitStart(e.Context()))
 	return &Service{runner: runner, program: p, env: e}
+}
+
+// addProgram returns a new instance of a command, with its own log, and the body that runs it.
+func (e *Env) addProgram(command supervisor.Command) (*program.Runner, service.Body, error) {
+	note := func(format string, args ...any) { e.record.Timeline().Add("service", format, args...) }
+	p, err := e.programs.Add(command, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
+	if err != nil {
+		return nil, service.Body{}, err
+	}
+	e.Log(p.Name).follow(p.Log)
+	e.judge.NoteProgram(p)
+	another := func() (service.Body, error) {
+		_, body, err := e.addProgram(command)
+		return body, err
+	}
+	return p, service.Body{Run: p.Run, Kill: p.Kill, Another: another}, nil
 }
 
 func (e *Env) endIfNotStarted(err error) {

@@ -18,6 +18,7 @@ import (
 //
 //   - [Topic.Handled] sees every stored message within the budget, including a new one in each partition.
 //   - It also sees those of the next two seconds and of [Spec.WatchFor], because one success is not a recovery.
+//   - Its group settles within another budget: each instance is a member, no rebalance is pending, and no member keeps joining.
 //   - If the consumer has joined the group, it commits or acknowledges all of them within another budget.
 //   - The messages are in order, the group's position has not gone back, and no message is repeated without a reason.
 //   - Each message of [Spec.Poison], and no other, arrives in the dead-letter topic within another budget.
@@ -114,6 +115,7 @@ func (t *Topic) watchConsumer(topic *check.Topic, limit time.Duration, canCommit
 		t.beginSteadyPeriod()
 		t.feedFor(settleFor + t.spec.WatchFor)
 	}
+	t.requireSettled(limit)
 	if canCommit && !t.owners.Judge.HasFailures() {
 		// The wait for commits must not add to the budget of these messages.
 		watched := t.appendAndRead(t.messages.Read)

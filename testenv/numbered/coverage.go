@@ -54,7 +54,8 @@ func (t *Topic) judgeAtEnd() {
 	}
 	t.reviewResults()
 	consumes := (t.coverage.consumerIsDue || !t.coverage.hasCheckedConsumer) && t.history.Query(hasDeliveries)
-	produces := t.coverage.producerIsDue && t.sends.read().queued > 0
+	hasReturned := t.mustResume() && !t.isInstanceAway() // No check could cover the instance during its fault.
+	produces := (t.coverage.producerIsDue || hasReturned) && t.sends.read().queued > 0
 	t.coverage.isEnding = true
 	active := cmp.Or(t.owners.Faults.Unhealed(), t.owners.Faults.Blocker())
 	switch {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -34,12 +35,20 @@ type deadLetters struct {
 	// unknown is the first value that is no numbered message, and unknownVaries says that there are different ones.
 	unknown       atomic.Pointer[string]
 	unknownVaries atomic.Bool
+	// lacksOrigin says that a dead letter on RocketMQ does not name its topic.
+	lacksOrigin atomic.Bool
 }
 
 // createDeadLetters creates the dead-letter topic, so that it keeps its messages and can be read before its first one.
 func (t *Topic) createDeadLetters(broker any) (err error) {
 	d := &t.poison.deadLetters
 	t.DeadLetters = cmp.Or(t.spec.DeadLetters, t.Name+"-"+t.Group+"-DLQ")
+	if t.backend.kind == onRocketMQ {
+		t.DeadLetters = cmp.Or(t.spec.DeadLetters, "%DLQ%"+t.Group)
+	}
+	if t.DeadLetters != "%DLQ%"+t.Group { // Only RocketMQ's brokers note the topic in a dead letter.
+		t.rejectSharedDeadLetters()
+	}
 	d.partitions = t.backend.partitions // A service may write a dead letter to the partition of its message.
 	switch broker := broker.(type) {
 	case *testenv.Kafka:
@@ -53,10 +62,10 @@ func (t *Topic) createDeadLetters(broker any) (err error) {
 		spec := store.Spec{Name: t.DeadLetters, Encoding: t.keepingUnknown(t.backend.pulsar.Encoding)}
 		d.store, err = store.CreatePulsar(t.env, broker, spec)
 	case *testenv.RocketMQ:
-		t.DeadLetters = cmp.Or(t.spec.DeadLetters, "%DLQ%"+t.Group)
 		s, _ := t.backend.store.(store.RocketMQ)
 		s.Topic = t.DeadLetters
 		s.Encoding = t.keepingUnknown(s.Encoding)
+		s.Skips = t.isOfOtherTopic
 		d.store = s
 		t.env.Note("the harness limits the group %q to %d retries of a message", t.Group, maxRetries)
 		group := testenv.RocketMQGroup{Name: t.Group, Orderly: t.spec.FIFO, MaxRetries: maxRetries, Backoff: time.Second}
@@ -66,6 +75,27 @@ func (t *Topic) createDeadLetters(broker any) (err error) {
 	t.env.Note("the poison messages of %q belong in %q", t.Name, t.DeadLetters)
 	t.env.CloseAtEnd("the reader of the dead letters", d.tail.Close)
 	return err
+}
+
+// isOfOtherTopic reports whether a dead letter on RocketMQ, where a group has one queue for all of its topics, is another topic's.
+func (t *Topic) isOfOtherTopic(m rocketmq.Message) bool {
+	origin := m.Origin(t.Group)
+	if origin == "" {
+		t.poison.deadLetters.lacksOrigin.Store(true)
+	}
+	return origin != "" && origin != t.Name
+}
+
+// rejectSharedDeadLetters ends the case if another topic has the same dead-letter topic. Each topic counts its messages from
+// one, so a dead letter that does not name its topic could be either's.
+func (t *Topic) rejectSharedDeadLetters() {
+	t.report.T.Helper()
+	for _, other := range t.allTopics() {
+		if other != t && other.DeadLetters == t.DeadLetters && other.instances.broker == t.instances.broker {
+			t.owners.Reject("the dead letters of %q and %q are both in %q, and do not say which topic they come from: "+
+				"give each topic its own DeadLetters, or set Poison for only one of them", other.Name, t.Name, t.DeadLetters)
+		}
+	}
 }
 
 // readDeadLetters records the dead letters that no earlier call has read.
@@ -126,6 +156,9 @@ func (t *Topic) awaitDeadLetters(topic *check.Topic, c check.Check, limit time.D
 	})
 	if err != nil { // The limit may have interrupted the last read.
 		t.withReference(t.readDeadLetters)
+	}
+	if t.poison.deadLetters.lacksOrigin.Load() {
+		t.rejectSharedDeadLetters()
 	}
 	return !t.owners.Judge.HasFailures()
 }

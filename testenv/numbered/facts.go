@@ -50,7 +50,11 @@ func (t *Topic) facts(topic *check.Topic) facts {
 
 func (t *Topic) dispatched() map[int64]tally.Message {
 	all := map[int64]tally.Message{}
-	for _, m := range t.owners.Leases.Tally().Messages(t.Group) {
+	messages := t.owners.Leases.Tally().Messages(t.Group)
+	if t.backend.kind == onRocketMQ { // The group's other topics have messages with the same numbers.
+		messages = t.owners.Leases.Tally().MessagesOf(t.sourceOf(0))
+	}
+	for _, m := range messages {
 		if m.Body != nil {
 			m.ID = int64(t.find(t.form.Value(m.Body)))
 		}

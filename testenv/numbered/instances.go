@@ -3,6 +3,7 @@ package numbered
 import (
 	"context"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,11 +19,19 @@ import (
 // rebalance.
 const shareLimit = 20 * time.Second
 
-// instances follows the faults that hit one instance of the topic's consumer. It belongs to the test's goroutine.
+// instances follows the instances of the services that use a topic. Apart from handlers and producers, it belongs to the
+// test's goroutine.
 type instances struct {
 	broker *lease.Selection
 	// away has the instances that a fault has hit, until they are seen to have returned.
 	away []absence
+	// members is how many instances have to be in the group after the latest fault, or zero.
+	members int
+	// settledAt is when a check has last waited for the group to settle.
+	settledAt time.Time
+	// handlers has the origin of each service that is known to have called Handled.
+	handlers  sync.Map
+	producers producers
 }
 
 type absence struct {
@@ -31,8 +40,32 @@ type absence struct {
 	fault, members int
 }
 
-// prepareInstance ensures that the instance which a fault is about to hit has work for another one to take over.
+// prepareInstance records which instances are at work when a fault begins.
 func (t *Topic) prepareInstance(next lifecycle.Fault) {
+	t.report.T.Helper()
+	if next.AddsInstance {
+		t.prepareScaleOut()
+	}
+	t.prepareAbsence(next)
+	t.noteMembers()
+	t.instances.producers.noteFault()
+}
+
+// prepareScaleOut requires the recovery from the earlier faults, because a new instance would hide a stall.
+func (t *Topic) prepareScaleOut() {
+	t.report.T.Helper()
+	switch {
+	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
+	case t.coverage.consumerIsDue && t.history.Query(hasDeliveries):
+		t.env.Note("the new instance waits for the recovery from the earlier fault")
+		t.requireHandledBeforeRestart()
+	case t.mustResume():
+		t.requireResumption()
+	}
+}
+
+// prepareAbsence ensures that the instance which a fault is about to hit has work for another one to take over.
+func (t *Topic) prepareAbsence(next lifecycle.Fault) {
 	t.report.T.Helper()
 	instance := seq.Find(t.instances.broker.Instances(), func(s *lease.Selection) bool { return s.Instance() == next.Instance })
 	isForConsumer := t.feeding || t.appended || t.history.Query(hasDeliveries)

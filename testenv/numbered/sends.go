@@ -21,6 +21,8 @@ import (
 // loopSends is how many background sends identify a producer loop.
 const loopSends = 3
 
+const finiteAdvice = "if the producer is a finite batch, or the case has stopped it, set Finite in the topic's Spec"
+
 // maxWarmUps is how many of the case's own sends may precede a loop. Telling them apart takes a stack trace for each.
 const maxWarmUps = 1000
 
@@ -162,7 +164,7 @@ func isInBackground() bool {
 // to resume. It does not wait otherwise, because the case then wants the fault to hit its queued messages.
 func (t *Topic) prepareProducer() {
 	if !t.spec.Finite {
-		t.await(loopSends*settleFor, func() bool { return !t.sends.read().mayBecomeLoop() })
+		t.await(loopSends*settleFor, func() bool { return !t.sends.read().mayBecomeLoop() && !t.instances.producers.mayBecomeLoop() })
 	}
 	if owners := t.owners; len(owners.Busy.All()) > 0 && t.sends.read().queued > 0 {
 		t.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
@@ -202,7 +204,8 @@ func (t *Topic) awaitFirstStored() {
 func (t *Topic) mustResume() bool {
 	s := t.sends.read()
 	hasFailed := s.inBackground == loopSends && s.failures() > s.earlyFailures
-	return (s.wasSteady || hasFailed) && t.coverage.producerIsDue && !t.spec.Finite && t.owners.Judge.JudgesClient()
+	isDue := (s.wasSteady || hasFailed) && t.coverage.producerIsDue || t.instances.producers.isDue()
+	return isDue && !t.spec.Finite && t.owners.Judge.JudgesClient()
 }
 
 // requireResumption checks that the producer does not hang, give up or keep failing.
@@ -227,18 +230,18 @@ func (t *Topic) requireResumption() {
 	}
 	defer t.takeWitness()()
 	signs := t.watchProducer()
-	t.report.Within(c, check.ProducerLimit, nil, func(context.Context) error {
+	hasResumed := t.report.Within(c, check.ProducerLimit, nil, func(context.Context) error {
 		s := t.sends.read()
 		err := s.stall(since, time.Now(), before)
 		switch {
 		case t.callers.hasCallUpTo(before):
 			err = errors.New("a call of Send has not returned")
 		case err == nil && mustResume && s.workedAt < since: // A client also delivers the buffer of a loop that has ended.
-			err = &evidence.HintedError{
-				Err:  errors.New("the producer's loop has sent no new message since the fault"),
-				Hint: "if the producer is a finite batch, or the case has stopped it, set Finite in the topic's Spec",
-			}
+			err = &evidence.HintedError{Err: errors.New("the producer's loop has sent no new message since the fault"), Hint: finiteAdvice}
 		}
 		return judge.WithSigns(signs(), err)
 	})
+	if hasResumed && mustResume {
+		t.requireEachProducer(since)
+	}
 }

@@ -58,6 +58,9 @@ type Spec struct {
 	// CommitsAtClose says that the consumer commits only when it closes or loses its partitions. Its commits are then
 	// required only after a [testenv.Service.Redeploy].
 	CommitsAtClose bool
+	// ShortSessions says that the consumer keeps leaving its group and joining it again on purpose, as a job does that connects
+	// for each batch. The group then need not settle after a fault.
+	ShortSessions bool
 	// Finite says that the producer may end during a fault, because it is a batch or because the case stops it. Otherwise a
 	// producer that sent steadily until a fault must send after it.
 	Finite bool
@@ -271,6 +274,7 @@ func (t *Topic) Handled(value []byte) int {
 		return n
 	}
 	t.handlings.Add(1)
+	t.noteHandler()
 	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
 		return int(id)
 	}
@@ -326,8 +330,10 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 		return t.issueExcess(), func(err error) { t.sends.finish(call, err) }
 	}
 	message := t.messages.IssueFrom(t.deployments.noteSend(), caller, 1)
+	finish := t.instances.producers.begin(t.owners.Services.Starter(), caller != check.Queuing)
 	return t.form.Stored(message.First.String()), func(err error) {
 		defer t.sends.finish(call, err)
+		finish(err)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
 			return

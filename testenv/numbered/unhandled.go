@@ -41,6 +41,8 @@ func (t *Topic) explainUnhandled(c check.Check, result check.Result, err error) 
 		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for at least one of them", err)
 	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || t.hasAcknowledgedEntry(passed)):
 		err = fmt.Errorf("%w, although later messages were handled", err)
+	case !hides && passed.isCommitted && passed.late == 0 && t.readGroup(time.Now()).size > 1: // One member may handle nothing.
+		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
 	default:
 		c.Symptom = evidence.Stall
 		if passed.late > 0 {

@@ -132,6 +132,10 @@ var (
 		ID: "consumer/shares", Level: Expected, Text: "every member receives records", Limit: ConsumerLimit,
 		Doc: "Every member gets records (in `members-change`). It is required in `member-killed`.",
 	})
+	ConsumerSettles = define(Check{
+		ID: "consumer/settles", Text: "the group settles", Symptom: evidence.Violation,
+		Doc: "After a fault, the members of a group stop leaving and joining it, and its rebalance ends (in a case with a numbered topic).",
+	})
 	ConsumerDeliversOnce = define(Check{
 		ID: "consumer/delivers-once", Level: Expected, Text: "a settled group gets each record once", Limit: UsualLimit,
 		Rule: repeatedWhileSteady, Heading: "handled again while nothing disturbed the consumer",

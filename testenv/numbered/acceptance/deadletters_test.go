@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,15 +21,15 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-// poisonCase is a case with poison messages on a real broker. It passes unless fails is set.
-type poisonCase struct {
+// realCase is a case on a real broker. It passes unless fails is set.
+type realCase struct {
 	// fails is a part of the reason, and symptom that of the failure.
 	fails   string
 	symptom testenv.Symptom
 	steps   func(*testing.T, *testenv.Env)
 }
 
-func runPoisonCases(t *testing.T, client any, cases map[string]poisonCase) {
+func runRealCases(t *testing.T, client any, cases map[string]realCase) {
 	for name, tt := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -55,7 +56,7 @@ func TestDeadLettersOnRealKafka(t *testing.T) {
 			p.fed(rejectDeadLetters)(compactedCase{plantedConsumer: c, t: t, kafka: kafka})
 		}
 	}
-	runPoisonCases(t, kgo.NewClient, map[string]poisonCase{
+	runRealCases(t, kgo.NewClient, map[string]realCase{
 		"a failed move is retried": {steps: steps(poisoned{onPoison: movesPoison, limit: budget})},
 		"a failed move is ignored": {"not in the dead-letter topic", testenv.Loss, steps(poisoned{onPoison: ignoresFailedMove})},
 	})
@@ -96,7 +97,7 @@ func TestDeadLettersOnPulsar(t *testing.T) {
 	marked := numbered.Spec{Poison: isPoison}
 	nowhere := numbered.Spec{Poison: isPoison, NoDeadLetters: true}
 	const missing = "not in the dead-letter topic"
-	runPoisonCases(t, pulsar.NewClient, map[string]poisonCase{
+	runRealCases(t, pulsar.NewClient, map[string]realCase{
 		"the policy moves it":       {steps: steps(numbered.Spec{Poison: isPoison, Partitions: 2}, true, budget, rejects)},
 		"it may be retried forever": {steps: steps(nowhere, false, budget, rejects)},
 		"it is retried forever":     {missing, testenv.Stall, steps(marked, false, 2*short, rejects)},
@@ -152,10 +153,48 @@ func TestDeadLettersOnRocketMQ(t *testing.T) {
 		orders.RequireHandled(budget)
 	}
 	marked := numbered.Spec{Poison: isPoison}
-	runPoisonCases(t, rmq.NewPushConsumer, map[string]poisonCase{
+	runRealCases(t, rmq.NewPushConsumer, map[string]realCase{
+		"two topics share the queue":  {steps: twoTopicsOfAGroup("5", rmq.FAILURE, budget)},
+		"one of them drops it":        {"not in the dead-letter topic", testenv.Loss, twoTopicsOfAGroup("0", rmq.SUCCESS, 2*short)},
 		"the proxy moves it":          {steps: push(marked, rmq.FAILURE, budget)},
 		"a FIFO consumer forwards it": {steps: push(numbered.Spec{Poison: isPoison, FIFO: true}, rmq.FAILURE, budget)},
 		"it is acknowledged":          {"not in the dead-letter topic", testenv.Loss, push(marked, rmq.SUCCESS, 2*short)},
 		"it is sent back":             {steps: remoting},
 	})
+}
+
+// twoTopicsOfAGroup returns a case whose consumer reads a busy topic correctly. In a second topic, the numbers that end in a
+// digit are poison, and get the result onPoison.
+func twoTopicsOfAGroup(digit string, onPoison rmq.ConsumerResult, limit time.Duration) func(*testing.T, *testenv.Env) {
+	return func(t *testing.T, env *testenv.Env) {
+		r := env.StartRocketMQ(testenv.RocketMQSpec{})
+		endsInDigit := func(number string) bool { return strings.HasSuffix(number, digit) }
+		busy := numbered.NewTopic(env, r, numbered.Spec{Poison: isPoison})
+		second := numbered.NewTopic(env, r, numbered.Spec{Poison: endsInDigit, Group: busy.Group})
+		handle := func(m *rmq.MessageView) rmq.ConsumerResult {
+			switch isBusy, number := m.GetTopic() == busy.Name, string(m.GetBody()); {
+			case isBusy && isPoison(number):
+				return rmq.FAILURE
+			case isBusy:
+				busy.Handled(m.GetBody())
+			case endsInDigit(number):
+				return onPoison
+			default:
+				second.Handled(m.GetBody())
+			}
+			return rmq.SUCCESS
+		}
+		config := &rmq.Config{Endpoint: r.Endpoint(), ConsumerGroup: busy.Group, Credentials: &credentials.SessionCredentials{}}
+		c, err := rmq.NewPushConsumer(config, rmq.WithPushMessageListener(&rmq.FuncMessageListener{Consume: handle}),
+			rmq.WithPushSubscriptionExpressions(map[string]*rmq.FilterExpression{busy.Name: rmq.SUB_ALL, second.Name: rmq.SUB_ALL}))
+		require.NoError(t, err)
+		require.NoError(t, c.Start())
+		env.CloseAtEnd("the consumer", func() { _ = c.GracefulStop() })
+		busy.Append(200)
+		busy.Feed()
+		second.Feed()
+		env.Inject(ownFault())
+		busy.RequireHandled(budget)
+		second.RequireHandled(limit)
+	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/numbered"
 )
 
-func runPushConsumer(env *testenv.Env, nameServer string, orders *numbered.Topic) {
-	env.RunService(func(ctx context.Context) error {
+func runPushConsumer(env *testenv.Env, nameServer string, orders *numbered.Topic) *testenv.Service {
+	return env.RunService(func(ctx context.Context) error {
 		c, err := consumer.NewPushConsumer(
 			consumer.WithNsResolver(primitive.NewPassthroughResolver([]string{nameServer})), consumer.WithGroupName(orders.Group),
 			consumer.WithInstance(env.UniqueName("billing")), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset))

@@ -54,6 +54,17 @@ type Message struct {
 	Properties map[string]string
 }
 
+// Origin returns the topic from which a broker has moved a message to a group's dead letters. It is empty if the message
+// does not say, as one does that a producer has sent there.
+func (m Message) Origin(group string) string {
+	topic := m.Properties["RETRY_TOPIC"]
+	// The retry topic of a gRPC consumer is named after the group and the topic, with one of two separators (KeyBuilder.java).
+	if rest, isRetry := strings.CutPrefix(topic, "%RETRY%"+group); isRetry {
+		return rest[min(1, len(rest)):]
+	}
+	return topic
+}
+
 // Read returns the messages of a queue from an offset to its end.
 func (s Server) Read(ctx context.Context, topic string, queue int, from int64) (messages []Message, err error) {
 	if err := s.Scan(ctx, topic, queue, from, func(m Message) { messages = append(messages, m) }); err != nil {

@@ -36,8 +36,12 @@ func Tally(c *tally.Conn) (up, down tally.Reader) {
 	return rawgrpc.Decode(c, service)
 }
 
-// noteRequest records an acknowledgement as an attempt, because the broker may apply it although its response is lost.
+// noteRequest records a consumer's poll. It records an acknowledgement as an attempt, because the broker may apply it although
+// its response is lost.
 func noteRequest(c *tally.Conn, kind tally.Kind, call rawgrpc.Call) {
+	if kind.Role == tally.Receive {
+		c.Consume(FirstResource(fields(call.Request)))
+	}
 	if kind.Role == tally.Acknowledge {
 		source, ids := acknowledgedBy(call)
 		for _, id := range ids {

@@ -36,6 +36,11 @@ type Body struct {
 	// Kill ends the process of the running instance immediately, and returns once it is gone. Run starts no other process, and
 	// returns once its context is canceled. Kill is nil for a function.
 	Kill func()
+	// Another returns the body for a process that runs beside this one. It is nil for a function.
+	Another func() (Body, error)
+
+	// origin is nil unless [Runner.ScaleOut] has started the body.
+	origin *Runner
 }
 
 // Start starts the first instance. Each instance ends with the scope.

@@ -42,6 +42,8 @@ type Traits struct {
 	Joins string
 	// RestartsClient says that a new instance of the service replaces the running one.
 	RestartsClient bool
+	// AddsInstance says that a new instance of the service starts beside the running ones.
+	AddsInstance bool
 	// HitsNodes says that the links of certain nodes show its effect, and SparesNodes that there are other nodes.
 	HitsNodes, SparesNodes bool
 	// Freezes says that those nodes or the program stop responding, and Slows that the nodes respond slowly.

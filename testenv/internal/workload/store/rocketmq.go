@@ -48,6 +48,8 @@ type RocketMQ struct {
 	IndexesKeys bool
 	// UsesProxy reports whether the group's consumers use the proxy. Nil means that they do not.
 	UsesProxy func() bool
+	// Skips, if it is not nil, reports whether a read leaves a message out.
+	Skips func(rocketmq.Message) bool
 	// OnRead, if it is not nil, gets each message that is read back.
 	OnRead func(rocketmq.Message)
 }
@@ -131,7 +133,9 @@ func (s RocketMQ) ScanFrom(ctx context.Context, partition int, from int64, last 
 func (s RocketMQ) Follow(ctx context.Context, partition int, at *Cursor, read func(Record)) error {
 	server, queue := s.locate(partition)
 	return server.Scan(ctx, s.Topic, queue, at.Next, func(m rocketmq.Message) {
-		read(s.record(at.Next, "", []byte(m.Body)))
+		if s.Skips == nil || !s.Skips(m) {
+			read(s.record(at.Next, "", []byte(m.Body)))
+		}
 		at.Next++
 		if s.OnRead != nil {
 			s.OnRead(m)

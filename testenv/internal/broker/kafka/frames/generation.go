@@ -50,3 +50,24 @@ func noteMember(c *tally.Conn, key kmsg.Key, request kmsg.Request) {
 	group := cmp.Or(textOf(fieldOf(fields, "Group")), textOf(fieldOf(fields, "GroupID")))
 	c.NoteMember(group, generationOf(request).member)
 }
+
+// watchJoin returns a function that records the member which a response admits to its group. A member of KIP-848 or of a
+// share group joins with a heartbeat of the epoch zero.
+func watchJoin(c *tally.Conn, key kmsg.Key, request kmsg.Request) func(kmsg.Response) {
+	hasEpochs := key == ConsumerGroupHeartbeat || key == shareGroupHeartbeat
+	joins := request != nil && (key == kmsg.JoinGroup || hasEpochs && generationOf(request).number == 0)
+	if !joins {
+		return func(kmsg.Response) {}
+	}
+	group := cmp.Or(textOf(fieldOf(fieldsOf(request), "Group")), textOf(fieldOf(fieldsOf(request), "GroupID")))
+	return func(response kmsg.Response) {
+		switch code, _ := numberIn(fieldsOf(response), "ErrorCode"); {
+		case code != 0:
+		case hasEpochs:
+			c.Join(group)
+		default:
+			granted := generationOf(response)
+			c.JoinGeneration(group, granted.member, granted.number)
+		}
+	}
+}

@@ -150,6 +150,7 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		c.NoteMemberEpoch(asked.number)
 	}
 	isStale := asked.number > 0 && c.UseGeneration(asked.String(), kind)
+	noteJoin := watchJoin(c, key, decoded)
 	parts := partsOfRequest(c, decoded)
 	q := c.Await(correlationID(frame[requestBytes-4:]), kind, func(q *tally.Request, frame []byte) {
 		var response kmsg.Response
@@ -161,6 +162,7 @@ func noteRequest(c *tally.Conn, frame []byte, f framing.Frame) {
 		if response != nil {
 			codes := noteResponse(c, key, response, isStale)
 			noteGeneration(c, asked, response, codes)
+			noteJoin(response)
 			notePositions(c, response)
 			confirm(response)
 		}

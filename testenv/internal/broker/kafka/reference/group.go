@@ -103,12 +103,12 @@ type Group struct {
 	Members, Topics []string
 	// Clients is the number of members that are not the harness's.
 	Clients int
+	// Stable says that no rebalance is pending: every member has its latest assignment.
+	Stable bool
 	// ServerSide means that the broker assigns the partitions (KIP-848). The fields below are set only then.
 	ServerSide bool
 	// Share says that it is a share group (KIP-932), which is ServerSide too.
 	Share bool
-	// Stable says that every member has confirmed its latest assignment.
-	Stable bool
 	// Owned is the number of partitions assigned to members other than the harness's, except partitions that are being
 	// revoked.
 	Owned int
@@ -120,7 +120,7 @@ func (c *Client) Describe(ctx context.Context, group string) (g Group, err error
 	err = c.retry(ctx, coordinatorOf(group), &kmsg.DescribeGroupsRequest{Groups: []string{group}},
 		func(r *kmsg.DescribeGroupsResponse) error {
 			described := first(r.Groups)
-			g = Group{Assignor: described.Protocol}
+			g = Group{Assignor: described.Protocol, Stable: described.State == "Stable"}
 			// Kafka calls a group of another kind dead, whereas kfake gives its state without its members.
 			classic = len(described.Members) > 0 || described.State == "Empty"
 			for _, m := range described.Members {

@@ -77,6 +77,9 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		confirm = noteProgress(c, name, h.ExtFields)
 	}
 	position, hasQueue := moveOf(h.ExtFields)
+	if position.Group != "" && (kind.Role == tally.Receive || kind.Directs) { // A consumer without a queue only asks for one.
+		c.Consume(position.Group)
+	}
 	if name == send { // A batch counts as one message.
 		fields := h.ExtFields
 		c.Send(cmp.Or(fields["topic"], fields["b"]), 1)

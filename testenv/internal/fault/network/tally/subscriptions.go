@@ -43,6 +43,7 @@ func (c *Conn) Subscribe(id uint64, source Source, isAtEnd bool) {
 		if at := (consumer{c, id}); t.consumers[at] == nil && len(t.consumers) < maxKeys && len(t.summary.Consumers) < maxKeys {
 			t.consumers[at] = &consumerState{source: source, subscribed: now}
 			t.summary.Consumers[source.Group] = 0
+			t.arrivalsOf(source).joins.add(now, 1)
 		}
 		deletions := t.summary.Deletions
 		if i := slices.IndexFunc(deletions, func(d Deletion) bool { return d.Source == source && d.Recreated.IsZero() }); i >= 0 {
@@ -85,6 +86,9 @@ func (c *Conn) forgetConsumers() {
 		c.tally.mu.Lock()
 		defer c.tally.mu.Unlock()
 		delete(c.tally.kafka.fetchers, c)
+		for _, a := range c.tally.arrivals {
+			delete(a.consumers, c)
+		}
 		maps.DeleteFunc(c.tally.consumers, func(at consumer, _ *consumerState) bool { return at.conn == c })
 	}
 }

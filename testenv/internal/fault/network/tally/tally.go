@@ -168,6 +168,7 @@ type Tally struct {
 	sent      map[string]int64
 	consumers map[consumer]*consumerState
 	modes     map[Source][]Mode
+	arrivals  map[Source]*arrivals
 	watchers  map[Source]Watcher
 	// shorteners has the functions of [Tally.Shorten], by their [Source].
 	shorteners sync.Map
