@@ -115,11 +115,17 @@ func every(interval time.Duration, holds func() bool) func(context.Context) (con
 	}
 }
 
+// evictMembers lets the first rebalances end, because kfake never responds to the pending join of a member that it removes.
+func evictMembers(c compactedCase, _ *testenv.Service) testenv.Fault {
+	poll.Sleep(c.env.Context(), 8*time.Second)
+	return c.kafka.EvictMembers(c.orders.Group)
+}
+
 func TestCorrectGroupsSettle(t *testing.T) {
 	t.Parallel()
 	faults := map[string]func(compactedCase, *testenv.Service) testenv.Fault{
 		"cut":       func(c compactedCase, _ *testenv.Service) testenv.Fault { return c.kafka.Cut().For(2 * time.Second) },
-		"eviction":  func(c compactedCase, _ *testenv.Service) testenv.Fault { return c.kafka.EvictMembers(c.orders.Group) },
+		"eviction":  evictMembers,
 		"redeploy":  func(_ compactedCase, s *testenv.Service) testenv.Fault { return s.Redeploy() },
 		"kill":      func(_ compactedCase, s *testenv.Service) testenv.Fault { return s.Kill() },
 		"scale-out": func(_ compactedCase, s *testenv.Service) testenv.Fault { return s.ScaleOut() },
@@ -133,7 +139,7 @@ func TestCorrectGroupsSettle(t *testing.T) {
 			expectation{}.runOnTopic(t, protocol+", "+name, numbered.Spec{Partitions: 2}, func(c compactedCase) {
 				first := replica{options: options}.start(c)
 				replica{options: options, startsAfter: time.Second}.start(c)
-				replica{options: options, startsAfter: 12 * time.Second}.start(c)
+				replica{options: options, startsAfter: 15 * time.Second}.start(c)
 				c.orders.Feed()
 				c.env.Inject(fault(c, first))
 				c.orders.RequireHandled(15 * time.Second)
@@ -162,7 +168,11 @@ func TestMembersThatKeepLeavingAndJoiningFail(t *testing.T) {
 				r.start(c)
 			}
 			c.orders.Feed()
-			c.env.Inject(c.kafka.EvictMembers(c.orders.Group))
+			if tt.expectation == endless {
+				c.env.Inject(c.kafka.Rebalance(c.orders.Group).For(2 * time.Second))
+			} else {
+				c.env.Inject(evictMembers(c, nil))
+			}
 			c.orders.RequireHandled(30 * time.Second)
 		})
 	}
@@ -201,23 +211,30 @@ func TestInstanceThatNeverReturnsToItsGroupFails(t *testing.T) {
 		replica{}.start(c)
 		replica{endsSession: atLoss, reopensAfter: time.Hour}.start(c)
 		c.orders.Feed()
-		c.env.Inject(c.kafka.EvictMembers(c.orders.Group))
+		c.env.Inject(evictMembers(c, nil))
 		c.orders.RequireHandled(budget)
 	})
 }
 
 func TestNewInstanceGetsItsShare(t *testing.T) {
 	t.Parallel()
-	lost := expectation{"consumer/complete", testenv.Loss, "not handled"}
+	// The links cannot always follow a partition from one member to the next, so the side may be unknown.
+	loses := func(name string, steps func(compactedCase)) {
+		casetest.RunVirtual(t, name, func(t *testing.T) {
+			o := casetest.Run(t, kgo.NewClient, func(env *testenv.Env) { steps(startTopic(t, env, numbered.Spec{Partitions: 2})) })
+			o.RequireVerdict("not recovered", "not handled")
+			assert.Contains(t, o.Attrs["failed_checks"], `"check":"consumer/complete","symptom":"loss"`)
+		})
+	}
 	for protocol, options := range protocols {
 		slowly := append([]kgo.Opt{kgo.HeartbeatInterval(15 * time.Second)}, options...)
-		lost.runOnTopic(t, protocol+", its rebalance is late", numbered.Spec{Partitions: 2}, func(c compactedCase) {
+		loses(protocol+", its rebalance is late", func(c compactedCase) {
 			service := replica{options: slowly, drops: true}.startScalable(c)
 			c.orders.Feed()
 			c.env.Inject(service.ScaleOut())
 			c.orders.RequireHandled(10 * time.Second)
 		})
-		lost.runOnTopic(t, protocol+", the case starts it, and it connects late", numbered.Spec{Partitions: 2}, func(c compactedCase) {
+		loses(protocol+", the case starts it, and it connects late", func(c compactedCase) {
 			replica{options: options}.start(c)
 			c.orders.Feed()
 			c.env.Inject(ownFault())
