@@ -6,8 +6,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
 const (
@@ -42,7 +40,7 @@ func (d *deployments) Prime(ctx context.Context, everywhere bool) error {
 		return nil
 	}
 	b.next = history.ID(t.history.Len() + 1)
-	err := t.supply(ctx, 1, 1, everywhere)
+	err := t.supply.appendBurst(ctx, 1, 1, everywhere)
 	b.last = history.ID(t.history.Len())
 	b.before = b.last
 	return err
@@ -61,25 +59,9 @@ func (d *deployments) Burst(ctx context.Context, everywhere bool) error {
 	speed, _ := t.pace.load()
 	each := min(max(minBurst, speed/t.backend.partitions), maxBurst)
 	b.before = history.ID(t.history.Len())
-	err := t.supply(ctx, each, speed/each, everywhere)
+	err := t.supply.appendBurst(ctx, each, speed/each, everywhere)
 	b.last = history.ID(t.history.Len())
 	return err
-}
-
-// supply appends n messages to each of the first partitions, or to all.
-func (t *Topic) supply(ctx context.Context, n, partitions int, everywhere bool) error {
-	partitions = min(max(1, partitions), t.backend.partitions)
-	if everywhere {
-		partitions = t.backend.partitions
-	}
-	where := "each partition"
-	if partitions < t.backend.partitions {
-		where = "each of " + evidence.Plural(partitions, "partition")
-	}
-	t.owners.Record.Timeline().Add("note", "the reference client appends %s to %s of %q", evidence.Plural(n, "message"), where, t.Name)
-	return store.EachPartition(partitions, func(p int) error {
-		return t.messages.AppendTo(ctx, p, t.messages.Issue(history.Reference, n))
-	})
 }
 
 // Progress implements [service.Topic].
@@ -95,7 +77,7 @@ func (d *deployments) Progress(ctx context.Context) (service.Progress, error) {
 		for b.next <= b.last && !isWaiting(s, b.next) {
 			b.next++
 		}
-		p := service.Progress{Handled: t.handlings.Load(), IsInBurst: b.next > b.before, IsDrained: b.next > b.last}
+		p := service.Progress{Handled: t.results.handlings.Load(), IsInBurst: b.next > b.before, IsDrained: b.next > b.last}
 		p.IsCurrent = t.results.isDeclared()
 		for id := b.before + 1; id <= b.last && !p.HasBegunBurst; id++ {
 			p.HasBegunBurst = len(s.Record(id).Deliveries) > 0

@@ -14,7 +14,7 @@ const earlyCommitFix = "commit or mark the offset of a message only after it has
 
 // withEarlyCommit adds the cause to the error of a loss on Kafka, if the client has committed past a message that it
 // had received but not yet handled.
-func (t *Topic) withEarlyCommit(f facts, p overtaking, err error) error {
+func (bl *blame) withEarlyCommit(f facts, p overtaking, err error) error {
 	if f.kind != onKafka || f.hides || !p.isCommitted {
 		return err
 	}

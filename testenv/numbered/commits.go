@@ -28,39 +28,54 @@ type debt struct {
 	err    error
 }
 
+// commits waits for the group's commits, and checks them.
+type commits struct {
+	*base
+	linkView *linkView
+	waiter   *waiter
+	reader   *reader
+	supply   *supply
+	group    *group
+	results  *results
+	blame    *blame
+
+	// handledAtStop has the messages that were handled when the latest redeployment began, with [Spec.CommitsAtClose].
+	handledAtStop *check.Topic
+}
+
 // expectFirstCommit gives the consumer time to commit the handled messages of a read, so that a later rewind shows. A consumer
 // without commits has that time to store its position elsewhere. The time begins now, and the returned function waits for
 // the rest of it. That function is nil if there is nothing to wait for, or if a wait would use up a backlog.
-func (t *Topic) expectFirstCommit(topic *check.Topic) (await func()) {
-	t.report.T.Helper()
-	if t.spec.CommitsAtClose || t.spec.Repeats && !t.feeding {
+func (cm *commits) expectFirstCommit(topic *check.Topic) (await func()) {
+	cm.report.T.Helper()
+	if cm.spec.CommitsAtClose || cm.spec.Repeats && !cm.supply.feeding {
 		return nil
 	}
-	commits := !t.spec.OwnOffsets && t.hasJoined()
-	if t.appended && (commits || countStored(topic, isUnhandled) > 0) {
+	commits := !cm.spec.OwnOffsets && cm.group.hasJoined()
+	if cm.supply.appended && (commits || countStored(topic, isUnhandled) > 0) {
 		return nil
 	}
-	t.env.Note("the fault waits for the consumer to commit what it has handled")
-	deadline := poll.In(t.scaled(judge.CommitLimit))
+	cm.env.Note("the fault waits for the consumer to commit what it has handled")
+	deadline := poll.In(cm.scaled(judge.CommitLimit))
 	if commits {
-		handled := t.onlyHandled(topic)
+		handled := cm.onlyHandled(topic)
 		return func() {
-			t.report.T.Helper()
-			t.awaitCommitted(handled, max(deadline.Left(), workload.PollInterval))
+			cm.report.T.Helper()
+			cm.awaitCommitted(handled, max(deadline.Left(), workload.PollInterval))
 		}
 	}
 	floor := handledUpTo(topic)
 	return func() {
-		poll.Sleep(t.env.Context(), deadline.Left())
-		t.awaitResults()
-		t.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
+		poll.Sleep(cm.env.Context(), deadline.Left())
+		cm.results.awaitResults()
+		cm.history.Append(history.Event{Kind: history.Floor, Offsets: floor})
 	}
 }
 
 // onlyHandled returns a read without the messages that are not handled yet.
-func (t *Topic) onlyHandled(topic *check.Topic) *check.Topic {
-	partitions := make([][]history.Stored, t.backend.partitions)
-	return check.Record(t.history, 0, topic.Query(func(v *check.View) [][]history.Stored {
+func (cm *commits) onlyHandled(topic *check.Topic) *check.Topic {
+	partitions := make([][]history.Stored, cm.backend.partitions)
+	return check.Record(cm.history, 0, topic.Query(func(v *check.View) [][]history.Stored {
 		for p := range v.Deliverable() {
 			if len(p.Deliveries) > 0 {
 				partitions[p.Partition] = append(partitions[p.Partition], p.Stored)
@@ -92,14 +107,14 @@ func handledUpTo(topic *check.Topic) []int64 {
 
 // awaitCommitted waits until the handled messages of a read are committed, and returns the latest result. A result without
 // violations is final, because a consumer that is behind soon owes the next message that it handles.
-func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Result {
-	t.report.T.Helper()
+func (cm *commits) awaitCommitted(topic *check.Topic, limit time.Duration) check.Result {
+	cm.report.T.Helper()
 	var paid atomic.Pointer[check.Result]
-	t.await(limit, func() bool {
-		paid.Store(t.findPaid(topic))
+	cm.waiter.await(limit, func() bool {
+		paid.Store(cm.findPaid(topic))
 		return paid.Load() != nil
 	})
-	t.updatePosition()
+	cm.group.updatePosition()
 	if result := paid.Load(); result != nil {
 		return *result
 	}
@@ -107,8 +122,8 @@ func (t *Topic) awaitCommitted(topic *check.Topic, limit time.Duration) check.Re
 }
 
 // findPaid returns the result of the rule of commits if the handled messages of a read are committed, and otherwise nil.
-func (t *Topic) findPaid(topic *check.Topic) *check.Result {
-	t.noteAcknowledgements(topic)
+func (cm *commits) findPaid(topic *check.Topic) *check.Result {
+	cm.group.noteAcknowledgements(topic)
 	if result := topic.Glance(check.ConsumerCommits.Saying(commitsClaim)); len(result.Violations) == 0 {
 		return &result
 	}
@@ -119,81 +134,75 @@ func (t *Topic) findPaid(topic *check.Topic) *check.Result {
 //
 // The topic is quiet at first, because new messages would hide that a consumer stays behind. Afterward it is fed, because
 // a consumer may commit only after a number of messages.
-func (t *Topic) awaitCommits(limit time.Duration) *debt {
-	t.report.T.Helper()
-	if !t.owesCommits() {
+func (cm *commits) awaitCommits(limit time.Duration, ahead *headStart) *debt {
+	cm.report.T.Helper()
+	if !cm.owesCommits() {
 		return nil
 	}
-	if t.spec.CommitsAtClose {
-		return t.debtOf(t.deployments.handledAtStop, "the commits were incomplete when the service had stopped")
+	if cm.spec.CommitsAtClose {
+		return cm.debtOf(cm.handledAtStop, "the commits were incomplete when the service had stopped")
 	}
-	if t.headStart != nil && t.headStart.committed != nil {
-		return &debt{result: *t.headStart.committed}
+	if ahead != nil && ahead.committed != nil {
+		return &debt{result: *ahead.committed}
 	}
-	defer t.owners.Record.Announce(commitsClaim)()
+	defer cm.owners.Record.Announce(commitsClaim)()
 	began := time.Now()
-	shortest := t.scaled(judge.CommitLimit)
-	quiet := max(shortest, min(limit/2, t.scaled(maxQuiet)))
-	resume := t.pauseFeed()
+	shortest := cm.scaled(judge.CommitLimit)
+	quiet := max(shortest, min(limit/2, cm.scaled(maxQuiet)))
+	resume := cm.supply.pauseFeed()
 	defer resume()
-	topic := t.readNow()
+	topic := cm.reader.readNow()
 	if topic == nil {
 		return nil
 	}
-	result := t.awaitCommitted(topic, quiet)
+	result := cm.awaitCommitted(topic, quiet)
 	if len(result.Violations) > 0 {
-		switch behind, n := t.confirmBehind(topic, max(limit, quiet)); {
+		switch behind, n := cm.confirmBehind(topic, max(limit, quiet)); {
 		case n == 1:
-			return t.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
+			return cm.debtOf(behind, "each commit stays one message behind, as if it named the last offset in place of the next one")
 		case n > 1:
-			return t.debtOf(behind, fmt.Sprintf("each commit stays %d messages behind", n))
+			return cm.debtOf(behind, fmt.Sprintf("each commit stays %d messages behind", n))
 		}
 		resume()
-		t.noteWrite("feeds %q until the group has committed")
-		defer t.startFeed()()
-		result = t.awaitCommitted(topic, max(shortest, limit-quiet))
+		cm.noteWrite("feeds %q until the group has committed")
+		defer cm.supply.startFeed()()
+		result = cm.awaitCommitted(topic, max(shortest, limit-quiet))
 	}
 	if len(result.Violations) == 0 {
 		return &debt{result: result}
 	}
-	return t.debtOf(topic, fmt.Sprintf("the commits are incomplete after %v", poll.Since(began).Round(time.Second)))
+	return cm.debtOf(topic, fmt.Sprintf("the commits are incomplete after %v", poll.Since(began).Round(time.Second)))
 }
 
 // owesCommits reports whether the consumer has to commit, and whether the run can show that.
-func (t *Topic) owesCommits() bool {
-	t.report.T.Helper()
-	requests := t.owners.Leases.Tally().Read()
-	isTool := !t.owners.Judge.JudgesClient() && requests.Of(tally.Acknowledge).Asked.IsZero()
-	if isTool || t.spec.OwnOffsets { // A client that is not under test need not commit at all.
+func (cm *commits) owesCommits() bool {
+	cm.report.T.Helper()
+	requests := cm.owners.Leases.Tally().Read()
+	isTool := !cm.owners.Judge.JudgesClient() && requests.Of(tally.Acknowledge).Asked.IsZero()
+	if isTool || cm.spec.OwnOffsets { // A client that is not under test need not commit at all.
 		return false
 	}
-	isJoined := t.hasJoined()
-	others := seq.Filter(t.owners.Leases.Tally().GroupsOf(t.topicOnTheWire()), func(name string) bool { return name != t.Group })
-	switch err := t.group.err.Load(); {
-	case t.hidesAcknowledgements() && (requests.Unreadable || requests.Forgets):
-		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, unfollowed)
-	case t.position() == nil && err != nil && *err != nil:
-		t.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error()+"; keep the group's position readable, or set OwnOffsets")
+	isJoined := cm.group.hasJoined()
+	groups := cm.owners.Leases.Tally().GroupsOf(cm.linkView.topicOnTheWire())
+	others := seq.Filter(groups, func(name string) bool { return name != cm.groupName })
+	switch err := cm.group.err.Load(); {
+	case cm.hidesAcknowledgements() && (requests.Unreadable || requests.Forgets):
+		cm.owners.Judge.NotChecked(check.ConsumerCommits.ID, unfollowed)
+	case cm.position() == nil && err != nil && *err != nil:
+		cm.owners.Judge.NotChecked(check.ConsumerCommits.ID, (*err).Error()+"; keep the group's position readable, or set OwnOffsets")
 	case !isJoined && len(others) > 0:
-		t.owners.Reject("the consumer of %q uses the group %q, and not %q, so its commits cannot be checked: "+
-			"set Group in the topic's Spec, or OwnOffsets if it keeps no position in a group", t.Name, others[0], t.Group)
+		cm.owners.Reject("the consumer of %q uses the group %q, and not %q, so its commits cannot be checked: "+
+			"set Group in the topic's Spec, or OwnOffsets if it keeps no position in a group", cm.name, others[0], cm.groupName)
 	default:
-		return isJoined && (!t.spec.CommitsAtClose || t.deployments.handledAtStop != nil)
+		return isJoined && (!cm.spec.CommitsAtClose || cm.handledAtStop != nil)
 	}
 	return false
 }
 
-func (t *Topic) topicOnTheWire() string {
-	if t.backend.kind == onPulsar {
-		return t.backend.pulsar.Partition(0)
-	}
-	return t.Name
-}
-
 // confirmBehind tests a group that owes the last messages of a partition. If it commits the first of them once it has a further
 // one, and then owes as many as before for the whole limit, confirmBehind returns the read that shows this, and their number.
-func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.Topic, int) {
-	t.report.T.Helper()
+func (cm *commits) confirmBehind(topic *check.Topic, limit time.Duration) (*check.Topic, int) {
+	cm.report.T.Helper()
 	partitions := seq.Group(placedWhere(topic, (*check.View).IsOwed), partitionOf)
 	tail := seq.Find(partitions, func(owed []check.Placed) bool {
 		records := topic.Read.Partitions[owed[0].Partition]
@@ -203,11 +212,11 @@ func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.T
 		return nil, 0
 	}
 	partition := tail[0].Partition
-	t.noteWrite("appends a message to %q, to see whether the group stays behind")
-	t.withReference(func(ctx context.Context) error {
-		return t.messages.AppendTo(ctx, partition, t.messages.Issue(history.Reference, 1))
+	cm.noteWrite("appends a message to %q, to see whether the group stays behind")
+	cm.reader.withReference(func(ctx context.Context) error {
+		return cm.reader.messages.AppendTo(ctx, partition, cm.reader.messages.Issue(history.Reference, 1))
 	})
-	later := t.readNow()
+	later := cm.reader.readNow()
 	if later == nil {
 		return nil, 0
 	}
@@ -215,15 +224,15 @@ func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.T
 		owed := placedWhere(later, func(v *check.View, p check.Placed) bool { return p.Partition == partition && v.IsOwed(p) })
 		return len(owed) == len(tail) && owed[0].ID != tail[0].ID
 	}
-	first := t.scaled(judge.CommitLimit) // A longer tail is mostly an incomplete batch, which one message does not complete.
+	first := cm.scaled(judge.CommitLimit) // A longer tail is mostly an incomplete batch, which one message does not complete.
 	if len(tail) == 1 {
 		first = limit
 	}
-	t.await(first, func() bool {
-		t.noteAcknowledgements(later)
+	cm.waiter.await(first, func() bool {
+		cm.group.noteAcknowledgements(later)
 		return keepsDistance() || len(later.Glance(check.ConsumerCommits).Violations) == 0 && countStored(later, isUnhandled) == 0
 	})
-	if keepsDistance() && len(t.awaitCommitted(later, limit).Violations) > 0 && keepsDistance() {
+	if keepsDistance() && len(cm.awaitCommitted(later, limit).Violations) > 0 && keepsDistance() {
 		return later, len(tail)
 	}
 	return nil, 0
@@ -232,25 +241,60 @@ func (t *Topic) confirmBehind(topic *check.Topic, limit time.Duration) (*check.T
 const commitsClaim = "the group commits what it has handled"
 
 // debtOf applies the rules of commits to a read. when begins the description of a failure.
-func (t *Topic) debtOf(topic *check.Topic, when string) *debt {
-	t.noteAcknowledgements(topic)
+func (cm *commits) debtOf(topic *check.Topic, when string) *debt {
+	cm.group.noteAcknowledgements(topic)
 	result := topic.Evaluate(check.ConsumerAcknowledges)
 	if len(result.Violations) == 0 {
 		c := check.ConsumerCommits.Saying(commitsClaim)
 		c.Symptom = evidence.Stall
-		c.Hint = seq.When(!t.spec.CommitsAtClose, commitAdvice)
+		c.Hint = seq.When(!cm.spec.CommitsAtClose, commitAdvice)
 		result = topic.Evaluate(c)
 	}
 	owed := placedWhere(topic, (*check.View).IsOwed)
 	if len(result.Violations) == 0 || len(owed) == 0 {
 		return &debt{result: topic.Evaluate(result.Check)}
 	}
-	err := fmt.Errorf("%s; %w", when, t.report.Describe(result))
+	err := fmt.Errorf("%s; %w", when, cm.report.Describe(result))
 	inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset })
-	if inBatch > 1 && t.backend.kind == onPulsar {
+	if inBatch > 1 && cm.backend.kind == onPulsar {
 		err = fmt.Errorf("%w; the first %d are one batch, which a client may acknowledge only as a whole", err, inBatch)
 	}
-	signs := t.aboutMessage(t.facts(topic).ofDebt(owed), topic, owed[0].ID)
+	signs := cm.blame.aboutMessage(cm.blame.facts(topic).ofDebt(owed), topic, owed[0].ID)
 	signs.CaseOmission = signs.Omission
-	return &debt{result, judge.WithSigns(t.withHandled(signs), err)}
+	return &debt{result, judge.WithSigns(cm.blame.withHandled(signs), err)}
+}
+
+// noteFloor records that the messages which are committed by now must not come again.
+func (cm *commits) noteFloor() {
+	cm.group.updatePosition()
+	position := cm.position()
+	if cm.hidesAcknowledgements() {
+		for id, m := range cm.linkView.dispatched() {
+			// A late acknowledgement may succeed although the broker is about to deliver the message again.
+			if id > 0 && !m.Acknowledged.IsZero() && m.Due.Sub(m.Acknowledged) > settleFor {
+				cm.noteOnce(history.AckConfirmed, history.ID(id), func(r *history.Record) bool { return r.AckConfirmed > 0 })
+			}
+		}
+	}
+	cm.results.awaitResults()
+	cm.history.Append(history.Event{Kind: history.Floor, Offsets: position})
+}
+
+// commitsWhileQuiet pauses the feed, and returns the result of the group's commits. It is nil if ctx ends before they are complete.
+func (cm *commits) commitsWhileQuiet(ctx context.Context) (paid *check.Result) {
+	cm.supply.isFeedPaused.Store(true)
+	defer cm.supply.isFeedPaused.Store(false)
+	if !cm.holdsBefore(ctx, func() bool { return cm.supply.feeders.Load() == 0 }) {
+		return nil
+	}
+	read, err := cm.reader.readWithoutAppending(bestEffortLimit)
+	if err != nil {
+		return nil
+	}
+	topic := check.Record(cm.history, 0, read.Read.Partitions)
+	cm.holdsBefore(ctx, func() bool {
+		paid = cm.findPaid(topic)
+		return paid != nil
+	})
+	return paid
 }

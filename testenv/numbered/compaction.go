@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
@@ -81,44 +80,38 @@ func superseded(unhandled []keyed, handled iter.Seq[keyed]) []keyed {
 	return slices.DeleteFunc(slices.Clone(unhandled), func(m keyed) bool { return latest[m.key] <= m.sent })
 }
 
-// isCompactable reports whether the topic can be a compacted Kafka topic, which rejects messages without keys.
-func (t *Topic) isCompactable() bool { return t.backend.kind == onKafka && t.spec.Keys > 0 }
-
-// readPolicy asks the broker how it removes messages. An old or an attached broker may not report its policy. Both
-// results are then true, and the missing offsets are the only evidence of a compaction.
-func (t *Topic) readPolicy() (mayCompact, mayDelete bool) {
-	if !t.isCompactable() {
-		return false, true
-	}
-	policy, isKnown := t.retention()["cleanup.policy"]
-	return strings.Contains(policy, "compact") || !isKnown, strings.Contains(policy, "delete") || !isKnown
+// compaction finds the messages that a compaction explains.
+type compaction struct {
+	*base
+	pace       *pace
+	values     *values
+	brokerView *brokerView
+	linkView   *linkView
+	reader     *reader
+	excuses    *excuses
+	removals   *removals
 }
 
-func (t *Topic) mayCompact() bool {
-	may, _ := t.readPolicy()
-	return may
-}
-
-func (t *Topic) keyed(s *history.State, id history.ID) keyed {
+func (c *compaction) keyed(s *history.State, id history.ID) keyed {
 	r := s.Record(id)
 	_, acknowledged := s.Outcome(id)
-	isQueued := r.Caller == check.Queuing && !t.spec.AnyOrder
-	return keyed{id: id, key: t.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: isQueued}
+	isQueued := r.Caller == check.Queuing && !c.spec.AnyOrder
+	return keyed{id: id, key: c.values.keyOfID(id), sent: r.Call, acknowledged: acknowledged, isQueued: isQueued}
 }
 
-func (t *Topic) allKeyed(s *history.State, messages []history.ID) []keyed {
-	return seq.Map(messages, func(id history.ID) keyed { return t.keyed(s, id) })
+func (c *compaction) allKeyed(s *history.State, messages []history.ID) []keyed {
+	return seq.Map(messages, func(id history.ID) keyed { return c.keyed(s, id) })
 }
 
 // remaining yields the records of a read. It includes those that are not numbered messages, such as tombstones, because
 // they replace messages too.
-func (t *Topic) remaining(v *check.View) iter.Seq[keyed] {
+func (c *compaction) remaining(v *check.View) iter.Seq[keyed] {
 	return func(yield func(keyed) bool) {
 		for partition, records := range v.Read.Partitions {
 			for _, r := range records {
 				m := keyed{key: r.Texts().Key}
 				if r.ID != 0 {
-					m = t.keyed(v.State, r.ID)
+					m = c.keyed(v.State, r.ID)
 				}
 				m.partition = partition
 				if !yield(m) {
@@ -131,10 +124,10 @@ func (t *Topic) remaining(v *check.View) iter.Seq[keyed] {
 
 // reached yields the messages that the consumer is done with. Handled reports neither a tombstone nor a poison
 // message, so such a record counts once the consumer has handled a later message of its partition.
-func (t *Topic) reached(v *check.View) iter.Seq[keyed] {
+func (c *compaction) reached(v *check.View) iter.Seq[keyed] {
 	return func(yield func(keyed) bool) {
 		for id := range v.All().IDs() {
-			if v.Record(id).Handled > 0 && !yield(t.keyed(v.State, id)) {
+			if v.Record(id).Handled > 0 && !yield(c.keyed(v.State, id)) {
 				return
 			}
 		}
@@ -146,7 +139,7 @@ func (t *Topic) reached(v *check.View) iter.Seq[keyed] {
 					isPassed = isPassed || v.Record(r.ID).Handled > 0
 					continue
 				} else if r.ID != 0 {
-					m = t.keyed(v.State, r.ID)
+					m = c.keyed(v.State, r.ID)
 				}
 				if isPassed && !yield(m) {
 					return
@@ -157,27 +150,18 @@ func (t *Topic) reached(v *check.View) iter.Seq[keyed] {
 }
 
 // findReplaced returns those of the messages that a read lacks, and whose keys fit a compaction.
-func (t *Topic) findReplaced(v *check.View, messages []history.ID) []history.ID {
+func (c *compaction) findReplaced(v *check.View, messages []history.ID) []history.ID {
 	missing := seq.Filter(messages, func(id history.ID) bool { return v.Copies(id) == 0 })
-	if len(missing) == 0 || !t.isCompactable() {
+	if len(missing) == 0 || !c.brokerView.isCompactable() {
 		return nil
 	}
-	return compacted(t.allKeyed(v.State, missing), t.remaining(v))
+	return compacted(c.allKeyed(v.State, missing), c.remaining(v))
 }
 
 // findSuperseded returns those of the messages for whose key the consumer has handled a message that may be later.
-func (t *Topic) findSuperseded(v *check.View, messages []history.ID) []history.ID {
-	found := superseded(t.allKeyed(v.State, messages), t.reached(v))
+func (c *compaction) findSuperseded(v *check.View, messages []history.ID) []history.ID {
+	found := superseded(c.allKeyed(v.State, messages), c.reached(v))
 	return seq.Map(found, func(m keyed) history.ID { return m.id })
-}
-
-// demands returns what the links have seen of the group's fetches in each partition of a Kafka topic.
-func (t *Topic) demands() []tally.Demand {
-	all := make([]tally.Demand, t.backend.partitions)
-	for p := range all {
-		all[p] = t.owners.Leases.Tally().Demand(t.Group, tally.Partition{Topic: t.Name, Number: int64(p)})
-	}
-	return all
 }
 
 // survey is a read of a Kafka topic that may be compacted.
@@ -191,18 +175,18 @@ type survey struct {
 }
 
 // survey reads a topic that may be compacted. It returns nil for any other topic, and if the read fails.
-func (t *Topic) survey() *survey {
-	mayCompact, mayDelete := t.readPolicy()
+func (c *compaction) survey() *survey {
+	mayCompact, mayDelete := c.brokerView.readPolicy()
 	if !mayCompact {
 		return nil
 	}
-	ctx, cancel := t.limited(check.UsualLimit + t.messages.timeToRead())
+	ctx, cancel := c.limited(check.UsualLimit + c.reader.messages.timeToRead())
 	defer cancel()
-	asOf := t.history.Now()
-	partitions := make([][]history.Stored, t.backend.partitions)
+	asOf := c.history.Now()
+	partitions := make([][]history.Stored, c.backend.partitions)
 	layouts, err := store.ReadEach(ctx, len(partitions), func(ctx context.Context, p int) (reference.Layout, error) {
-		return t.backend.kafka.Survey(ctx, p, func(r store.Record) {
-			record := t.history.Stored(r.Offset, r.Value)
+		return c.backend.kafka.Survey(ctx, p, func(r store.Record) {
+			record := c.history.Stored(r.Offset, r.Value)
 			if record.ID == 0 {
 				record = record.With(history.Texts{Key: r.Key})
 			}
@@ -210,12 +194,12 @@ func (t *Topic) survey() *survey {
 		})
 	})
 	if err != nil {
-		t.env.Note("the reference client could not read the offsets of %q: %v", t.Name, err)
+		c.env.Note("the reference client could not read the offsets of %q: %v", c.name, err)
 		return nil
 	}
 	s := &survey{gaps: map[location]bool{}}
 	for p, layout := range layouts {
-		t.history.Promises().Sort(partitions[p])
+		c.history.Promises().Sort(partitions[p])
 		if !mayDelete && layout.Start > 0 { // Some implementations move the start when they compact.
 			layout.Gaps = append(layout.Gaps, reference.Gap{To: layout.Start})
 		}
@@ -225,100 +209,100 @@ func (t *Topic) survey() *survey {
 			}
 		}
 	}
-	s.Topic = check.Peek(t.history, asOf, partitions)
+	s.Topic = check.Peek(c.history, asOf, partitions)
 	s.absent = idsOf(s.Query(func(v *check.View) []check.Violation {
-		return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !t.removals.isDiscarded(id) })
+		return v.WhereSent(func(id history.ID) bool { return v.IsDue(id) && v.Copies(id) == 0 && !c.removals.isDiscarded(id) })
 	}))
 	return s
 }
 
 // markCompacted records the missing messages that were stored, and that compaction has removed since. If too few offsets
 // are missing, nothing shows which of them those are, so it records none.
-func (t *Topic) markCompacted() {
-	s := t.survey()
+func (c *compaction) markCompacted() {
+	s := c.survey()
 	if s == nil {
 		return
 	}
-	replaced := s.Query(func(v *check.View) []history.ID { return t.findReplaced(v, s.absent) })
+	replaced := s.Query(func(v *check.View) []history.ID { return c.findReplaced(v, s.absent) })
 	if len(replaced) > len(s.gaps) {
 		return
 	}
 	for _, id := range replaced {
-		t.noteOnce(history.Compacted, id, func(r *history.Record) bool { return r.Compacted })
+		c.noteOnce(history.Compacted, id, func(r *history.Record) bool { return r.Compacted })
 	}
 }
 
 // releaseCompacted excuses the consumer from the messages that compaction removed before it fetched them. It does so
 // only once the consumer has handled a later message with the key. It rereads the topic, because the cleaner keeps working.
-func (t *Topic) releaseCompacted(topic *check.Topic) {
-	t.report.T.Helper()
-	if t.readsCompacted() {
-		t.release(check.ConsumerComplete, byView, t.findLeftOut(topic))
+func (c *compaction) releaseCompacted(topic *check.Topic) {
+	c.report.T.Helper()
+	if c.linkView.readsCompacted() {
+		c.excuses.release(check.ConsumerComplete, byView, c.findLeftOut(topic))
 	}
-	if !t.isCompactable() || len(topic.Glance(check.ConsumerComplete).Violations) == 0 {
+	if !c.brokerView.isCompactable() || len(topic.Glance(check.ConsumerComplete).Violations) == 0 {
 		return
 	}
-	s := t.survey()
+	s := c.survey()
 	if s == nil {
 		return
 	}
-	demands := t.demands()
+	demands := c.linkView.demands()
 	isUnreceived := func(at location) bool {
 		return demands[at.partition].Omits(at.offset) || at.offset < demands[at.partition].Start()
 	}
 	var omitted, passed []history.ID
 	hasUnhandled := s.Query(func(v *check.View) bool {
 		undelivered := seq.Filter(s.absent, func(id history.ID) bool { return len(v.Record(id).Deliveries) == 0 })
-		passed = t.findSuperseded(v, t.findReplaced(v, undelivered))
+		passed = c.findSuperseded(v, c.findReplaced(v, undelivered))
 		// Each replica has its own cleaner, so the consumer may have read one that was further ahead.
-		omitted = t.findSuperseded(v, idsOf(v.Where(func(p check.Placed) bool {
-			return t.backend.hasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
+		omitted = c.findSuperseded(v, idsOf(v.Where(func(p check.Placed) bool {
+			return c.backend.hasReplicas && isUnhandled(p) && demands[p.Partition].Omits(p.Offset)
 		})))
 		return slices.ContainsFunc(passed, func(id history.ID) bool { return v.Record(id).Handled == 0 })
 	})
 	if hasUnhandled && slices.ContainsFunc(demands, func(d tally.Demand) bool { return len(d.Runs) == 0 }) {
-		t.owners.Reject("compaction has removed unhandled messages of %q, and the links cannot tell whether the consumer had "+
-			"received them: set Keys in the topic's Spec so high that no key repeats", t.Name)
+		c.owners.Reject("compaction has removed unhandled messages of %q, and the links cannot tell whether the consumer had "+
+			"received them: set Keys in the topic's Spec so high that no key repeats", c.name)
 	}
 	// A message of the reference client needs its own offset. The others share the offsets that the consumer has not received.
 	passed = seq.Filter(passed, func(id history.ID) bool {
-		at := t.pace.locationOf(id)
+		at := c.pace.locationOf(id)
 		return at == nil || s.gaps[*at] && isUnreceived(*at)
 	})
 	if len(passed) > seq.Count(slices.Collect(maps.Keys(s.gaps)), isUnreceived) {
 		passed = nil
 	}
-	t.release(check.ConsumerComplete, byCompaction, append(passed, omitted...))
+	c.excuses.release(check.ConsumerComplete, byCompaction, append(passed, omitted...))
 }
 
 // awaitsReplacement reports whether compaction has removed one of the messages for a later one that is unhandled too.
-func (t *Topic) awaitsReplacement(topic *check.Topic, gone []check.Violation) bool {
+func (c *compaction) awaitsReplacement(topic *check.Topic, gone []check.Violation) bool {
 	return topic.Query(func(v *check.View) bool {
-		replaced := t.findReplaced(v, idsOf(gone))
-		return len(t.findSuperseded(v, replaced)) < len(replaced)
+		replaced := c.findReplaced(v, idsOf(gone))
+		return len(c.findSuperseded(v, replaced)) < len(replaced)
 	})
 }
 
 // considerCompaction adds to the error about missing messages why compaction does not explain them. It ends the case without
 // a verdict if tombstones would. The cleaner also removes a tombstone after delete.retention.ms, so its only trace is one more
 // missing offset.
-func (t *Topic) considerCompaction(missing []check.Violation, err error) error {
-	t.report.T.Helper()
-	s := t.survey()
+func (c *compaction) considerCompaction(missing []check.Violation, err error) error {
+	c.report.T.Helper()
+	s := c.survey()
 	if s == nil {
 		return err
 	}
 	remains := map[string]bool{}
 	replaced := s.Query(func(v *check.View) []history.ID {
-		for m := range t.remaining(v) {
+		for m := range c.remaining(v) {
 			remains[m.key] = true
 		}
-		return t.findReplaced(v, s.absent)
+		return c.findReplaced(v, s.absent)
 	})
-	hasNoKey := func(m check.Violation) bool { return !remains[t.keyOfID(m.ID)] }
+	hasNoKey := func(m check.Violation) bool { return !remains[c.values.keyOfID(m.ID)] }
 	if seq.All(missing, hasNoKey) && len(s.gaps) > len(s.absent) {
-		t.owners.Reject("%q no longer has the key %q, and a tombstone that compaction has removed too would explain that: "+
-			"raise the topic's delete.retention.ms, so that the checks can see tombstones", t.Name, t.keyOfID(missing[0].ID))
+		c.owners.Reject("%q no longer has the key %q, and a tombstone that compaction has removed too would explain that: "+
+			"raise the topic's delete.retention.ms, so that the checks can see tombstones", c.name, c.values.keyOfID(missing[0].ID))
 	}
 	if excess := len(replaced) - len(s.gaps); excess > 0 {
 		return fmt.Errorf("%w; compaction has not removed at least %d of them, because too few offsets are missing", err, excess)

@@ -40,140 +40,140 @@ type deadLetters struct {
 }
 
 // createDeadLetters creates the dead-letter topic, so that it keeps its messages and can be read before its first one.
-func (t *Topic) createDeadLetters(broker any) (err error) {
-	d := &t.poison.deadLetters
-	t.DeadLetters = cmp.Or(t.spec.DeadLetters, t.Name+"-"+t.Group+"-DLQ")
-	if t.backend.kind == onRocketMQ {
-		t.DeadLetters = cmp.Or(t.spec.DeadLetters, "%DLQ%"+t.Group)
+func (ps *poison) createDeadLetters(broker any) (err error) {
+	d := &ps.deadLetters
+	ps.deadLetterTopic = cmp.Or(ps.spec.DeadLetters, ps.name+"-"+ps.groupName+"-DLQ")
+	if ps.backend.kind == onRocketMQ {
+		ps.deadLetterTopic = cmp.Or(ps.spec.DeadLetters, "%DLQ%"+ps.groupName)
 	}
-	if t.DeadLetters != "%DLQ%"+t.Group { // Only RocketMQ's brokers note the topic in a dead letter.
-		t.rejectSharedDeadLetters()
+	if ps.deadLetterTopic != "%DLQ%"+ps.groupName { // Only RocketMQ's brokers note the topic in a dead letter.
+		ps.rejectSharedDeadLetters()
 	}
-	d.partitions = t.backend.partitions // A service may write a dead letter to the partition of its message.
+	d.partitions = ps.backend.partitions // A service may write a dead letter to the partition of its message.
 	switch broker := broker.(type) {
 	case *testenv.Kafka:
-		s := t.backend.kafka
-		s.Topic = t.DeadLetters
-		s.Encoding = t.keepingUnknown(s.Encoding)
+		s := ps.backend.kafka
+		s.Topic = ps.deadLetterTopic
+		s.Encoding = ps.keepingUnknown(s.Encoding)
 		d.store = s
-		err = broker.CreateTopic(t.env.Context(), t.DeadLetters, d.partitions)
+		err = broker.CreateTopic(ps.env.Context(), ps.deadLetterTopic, d.partitions)
 	case *testenv.Pulsar:
 		d.partitions = 1
-		spec := store.Spec{Name: t.DeadLetters, Encoding: t.keepingUnknown(t.backend.pulsar.Encoding)}
-		d.store, err = store.CreatePulsar(t.env, broker, spec)
+		spec := store.Spec{Name: ps.deadLetterTopic, Encoding: ps.keepingUnknown(ps.backend.pulsar.Encoding)}
+		d.store, err = store.CreatePulsar(ps.env, broker, spec)
 	case *testenv.RocketMQ:
-		s, _ := t.backend.store.(store.RocketMQ)
-		s.Topic = t.DeadLetters
-		s.Encoding = t.keepingUnknown(s.Encoding)
-		s.Skips = t.isOfOtherTopic
+		s, _ := ps.backend.store.(store.RocketMQ)
+		s.Topic = ps.deadLetterTopic
+		s.Encoding = ps.keepingUnknown(s.Encoding)
+		s.Skips = ps.isOfOtherTopic
 		d.store = s
-		t.env.Note("the harness limits the group %q to %d retries of a message", t.Group, maxRetries)
-		group := testenv.RocketMQGroup{Name: t.Group, Orderly: t.spec.FIFO, MaxRetries: maxRetries, Backoff: time.Second}
-		err = errors.Join(broker.CreateGroup(t.env.Context(), group),
-			broker.CreateTopic(t.env.Context(), testenv.RocketMQTopic{Name: t.DeadLetters, Queues: s.Queues}))
+		ps.env.Note("the harness limits the group %q to %d retries of a message", ps.groupName, maxRetries)
+		group := testenv.RocketMQGroup{Name: ps.groupName, Orderly: ps.spec.FIFO, MaxRetries: maxRetries, Backoff: time.Second}
+		err = errors.Join(broker.CreateGroup(ps.env.Context(), group),
+			broker.CreateTopic(ps.env.Context(), testenv.RocketMQTopic{Name: ps.deadLetterTopic, Queues: s.Queues}))
 	}
-	t.env.Note("the poison messages of %q belong in %q", t.Name, t.DeadLetters)
-	t.env.CloseAtEnd("the reader of the dead letters", d.tail.Close)
+	ps.env.Note("the poison messages of %q belong in %q", ps.name, ps.deadLetterTopic)
+	ps.env.CloseAtEnd("the reader of the dead letters", d.tail.Close)
 	return err
 }
 
 // isOfOtherTopic reports whether a dead letter on RocketMQ, where a group has one queue for all of its topics, is another topic's.
-func (t *Topic) isOfOtherTopic(m rocketmq.Message) bool {
-	origin := m.Origin(t.Group)
+func (ps *poison) isOfOtherTopic(m rocketmq.Message) bool {
+	origin := m.Origin(ps.groupName)
 	if origin == "" {
-		t.poison.deadLetters.lacksOrigin.Store(true)
+		ps.deadLetters.lacksOrigin.Store(true)
 	}
-	return origin != "" && origin != t.Name
+	return origin != "" && origin != ps.name
 }
 
 // rejectSharedDeadLetters ends the case if another topic has the same dead-letter topic. Each topic counts its messages from
 // one, so a dead letter that does not name its topic could be either's.
-func (t *Topic) rejectSharedDeadLetters() {
-	t.report.T.Helper()
-	for _, other := range t.allTopics() {
-		if other != t && other.DeadLetters == t.DeadLetters && other.instances.broker == t.instances.broker {
-			t.owners.Reject("the dead letters of %q and %q are both in %q, and do not say which topic they come from: "+
-				"give each topic its own DeadLetters, or set Poison for only one of them", other.Name, t.Name, t.DeadLetters)
+func (ps *poison) rejectSharedDeadLetters() {
+	ps.report.T.Helper()
+	for _, other := range allTopics(ps.owners) {
+		if other.poison != ps && other.poison.deadLetterTopic == ps.deadLetterTopic && other.nodes == ps.nodes {
+			ps.owners.Reject("the dead letters of %q and %q are both in %q, and do not say which topic they come from: "+
+				"give each topic its own DeadLetters, or set Poison for only one of them", other.name, ps.name, ps.deadLetterTopic)
 		}
 	}
 }
 
 // readDeadLetters records the dead letters that no earlier call has read.
-func (t *Topic) readDeadLetters(ctx context.Context) error {
-	d := &t.poison.deadLetters
+func (ps *poison) readDeadLetters(ctx context.Context) error {
+	d := &ps.deadLetters
 	err := d.tail.Read(ctx, d.store, d.partitions, func(_ int, r store.Record) {
 		e := history.Event{Kind: history.DeadLettered, Text: r.Value}
-		if id := t.find(r.Value); id != 0 {
+		if id := ps.find(r.Value); id != 0 {
 			e = history.Event{Kind: history.DeadLettered, Span: history.One(id)}
 		} else if !d.unknown.CompareAndSwap(nil, &r.Value) && *d.unknown.Load() != r.Value {
 			d.unknownVaries.Store(true)
 		}
-		t.history.Append(e)
+		ps.history.Append(e)
 	})
 	if err != nil {
-		return fmt.Errorf("read the dead-letter topic %q: %w", t.DeadLetters, err)
+		return fmt.Errorf("read the dead-letter topic %q: %w", ps.deadLetterTopic, err)
 	}
 	return nil
 }
 
 // requireDeadLetters checks that the poison messages of a read arrive in the dead-letter topic, and that no others do.
-func (t *Topic) requireDeadLetters(topic *check.Topic, limit time.Duration, canWork bool) {
-	t.report.T.Helper()
-	if t.DeadLetters == "" || t.owners.Judge.HasFailures() || !canWork {
+func (ps *poison) requireDeadLetters(topic *check.Topic, limit time.Duration, canWork bool) {
+	ps.report.T.Helper()
+	if ps.deadLetterTopic == "" || ps.owners.Judge.HasFailures() || !canWork {
 		return
 	}
 	c := check.ConsumerDeadLetter.Saying("each poison message arrives in the dead-letter topic")
-	if !t.awaitDeadLetters(topic, c, limit) {
+	if !ps.awaitDeadLetters(topic, c, limit) {
 		return
 	}
-	t.env.RecordCount("dead letters", t.countDeadLetters())
+	ps.env.RecordCount("dead letters", ps.countDeadLetters())
 	result := topic.Evaluate(c)
-	err := t.report.Describe(result)
+	err := ps.report.Describe(result)
 	if err != nil {
-		err = t.considerUnknownDeadLetters(result, fmt.Errorf("after %v, %w", limit, err))
-		c, err = t.explainMissingDeadLetters(c, topic, result, err)
+		err = ps.considerUnknownDeadLetters(result, fmt.Errorf("after %v, %w", limit, err))
+		c, err = ps.explainMissingDeadLetters(c, topic, result, err)
 	}
-	if t.report.ConcludeWithResult(c, &result, err) && t.judgeFalseDeadLetters(topic) && t.spec.ExactlyOnce {
-		t.judgeWith(topic, check.ConsumerDeadLetterOnce, t.signsOfDeadLetter)
+	if ps.report.ConcludeWithResult(c, &result, err) && ps.judgeFalseDeadLetters(topic) && ps.spec.ExactlyOnce {
+		ps.blame.judgeWith(topic, check.ConsumerDeadLetterOnce, ps.signsOfDeadLetter)
 	}
 }
 
 // awaitDeadLetters reads the dead-letter topic until a check holds, cannot hold, or the limit has passed. It reports
 // whether the reference client could read that topic.
-func (t *Topic) awaitDeadLetters(topic *check.Topic, c check.Check, limit time.Duration) bool {
-	t.report.T.Helper()
-	defer t.owners.Record.Announce(c.Text)()
-	t.releaseCompacted(topic)
-	_, err := poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: deadLetterInterval}, func(ctx context.Context) error {
-		if err := t.readDeadLetters(ctx); err != nil {
+func (ps *poison) awaitDeadLetters(topic *check.Topic, c check.Check, limit time.Duration) bool {
+	ps.report.T.Helper()
+	defer ps.owners.Record.Announce(c.Text)()
+	ps.compaction.releaseCompacted(topic)
+	_, err := poll.Until(ps.env.Context(), poll.Options{Budget: limit, Every: deadLetterInterval}, func(ctx context.Context) error {
+		if err := ps.readDeadLetters(ctx); err != nil {
 			return err
 		}
 		result := topic.Glance(c)
-		if t.poison.deadLetters.unknownVaries.Load() && t.countIfAllUnknown() >= len(result.Violations) {
+		if ps.deadLetters.unknownVaries.Load() && ps.countIfAllUnknown() >= len(result.Violations) {
 			return nil // Each poison message may have arrived, in a form that the case cannot read.
 		}
 		return result.Err()
 	})
 	if err != nil { // The limit may have interrupted the last read.
-		t.withReference(t.readDeadLetters)
+		ps.reader.withReference(ps.readDeadLetters)
 	}
-	if t.poison.deadLetters.lacksOrigin.Load() {
-		t.rejectSharedDeadLetters()
+	if ps.deadLetters.lacksOrigin.Load() {
+		ps.rejectSharedDeadLetters()
 	}
-	return !t.owners.Judge.HasFailures()
+	return !ps.owners.Judge.HasFailures()
 }
 
 // countDeadLetters returns how many records were read from the dead-letter topic.
-func (t *Topic) countDeadLetters() (n int) {
-	for range t.history.EventsOf(history.DeadLettered) {
+func (ps *poison) countDeadLetters() (n int) {
+	for range ps.history.EventsOf(history.DeadLettered) {
 		n++
 	}
 	return n
 }
 
 // countIfAllUnknown returns the number of dead letters if none of them is a numbered message, and otherwise zero.
-func (t *Topic) countIfAllUnknown() int {
-	all := slices.Collect(t.history.EventsOf(history.DeadLettered))
+func (ps *poison) countIfAllUnknown() int {
+	all := slices.Collect(ps.history.EventsOf(history.DeadLettered))
 	if !seq.All(all, func(e history.Event) bool { return e.N == 0 }) {
 		return 0
 	}
@@ -182,27 +182,27 @@ func (t *Topic) countIfAllUnknown() int {
 
 // considerUnknownDeadLetters ends the case if the dead-letter topic has records, and none of them is a numbered message. If
 // one value stands for several missing messages, no Spec.Decode can help, so it adds that to the error instead.
-func (t *Topic) considerUnknownDeadLetters(result check.Result, err error) error {
-	t.report.T.Helper()
-	n := t.countIfAllUnknown()
+func (ps *poison) considerUnknownDeadLetters(result check.Result, err error) error {
+	ps.report.T.Helper()
+	n := ps.countIfAllUnknown()
 	if n == 0 {
 		return err
 	}
-	d := &t.poison.deadLetters
+	d := &ps.deadLetters
 	value := check.Unknown(*d.unknown.Load())
 	if d.unknownVaries.Load() || min(n, len(result.Violations)) == 1 {
-		t.owners.Reject("the dead-letter topic %q has the value %s, and no message of %q: if such a value contains its message, "+
-			"let Spec.Decode return the number in it too", t.DeadLetters, value, t.Name)
+		ps.owners.Reject("the dead-letter topic %q has the value %s, and no message of %q: if such a value contains its message, "+
+			"let Spec.Decode return the number in it too", ps.deadLetterTopic, value, ps.name)
 	}
 	return fmt.Errorf("%w; all %d dead letters have the same value, %s, in place of their message's", err, n, value)
 }
 
 // keepingUnknown returns an encoding that leaves a value as it is stored, unless it is one of the topic's messages.
 // Spec.Decode may return the same text for different values, as it does for a JSON envelope without the expected field.
-func (t *Topic) keepingUnknown(e store.Encoding) store.Encoding {
+func (ps *poison) keepingUnknown(e store.Encoding) store.Encoding {
 	plain := e.Form
 	e.Form.Decode = func(stored []byte) (string, error) {
-		if number := plain.Value(stored); t.find(number) != 0 {
+		if number := plain.Value(stored); ps.find(number) != 0 {
 			return number, nil
 		}
 		return string(stored), nil
@@ -212,48 +212,48 @@ func (t *Topic) keepingUnknown(e store.Encoding) store.Encoding {
 
 // explainMissingDeadLetters classifies poison messages that have not arrived: as a loss if the consumer has committed or
 // acknowledged one of them, and otherwise as a stall.
-func (t *Topic) explainMissingDeadLetters(c check.Check, topic *check.Topic, result check.Result, err error) (check.Check, error) {
-	t.report.T.Helper()
+func (ps *poison) explainMissingDeadLetters(c check.Check, topic *check.Topic, result check.Result, err error) (check.Check, error) {
+	ps.report.T.Helper()
 	first := result.Violations[0].ID
 	c.Symptom = evidence.Stall
-	lost := t.findLostPoison(topic)
+	lost := ps.findLostPoison(topic)
 	if len(lost) > 0 {
 		first = lost[0].ID
 		c.Symptom = evidence.Loss
 		err = fmt.Errorf("%w; the consumer has committed or acknowledged #%d", err, first)
 	}
 	switch {
-	case t.backend.kind == onRocketMQ && len(lost) == 0:
+	case ps.backend.kind == onRocketMQ && len(lost) == 0:
 		c.Hint = "if the consumer's retries take longer, raise the budget, or limit them: a remoting consumer has a setting of its own"
-	case t.countDeadLetters() == 0:
+	case ps.countDeadLetters() == 0:
 		c.Hint = fmt.Sprintf("%q is empty: if the consumer uses another topic, set DeadLetters in the topic's Spec; "+
-			"if it needs none, set NoDeadLetters", t.DeadLetters)
+			"if it needs none, set NoDeadLetters", ps.deadLetterTopic)
 	case len(lost) == 0:
 		c.Hint = "if the consumer's retries take longer, raise the budget"
 	}
-	return c, judge.WithSigns(t.signsOfDeadLetter(topic, first), err)
+	return c, judge.WithSigns(ps.signsOfDeadLetter(topic, first), err)
 }
 
 // findLostPoison returns the poison messages without a dead letter that the broker will not deliver again.
-func (t *Topic) findLostPoison(topic *check.Topic) []check.Placed {
+func (ps *poison) findLostPoison(topic *check.Topic) []check.Placed {
 	// A consumer also commits a message that waits in a retry topic, as all of RocketMQ's remoting protocol do.
-	if f := t.facts(topic); f.usesRetries || f.kind == onRocketMQ && !f.hides {
+	if f := ps.blame.facts(topic); f.usesRetries || f.kind == onRocketMQ && !f.hides {
 		return nil
 	}
 	var position []int64
-	if !t.hidesAcknowledgements() {
-		t.updatePosition()
-		position = t.position()
+	if !ps.hidesAcknowledgements() {
+		ps.group.updatePosition()
+		position = ps.position()
 	}
-	isAcknowledged := setOf(t.readDeliveries().acknowledged(topic, position))
+	isAcknowledged := setOf(ps.linkView.readDeliveries().acknowledged(topic, position))
 	return placedWhere(topic, func(_ *check.View, p check.Placed) bool {
 		return p.LacksDeadLetter() && (isAcknowledged[p.ID] || p.Below(position))
 	})
 }
 
 // judgeFalseDeadLetters checks that the dead-letter topic has no healthy message.
-func (t *Topic) judgeFalseDeadLetters(topic *check.Topic) bool {
-	t.report.T.Helper()
+func (ps *poison) judgeFalseDeadLetters(topic *check.Topic) bool {
+	ps.report.T.Helper()
 	c := check.ConsumerNoFalseDeadLetter
 	handled := map[history.ID]int{}
 	suspects := placedWhere(topic, func(_ *check.View, p check.Placed) bool {
@@ -263,26 +263,26 @@ func (t *Topic) judgeFalseDeadLetters(topic *check.Topic) bool {
 		}
 		return isSuspect
 	})
-	countsDeliveries := t.backend.kind == onPulsar || t.backend.store.HidesDelivered()
-	if requests := t.owners.Leases.Tally().Read(); len(suspects) > 0 && countsDeliveries && (requests.Unreadable || requests.Forgets) {
-		t.owners.Judge.NotChecked(c.ID, unfollowed)
+	countsDeliveries := ps.backend.kind == onPulsar || ps.backend.store.HidesDelivered()
+	if requests := ps.owners.Leases.Tally().Read(); len(suspects) > 0 && countsDeliveries && (requests.Unreadable || requests.Forgets) {
+		ps.owners.Judge.NotChecked(c.ID, unfollowed)
 		return true
 	}
-	delivered := t.readDeliveries()
+	delivered := ps.linkView.readDeliveries()
 	for _, p := range suspects {
 		if delivered.of(p).Deliveries >= max(2, handled[p.ID]) {
-			t.noteOnce(history.Redelivered, p.ID, func(r *history.Record) bool { return r.Redelivered })
+			ps.noteOnce(history.Redelivered, p.ID, func(r *history.Record) bool { return r.Redelivered })
 		}
 	}
-	return t.judgeWith(topic, c, t.signsOfDeadLetter)
+	return ps.blame.judgeWith(topic, c, ps.signsOfDeadLetter)
 }
 
 // signsOfDeadLetter returns the history of a message whose dead letter is wrong or missing. It names no side, because
 // the links do not follow a message into the dead-letter topic.
-func (t *Topic) signsOfDeadLetter(topic *check.Topic, id history.ID) verdict.Signs {
+func (ps *poison) signsOfDeadLetter(topic *check.Topic, id history.ID) verdict.Signs {
 	signs := verdict.Signs{Unexplained: "the run does not show which dead letters the consumer has asked the broker to store"}
-	if t.backend.kind != onRocketMQ { // Only RocketMQ's brokers move messages themselves.
+	if ps.backend.kind != onRocketMQ { // Only RocketMQ's brokers move messages themselves.
 		signs.CaseOmission = signs.Unexplained
 	}
-	return t.aboutMessage(signs, topic, id)
+	return ps.blame.aboutMessage(signs, topic, id)
 }

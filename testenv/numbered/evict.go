@@ -19,18 +19,23 @@ const (
 	evictionLimit = 2 * time.Second
 )
 
+// eviction removes the members of ended processes from a Kafka group.
+type eviction struct {
+	*base
+}
+
 // evictDead removes the members that a program's process has left in a Kafka group. They would block the group for a
 // session timeout. The other brokers drop a consumer with its connection. Any goroutine may call it.
-func (t *Topic) evictDead() {
-	ctx := t.env.Context()
-	if t.backend.kind != onKafka || ctx.Err() != nil {
+func (e *eviction) evictDead() {
+	ctx := e.env.Context()
+	if e.backend.kind != onKafka || ctx.Err() != nil {
 		return
 	}
-	counted := t.owners.Leases.Tally()
-	isAlone := t.owners.Judge.CountServices() == 1
-	areGone := poll.That("a member is connected", func() bool { return len(counted.MembersOf(t.Group).Connected) == 0 })
+	counted := e.owners.Leases.Tally()
+	isAlone := e.owners.Judge.CountServices() == 1
+	areGone := poll.That("a member is connected", func() bool { return len(counted.MembersOf(e.groupName).Connected) == 0 })
 	_, _ = poll.Until(ctx, poll.Options{Budget: disconnectLimit}, areGone) // The members of other instances stay connected.
-	members := counted.MembersOf(t.Group)
+	members := counted.MembersOf(e.groupName)
 	dead := members.Closed
 	if isAlone { // Otherwise a member that has lost its connection may be about to reconnect.
 		dead = append(dead, members.Lost...)
@@ -38,17 +43,17 @@ func (t *Topic) evictDead() {
 	isDead := func(id string) bool { return slices.Contains(dead, id) }
 	if isAlone && counted.Read().Unreadable {
 		// TLS hides the members' IDs. This choice is right only until the next process has started.
-		_ = t.evict(func(id string) bool {
+		_ = e.evict(func(id string) bool {
 			return !strings.HasPrefix(id, reference.ID) && !slices.Contains(members.Connected, id)
 		})
 	}
-	if len(dead) == 0 || t.evict(isDead) == nil {
+	if len(dead) == 0 || e.evict(isDead) == nil {
 		return
 	}
 	// A broker that is down restores the members when it returns.
-	t.env.Go(func(ctx context.Context) {
+	e.env.Go(func(ctx context.Context) {
 		for poll.Sleep(ctx, time.Second) {
-			if t.evict(isDead) == nil {
+			if e.evict(isDead) == nil {
 				return
 			}
 		}
@@ -56,21 +61,21 @@ func (t *Topic) evictDead() {
 }
 
 // evict removes the group's members for which isDead is true.
-func (t *Topic) evict(isDead func(id string) bool) error {
-	ctx, cancel := t.limited(evictionLimit)
+func (e *eviction) evict(isDead func(id string) bool) error {
+	ctx, cancel := e.limited(evictionLimit)
 	defer cancel()
-	client := t.backend.kafka.Client
-	g, err := client.Describe(ctx, t.Group)
+	client := e.backend.kafka.Client
+	g, err := client.Describe(ctx, e.groupName)
 	dead := seq.Filter(g.Members, isDead)
 	if err != nil || len(dead) == 0 {
 		return err
 	}
 	for _, id := range dead {
-		if err := client.Evict(ctx, t.Group, g, id); err != nil {
+		if err := client.Evict(ctx, e.groupName, g, id); err != nil {
 			return err
 		}
 	}
-	t.owners.Record.Timeline().Add("service", "the reference client removes %s of an ended process from the group %q",
-		evidence.Plural(len(dead), "member"), t.Group)
+	e.owners.Record.Timeline().Add("service", "the reference client removes %s of an ended process from the group %q",
+		evidence.Plural(len(dead), "member"), e.groupName)
 	return nil
 }

@@ -3,6 +3,7 @@ package numbered
 import (
 	"maps"
 	"slices"
+	"sync/atomic"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -23,58 +24,83 @@ const (
 
 // excuses has the messages that a topic's checks have not required. It belongs to the test's goroutine.
 type excuses struct {
+	*base
+	pace *pace
+
 	// released has the messages that the consumer need not handle. The reason is empty if a check has reported them.
 	released map[history.ID]reason
 	// counted has the messages that the result counts already, since a case may call a check several times.
 	counted map[history.ID]bool
+	// expiredUpTo is the latest message that ExpireRecords may have removed. The history excuses those messages, so this only
+	// serves to count them.
+	expiredUpTo atomic.Int64
 }
 
 // release frees the consumer from messages. by is the check that the history names.
-func (t *Topic) release(by check.Check, why reason, messages []history.ID) {
+func (e *excuses) release(by check.Check, why reason, messages []history.ID) {
 	for _, id := range messages {
-		if _, isReleased := t.excuses.released[id]; !isReleased {
-			t.excuses.released[id] = why
-			t.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(id)})
+		if _, isReleased := e.released[id]; !isReleased {
+			e.released[id] = why
+			e.history.Append(history.Event{Kind: history.Excused, Name: by.ID, Span: history.One(id)})
 		}
 	}
 }
 
 // countReleased counts in the result the released and the expired messages that the consumer has not handled after all.
-func (t *Topic) countReleased() {
-	t.report.T.Helper()
-	unhandled := t.history.Query(func(s *history.State) map[reason][]history.ID {
+func (e *excuses) countReleased() {
+	e.report.T.Helper()
+	unhandled := e.history.Query(func(s *history.State) map[reason][]history.ID {
 		found := map[reason][]history.ID{}
-		for id, why := range t.excuses.released {
-			if why != "" && t.hasNotArrived(s.Record(id)) {
+		for id, why := range e.released {
+			if why != "" && e.hasNotArrived(s.Record(id)) {
 				found[why] = append(found[why], id)
 			}
 		}
-		for id := history.ID(1); int64(id) <= t.removals.expiredUpTo.Load(); id++ {
-			if _, isReleased := t.excuses.released[id]; !isReleased && t.hasNotArrived(s.Record(id)) {
+		for id := history.ID(1); int64(id) <= e.expiredUpTo.Load(); id++ {
+			if _, isReleased := e.released[id]; !isReleased && e.hasNotArrived(s.Record(id)) {
 				found[byExpiry] = append(found[byExpiry], id)
 			}
 		}
 		return found
 	})
 	for _, why := range slices.Sorted(maps.Keys(unhandled)) {
-		t.countExcused(check.ConsumerComplete, why, unhandled[why])
+		e.countExcused(check.ConsumerComplete, why, unhandled[why])
 	}
 }
 
 // hasNotArrived reports whether a message has not arrived where it belongs.
-func (t *Topic) hasNotArrived(r *history.Record) bool {
+func (e *excuses) hasNotArrived(r *history.Record) bool {
 	if r.Poisoned {
-		return r.DeadLetters == 0 && !t.spec.NoDeadLetters
+		return r.DeadLetters == 0 && !e.spec.NoDeadLetters
 	}
 	return len(r.Deliveries) == 0
 }
 
 // countExcused adds messages to the result's count of excused messages.
-func (t *Topic) countExcused(c check.Check, why reason, messages []history.ID) {
-	t.report.T.Helper()
-	before := len(t.excuses.counted)
+func (e *excuses) countExcused(c check.Check, why reason, messages []history.ID) {
+	e.report.T.Helper()
+	before := len(e.counted)
 	for _, id := range messages {
-		t.excuses.counted[id] = true
+		e.counted[id] = true
 	}
-	t.owners.Judge.Excused(c.ID, len(t.excuses.counted)-before, string(why))
+	e.owners.Judge.Excused(c.ID, len(e.counted)-before, string(why))
+}
+
+// excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default.
+func (e *excuses) excuseMessagesBeforeStart(topic *check.Topic) {
+	if topic == nil {
+		return
+	}
+	started := map[int]bool{}
+	for p := range e.backend.partitions { // The message with which the consumer began may have left the topic.
+		first := e.pace.firstHandled(p)
+		records := topic.Read.Partitions[p]
+		started[p] = first != 0 && len(records) > 0 && first < records[0].ID
+	}
+	e.release(check.ConsumerStarts, beforeStart, idsOf(topic.Query(func(v *check.View) []check.Violation {
+		return v.Where(func(p check.Placed) bool {
+			started[p.Partition] = started[p.Partition] || len(p.Deliveries) > 0
+			return !started[p.Partition] && p.Handled == 0
+		})
+	})))
 }

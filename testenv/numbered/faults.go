@@ -2,23 +2,32 @@ package numbered
 
 import (
 	"math"
+	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 )
 
+const (
+	// startLimit is how long a restart waits to learn whether the topic has a consumer.
+	startLimit = 10 * time.Second
+	// nackLimit outlasts the default delay of a Pulsar message after a Nack. That is a minute, and pulsar-client-go looks for such
+	// messages only once a minute.
+	nackLimit = 150 * time.Second
+)
+
 // beforeFault prepares the topic for a fault. It appends nothing, because a bug may need a quiet topic or an old commit.
 func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 	t.report.T.Helper()
-	t.rejectExcess()
-	t.reviewResults()
-	t.rejectPoisonMistakes()
+	t.limit.rejectExcess()
+	t.results.reviewResults()
+	t.poison.rejectPoisonMistakes()
 	if next.RestartsClient {
 		t.prepareRestart()
 	}
 	var awaitCommit func()
-	if !t.hasFault {
+	if !t.phase.hasFault {
 		awaitCommit = t.prepareFirstFault()
 	}
 	return func() {
@@ -34,91 +43,129 @@ func (t *Topic) beforeFault(next lifecycle.Fault) (finish func()) {
 func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.report.T.Helper()
 	t.headStart = nil
-	if !t.hasFault {
-		t.hasFault = true
-		t.eventsAtFault = t.history.Now()
-		t.issuedAtFault = history.ID(t.history.Len())
+	if !t.phase.hasFault {
+		t.phase.hasFault = true
+		t.phase.eventsAtFault = t.history.Now()
+		t.phase.issuedAtFault = history.ID(t.history.Len())
 		t.pace.freezeBatchSize()
 	}
 	t.prepareInstance(next)
-	t.prepareTakeover(next)
-	if t.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
-		t.backlog, t.backlogErr = t.readWithoutAppending(bestEffortLimit)
-		if t.backlogErr == nil && countStored(t.backlog, isUnhandled) == 0 {
-			t.backlog = nil
+	t.instances.prepareTakeover(next)
+	if t.supply.appended && next.OfBroker && !t.owners.Faults.AnyActive() {
+		t.reader.backlog, t.reader.backlogErr = t.reader.readWithoutAppending(bestEffortLimit)
+		if t.reader.backlogErr == nil && countStored(t.reader.backlog, isUnhandled) == 0 {
+			t.reader.backlog = nil
 		}
 	}
 	if t.history.Query(hasDeliveries) {
 		t.owners.Judge.SkipGroup(t.Group)
 	}
 	// After an unchecked fault, a second delivery of a committed message may still be on its way.
-	isCalm := !t.coverage.consumerIsDue && !t.owners.Faults.AnyActive()
+	isCalm := !t.phase.consumerIsDue && !t.owners.Faults.AnyActive()
 	t.deployments.isCalm.Store(isCalm && next.RestartsClient)
-	t.deployments.canReceive.Store(t.owners.Faults.AllowWork())
+	t.unflushed.canReceive.Store(t.owners.Faults.AllowWork())
 	if isCalm {
-		t.noteFloor()
+		t.commits.noteFloor()
 	}
 	if !next.OfLinks && !next.OfClient {
-		t.messages.isAtRisk.Store(true)
+		t.reader.messages.isAtRisk.Store(true)
 	}
 	if next.IsOpaque() || next.MayForget && !t.backend.promises.KeepsCommits {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
 		t.group.isAtRisk.Store(true)
 	}
-	t.sends.noteFault(t.callers.hasCallUpTo(math.MaxInt64), t.coverage.producerIsDue)
-	t.coverage.consumerIsDue = true
-	t.coverage.producerIsDue = true
-	t.coverage.hasCheckedLoss = false
+	t.producer.sends.noteFault(t.producer.callers.hasCallUpTo(math.MaxInt64), t.phase.producerIsDue)
+	t.phase.consumerIsDue = true
+	t.phase.producerIsDue = true
+	t.phase.hasCheckedLoss = false
 }
 
 // prepareFirstFault ensures that the clients are running. It returns the wait for the consumer's commit, or nil.
 func (t *Topic) prepareFirstFault() (awaitCommit func()) {
 	t.report.T.Helper()
-	t.prepareProducer()
-	if t.feeding {
-		t.awaitConsumer()
+	t.producer.prepareProducer()
+	if t.supply.feeding {
+		t.consumer.awaitConsumer()
 	}
-	if t.history.Len() == 0 && !t.used.Load() {
+	if t.history.Len() == 0 && !t.phase.used.Load() {
 		return nil
 	}
 	asOf := t.history.Now()
-	topic, err := t.readWithoutAppending(bestEffortLimit)
+	topic, err := t.reader.readWithoutAppending(bestEffortLimit)
 	if err != nil {
 		return nil // The checks read the topic again.
 	}
-	t.storedAtFault = topic.Census
-	t.rejectUnknownHandled(topic)
+	t.removals.storedAtFault = topic.Census
+	t.phantoms.rejectUnknownHandled(topic)
 	if t.history.AcknowledgedSends() > 0 {
-		t.rejectUnknownStored(topic)
+		t.phantoms.rejectUnknownStored(topic)
 	}
-	if t.appended {
-		t.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
+	if t.supply.appended {
+		t.removals.releaseRemovedInSetUp(check.Peek(t.history, asOf, topic.Read.Partitions))
 	}
 	if !t.history.Query(hasDeliveries) {
 		return nil
 	}
-	t.noteSubscriptionType()
-	if t.feeding {
-		t.excuseMessagesBeforeStart(topic)
+	t.group.noteSubscriptionType()
+	if t.supply.feeding {
+		t.excuses.excuseMessagesBeforeStart(topic)
 	}
-	return t.expectFirstCommit(topic)
+	return t.commits.expectFirstCommit(topic)
 }
 
-// excuseMessagesBeforeStart allows a consumer to begin at the end of each partition, as many do by default.
-func (t *Topic) excuseMessagesBeforeStart(topic *check.Topic) {
-	if topic == nil {
-		return
+// prepareInstance records which instances are at work when a fault begins.
+func (t *Topic) prepareInstance(next lifecycle.Fault) {
+	t.report.T.Helper()
+	if next.AddsInstance {
+		t.prepareScaleOut()
 	}
-	started := map[int]bool{}
-	for p := range t.backend.partitions { // The message with which the consumer began may have left the topic.
-		first := t.pace.firstHandled(p)
-		records := topic.Read.Partitions[p]
-		started[p] = first != 0 && len(records) > 0 && first < records[0].ID
+	t.instances.prepareAbsence(next)
+	t.instances.noteMembers()
+	t.producer.producers.noteFault()
+}
+
+// prepareScaleOut requires the recovery from the earlier faults, because a new instance would hide a stall.
+func (t *Topic) prepareScaleOut() {
+	t.report.T.Helper()
+	switch {
+	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
+	case t.phase.consumerIsDue && t.history.Query(hasDeliveries):
+		t.env.Note("the new instance waits for the recovery from the earlier fault")
+		t.requireHandledBeforeRestart()
+	case t.producer.mustResume():
+		t.producer.requireResumption()
 	}
-	t.release(check.ConsumerStarts, beforeStart, idsOf(topic.Query(func(v *check.View) []check.Violation {
-		return v.Where(func(p check.Placed) bool {
-			started[p.Partition] = started[p.Partition] || len(p.Deliveries) > 0
-			return !started[p.Partition] && p.Handled == 0
-		})
-	})))
+}
+
+// prepareRestart requires the recovery from the earlier faults, because a new instance would hide a stall.
+func (t *Topic) prepareRestart() {
+	t.report.T.Helper()
+	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
+	if t.supply.feeding || t.supply.appended {
+		t.waiter.await(t.scaled(startLimit), hasConsumer)
+	}
+	switch {
+	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
+	case t.phase.consumerIsDue && hasConsumer():
+		t.env.Note("the restart waits for the recovery from the earlier fault")
+		t.requireHandledBeforeRestart()
+	case t.phase.producerIsDue && t.producer.mustResume():
+		t.producer.requireResumption()
+	}
+	if t.spec.CommitsAtClose && hasConsumer() && t.owners.Faults.AllowWork() {
+		if topic := t.reader.readNow(); topic != nil {
+			t.commits.handledAtStop = t.commits.onlyHandled(topic)
+		}
+	}
+}
+
+// requireHandledBeforeRestart checks the consumer within a budget that the case has not chosen. The budget therefore fits
+// the clients' default settings, and begins again with each message that is handled.
+func (t *Topic) requireHandledBeforeRestart() {
+	t.report.T.Helper()
+	limit := check.ConsumerLimit
+	if t.backend.kind == onPulsar {
+		limit = nackLimit
+	}
+	t.requireHandled(allowance{limit: max(t.implicitBudget(), t.scaled(limit)), precedesRestart: true})
 }

@@ -1,16 +1,11 @@
 package numbered
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -25,25 +20,39 @@ import (
 // every partition. The messages before that one are not required, because a consumer may begin at the end.
 func (t *Topic) Feed() {
 	t.report.T.Helper()
-	if !t.feeding {
-		t.feeding = true
+	if !t.supply.feeding {
+		t.supply.feeding = true
 		t.noteWrite("feeds %q from now on")
-		t.env.Go(t.feed)
+		t.env.Go(t.supply.feed)
 	}
 }
 
-func (t *Topic) feed(ctx context.Context) {
+// supply gives the consumer messages.
+type supply struct {
+	*base
+	pace   *pace
+	waiter *waiter
+	reader *reader
+
+	// feeding and appended say that the case has called Feed and Append.
+	feeding, appended bool
+	// feeders counts the feed's appends in progress.
+	feeders      atomic.Int64
+	isFeedPaused atomic.Bool
+}
+
+func (s *supply) feed(ctx context.Context) {
 	var feeders sync.WaitGroup
-	for p := range t.messages.Partitions() {
+	for p := range s.reader.messages.Partitions() {
 		feeders.Go(func() {
-			for ; ctx.Err() == nil; poll.Sleep(ctx, t.pace.interval()) {
-				t.feeders.Add(1)
-				if !t.isFeedPaused.Load() && !t.owners.Judge.WantsQuiet() && t.pace.wants(p, time.Now()) {
+			for ; ctx.Err() == nil; poll.Sleep(ctx, s.pace.interval()) {
+				s.feeders.Add(1)
+				if !s.isFeedPaused.Load() && !s.owners.Judge.WantsQuiet() && s.pace.wants(p, time.Now()) {
 					// The broker may be down, so the checks rely on what is stored. pacedStore keeps the error for
 					// awaitConsumer.
-					_ = t.messages.AppendTo(t.env.Context(), p, t.messages.Issue(history.Reference, 1))
+					_ = s.reader.messages.AppendTo(s.env.Context(), p, s.reader.messages.Issue(history.Reference, 1))
 				}
-				t.feeders.Add(-1)
+				s.feeders.Add(-1)
 			}
 		})
 	}
@@ -51,150 +60,74 @@ func (t *Topic) feed(ctx context.Context) {
 }
 
 // startFeed feeds the topic until stop is called, unless Feed does so already.
-func (t *Topic) startFeed() (stop func()) {
-	ctx, stop := context.WithCancel(t.env.Context())
-	if !t.feeding {
-		t.env.Go(func(context.Context) { t.feed(ctx) })
+func (s *supply) startFeed() (stop func()) {
+	ctx, stop := context.WithCancel(s.env.Context())
+	if !s.feeding {
+		s.env.Go(func(context.Context) { s.feed(ctx) })
 	}
 	return stop
 }
 
 // feedFor watches the consumer for a time, during which the topic is fed.
-func (t *Topic) feedFor(d time.Duration) {
-	t.report.T.Helper()
-	t.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, t.Name)
-	defer t.startFeed()()
-	poll.Sleep(t.env.Context(), d)
+func (s *supply) feedFor(d time.Duration) {
+	s.report.T.Helper()
+	s.env.Note("the consumer is watched for %v, while the reference client feeds %q", d, s.name)
+	defer s.startFeed()()
+	poll.Sleep(s.env.Context(), d)
 }
 
 // pauseFeed returns once the feed's appends have ended.
-func (t *Topic) pauseFeed() (resume func()) {
-	t.report.T.Helper()
-	t.isFeedPaused.Store(true)
-	t.await(t.scaled(bestEffortLimit), func() bool { return t.feeders.Load() == 0 })
-	return func() { t.isFeedPaused.Store(false) }
+func (s *supply) pauseFeed() (resume func()) {
+	s.report.T.Helper()
+	s.isFeedPaused.Store(true)
+	s.waiter.await(s.scaled(bestEffortLimit), func() bool { return s.feeders.Load() == 0 })
+	return func() { s.isFeedPaused.Store(false) }
 }
 
 // pacedStore is a store that reports each append to the topic's pace.
 type pacedStore struct {
 	store.Topic
-	topic *Topic
+	*base
+	pace    *pace
+	appends *appendLog
 }
 
 func (s pacedStore) Append(ctx context.Context, partition int, numbers []string) error {
 	for _, number := range numbers {
-		s.topic.pace.noteAppended(s.topic.find(number), partition, time.Now())
+		s.pace.noteAppended(s.find(number), partition, time.Now())
 	}
 	err := s.appendNotingOffsets(ctx, partition, numbers)
-	s.topic.appends.note(partition, err)
+	s.appends.note(partition, err)
 	if err != nil {
-		s.topic.pace.noteFailed(partition, len(numbers))
+		s.pace.noteFailed(partition, len(numbers))
 	}
 	return err
 }
 
 // appendNotingOffsets appends messages. On Kafka it notes their offsets, which no read shows once compaction has removed them.
 func (s pacedStore) appendNotingOffsets(ctx context.Context, partition int, numbers []string) error {
-	if s.topic.backend.kind != onKafka {
+	if s.backend.kind != onKafka {
 		return s.Topic.Append(ctx, partition, numbers)
 	}
-	offsets, err := s.topic.backend.kafka.AppendAt(ctx, partition, numbers)
+	offsets, err := s.backend.kafka.AppendAt(ctx, partition, numbers)
 	for i, offset := range offsets {
-		s.topic.pace.noteOffset(s.topic.find(numbers[i]), offset)
+		s.pace.noteOffset(s.find(numbers[i]), offset)
 	}
 	return err
 }
 
-// appendLog records, for each partition, the reference client's latest error and whether any append has succeeded. It is
-// safe for concurrent use.
-type appendLog struct {
-	mu        sync.Mutex
-	succeeded map[int]bool
-	latest    map[int]error
-	// failingSince is the time of the first error.
-	failingSince time.Time
-	// rejected is the latest error with a [store.RejectionError].
-	rejected error
-}
-
-func (l *appendLog) note(partition int, err error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.succeeded == nil {
-		l.succeeded = map[int]bool{}
-		l.latest = map[int]error{}
+// supply appends n messages to each of the first partitions, or to all.
+func (s *supply) appendBurst(ctx context.Context, n, partitions int, everywhere bool) error {
+	partitions = min(max(1, partitions), s.backend.partitions)
+	if everywhere {
+		partitions = s.backend.partitions
 	}
-	l.succeeded[partition] = l.succeeded[partition] || err == nil
-	l.latest[partition] = err
-	if err != nil && l.failingSince.IsZero() {
-		l.failingSince = time.Now()
+	where := "each partition"
+	if partitions < s.backend.partitions {
+		where = "each of " + evidence.Plural(partitions, "partition")
 	}
-	if errors.As(err, new(*store.RejectionError)) {
-		l.rejected = err
-	}
-}
-
-func (l *appendLog) rejection() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.rejected
-}
-
-// check returns a harness error if no append to a partition has succeeded yet. The error ends a wait if the broker's
-// rejection is not retriable, or if appends have failed for longer than limit.
-func (l *appendLog) check(partition int, limit time.Duration) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.succeeded[partition] {
-		return nil
-	}
-	cause := cmp.Or(l.latest[partition], errors.New("the broker has not responded"))
-	err := evidence.OfHarness(fmt.Errorf("the reference client has appended nothing to partition %d: %w", partition, cause))
-	rejection, isRejected := errors.AsType[*kerr.Error](cause)
-	isFinal := isRejected && !rejection.Retriable || errors.As(cause, new(*store.RejectionError))
-	keepsFailing := l.latest[partition] != nil && poll.Since(l.failingSince) > limit
-	if isFinal || keepsFailing {
-		return poll.Stop(err)
-	}
-	return err
-}
-
-// awaitConsumer waits until the consumer reads every partition, and has caught up with what was fed before its start.
-func (t *Topic) awaitConsumer() {
-	t.report.T.Helper()
-	limit := t.scaled(check.ConsumerLimit)
-	t.requireResults()
-	hasUnknown := func() bool { return t.history.Query(hasUnknownValues) }
-	t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, func(ctx context.Context) error {
-		if hasUnknown() {
-			return nil
-		}
-		return t.reachesAllPartitions(ctx)
+	s.owners.Record.Timeline().Add("note", "the reference client appends %s to %s of %q", evidence.Plural(n, "message"), where, s.name)
+	return store.EachPartition(partitions, func(p int) error {
+		return s.reader.messages.AppendTo(ctx, p, s.reader.messages.Issue(history.Reference, n))
 	})
-	if hasUnknown() {
-		if topic := t.appendAndRead(t.messages.Peek); topic != nil {
-			t.rejectUnknownHandled(topic)
-		}
-		// The case has stored these values itself.
-		t.report.Within(check.ConsumerStarts, check.UsualLimit, nil, t.reachesAllPartitions)
-	}
-	// The backlog of Append should still exist when the fault begins.
-	if !t.appended {
-		// The check of duplicates needs more than the first message.
-		poll.Sleep(t.env.Context(), time.Until(t.pace.lastReached().Add(time.Second)))
-		t.await(limit, t.pace.isSettled)
-	}
-}
-
-func (t *Topic) reachesAllPartitions(context.Context) error {
-	if p := t.pace.firstUnreached(); p >= 0 {
-		if err := t.appends.check(p, t.scaled(check.UsualLimit)); err != nil {
-			return err
-		}
-		if t.results.isDeclared() {
-			return t.results.errNoResult(p)
-		}
-		return fmt.Errorf("Handled has got no message of partition %d: start a consumer of %q that calls it; %s", p, t.Name, formatAdvice)
-	}
-	return nil
 }

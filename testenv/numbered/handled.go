@@ -19,24 +19,24 @@ import (
 const maxRanges = 6
 
 // withHandled adds the line "handled" to the evidence about a failure in which no message is missing.
-func (t *Topic) withHandled(s verdict.Signs) verdict.Signs {
-	s.Handled = t.describeHandled(nil)
+func (bl *blame) withHandled(s verdict.Signs) verdict.Signs {
+	s.Handled = bl.describeHandled(nil)
 	return s
 }
 
 // describeHandled returns the line "handled". missing has the messages that were not handled at the time limit, in order.
 // It leaves them out of the handled ones even if they have arrived since, so that all lines of a failure agree.
-func (t *Topic) describeHandled(missing []history.ID) string {
-	p := period{name: "in all", shift: t.began.Sub(t.owners.Record.Timeline().Started())}
-	if t.hasFault {
+func (bl *blame) describeHandled(missing []history.ID) string {
+	p := period{name: "in all", shift: bl.began.Sub(bl.owners.Record.Timeline().Started())}
+	if bl.phase.hasFault {
 		p.name = "since the fault"
-		p.after = t.eventsAtFault
-		if len(t.owners.Faults.All()) > 1 {
+		p.after = bl.phase.eventsAtFault
+		if len(bl.owners.Faults.All()) > 1 {
 			p.name = "since the first fault"
 		}
 	}
 	inTime := func(yield func(history.Event) bool) {
-		for e := range t.history.EventsOf(history.Handled) {
+		for e := range bl.history.EventsOf(history.Handled) {
 			if _, isLate := slices.BinarySearch(missing, e.First); !isLate && !yield(e) {
 				return
 			}

@@ -28,10 +28,10 @@ func (s senders) mayRejectReference() bool {
 	return s.handledOwn && !s.lacksOwn && (!s.isFed || !s.handledReference)
 }
 
-func (t *Topic) sendersOf(unhandled []check.Violation) senders {
-	return t.history.Query(func(s *history.State) senders {
+func (sf *shortfall) sendersOf(unhandled []check.Violation) senders {
+	return sf.history.Query(func(s *history.State) senders {
 		isOwn := func(id history.ID) bool { return s.Record(id).Caller != history.Reference }
-		found := senders{isFed: t.feeding || t.appended}
+		found := senders{isFed: sf.supply.feeding || sf.supply.appended}
 		found.lacksOwn = slices.ContainsFunc(unhandled, func(m check.Violation) bool { return isOwn(m.ID) })
 		for id := range s.All().IDs() {
 			if len(s.Record(id).Deliveries) > 0 {
@@ -46,16 +46,16 @@ func (t *Topic) sendersOf(unhandled []check.Violation) senders {
 // considerFormat ends the case without a verdict if the consumer has skipped only the reference client's messages,
 // because it may be right to reject their format. If the consumer has not moved past them, the failure remains a stall,
 // and the returned check may have advice about the format as its hint.
-func (t *Topic) considerFormat(c check.Check, topic *check.Topic, unhandled []check.Violation, err error) check.Check {
-	t.report.T.Helper()
-	from := t.sendersOf(unhandled)
+func (sf *shortfall) considerFormat(c check.Check, topic *check.Topic, unhandled []check.Violation, err error) check.Check {
+	sf.report.T.Helper()
+	from := sf.sendersOf(unhandled)
 	if !from.mayRejectReference() {
 		return c
 	}
-	position := t.position()
+	position := sf.position()
 	isCommitted := func(p check.Placed) bool { return isUnhandled(p) && p.Below(position) }
-	if c.Symptom == evidence.Loss || !t.backend.store.HidesDelivered() && countStored(topic, isCommitted) > 0 {
-		t.owners.Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
+	if c.Symptom == evidence.Loss || !sf.backend.store.HidesDelivered() && countStored(topic, isCommitted) > 0 {
+		sf.owners.Reject("the consumer has handled the case's own messages, and lacks only some that the reference client has "+
 			"appended (%v): %s; otherwise call Feed before the fault, so that they count", err, formatAdvice)
 	}
 	if !from.handledReference {

@@ -19,10 +19,18 @@ import (
 // rebalance.
 const shareLimit = 20 * time.Second
 
-// instances follows the instances of the services that use a topic. Apart from handlers and producers, it belongs to the
+// instances follows the instances of the services that use a topic. Apart from handlers, it belongs to the
 // test's goroutine.
 type instances struct {
-	broker *lease.Selection
+	*base
+	phase      *phase
+	brokerView *brokerView
+	waiter     *waiter
+	reader     *reader
+	supply     *supply
+	group      *group
+	results    *results
+
 	// away has the instances that a fault has hit, until they are seen to have returned.
 	away []absence
 	// members is how many instances have to be in the group after the latest fault, or zero.
@@ -30,8 +38,7 @@ type instances struct {
 	// settledAt is when a check has last waited for the group to settle.
 	settledAt time.Time
 	// handlers has the origin of each service that is known to have called Handled.
-	handlers  sync.Map
-	producers producers
+	handlers sync.Map
 }
 
 type absence struct {
@@ -40,105 +47,75 @@ type absence struct {
 	fault, members int
 }
 
-// prepareInstance records which instances are at work when a fault begins.
-func (t *Topic) prepareInstance(next lifecycle.Fault) {
-	t.report.T.Helper()
-	if next.AddsInstance {
-		t.prepareScaleOut()
-	}
-	t.prepareAbsence(next)
-	t.noteMembers()
-	t.instances.producers.noteFault()
-}
-
-// prepareScaleOut requires the recovery from the earlier faults, because a new instance would hide a stall.
-func (t *Topic) prepareScaleOut() {
-	t.report.T.Helper()
-	switch {
-	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
-	case t.coverage.consumerIsDue && t.history.Query(hasDeliveries):
-		t.env.Note("the new instance waits for the recovery from the earlier fault")
-		t.requireHandledBeforeRestart()
-	case t.mustResume():
-		t.requireResumption()
-	}
-}
-
 // prepareAbsence ensures that the instance which a fault is about to hit has work for another one to take over.
-func (t *Topic) prepareAbsence(next lifecycle.Fault) {
-	t.report.T.Helper()
-	instance := seq.Find(t.instances.broker.Instances(), func(s *lease.Selection) bool { return s.Instance() == next.Instance })
-	isForConsumer := t.feeding || t.appended || t.history.Query(hasDeliveries)
+func (in *instances) prepareAbsence(next lifecycle.Fault) {
+	in.report.T.Helper()
+	instance := seq.Find(in.nodes.Instances(), func(s *lease.Selection) bool { return s.Instance() == next.Instance })
+	isForConsumer := in.supply.feeding || in.supply.appended || in.history.Query(hasDeliveries)
 	if instance == nil || !isForConsumer {
 		return
 	}
-	counted := t.owners.Leases.Tally()
+	counted := in.owners.Leases.Tally()
 	isAtWork := func() bool {
 		// Without a feed, another instance may have drained the topic.
-		asks := !t.feeding && instance.ClientCounts().Transfers > 0
+		asks := !in.supply.feeding && instance.ClientCounts().Transfers > 0
 		mayWork := instance.ClientCounts().Connected > 0 && counted.Read().Unreadable
 		return asks || mayWork || counted.MessagesOfInstance(next.Instance) > 0
 	}
-	t.await(t.scaled(shareLimit), isAtWork)
+	in.waiter.await(in.scaled(shareLimit), isAtWork)
 	if instance.ClientCounts().Connected == 0 {
-		t.owners.Reject("instance %d has not connected, so its fault would prove nothing: start an instance of the service "+
+		in.owners.Reject("instance %d has not connected, so its fault would prove nothing: start an instance of the service "+
 			"with the addresses of NewInstance before the fault", next.Instance)
 	}
 	if !isAtWork() {
-		t.owners.Reject("instance %d has got no message of %q, so its fault would prove nothing: call Feed, and set Partitions "+
-			"in the topic's Spec to at least the number of instances", next.Instance, t.Name)
+		in.owners.Reject("instance %d has got no message of %q, so its fault would prove nothing: call Feed, and set Partitions "+
+			"in the topic's Spec to at least the number of instances", next.Instance, in.name)
 	}
 	var members atomic.Int64
-	t.withReference(func(context.Context) error {
-		n, err := t.countConsumers()
+	in.reader.withReference(func(context.Context) error {
+		n, err := in.brokerView.countConsumers()
 		members.Store(int64(n))
 		return err
 	})
-	t.instances.away = append(t.instances.away, absence{instance, len(t.owners.Faults.All()), int(members.Load())})
-}
-
-// isInstanceAway reports whether a fault of an instance is active. That instance may hold messages which others commit
-// meanwhile, and may handle them on its return.
-func (t *Topic) isInstanceAway() bool {
-	return t.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() && (i.Instance > 0 || i.PausesClient()) })
+	in.away = append(in.away, absence{instance, len(in.owners.Faults.All()), int(members.Load())})
 }
 
 // requireReturns checks that each instance whose fault is over has returned to the group, because the others would hide its
 // stall. It then waits until the instance works again, so that the later checks see what it does on its return.
-func (t *Topic) requireReturns(limit time.Duration) {
-	t.report.T.Helper()
-	if len(t.instances.away) == 0 || t.owners.Faults.AnyActive() {
+func (in *instances) requireReturns(limit time.Duration) {
+	in.report.T.Helper()
+	if len(in.away) == 0 || in.owners.Faults.AnyActive() {
 		return
 	}
-	defer t.startFeed()()
-	away := t.instances.away
-	t.instances.away = nil
+	defer in.supply.startFeed()()
+	away := in.away
+	in.away = nil
 	for _, a := range away {
-		if !t.requireReturn(a, limit) {
+		if !in.requireReturn(a, limit) {
 			return
 		}
 		number := a.instance.Instance()
-		counted := t.owners.Leases.Tally()
+		counted := in.owners.Leases.Tally()
 		before := counted.MessagesOfInstance(number)
 		works := func() bool { return counted.MessagesOfInstance(number) > before }
-		t.await(t.scaled(judge.MeetLimit), works)
-		t.env.Note("instance %d has returned%s", number, seq.When(!works(), ", and gets no messages, like a standby"))
+		in.waiter.await(in.scaled(judge.MeetLimit), works)
+		in.env.Note("instance %d has returned%s", number, seq.When(!works(), ", and gets no messages, like a standby"))
 	}
 }
 
-func (t *Topic) requireReturn(a absence, limit time.Duration) bool {
-	t.report.T.Helper()
-	ended := t.owners.Faults.All()[a.fault].Ended
+func (in *instances) requireReturn(a absence, limit time.Duration) bool {
+	in.report.T.Helper()
+	ended := in.owners.Faults.All()[a.fault].Ended
 	c := check.ConsumerResumes.Saying(fmt.Sprintf("instance %d returns to its group", a.instance.Instance()))
 	c.Symptom = evidence.Stall
-	defer t.owners.Record.Announce(c.Text)()
+	defer in.owners.Record.Announce(c.Text)()
 	var latest atomic.Pointer[string] // It says what the instance has not done yet, or is empty.
 	latest.Store(new("has exchanged nothing with the broker since its fault ended"))
 	read := func(context.Context) error {
 		if a.instance.Traffic().Exchanged <= ended {
 			return nil
 		}
-		n, err := t.countConsumers()
+		n, err := in.brokerView.countConsumers()
 		if err == nil {
 			absent := fmt.Sprintf("has not rejoined its group, which has %d of its %d members", n, a.members)
 			latest.Store(new(seq.When(n < a.members, absent)))
@@ -146,14 +123,14 @@ func (t *Topic) requireReturn(a absence, limit time.Duration) bool {
 		return err
 	}
 	// The first return counts. A later reading may find the group in another rebalance.
-	t.await(limit, func() bool { return read(t.env.Context()) == nil && *latest.Load() == "" })
+	in.waiter.await(limit, func() bool { return read(in.env.Context()) == nil && *latest.Load() == "" })
 	if *latest.Load() != "" { // The latest request may have failed, which says nothing about the instance.
-		t.withReference(read)
+		in.reader.withReference(read)
 	}
 	why := *latest.Load()
 	if why == "" {
-		return t.report.Conclude(c, nil)
+		return in.report.Conclude(c, nil)
 	}
-	defer t.takeWitness()()
-	return t.report.Conclude(c, judge.WithSigns(omission("it %s", why), fmt.Errorf("after %v, it %s", limit, why)))
+	defer in.reader.takeWitness()()
+	return in.report.Conclude(c, judge.WithSigns(omission("it %s", why), fmt.Errorf("after %v, it %s", limit, why)))
 }

@@ -19,13 +19,13 @@ const (
 // Only the test's goroutine can end the case. Until it does, a producer on another goroutine still gets messages, so that
 // no wait fails because of the limit. Those messages are not recorded, and so cost no memory.
 type limit struct {
+	*base
+
 	messages int
 	// tester identifies the test's goroutine.
 	tester string
 	excess atomic.Int64
 }
-
-func newLimit() *limit { return &limit{messages: maxMessages, tester: currentGoroutine()} }
 
 // currentGoroutine identifies the calling goroutine, as in "goroutine 17".
 func currentGoroutine() string {
@@ -49,18 +49,18 @@ func (l *limit) findExcess(number string) int {
 }
 
 // issueExcess returns the value of a message beyond the limit. On the test's goroutine, it ends the case.
-func (t *Topic) issueExcess() []byte {
-	n := excessBase + t.limit.excess.Add(1)
-	if currentGoroutine() == t.limit.tester {
-		t.rejectExcess()
+func (l *limit) issueExcess() []byte {
+	n := excessBase + l.excess.Add(1)
+	if currentGoroutine() == l.tester {
+		l.rejectExcess()
 	}
-	return t.form.Stored(strconv.FormatInt(n, 10))
+	return l.form.Stored(strconv.FormatInt(n, 10))
 }
 
-func (t *Topic) rejectExcess() {
-	if t.limit.isExceeded() {
-		t.report.T.Helper()
-		t.owners.Reject("the producer has exceeded the limit of %d messages for the numbered topic %q: slow it down, "+
-			"for example by waiting for a time.Ticker of one millisecond before each call of Send or Next", t.limit.messages, t.Name)
+func (l *limit) rejectExcess() {
+	if l.isExceeded() {
+		l.report.T.Helper()
+		l.owners.Reject("the producer has exceeded the limit of %d messages for the numbered topic %q: slow it down, "+
+			"for example by waiting for a time.Ticker of one millisecond before each call of Send or Next", l.messages, l.name)
 	}
 }

@@ -19,124 +19,125 @@ import (
 // The members that work hide an instance that is not in the group, so the checks compare the group with the running services.
 
 // noteHandler records that the calling goroutine's service is a consumer of the topic.
-func (t *Topic) noteHandler() {
-	if r := t.owners.Services.Starter(); r != nil {
-		t.instances.handlers.LoadOrStore(r.Origin(), true)
+func (in *instances) noteHandler() {
+	if r := in.owners.Services.Starter(); r != nil {
+		in.handlers.LoadOrStore(r.Origin(), true)
 	}
 }
 
-func (t *Topic) isHandledBy(i *service.Instance) bool {
-	_, is := t.instances.handlers.Load(i.Runner.Origin())
+func (in *instances) isHandledBy(i *service.Instance) bool {
+	_, is := in.handlers.Load(i.Runner.Origin())
 	return is
 }
 
 // possibleMembers returns the running instances, without those of the services that have only sent messages.
-func (t *Topic) possibleMembers() []*service.Instance {
-	topics := t.allTopics()
-	return seq.Filter(t.owners.Services.Running(), func(i *service.Instance) bool {
-		sends := slices.ContainsFunc(topics, func(other *Topic) bool { return other.instances.producers.has(i.Runner.Origin()) })
-		return !sends || slices.ContainsFunc(topics, func(other *Topic) bool { return other.isHandledBy(i) })
+func (in *instances) possibleMembers() []*service.Instance {
+	topics := allTopics(in.owners)
+	return seq.Filter(in.owners.Services.Running(), func(i *service.Instance) bool {
+		sends := slices.ContainsFunc(topics, func(other *Topic) bool { return other.producer.producers.has(i.Runner.Origin()) })
+		return !sends || slices.ContainsFunc(topics, func(other *Topic) bool { return other.instances.isHandledBy(i) })
 	})
 }
 
 // noteMembers records how many instances are in the group before a fault. After a fault that no check has followed, the
 // group may still list a member that is gone, so the earlier number stays.
-func (t *Topic) noteMembers() {
-	if t.coverage.consumerIsDue {
+func (in *instances) noteMembers() {
+	if in.phase.consumerIsDue {
 		return
 	}
-	t.instances.members = 0
-	if running := len(t.possibleMembers()); running > 1 {
-		members, _ := t.countConsumers() // Without the number, no instance is known to be missing.
-		t.instances.members = min(members, running)
+	in.members = 0
+	if running := len(in.possibleMembers()); running > 1 {
+		members, _ := in.brokerView.countConsumers() // Without the number, no instance is known to be missing.
+		in.members = min(members, running)
 	}
 }
 
 // requireMembers checks that the group has as many instances as before the fault. A fault of the case's own may have
 // stopped one.
-func (t *Topic) requireMembers(w *groupWatch, limit time.Duration) bool {
-	t.report.T.Helper()
-	if t.owners.Faults.AnyActive() {
+func (in *instances) requireMembers(w *groupWatch, limit time.Duration) bool {
+	in.report.T.Helper()
+	if in.owners.Faults.AnyActive() {
 		return true
 	}
-	before := t.instances.members
-	t.instances.members = 0
-	if before < 2 || !t.owners.Faults.AreKnown() || t.spec.ShortSessions {
+	before := in.members
+	in.members = 0
+	if before < 2 || !in.owners.Faults.AreKnown() || in.spec.ShortSessions {
 		return true
 	}
 	var members atomic.Int64
 	count := func(context.Context) error {
-		n, err := t.countConsumers()
+		n, err := in.brokerView.countConsumers()
 		members.Store(int64(n))
 		return err
 	}
-	isComplete := func() bool { return int(members.Load()) >= min(before, len(t.possibleMembers())) }
-	limit = t.patience(limit)
+	isComplete := func() bool { return int(members.Load()) >= min(before, len(in.possibleMembers())) }
+	limit = in.patience(limit)
 	for deadline := poll.In(limit); !deadline.HasPassed(); {
-		if count(t.env.Context()) == nil && isComplete() || !w.pause() {
+		if count(in.env.Context()) == nil && isComplete() || !w.pause() {
 			return true
 		}
 	}
-	t.withReference(count) // The latest request may have failed, which says nothing about the instances.
-	if isComplete() || t.owners.Judge.HasFailures() {
+	in.reader.withReference(count) // The latest request may have failed, which says nothing about the instances.
+	if isComplete() || in.owners.Judge.HasFailures() {
 		return isComplete()
 	}
 	c := check.ConsumerResumes.Saying("each instance returns to its group")
 	c.Symptom = evidence.Stall
 	err := fmt.Errorf("after %v, the group %q has %d of the %d members that it had before the fault",
-		limit, t.Group, members.Load(), before)
-	defer t.takeWitness()()
-	return t.report.Conclude(c, judge.WithSigns(omission("an instance is running, and has not rejoined its group"), err))
+		limit, in.groupName, members.Load(), before)
+	defer in.reader.takeWitness()()
+	return in.report.Conclude(c, judge.WithSigns(omission("an instance is running, and has not rejoined its group"), err))
 }
 
 // awaitNewInstance waits until the latest instance has joined a group, or the broker has turned it away as a standby. A
 // service may have nothing to do with the topic, so only an instance that ScaleOut has added to a consumer must join.
-func (t *Topic) awaitNewInstance(w *groupWatch, limit time.Duration) {
-	t.report.T.Helper()
-	instances := t.possibleMembers()
+func (in *instances) awaitNewInstance(w *groupWatch, limit time.Duration) {
+	in.report.T.Helper()
+	instances := in.possibleMembers()
 	if len(instances) < 2 || len(w.read().joins) == 0 {
 		return
 	}
 	latest := instances[len(instances)-1]
 	origin := latest.Runner.Origin()
 	isOnlyService := seq.All(instances, func(i *service.Instance) bool { return i.Runner.Origin() == origin })
-	mustJoin := latest.Runner != origin && (isOnlyService || t.isHandledBy(latest))
-	started := t.startOf(latest)
-	counted := t.owners.Leases.Tally()
-	for deadline := poll.In(t.patience(limit)); !deadline.HasPassed(); {
+	mustJoin := latest.Runner != origin && (isOnlyService || in.isHandledBy(latest))
+	started := in.startOf(latest)
+	counted := in.owners.Leases.Tally()
+	for deadline := poll.In(in.patience(limit)); !deadline.HasPassed(); {
 		isStandby := !counted.Read().TurnedAway().Before(started)
 		hasJoined := !counted.LatestJoin().Before(started)
-		isLate := poll.Since(started) > t.scaled(shareLimit)
-		hasEnded := !slices.Contains(t.owners.Services.Running(), latest)
+		isLate := poll.Since(started) > in.scaled(shareLimit)
+		hasEnded := !slices.Contains(in.owners.Services.Running(), latest)
 		switch {
 		case isStandby, hasEnded, isLate && (hasJoined || !mustJoin):
 			return
-		case hasJoined && t.countAllMembers(w) >= len(instances):
+		case hasJoined && in.countAllMembers(w) >= len(instances):
 			return
 		}
 		if !w.pause() {
 			return
 		}
 	}
-	t.owners.Reject("the new instance has not joined the group %q within %v, so it has got no message, and its start proves nothing: "+
-		"let each instance of the service open its own consumer; if it needs longer to start, raise the budget", t.Group, t.patience(limit))
+	in.owners.Reject("the new instance has not joined the group %q within %v, so it has got no message, and its start proves nothing: "+
+		"let each instance of the service open its own consumer; if it needs longer to start, raise the budget",
+		in.groupName, in.patience(limit))
 }
 
 // startOf returns when an instance has started, or when the topic was created if that is later.
-func (t *Topic) startOf(i *service.Instance) time.Time {
-	for e := range t.history.EventsOf(history.Started) {
+func (in *instances) startOf(i *service.Instance) time.Time {
+	for e := range in.history.EventsOf(history.Started) {
 		if e.Actor == i.Number {
-			return t.began.Add(e.At)
+			return in.began.Add(e.At)
 		}
 	}
-	return t.began
+	return in.began
 }
 
 // countAllMembers returns the number of members in the groups of all topics, because a service may read any of them.
-func (t *Topic) countAllMembers(w *groupWatch) (n int) {
+func (in *instances) countAllMembers(w *groupWatch) (n int) {
 	ofGroup := map[string]int{}
-	for _, other := range t.allTopics() {
-		ofGroup[other.Group] = max(ofGroup[other.Group], other.readGroup(w.began.Add(-settleFor)).members)
+	for _, other := range allTopics(in.owners) {
+		ofGroup[other.Group] = max(ofGroup[other.Group], other.group.readGroup(w.began.Add(-settleFor)).members)
 	}
 	for _, members := range ofGroup {
 		n += members

@@ -28,7 +28,7 @@ const maxSteps = 7
 
 // aboutMessage adds the line "message", the history of a failure's first message, and its partition. It does
 // nothing unless the read has that message once.
-func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID) verdict.Signs {
+func (bl *blame) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID) verdict.Signs {
 	if topic == nil {
 		return s
 	}
@@ -37,21 +37,21 @@ func (t *Topic) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID)
 		return s
 	}
 	m := copies[0]
-	s.Topic = t.Name
+	s.Topic = bl.name
 	s.Partition = strconv.Itoa(m.Partition)
-	f := t.facts(topic)
+	f := bl.facts(topic)
 	steps := f.stepsOf(m)
-	for e := range t.history.EventsOf(history.Sent, history.Handled) {
+	for e := range bl.history.EventsOf(history.Sent, history.Handled) {
 		switch {
 		case id < e.First || int(id-e.First) >= e.N:
 		case e.Kind == history.Sent:
-			steps = append(steps, step{t.began.Add(e.At), sentStep})
+			steps = append(steps, step{bl.began.Add(e.At), sentStep})
 		default:
-			steps = append(steps, step{t.began.Add(e.At), "handled"})
+			steps = append(steps, step{bl.began.Add(e.At), "handled"})
 		}
 	}
-	steps = append(steps, t.stepsOfPosition(m)...)
-	s.Message = report.NumberOf(id) + " " + describeSteps(steps, t.owners.Record.Timeline().Started())
+	steps = append(steps, bl.stepsOfPosition(m)...)
+	s.Message = report.NumberOf(id) + " " + describeSteps(steps, bl.owners.Record.Timeline().Started())
 	if f.isUndelivered(m) {
 		s.Message += "; the links have seen no delivery of it"
 	}
@@ -110,18 +110,18 @@ func stepsOfFetches(d tally.Demand, offset int64) (steps []step) {
 }
 
 // stepsOfPosition returns the readings at which the group's position had passed a message, or had gone back behind it.
-func (t *Topic) stepsOfPosition(m check.Placed) (steps []step) {
-	format := t.history.Promises().Position
+func (bl *blame) stepsOfPosition(m check.Placed) (steps []step) {
+	format := bl.history.Promises().Position
 	isCommitted := false
-	for r := range t.history.EventsOf(history.Committed) {
+	for r := range bl.history.EventsOf(history.Committed) {
 		position := r.Offsets[m.Partition]
 		switch {
 		case position < 0, m.Below(r.Offsets) == isCommitted:
 			continue
 		case isCommitted:
-			steps = append(steps, step{t.began.Add(r.At), "position back to " + format(position)})
+			steps = append(steps, step{bl.began.Add(r.At), "position back to " + format(position)})
 		default:
-			steps = append(steps, step{t.began.Add(r.At), "position moved to " + format(position)})
+			steps = append(steps, step{bl.began.Add(r.At), "position moved to " + format(position)})
 		}
 		isCommitted = !isCommitted
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
@@ -39,7 +39,7 @@ func (t *Topic) beginOverlap() *overlap {
 	t.report.T.Helper()
 	ctx, cancel := context.WithCancel(t.env.Context())
 	recovering, giveUp := context.WithCancel(ctx)
-	o := &overlap{topics: t.allTopics(), giveUp: giveUp, cancel: cancel}
+	o := &overlap{topics: allTopics(t.owners), giveUp: giveUp, cancel: cancel}
 	for _, other := range o.topics {
 		if other.headStart != nil && poll.Since(other.headStart.checkEnded) > maxGap {
 			other.headStart = nil
@@ -75,8 +75,8 @@ func (o *overlap) stop() {
 }
 
 // allTopics returns the numbered topics of the case.
-func (t *Topic) allTopics() (all []*Topic) {
-	for _, registered := range t.owners.Services.Topics() {
+func allTopics(owners *hooks.Owners) (all []*Topic) {
+	for _, registered := range owners.Services.Topics() {
 		if d, is := registered.(*deployments); is {
 			all = append(all, d.topic)
 		}
@@ -86,65 +86,23 @@ func (t *Topic) allTopics() (all []*Topic) {
 
 // needsHeadStart reports whether the topic's next check would begin to watch its consumer as soon as that has recovered.
 func (t *Topic) needsHeadStart() bool {
-	return t.feeding && t.coverage.consumerIsDue && t.headStart == nil && !t.mustResume() && len(t.instances.away) == 0
+	return t.supply.feeding && t.phase.consumerIsDue && t.headStart == nil && !t.producer.mustResume() && len(t.instances.away) == 0
 }
 
 // runAhead does the waits of [Topic.watchConsumer] on another goroutine. It returns nil unless the consumer has recovered
 // before the context recovering ends.
 func (t *Topic) runAhead(ctx, recovering context.Context) *headStart {
-	if !t.handlesNewRead(recovering) {
+	if !t.consumer.handlesNewRead(recovering) {
 		return nil
 	}
-	t.beginSteadyPeriod()
+	t.results.beginSteadyPeriod()
 	if !poll.Sleep(ctx, settleFor+t.spec.WatchFor) {
 		return nil
 	}
 	ctx, cancel := poll.WithTimeout(ctx, t.scaled(judge.CommitLimit))
 	defer cancel()
-	if t.spec.OwnOffsets || t.spec.CommitsAtClose || !t.hasJoined() || !t.handlesNewRead(ctx) {
+	if t.spec.OwnOffsets || t.spec.CommitsAtClose || !t.group.hasJoined() || !t.consumer.handlesNewRead(ctx) {
 		return &headStart{}
 	}
-	return &headStart{committed: t.commitsWhileQuiet(ctx)}
-}
-
-func (t *Topic) beginSteadyPeriod() {
-	t.awaitResults()
-	t.history.Append(history.Event{Kind: history.Steady, AsOf: t.history.Now()})
-}
-
-// handlesNewRead reports whether the consumer handles all messages, and a new one in each partition, before ctx ends.
-func (t *Topic) handlesNewRead(ctx context.Context) bool {
-	reading, cancel := t.limited(check.UsualLimit + t.messages.timeToRead()) // A canceled append might still be stored, after a later one.
-	defer cancel()
-	topic, err := t.messages.Peek(reading)
-	return err == nil && t.holdsBefore(ctx, func() bool { return len(topic.Glance(check.ConsumerComplete).Violations) == 0 })
-}
-
-// commitsWhileQuiet pauses the feed, and returns the result of the group's commits. It is nil if ctx ends before they are complete.
-func (t *Topic) commitsWhileQuiet(ctx context.Context) (paid *check.Result) {
-	t.isFeedPaused.Store(true)
-	defer t.isFeedPaused.Store(false)
-	if !t.holdsBefore(ctx, func() bool { return t.feeders.Load() == 0 }) {
-		return nil
-	}
-	read, err := t.readWithoutAppending(bestEffortLimit)
-	if err != nil {
-		return nil
-	}
-	topic := check.Record(t.history, 0, read.Read.Partitions)
-	t.holdsBefore(ctx, func() bool {
-		paid = t.findPaid(topic)
-		return paid != nil
-	})
-	return paid
-}
-
-// holdsBefore reports whether a condition holds before ctx ends. Unlike [Topic.await], it may be called on any goroutine.
-func (t *Topic) holdsBefore(ctx context.Context, holds func() bool) bool {
-	for !holds() {
-		if !poll.Sleep(ctx, t.pause()) {
-			return false
-		}
-	}
-	return true
+	return &headStart{committed: t.commits.commitsWhileQuiet(ctx)}
 }

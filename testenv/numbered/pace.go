@@ -83,10 +83,6 @@ type progress struct {
 
 func (p progress) backlog() int { return max(0, p.appended-p.handled-p.failed) }
 
-func newPace(partitions int) *pace {
-	return &pace{partitions: make([]progress, partitions)}
-}
-
 // interval returns the shortest time between two messages of a partition.
 func (p *pace) interval() time.Duration {
 	return max(feedInterval, time.Duration(len(p.partitions))*time.Second/maxFeedRate)

@@ -107,3 +107,7 @@ func TestFastConsumerGetsTwentyMessagesASecond(t *testing.T) {
 	s.run(10*time.Second, never)
 	assert.EqualValues(t, 3*200, s.last)
 }
+
+func newPace(partitions int) *pace {
+	return &pace{partitions: make([]progress, partitions)}
+}

@@ -15,52 +15,63 @@ import (
 
 // poison is what a topic knows about the messages of [Spec.Poison], apart from their history.
 type poison struct {
+	*base
+	linkView   *linkView
+	waiter     *waiter
+	reader     *reader
+	group      *group
+	results    *results
+	blame      *blame
+	compaction *compaction
+
 	// numbers maps the hash of each encoded poison value to its number.
 	numbers sync.Map
 	// twins has two numbers with the same value, or is nil.
 	twins       atomic.Pointer[[2]string]
 	deadLetters deadLetters
+	// deadLetterTopic is [Topic.DeadLetters].
+	deadLetterTopic string
 }
 
 // findHealthyNumber returns a number that is not poison. It ends the case if the Spec's fields about poison are invalid.
-func (t *Topic) findHealthyNumber() string {
-	t.owners.Test.Helper()
+func (ps *poison) findHealthyNumber() string {
+	ps.owners.Test.Helper()
 	const first, last = 17, 1000
-	switch spec := t.spec; {
+	switch spec := ps.spec; {
 	case spec.Poison == nil && (spec.DeadLetters != "" || spec.NoDeadLetters):
-		t.owners.Reject("Spec.DeadLetters and Spec.NoDeadLetters are about poison messages: mark those with Spec.Poison")
+		ps.owners.Reject("Spec.DeadLetters and Spec.NoDeadLetters are about poison messages: mark those with Spec.Poison")
 	case spec.DeadLetters != "" && spec.NoDeadLetters:
-		t.owners.Reject("Spec.DeadLetters and Spec.NoDeadLetters contradict each other: set one of them")
+		ps.owners.Reject("Spec.DeadLetters and Spec.NoDeadLetters contradict each other: set one of them")
 	case spec.DeadLetters == spec.Name:
-		t.owners.Reject("Spec.DeadLetters is the topic's own name: it has to be another topic")
+		ps.owners.Reject("Spec.DeadLetters is the topic's own name: it has to be another topic")
 	}
 	for n := first; n <= last; n++ {
-		if number := strconv.Itoa(n); t.spec.Poison == nil || !t.spec.Poison(number) {
+		if number := strconv.Itoa(n); ps.spec.Poison == nil || !ps.spec.Poison(number) {
 			return number
 		}
 	}
-	t.owners.Reject("Spec.Poison marks every message from %d to %d: the checks need healthy messages too", first, last)
+	ps.owners.Reject("Spec.Poison marks every message from %d to %d: the checks need healthy messages too", first, last)
 	return ""
 }
 
 // recognizePoison makes the topic's form remember each poison value, because Spec.Decode may reject a malformed one.
-func (t *Topic) recognizePoison() {
-	if t.spec.Poison == nil || t.spec.Encode == nil {
+func (ps *poison) recognizePoison() {
+	if ps.spec.Poison == nil || ps.spec.Encode == nil {
 		return
 	}
 	seed := maphash.MakeSeed()
-	plain := t.form
-	t.form.Encode = func(number string) []byte {
+	plain := ps.form
+	ps.form.Encode = func(number string) []byte {
 		value := plain.Encode(number)
-		if t.spec.Poison(number) {
-			if earlier, _ := t.poison.numbers.LoadOrStore(maphash.Bytes(seed, value), number); earlier != number {
-				t.poison.twins.CompareAndSwap(nil, &[2]string{fmt.Sprint(earlier), number})
+		if ps.spec.Poison(number) {
+			if earlier, _ := ps.numbers.LoadOrStore(maphash.Bytes(seed, value), number); earlier != number {
+				ps.twins.CompareAndSwap(nil, &[2]string{fmt.Sprint(earlier), number})
 			}
 		}
 		return value
 	}
-	t.form.Decode = func(value []byte) (string, error) {
-		if number, isPoison := t.poison.numbers.Load(maphash.Bytes(seed, value)); isPoison {
+	ps.form.Decode = func(value []byte) (string, error) {
+		if number, isPoison := ps.numbers.Load(maphash.Bytes(seed, value)); isPoison {
 			return fmt.Sprint(number), nil
 		}
 		return plain.Decode(value)
@@ -68,25 +79,25 @@ func (t *Topic) recognizePoison() {
 }
 
 // watchPoison has the topic mark its poison messages from now on, and creates the dead-letter topic.
-func (t *Topic) watchPoison(broker any) {
-	t.report.T.Helper()
-	if t.spec.Poison == nil {
+func (ps *poison) watchPoison(broker any) {
+	ps.report.T.Helper()
+	if ps.spec.Poison == nil {
 		return
 	}
-	t.messages.IsPoison = func(id history.ID) bool { return t.spec.Poison(id.String()) }
-	t.owners.Judge.AtEnd(t.rejectUnusedPoison)
-	t.owners.Judge.AddObstacle(t.describeBlockage)
-	if t.spec.NoDeadLetters {
+	ps.reader.messages.IsPoison = func(id history.ID) bool { return ps.spec.Poison(id.String()) }
+	ps.owners.Judge.AtEnd(ps.rejectUnusedPoison)
+	ps.owners.Judge.AddObstacle(ps.describeBlockage)
+	if ps.spec.NoDeadLetters {
 		return
 	}
-	if err := t.createDeadLetters(broker); err != nil {
-		t.owners.Reject("create the dead-letter topic: %v", err)
+	if err := ps.createDeadLetters(broker); err != nil {
+		ps.owners.Reject("create the dead-letter topic: %v", err)
 	}
 }
 
 // findPoison returns the first poison message that meets a condition, or zero.
-func (t *Topic) findPoison(meets func(*history.Record) bool) history.ID {
-	return t.history.Query(func(s *history.State) history.ID {
+func (ps *poison) findPoison(meets func(*history.Record) bool) history.ID {
+	return ps.history.Query(func(s *history.State) history.ID {
 		for id := range s.All().IDs() {
 			if r := s.Record(id); r.Poisoned && meets(r) {
 				return id
@@ -97,54 +108,54 @@ func (t *Topic) findPoison(meets func(*history.Record) bool) history.ID {
 }
 
 // rejectPoisonMistakes ends the case if its handler or its Encode does not fit Spec.Poison.
-func (t *Topic) rejectPoisonMistakes() {
-	t.report.T.Helper()
-	if t.spec.Poison == nil {
+func (ps *poison) rejectPoisonMistakes() {
+	ps.report.T.Helper()
+	if ps.spec.Poison == nil {
 		return
 	}
-	if twins := t.poison.twins.Load(); twins != nil {
-		t.owners.Reject("Spec.Encode returns the same value for the poison messages #%s and #%s: put the number into it",
+	if twins := ps.twins.Load(); twins != nil {
+		ps.owners.Reject("Spec.Encode returns the same value for the poison messages #%s and #%s: put the number into it",
 			twins[0], twins[1])
 	}
-	if id := t.findPoison(func(r *history.Record) bool { return len(r.Deliveries) > 0 }); id != 0 {
-		t.owners.Reject("%s message #%d, which Spec.Poison marks: let the handler reject it first", t.reporter(), id)
+	if id := ps.findPoison(func(r *history.Record) bool { return len(r.Deliveries) > 0 }); id != 0 {
+		ps.owners.Reject("%s message #%d, which Spec.Poison marks: let the handler reject it first", ps.results.reporter(), id)
 	}
 }
 
 // rejectUnusedPoison ends a case that would pass although its consumer has met no poison message.
-func (t *Topic) rejectUnusedPoison() {
-	t.report.T.Helper()
-	if t.findPoison(func(r *history.Record) bool { return !r.Excused || r.DeadLetters > 0 }) == 0 {
-		t.owners.Reject("Spec.Poison marks none of the messages that the consumer of %q had to get (the last is #%d): mark more",
-			t.Name, t.history.Len())
+func (ps *poison) rejectUnusedPoison() {
+	ps.report.T.Helper()
+	if ps.findPoison(func(r *history.Record) bool { return !r.Excused || r.DeadLetters > 0 }) == 0 {
+		ps.owners.Reject("Spec.Poison marks none of the messages that the consumer of %q had to get (the last is #%d): mark more",
+			ps.name, ps.history.Len())
 	}
 }
 
 // considerPoison adds to the error about unhandled messages how poison may explain them. unhandled begins with the oldest.
-func (t *Topic) considerPoison(topic *check.Topic, unhandled []check.Violation, err error) error {
-	t.report.T.Helper()
-	if t.spec.Poison == nil {
+func (ps *poison) considerPoison(topic *check.Topic, unhandled []check.Violation, err error) error {
+	ps.report.T.Helper()
+	if ps.spec.Poison == nil {
 		return err
 	}
-	t.rejectPoisonMistakes()
+	ps.rejectPoisonMistakes()
 	first := unhandled[0].ID
 	if id := topic.Query(func(v *check.View) history.ID { return poisonBefore(v, first) }); id != 0 {
 		err = fmt.Errorf("%w; #%d directly follows the poison message #%d", err, first, id)
 	}
-	if t.DeadLetters == "" {
+	if ps.deadLetterTopic == "" {
 		return err
 	}
-	ctx, cancel := t.limited(bestEffortLimit)
+	ctx, cancel := ps.limited(bestEffortLimit)
 	defer cancel()
-	if err := t.readDeadLetters(ctx); err != nil {
-		t.env.Note("the reference client: %v", err)
+	if err := ps.readDeadLetters(ctx); err != nil {
+		ps.env.Note("the reference client: %v", err)
 	}
-	dead := t.history.Query(func(s *history.State) int {
+	dead := ps.history.Query(func(s *history.State) int {
 		return seq.Count(unhandled, func(m check.Violation) bool { return s.Record(m.ID).DeadLetters > 0 })
 	})
 	if dead > 0 {
 		err = fmt.Errorf("%w; the dead-letter topic has %d of the unhandled messages, which are not poison", err, dead)
-		if t.backend.kind == onRocketMQ {
+		if ps.backend.kind == onRocketMQ {
 			err = fmt.Errorf("%w; if an outage needs more than %d retries, raise the group's MaxRetries with CreateGroup", err, maxRetries)
 		}
 	}
@@ -152,18 +163,18 @@ func (t *Topic) considerPoison(topic *check.Topic, unhandled []check.Violation, 
 }
 
 // describeBlockage describes a consumer that stays at a poison message throughout settleFor, or returns "".
-func (t *Topic) describeBlockage() string {
-	topic, err := t.readWithoutAppending(bestEffortLimit)
-	if err != nil || !t.history.Query(hasDeliveries) {
+func (ps *poison) describeBlockage() string {
+	topic, err := ps.reader.readWithoutAppending(bestEffortLimit)
+	if err != nil || !ps.history.Query(hasDeliveries) {
 		return ""
 	}
-	t.await(t.scaled(settleFor), func() bool { return topic.Query(findBlockingPoison) == 0 })
+	ps.waiter.await(ps.scaled(settleFor), func() bool { return topic.Query(findBlockingPoison) == 0 })
 	id := topic.Query(findBlockingPoison)
 	if id == 0 {
 		return ""
 	}
 	return fmt.Sprintf("the consumer of %q has stopped at the poison message #%d, and has handled no later message of its partition "+
-		"(RequireHandled fails for that after a fault that takes effect)", t.Name, id)
+		"(RequireHandled fails for that after a fault that takes effect)", ps.name, id)
 }
 
 // findBlockingPoison returns a poison message that directly follows the last handled message of its partition, or is the

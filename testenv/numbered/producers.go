@@ -146,31 +146,31 @@ func (p *producers) isDue() bool {
 
 // requireEachProducer checks that as many services send after a fault as before it. since is when the fault ended. An
 // instance whose own fault is active is checked after the healing.
-func (t *Topic) requireEachProducer(since order.Place) {
-	t.report.T.Helper()
-	if t.isInstanceAway() {
+func (pr *producer) requireEachProducer(since order.Place) {
+	pr.report.T.Helper()
+	if pr.isInstanceAway() {
 		return
 	}
-	p := &t.instances.producers
+	p := &pr.producers
 	due := p.takeDue()
 	haveResumed := func(context.Context) error {
 		resumed := p.count(func(l *loop) bool { return l.workedAt > since })
-		if resumed >= min(due, len(t.owners.Services.Running())) {
+		if resumed >= min(due, len(pr.owners.Services.Running())) {
 			return nil
 		}
 		err := fmt.Errorf("%s sent steadily until the fault, and new messages of only %d were acknowledged since",
 			evidence.Plural(due, "service"), resumed)
 		return &evidence.HintedError{Err: err, Hint: finiteAdvice}
 	}
-	if haveResumed(t.env.Context()) == nil {
+	if haveResumed(pr.env.Context()) == nil {
 		return
 	}
 	limit := check.ProducerLimit
-	if t.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.RestartsClient }) {
+	if pr.owners.Faults.Any(func(i *lifecycle.Injection) bool { return i.RestartsClient }) {
 		limit = check.ConsumerLimit // A service that forwards messages may have to wait for its predecessor's session to expire.
 	}
 	c := check.ProducerResumes.Saying("a new message of each service's producer is acknowledged")
-	t.report.Within(c, limit, nil, func(ctx context.Context) error {
+	pr.report.Within(c, limit, nil, func(ctx context.Context) error {
 		return judge.WithSigns(omission("one of its producers has stopped, while another sender works"), haveResumed(ctx))
 	})
 }

@@ -1,51 +1,35 @@
 package numbered
 
 import (
-	"slices"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // Pulsar's compaction leaves the topic whole. It writes a view with the latest message of each key, which a consumer gets
 // only if it asks for that with ReadCompacted.
 
-// consumerModes returns how the topic's subscription has asked for messages, or else its readers. It returns nil if the
-// links have seen neither.
-func (t *Topic) consumerModes() []tally.Mode {
-	if modes := t.modesOf(t.Group); len(modes) > 0 {
-		return modes
-	}
-	return t.modesOf("")
-}
-
-func (t *Topic) readsCompacted() bool {
-	return slices.ContainsFunc(t.consumerModes(), func(m tally.Mode) bool { return m.ReadsCompacted })
-}
-
 // findLeftOut returns the unhandled messages that the compacted view lacks, and that the consumer has passed without
 // receiving them.
-func (t *Topic) findLeftOut(topic *check.Topic) []history.ID {
+func (c *compaction) findLeftOut(topic *check.Topic) []history.ID {
 	passed := topic.Query(passedOver)
 	if len(passed) == 0 {
 		return nil
 	}
-	ctx, cancel := t.limited(check.UsualLimit)
+	ctx, cancel := c.limited(check.UsualLimit)
 	defer cancel()
 	isLeftOut := map[history.ID]bool{}
-	for p := range t.backend.partitions {
-		values, err := t.backend.pulsar.LeftOut(ctx, p)
+	for p := range c.backend.partitions {
+		values, err := c.backend.pulsar.LeftOut(ctx, p)
 		if err != nil { // The caller retries while it waits.
 			return nil
 		}
 		for _, value := range values {
-			isLeftOut[t.find(value)] = true
+			isLeftOut[c.find(value)] = true
 		}
 	}
-	requests := t.owners.Leases.Tally().Read()
-	dispatched := t.dispatched()
+	requests := c.owners.Leases.Tally().Read()
+	dispatched := c.linkView.dispatched()
 	inEntry := map[int64]int{}
 	for _, records := range topic.Read.Partitions {
 		for _, r := range records {
@@ -78,13 +62,13 @@ func passedOver(v *check.View) (passed []check.Placed) {
 
 // rejectUnseenMode ends the case without a verdict if ReadCompacted would explain all unhandled messages, and the links
 // could not see whether the consumer uses it.
-func (t *Topic) rejectUnseenMode(topic *check.Topic, unhandled []check.Violation) {
-	t.report.T.Helper()
-	if t.backend.kind != onPulsar || len(t.consumerModes()) > 0 {
+func (c *compaction) rejectUnseenMode(topic *check.Topic, unhandled []check.Violation) {
+	c.report.T.Helper()
+	if c.backend.kind != onPulsar || len(c.linkView.consumerModes()) > 0 {
 		return
 	}
-	if len(t.findLeftOut(topic)) == len(unhandled) {
-		t.owners.Reject("the consumer lacks only messages that the compacted view of %q leaves out, and the links have not seen "+
-			"whether it uses ReadCompacted: leave out TLS, or set Spec.Keys so high that no key repeats", t.Name)
+	if len(c.findLeftOut(topic)) == len(unhandled) {
+		c.owners.Reject("the consumer lacks only messages that the compacted view of %q leaves out, and the links have not seen "+
+			"whether it uses ReadCompacted: leave out TLS, or set Spec.Keys so high that no key repeats", c.name)
 	}
 }

@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -17,116 +19,85 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-const (
-	// bestEffortLimit is the timeout of the reference client's best-effort reads and appends.
-	bestEffortLimit = 5 * time.Second
-	// settleFor is the wait for acknowledgements and duplicates that are in flight.
-	settleFor = 2 * time.Second
-	// pausePerMessage spaces the attempts of a wait, each of which may look at all messages. With a fixed pause, the CPU time of
-	// waiting for a backlog would grow with its square.
-	pausePerMessage = time.Microsecond
-)
+// reader reads the topic back with the reference client, and reports that client's failures.
+type reader struct {
+	*base
+	limit      *limit
+	phase      *phase
+	brokerView *brokerView
+	waiter     *waiter
 
-// scaled returns a time limit as BROKERFAULT_SCALE extends it.
-func (t *Topic) scaled(limit time.Duration) time.Duration { return t.owners.Settings.Scaled(limit) }
-
-// limited returns the context for a request of the reference client.
-func (t *Topic) limited(limit time.Duration) (context.Context, context.CancelFunc) {
-	return poll.WithTimeout(t.env.Context(), t.scaled(limit))
-}
-
-// pause returns the time between two attempts of a wait.
-func (t *Topic) pause() time.Duration {
-	return max(workload.PollInterval, time.Duration(t.history.Len())*pausePerMessage)
-}
-
-// await returns when a condition holds or the limit has passed. A timeout is not a failure.
-func (t *Topic) await(limit time.Duration, holds func() bool) {
-	t.report.T.Helper()
-	isCalm := !t.hasFault // A fault may make the broker reject messages for a time.
-	isRejected := func() bool { return t.limit.isExceeded() || isCalm && t.appends.rejection() != nil }
-	isOver := poll.That("not yet", func() bool { return isRejected() || t.owners.Judge.HasProgramFailed() || holds() })
-	_, _ = poll.Until(t.env.Context(), poll.Options{Budget: limit, Every: t.pause()}, isOver)
-	if t.owners.Judge.HasProgramFailed() {
-		t.owners.EndIf(t.owners.Judge.RequireRunningService())
-	}
-	t.rejectExcess()
-	if isCalm {
-		t.rejectUnfit(t.appends.rejection())
-	}
-}
-
-// noteWrite puts into the timeline what the reference client does to the topic. The format takes the topic's name.
-func (t *Topic) noteWrite(format string) {
-	t.report.T.Helper()
-	t.env.Note("the reference client "+format, t.Name)
+	messages *referenceTopic
+	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
+	backlog    *check.Topic
+	backlogErr error
 }
 
 // appendAndRead is readBack for a read that first appends a message to each partition.
-func (t *Topic) appendAndRead(read func(context.Context) (*check.Topic, error)) *check.Topic {
-	t.report.T.Helper()
-	t.noteWrite("appends a message to each partition of %q, and reads up to it")
-	return t.readBack(read)
+func (r *reader) appendAndRead(read func(context.Context) (*check.Topic, error)) *check.Topic {
+	r.report.T.Helper()
+	r.noteWrite("appends a message to each partition of %q, and reads up to it")
+	return r.readBack(read)
 }
 
 // readBack retries read until it succeeds. It returns nil if the reference client has failed and the case continues.
-func (t *Topic) readBack(read func(context.Context) (*check.Topic, error)) *check.Topic {
-	t.report.T.Helper()
+func (r *reader) readBack(read func(context.Context) (*check.Topic, error)) *check.Topic {
+	r.report.T.Helper()
 	var topic atomic.Pointer[check.Topic]
-	t.withReferenceFor(t.messages.timeToRead(), func(ctx context.Context) error {
+	r.withReferenceFor(r.messages.timeToRead(), func(ctx context.Context) error {
 		result, err := read(ctx)
 		topic.Store(result)
 		return err
 	})
-	t.rejectExcess()
+	r.limit.rejectExcess()
 	return topic.Load()
 }
 
 // readWithoutAppending reads all partitions. It may miss the latest messages, so its result marks no message as required.
-func (t *Topic) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
-	partitions, err := t.messages.readVisible(t.env.Context(), t.scaled(limit+t.messages.timeToRead()))
+func (r *reader) readWithoutAppending(limit time.Duration) (*check.Topic, error) {
+	partitions, err := r.messages.readVisible(r.env.Context(), r.scaled(limit+r.messages.timeToRead()))
 	if err != nil {
-		return nil, fmt.Errorf("%q: %w", t.Name, err)
+		return nil, fmt.Errorf("%q: %w", r.name, err)
 	}
-	return check.Peek(t.history, 0, partitions), nil
+	return check.Peek(r.history, 0, partitions), nil
 }
 
 // readNow is readBack for a read that appends nothing. It is kept in the history, so that it can decide a check.
-func (t *Topic) readNow() *check.Topic {
-	t.report.T.Helper()
-	return t.readBack(func(context.Context) (*check.Topic, error) {
-		topic, err := t.readWithoutAppending(check.ConsumerLimit)
+func (r *reader) readNow() *check.Topic {
+	r.report.T.Helper()
+	return r.readBack(func(context.Context) (*check.Topic, error) {
+		topic, err := r.readWithoutAppending(check.ConsumerLimit)
 		if err != nil {
 			return nil, err
 		}
-		return check.Record(t.history, 0, topic.Read.Partitions), nil
+		return check.Record(r.history, 0, topic.Read.Partitions), nil
 	})
 }
 
 // reread returns a new read without appending, or the earlier one if that fails.
-func (t *Topic) reread(earlier *check.Topic) *check.Topic {
-	topic, _ := t.readWithoutAppending(bestEffortLimit)
+func (r *reader) reread(earlier *check.Topic) *check.Topic {
+	topic, _ := r.readWithoutAppending(bestEffortLimit)
 	return cmp.Or(topic, earlier)
 }
 
 // withReference retries a step of the reference client until it succeeds. A failure says nothing about the client under
 // test.
-func (t *Topic) withReference(step func(context.Context) error) {
-	t.report.T.Helper()
-	t.withReferenceFor(0, step)
+func (r *reader) withReference(step func(context.Context) error) {
+	r.report.T.Helper()
+	r.withReferenceFor(0, step)
 }
 
 // withReferenceFor is withReference for a step that may need more time while it makes progress.
-func (t *Topic) withReferenceFor(more time.Duration, step func(context.Context) error) {
-	t.report.T.Helper()
-	limit := t.scaled(check.ConsumerLimit)
+func (r *reader) withReferenceFor(more time.Duration, step func(context.Context) error) {
+	r.report.T.Helper()
+	limit := r.scaled(check.ConsumerLimit)
 	finalFrom := time.Now()
-	if t.hasFault { // A limit that a fault has lowered may take a moment to return.
-		finalFrom = finalFrom.Add(t.scaled(settleFor))
+	if r.phase.hasFault { // A limit that a fault has lowered may take a moment to return.
+		finalFrom = finalFrom.Add(r.scaled(settleFor))
 	}
 	var failingSince time.Time
-	wait := poll.Options{Budget: limit + t.scaled(more), Every: workload.PollInterval}
-	_, err := poll.Until(t.env.Context(), wait, func(ctx context.Context) error {
+	wait := poll.Options{Budget: limit + r.scaled(more), Every: workload.PollInterval}
+	_, err := poll.Until(r.env.Context(), wait, func(ctx context.Context) error {
 		err := step(ctx)
 		failingSince = cmp.Or(failingSince, time.Now())
 		isFinal := errors.As(err, new(*store.RejectionError)) && !time.Now().Before(finalFrom)
@@ -136,33 +107,25 @@ func (t *Topic) withReferenceFor(more time.Duration, step func(context.Context) 
 		return err
 	})
 	if err != nil {
-		t.rejectUnfit(err)
-		defer t.owners.Judge.WithWitness("", nil)()
-		t.report.Conclude(check.ReferenceWorks, evidence.OfHarness(err))
-	}
-}
-
-// rejectUnfit ends the case if an error says that the broker does not take the messages of its Spec.
-func (t *Topic) rejectUnfit(err error) {
-	if rejection, is := errors.AsType[*store.RejectionError](err); is {
-		t.report.T.Helper()
-		t.owners.Reject("the broker rejects the reference client's message to %q: %v", t.Name, rejection)
+		r.waiter.rejectUnfit(err)
+		defer r.owners.Judge.WithWitness("", nil)()
+		r.report.Conclude(check.ReferenceWorks, evidence.OfHarness(err))
 	}
 }
 
 // takeWitness makes the reference client the witness until restore is called. Its failure blames the broker, but its
 // success says nothing about the client under test. While a fault prevents writes, there is no witness.
-func (t *Topic) takeWitness() (restore func()) {
-	if t.isReadOnly() {
-		return t.owners.Judge.WithWitness("", nil)
+func (r *reader) takeWitness() (restore func()) {
+	if r.phase.isReadOnly() {
+		return r.owners.Judge.WithWitness("", nil)
 	}
-	return t.owners.Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
-		t.owners.Record.Timeline().Add("note",
-			"the reference client appends a message to each partition of %q, to see whether the broker works", t.Name)
-		if _, err := t.messages.Peek(ctx); err != nil {
+	return r.owners.Judge.WithWitness("the reference client writes and reads every partition", func(ctx context.Context) error {
+		r.owners.Record.Timeline().Add("note",
+			"the reference client appends a message to each partition of %q, to see whether the broker works", r.name)
+		if _, err := r.messages.Peek(ctx); err != nil {
 			return err
 		}
-		_, err := t.Committed(ctx)
+		_, err := r.brokerView.committed(ctx)
 		return err
 	})
 }
@@ -212,4 +175,42 @@ func setOf(messages []history.ID) map[history.ID]bool {
 		set[id] = true
 	}
 	return set
+}
+
+// readForConsumer returns the messages that the consumer has to handle. If an active fault prevents writes, those are
+// the messages from before that fault.
+func (r *reader) readForConsumer() *check.Topic {
+	r.report.T.Helper()
+	owners := r.owners
+	faults := owners.Faults.All()
+	i := slices.IndexFunc(faults, func(f *lifecycle.Injection) bool { return f.IsActive() && f.OfBroker })
+	r.phase.preventsWrites = nil
+	if i < 0 {
+		return r.appendAndRead(r.messages.Read)
+	}
+	limit := bestEffortLimit
+	if r.backend.promises.FailsOver && (faults[i].SparesNodes || !faults[i].HitsNodes) {
+		limit = check.ConsumerLimit
+	}
+	r.noteWrite("appends a message to each partition of %q, to see whether the fault prevents writes")
+	wait := poll.Options{Budget: owners.Settings.Scaled(limit), Every: time.Second}
+	_, err := poll.Until(r.env.Context(), wait, func(ctx context.Context) error {
+		_, err := r.messages.AppendToAll(ctx, 1)
+		return err
+	})
+	if err == nil || r.env.Context().Err() != nil {
+		return r.appendAndRead(r.messages.Read)
+	}
+	r.phase.preventsWrites = faults[i]
+	if r.backlogErr != nil {
+		defer owners.Judge.WithWitness("", nil)()
+		r.report.Conclude(check.ReferenceWorks, evidence.OfHarness(fmt.Errorf("read the backlog before the fault: %w", r.backlogErr)))
+		return nil
+	}
+	if r.backlog == nil {
+		owners.Reject("the active fault %q prevents writes to %q, and the consumer had no backlog: "+
+			"heal the fault before RequireHandled, or call Append before the fault; %v", faults[i].Name, r.name, err)
+	}
+	r.env.Note("%s: that prevents writes, so only the messages from before the fault are required", faults[i].Name)
+	return check.Record(r.history, 0, r.backlog.Read.Partitions)
 }

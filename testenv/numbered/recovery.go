@@ -10,15 +10,15 @@ import (
 )
 
 // recordRecovery reports how long the consumer took to recover. waited is how much of the limit the check has used.
-func (t *Topic) recordRecovery(waited, limit time.Duration) {
-	t.report.T.Helper()
-	start := t.owners.Faults.Clock.Start
+func (r *results) recordRecovery(waited, limit time.Duration) {
+	r.report.T.Helper()
+	start := r.owners.Faults.Clock.Start
 	if start.IsZero() {
 		return
 	}
-	events := t.history.EventsOf(history.Sent, history.Acknowledged, history.Handled)
-	at := start.Add(longestWait(events, start.Sub(t.began)))
-	t.owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: at, Counted: waited, Limit: limit})
+	events := r.history.EventsOf(history.Sent, history.Acknowledged, history.Handled)
+	at := start.Add(longestWait(events, start.Sub(r.began)))
+	r.owners.Judge.RecordRecovery(judge.Reading{Claim: check.ConsumerComplete.Text, At: at, Counted: waited, Limit: limit})
 }
 
 // longestWait returns the longest time that a message has waited for the handler since the end of a fault. A message waits

@@ -34,13 +34,14 @@ type referenceTopic struct {
 	valueBytes int
 }
 
-func (t *Topic) newReferenceTopic() *referenceTopic {
+// newReferenceTopic returns the topic of a store. healthy is the number of a message that is not poison.
+func newReferenceTopic(s pacedStore, v *values, broker *brokerView, healthy string) *referenceTopic {
 	r := &referenceTopic{
-		Topic:      &workload.Topic{Store: pacedStore{t.backend.store, t}, History: t.history},
-		mirror:     newMirror(t.backend.store, t.history, t.backend.partitions, t.keyOfID),
-		mayCompact: t.mayCompact, valueBytes: len(t.form.Stored(t.findHealthyNumber())),
+		Topic:      &workload.Topic{Store: s, History: s.history},
+		mirror:     newMirror(s.backend.store, s.history, s.backend.partitions, v.keyOfID),
+		mayCompact: broker.mayCompact, valueBytes: len(s.form.Stored(healthy)),
 	}
-	r.SetPartitions(t.backend.partitions)
+	r.SetPartitions(s.backend.partitions)
 	return r
 }
 

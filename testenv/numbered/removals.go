@@ -17,32 +17,30 @@ import (
 
 // removals says which messages the case has removed on purpose.
 type removals struct {
+	*base
+	pace       *pace
+	values     *values
+	brokerView *brokerView
+	linkView   *linkView
+	blame      *blame
+	excuses    *excuses
+
 	// askedUpTo is the latest message that DeleteTopic or ElectUnclean may have removed.
 	askedUpTo atomic.Int64
-	// expiredUpTo is the same for ExpireRecords. The history excuses those messages, so this only serves to count them.
-	expiredUpTo atomic.Int64
+	// storedAtFault has the producer's messages that were read before the first fault.
+	storedAtFault check.Census
 }
 
-func (t *Topic) noteRemoval(how kafka.Removal) {
+func (rm *removals) noteRemoval(how kafka.Removal) {
 	if how == kafka.Expired {
-		t.history.Append(history.Event{Kind: history.Expired})
-		t.removals.expiredUpTo.Store(int64(t.history.Len()))
+		rm.history.Append(history.Event{Kind: history.Expired})
+		rm.excuses.expiredUpTo.Store(int64(rm.history.Len()))
 	} else {
-		t.removals.askedUpTo.Store(int64(t.history.Len()))
+		rm.askedUpTo.Store(int64(rm.history.Len()))
 	}
 }
 
-func (r *removals) isDiscarded(id history.ID) bool { return int64(id) <= r.askedUpTo.Load() }
-
-// watchReceived returns a function that reports whether the links had seen, by the time of this call, that a Kafka
-// consumer holds one of the reference client's messages.
-func (t *Topic) watchReceived() func(history.ID) bool {
-	demands := t.demands()
-	return func(id history.ID) bool {
-		at := t.pace.locationOf(id)
-		return at != nil && demands[at.partition].Holds(at.offset)
-	}
-}
+func (rm *removals) isDiscarded(id history.ID) bool { return int64(id) <= rm.askedUpTo.Load() }
 
 // findAbsent returns the messages that were acknowledged before a read, are missing from it, and meet a condition.
 func findAbsent(topic *check.Topic, meets func(*history.Record) bool) []history.ID {
@@ -52,18 +50,18 @@ func findAbsent(topic *check.Topic, meets func(*history.Record) bool) []history.
 }
 
 // releaseDiscarded excuses the consumer from the messages that a fault has removed on purpose.
-func (t *Topic) releaseDiscarded(topic *check.Topic) {
-	if t.removals.askedUpTo.Load() > 0 {
+func (rm *removals) releaseDiscarded(topic *check.Topic) {
+	if rm.askedUpTo.Load() > 0 {
 		unhandled := findAbsent(topic, func(r *history.Record) bool { return r.Handled == 0 })
-		t.release(check.ConsumerComplete, byDiscard, seq.Filter(unhandled, t.removals.isDiscarded))
+		rm.excuses.release(check.ConsumerComplete, byDiscard, seq.Filter(unhandled, rm.isDiscarded))
 	}
 }
 
 // releaseRemovedInSetUp excuses the consumer from the appended messages that had left the topic at the first fault, unless it
 // had received them.
-func (t *Topic) releaseRemovedInSetUp(topic *check.Topic) {
+func (rm *removals) releaseRemovedInSetUp(topic *check.Topic) {
 	unhandled := findAbsent(topic, func(r *history.Record) bool { return r.Caller == history.Reference && r.Handled == 0 })
-	t.release(check.ConsumerComplete, bySetUp, slices.DeleteFunc(unhandled, t.watchReceived()))
+	rm.excuses.release(check.ConsumerComplete, bySetUp, slices.DeleteFunc(unhandled, rm.linkView.watchReceived()))
 }
 
 // findGone returns those of the messages that have left the topic. A message that is newer than all of a read has not, because
@@ -80,29 +78,29 @@ func findGone(topic *check.Topic, messages []check.Violation) []check.Violation 
 
 // onceStored returns those of the missing messages that the reference client has written or read. An acknowledgement
 // reported by the producer under test is not proof.
-func (t *Topic) onceStored(topic *check.Topic, missing []check.Violation) []check.Violation {
+func (rm *removals) onceStored(topic *check.Topic, missing []check.Violation) []check.Violation {
 	return topic.Query(func(v *check.View) []check.Violation {
 		return seq.Filter(missing, func(m check.Violation) bool {
-			return v.Record(m.ID).Caller == history.Reference || t.storedAtFault.Copies(m.ID) > 0
+			return v.Record(m.ID).Caller == history.Reference || rm.storedAtFault.Copies(m.ID) > 0
 		})
 	})
 }
 
 // restoreHandled returns a read with the handled messages that had left the topic before it, so that neither compaction nor
 // retention hides what the consumer has done with them. It restores only those whose location is known.
-func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
+func (rm *removals) restoreHandled(topic *check.Topic) *check.Topic {
 	restored := map[int][]history.Stored{}
 	absent := topic.Query(func(v *check.View) []check.Violation {
 		return v.WhereSent(func(id history.ID) bool { return len(v.Record(id).Deliveries) > 0 && v.Copies(id) == 0 })
 	})
 	for _, id := range idsOf(absent) {
-		at := t.pace.locationOf(id)
-		if at == nil || t.removals.isDiscarded(id) {
+		at := rm.pace.locationOf(id)
+		if at == nil || rm.isDiscarded(id) {
 			continue
 		}
 		records := topic.Read.Partitions[at.partition]
 		if len(records) > 0 && at.offset < records[len(records)-1].Offset { // Otherwise it may be newer than the read.
-			record := history.Stored{Offset: at.offset, ID: id}.With(history.Texts{OrderKey: t.keyOfID(id)})
+			record := history.Stored{Offset: at.offset, ID: id}.With(history.Texts{OrderKey: rm.values.keyOfID(id)})
 			restored[at.partition] = append(restored[at.partition], record)
 		}
 	}
@@ -112,33 +110,26 @@ func (t *Topic) restoreHandled(topic *check.Topic) *check.Topic {
 	partitions := slices.Clone(topic.Read.Partitions)
 	for p, records := range restored {
 		partitions[p] = slices.Concat(records, partitions[p])
-		t.history.Promises().Sort(partitions[p])
+		rm.history.Promises().Sort(partitions[p])
 	}
-	return check.Record(t.history, topic.Read.AsOf, partitions)
-}
-
-// retention returns the settings by which messages leave the topic, as far as the broker reports them.
-func (t *Topic) retention() map[string]string {
-	ctx, cancel := t.limited(check.UsualLimit)
-	defer cancel()
-	return t.backend.store.Retention(ctx)
+	return check.Record(rm.history, topic.Read.AsOf, partitions)
 }
 
 // signsOfRemoval returns the evidence about unhandled messages that have left the topic.
-func (t *Topic) signsOfRemoval(gone []check.Violation) verdict.Signs {
+func (rm *removals) signsOfRemoval(gone []check.Violation) verdict.Signs {
 	messages := idsOf(gone)
-	signs := verdict.Signs{Unexplained: t.causeOfRemoval()}
-	if id := seq.Find(messages, t.watchReceived()); id != 0 && !t.removals.isDiscarded(id) && t.mayCompact() {
+	signs := verdict.Signs{Unexplained: rm.causeOfRemoval()}
+	if id := seq.Find(messages, rm.linkView.watchReceived()); id != 0 && !rm.isDiscarded(id) && rm.brokerView.mayCompact() {
 		signs = unhandled(check.Placed{ID: id})
 	}
-	signs.Handled = t.describeHandled(messages)
+	signs.Handled = rm.blame.describeHandled(messages)
 	return signs
 }
 
 // causeOfRemoval says why no side is named for messages that have left the topic. A setting, an operator and a bug of the
 // broker all look the same to the reference client.
-func (t *Topic) causeOfRemoval() string {
-	requests := t.owners.Leases.Tally().Read()
+func (rm *removals) causeOfRemoval() string {
+	requests := rm.owners.Leases.Tally().Read()
 	for _, request := range []string{"DeleteRecords", "DeleteTopics"} {
 		if requests.HasSucceeded(request, time.Time{}) {
 			return "a client of the case has sent " + request
@@ -149,12 +140,12 @@ func (t *Topic) causeOfRemoval() string {
 
 // explainRemoved adds the facts about messages that have left the topic to err, which lists the missing ones. gone has those
 // of them that were stored once, and that the read lacks. It begins with the oldest, and may be empty.
-func (t *Topic) explainRemoved(topic *check.Topic, missing int, gone []check.Violation, err error) error {
+func (rm *removals) explainRemoved(topic *check.Topic, missing int, gone []check.Violation, err error) error {
 	if len(gone) == 0 {
 		return err
 	}
 	starts := topic.Query(func(v *check.View) []string { return describeStarts(v, gone[0].ID) })
-	return fmt.Errorf("%w; %s", err, describeRemoval(missing, len(gone), starts, t.retention()))
+	return fmt.Errorf("%w; %s", err, describeRemoval(missing, len(gone), starts, rm.brokerView.retention()))
 }
 
 // describeRemoval says how many of the missing messages are gone, where the partitions begin, and the topic's settings.

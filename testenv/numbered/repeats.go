@@ -8,54 +8,50 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
-
-// steadyRounds is how many further periods must have a repeat before a consumer counts as one that keeps repeating.
-const steadyRounds = 2
 
 const repeatAdvice = "if the repeats are meant, set Repeats in the topic's Spec"
 
 // judgeRepeats checks that neither the group's position nor the consumer has gone back behind a commit.
-func (t *Topic) judgeRepeats(topic *check.Topic) {
-	t.report.T.Helper()
+func (sq *sequence) judgeRepeats(topic *check.Topic) {
+	sq.report.T.Helper()
 	repeated := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return len(p.Deliveries) > 1 })
-	t.env.RecordCount("handled again", len(repeated))
+	sq.env.RecordCount("handled again", len(repeated))
 	switch {
-	case t.spec.Repeats:
+	case sq.spec.Repeats:
 		return
-	case t.removals.askedUpTo.Load() > 0:
-		t.owners.Judge.NotApplicable(check.ConsumerNoRewind.ID, "after a truncation or a deletion, any consumer may have to go back")
-	case !t.judgeSetbacks(topic) || !t.judgeRewind(topic):
+	case sq.removals.askedUpTo.Load() > 0:
+		sq.owners.Judge.NotApplicable(check.ConsumerNoRewind.ID, "after a truncation or a deletion, any consumer may have to go back")
+	case !sq.judgeSetbacks(topic) || !sq.judgeRewind(topic):
 		return
 	}
-	if t.spec.ExactlyOnce {
+	if sq.spec.ExactlyOnce {
 		once := check.ConsumerNoReplay.Saying("no message is handled twice")
 		once.Heading = "handled twice"
-		t.awaitRedeliveries(func() bool { return len(topic.Glance(once).Violations) > 0 })
-		t.judgeWith(topic, once, t.signsOfRepeat)
+		sq.awaitRedeliveries(func() bool { return len(topic.Glance(once).Violations) > 0 })
+		sq.blame.judgeWith(topic, once, sq.blame.signsOfRepeat)
 	}
 }
 
-func (t *Topic) judgeSetbacks(topic *check.Topic) bool {
-	t.report.T.Helper()
+func (sq *sequence) judgeSetbacks(topic *check.Topic) bool {
+	sq.report.T.Helper()
 	c := check.ConsumerNoStaleCommit.At(check.Required).Saying("the group's committed position never goes back")
-	return t.judgeWith(topic, c, func(topic *check.Topic, _ history.ID) verdict.Signs {
-		return t.withHandled(ofSetback(topic.Query(check.Setbacks)))
+	return sq.blame.judgeWith(topic, c, func(topic *check.Topic, _ history.ID) verdict.Signs {
+		return sq.blame.withHandled(ofSetback(topic.Query(check.Setbacks)))
 	})
 }
 
-func (t *Topic) judgeRewind(topic *check.Topic) bool {
-	t.report.T.Helper()
+func (sq *sequence) judgeRewind(topic *check.Topic) bool {
+	sq.report.T.Helper()
 	c := check.ConsumerNoRewind.Saying("messages that were committed are not handled again")
 	c.Heading = "committed, and handled again"
-	if t.position() == nil || !slices.ContainsFunc(t.position(), func(offset int64) bool { return offset >= 0 }) {
+	if sq.position() == nil || !slices.ContainsFunc(sq.position(), func(offset int64) bool { return offset >= 0 }) {
 		c.Heading = "handled well before the fault, and handled again"
 	}
 	suspects := setOf(idsOf(topic.Evaluate(c).Violations))
-	if len(suspects) > 0 && t.group.isAtRisk.Load() {
-		if requests := t.owners.Leases.Tally().Read(); requests.Unreadable || requests.Forgets {
-			t.owners.Judge.NotChecked(c.ID, "the fault may have undone commits, and "+unfollowed)
+	if len(suspects) > 0 && sq.group.isAtRisk.Load() {
+		if requests := sq.owners.Leases.Tally().Read(); requests.Unreadable || requests.Forgets {
+			sq.owners.Judge.NotChecked(c.ID, "the fault may have undone commits, and "+unfollowed)
 			return true
 		}
 		// The history is read first, because the links count a delivery before the handler gets it.
@@ -64,39 +60,14 @@ func (t *Topic) judgeRewind(topic *check.Topic) bool {
 			handled[p.ID] = len(p.Deliveries)
 			return len(p.Deliveries) > 1
 		})
-		delivered := t.readDeliveries()
+		delivered := sq.linkView.readDeliveries()
 		for _, p := range repeated {
 			if delivered.of(p).Deliveries >= handled[p.ID] {
-				t.noteOnce(history.Redelivered, p.ID, func(r *history.Record) bool { return r.Redelivered })
+				sq.noteOnce(history.Redelivered, p.ID, func(r *history.Record) bool { return r.Redelivered })
 			}
 		}
 	}
-	return t.judgeWith(topic, c, t.signsOfRepeat)
-}
-
-// requireSteadiness checks that a consumer which has recovered does not keep repeating messages. One period with repeats
-// may have a reason, such as a late rebalance or the retry of a batch, so the consumer gets further ones.
-func (t *Topic) requireSteadiness(topic *check.Topic, limit time.Duration) {
-	t.report.T.Helper()
-	if t.spec.Repeats || t.spec.ExactlyOnce || t.owners.Judge.HasFailures() {
-		return
-	}
-	c := check.ConsumerDeliversOnce.Saying("the consumer does not keep handling messages again")
-	c.Symptom = evidence.Duplicates
-	c.Hint = repeatAdvice
-	recovered := t.history.Query(func(s *history.State) int { return s.SteadyAsOf })
-	for range steadyRounds {
-		if len(topic.Evaluate(c).Violations) == 0 {
-			break
-		}
-		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
-		t.feedFor(max(settleFor, min(limit/(steadyRounds+1), maxQuiet)))
-		topic = t.requireNewRead(limit)
-		if topic == nil {
-			return
-		}
-	}
-	t.judgeWith(topic, c, t.signsOfRepeat)
+	return sq.blame.judgeWith(topic, c, sq.blame.signsOfRepeat)
 }
 
 // redeliveryDelay is how long a broker may take to redeliver a message whose invisible time has expired.
@@ -104,22 +75,23 @@ const redeliveryDelay = 10 * time.Second
 
 // awaitRedeliveries waits until each message delivered so far is acknowledged or past its redelivery time, or until a
 // duplicate is found.
-func (t *Topic) awaitRedeliveries(hasDuplicate func() bool) {
-	t.report.T.Helper()
-	counted := t.owners.Leases.Tally()
-	if !t.backend.store.HidesDelivered() {
+func (sq *sequence) awaitRedeliveries(hasDuplicate func() bool) {
+	sq.report.T.Helper()
+	counted := sq.owners.Leases.Tally()
+	if !sq.backend.store.HidesDelivered() {
 		return
 	}
 	var horizon time.Time
-	for _, m := range counted.Messages(t.Group) {
+	for _, m := range counted.Messages(sq.groupName) {
 		horizon = tally.Later(horizon, m.Due)
 	}
 	isDue := func(m tally.Message) bool {
-		return m.Acknowledged.IsZero() && !m.Due.After(horizon) && time.Since(m.Due) < t.scaled(redeliveryDelay)
+		return m.Acknowledged.IsZero() && !m.Due.After(horizon) && time.Since(m.Due) < sq.scaled(redeliveryDelay)
 	}
-	isSettled := func() bool { return hasDuplicate() || !slices.ContainsFunc(counted.Messages(t.Group), isDue) }
-	t.await(t.scaled(check.ConsumerLimit), isSettled)
+	isSettled := func() bool { return hasDuplicate() || !slices.ContainsFunc(counted.Messages(sq.groupName), isDue) }
+	sq.waiter.await(sq.scaled(check.ConsumerLimit), isSettled)
 	if !isSettled() {
-		t.owners.Reject("ExactlyOnce cannot be checked while redeliveries of unacknowledged messages are due: shorten their invisible time")
+		sq.owners.Reject("ExactlyOnce cannot be checked while redeliveries of unacknowledged messages are due: " +
+			"shorten their invisible time")
 	}
 }

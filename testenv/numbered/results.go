@@ -59,15 +59,15 @@ type source struct {
 // succeeds within 30 seconds, the case ends with the verdict environment.
 func (t *Topic) ReadResults(from Results) {
 	t.report.T.Helper()
-	r := &t.results
+	r := t.results
 	switch {
 	case from.open == nil:
 		t.owners.Reject("ReadResults got an empty Results: pass it the result of a function such as FromSQL")
 	case r.isDeclared():
 		t.owners.Reject("ReadResults was called twice for %q: name one place, or let the function of FromFunc read both", t.Name)
-	case t.handlings.Load() > 0:
+	case t.results.handlings.Load() > 0:
 		t.owners.Reject("%v", r.errBothReport())
-	case t.hasFault:
+	case t.phase.hasFault:
 		t.owners.Reject("ReadResults was called after a fault: call it directly after NewTopic")
 	}
 	var err error
@@ -78,15 +78,23 @@ func (t *Topic) ReadResults(from Results) {
 	if r.source.valve != nil {
 		t.owners.Services.AddOutput(r.source.name, r.source.valve)
 	}
-	t.used.Store(true)
+	t.phase.used.Store(true)
 	t.owners.Judge.AddObstacle(r.describeObstacle)
 	r.start()
-	t.reviewResults()
+	t.results.reviewResults()
 }
 
-// results records in the history what the source of [Topic.ReadResults] has.
+// results records in the history what the consumer has handled: the calls of [Topic.Handled], or what the source of
+// [Topic.ReadResults] has.
 type results struct {
-	topic *Topic
+	*base
+	pace   *pace
+	limit  *limit
+	values *values
+	stops  *stops
+
+	// handlings counts the calls of Handled, or the results.
+	handlings atomic.Int64
 	// source and requests do not change once declared is set.
 	source   source
 	declared atomic.Bool
@@ -110,19 +118,18 @@ type results struct {
 func (r *results) isDeclared() bool { return r.declared.Load() }
 
 func (r *results) start() {
-	t := r.topic
 	r.requests = make(chan chan error)
 	r.declared.Store(true)
-	meter := t.owners.Leases.Meter()
+	meter := r.owners.Leases.Meter()
 	first := make(chan struct{})
-	t.env.Go(func(ctx context.Context) {
+	r.env.Go(func(ctx context.Context) {
 		_ = r.read(ctx, func() bool { return meter.Bytes() == 0 }) // The error is kept for the checks.
 		close(first)
 		r.run(ctx)
 	})
 	select {
 	case <-first:
-	case <-t.env.Context().Done():
+	case <-r.env.Context().Done():
 	}
 }
 
@@ -154,21 +161,21 @@ func (r *results) read(ctx context.Context, isUnread func() bool) error {
 		err = r.readStream(ctx)
 	}
 	if err != nil {
-		err = fmt.Errorf("read the results of %q from %s: %w", r.topic.Name, r.source.name, err)
+		err = fmt.Errorf("read the results of %q from %s: %w", r.name, r.source.name, err)
 	}
 	r.noteError(err)
 	return err
 }
 
 func (r *results) readStream(ctx context.Context) error {
-	ctx, cancel := poll.WithTimeout(ctx, r.topic.scaled(resultsReadLimit))
+	ctx, cancel := poll.WithTimeout(ctx, r.scaled(resultsReadLimit))
 	defer cancel()
-	began := r.topic.history.Now()
+	began := r.history.Now()
 	err := r.source.follow(ctx, func(partition int, value string) {
 		if partition > 0 {
 			r.hasPartitions.Store(true)
 		}
-		r.record(partition, r.topic.numberIn(value))
+		r.record(partition, r.values.numberIn(value))
 	})
 	if err == nil {
 		r.endRead(began)
@@ -184,16 +191,15 @@ func (r *results) endRead(began int) {
 
 // record records one copy of a result.
 func (r *results) record(partition int, number string) {
-	t := r.topic
 	if !r.isCollecting {
 		r.isCollecting = true
 		// The previous read lacked this result, so it was stored after all that was recorded before that read.
-		t.history.Append(history.Event{Kind: history.Collected, AsOf: r.readAt})
+		r.history.Append(history.Event{Kind: history.Collected, AsOf: r.readAt})
 	}
-	t.owners.Judge.NoteResult()
-	if t.limit.findExcess(number) == 0 && !t.dropsReport(t.find(number), nil) {
-		t.handlings.Add(1)
-		t.recordHandled(partition, number)
+	r.owners.Judge.NoteResult()
+	if r.limit.findExcess(number) == 0 && !r.stops.dropsReport(r.find(number), nil) {
+		r.handlings.Add(1)
+		r.recordHandled(partition, number)
 	}
 }
 
@@ -215,7 +221,7 @@ func (r *results) errors() (latest, final error) {
 // errBothReport returns the error of a case that calls both Handled and ReadResults.
 func (r *results) errBothReport() error {
 	return fmt.Errorf("the case calls both Handled and ReadResults for %q, so each message would count twice: "+
-		"remove one of them", r.topic.Name)
+		"remove one of them", r.name)
 }
 
 // readNow waits for one read that begins after the call.
@@ -225,8 +231,8 @@ func (r *results) readNow(ctx context.Context) error {
 	case r.requests <- done:
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-r.topic.env.Context().Done():
-		return poll.Stop(context.Cause(r.topic.env.Context()))
+	case <-r.env.Context().Done():
+		return poll.Stop(context.Cause(r.env.Context()))
 	}
 	select {
 	case err := <-done:
@@ -242,7 +248,7 @@ func (r *results) catchUp(ctx context.Context) error {
 	if !r.isDeclared() {
 		return nil
 	}
-	ctx, cancel := poll.WithTimeout(ctx, r.topic.scaled(check.UsualLimit))
+	ctx, cancel := poll.WithTimeout(ctx, r.scaled(check.UsualLimit))
 	defer cancel()
 	for {
 		err := r.readNow(ctx)
@@ -260,7 +266,29 @@ func (r *results) explainTimeout() error {
 	if latest, _ := r.errors(); latest != nil {
 		return latest
 	}
-	return fmt.Errorf("read the results of %q from %s: %w", r.topic.Name, r.source.name, errNoResponse)
+	return fmt.Errorf("read the results of %q from %s: %w", r.name, r.source.name, errNoResponse)
 }
 
 var errNoResponse = errors.New("the read has not returned in time")
+
+func (r *results) beginSteadyPeriod() {
+	r.awaitResults()
+	r.history.Append(history.Event{Kind: history.Steady, AsOf: r.history.Now()})
+}
+
+// recordHandled records that the message with a number was handled, and returns it, or zero if nobody sent it. partition is
+// that of an output topic, and otherwise zero.
+func (r *results) recordHandled(partition int, number string) history.ID {
+	id, _ := r.history.Deliver(partition, number)
+	if id != 0 {
+		r.history.Append(history.Event{Kind: history.Handled, Actor: partition, Span: history.One(id)})
+		r.pace.noteHandled(id, time.Now())
+	}
+	return id
+}
+
+func (r *results) readResults() error {
+	ctx, cancel := r.limited(check.UsualLimit)
+	defer cancel()
+	return r.catchUp(ctx)
+}

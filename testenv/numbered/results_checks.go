@@ -16,47 +16,47 @@ import (
 // The functions in this file join the checks to [Topic.ReadResults]. They do nothing for a topic whose handler calls Handled.
 
 // requireResults brings the history up to date before a check, and ends the case if the results cannot be read.
-func (t *Topic) requireResults() {
-	t.report.T.Helper()
-	err := t.results.catchUp(t.env.Context())
-	t.rejectResultMistakes()
+func (r *results) requireResults() {
+	r.report.T.Helper()
+	err := r.catchUp(r.env.Context())
+	r.rejectResultMistakes()
 	if err == nil {
 		return
 	}
-	t.owners.EndIf(t.owners.Judge.RequireRunningService()) // It may have exited before it has created its table.
-	t.owners.Reject("%v", err)
+	r.owners.EndIf(r.owners.Judge.RequireRunningService()) // It may have exited before it has created its table.
+	r.owners.Reject("%v", err)
 }
 
 // reviewResults is like requireResults where no check depends on the read, so the source may still be unavailable. It does
 // not read during a fault, which could make the read hang and so delay the next fault.
-func (t *Topic) reviewResults() {
-	t.report.T.Helper()
-	if t.results.isDeclared() && !t.owners.Faults.AnyActive() {
-		_ = t.results.readNow(t.env.Context()) // The error is kept for the checks.
+func (r *results) reviewResults() {
+	r.report.T.Helper()
+	if r.isDeclared() && !r.owners.Faults.AnyActive() {
+		_ = r.readNow(r.env.Context()) // The error is kept for the checks.
 	}
-	t.rejectResultMistakes()
+	r.rejectResultMistakes()
 }
 
-func (t *Topic) rejectResultMistakes() {
-	t.report.T.Helper()
-	if err := t.results.findMistake(); err != nil {
-		t.owners.Reject("%v", err)
+func (r *results) rejectResultMistakes() {
+	r.report.T.Helper()
+	if err := r.findMistake(); err != nil {
+		r.owners.Reject("%v", err)
 	}
 }
 
 // awaitResults records the results so far, so that none of them counts as one of the period that begins next. Any goroutine may call it.
-func (t *Topic) awaitResults() {
-	if t.results.isDeclared() && t.history.Query(hasDeliveries) {
-		_ = t.results.catchUp(t.env.Context()) // The next check reports a source that keeps failing.
+func (r *results) awaitResults() {
+	if r.isDeclared() && r.history.Query(hasDeliveries) {
+		_ = r.catchUp(r.env.Context()) // The next check reports a source that keeps failing.
 	}
 }
 
 // findMistake returns what the case has to correct, or nil. It is for the test's goroutine.
 func (r *results) findMistake() error {
 	for address := range r.dialed.all.Range {
-		if name := r.topic.owners.Leases.DependencyAt(address.(string)); name != "" {
+		if name := r.owners.Leases.DependencyAt(address.(string)); name != "" {
 			return fmt.Errorf("%s reads the results of %q through the link to %s, whose faults are meant for the service: "+
-				"connect it to the server's own address", r.source.name, r.topic.Name, name)
+				"connect it to the server's own address", r.source.name, r.name, name)
 		}
 	}
 	_, final := r.errors()
@@ -92,50 +92,50 @@ func (r *results) errNoResult(partition int) error {
 		advice = fmt.Sprintf("if it stores each value only once, delete the %d that precede the case; %s", old, advice)
 	}
 	return cmp.Or(latest, fmt.Errorf("%s has no result for partition %d: start a consumer of %q that stores its results there; %s",
-		r.source.name, partition, r.topic.Name, advice))
+		r.source.name, partition, r.name, advice))
 }
 
 // reporter begins a sentence about a value that the topic has got, as in "Handled has got 17".
-func (t *Topic) reporter() string {
-	if t.results.isDeclared() {
-		return t.results.source.name + " has"
+func (r *results) reporter() string {
+	if r.isDeclared() {
+		return r.source.name + " has"
 	}
 	return "Handled has got"
 }
 
 // valueAdvice says what to do about a reported value that is no message.
-func (t *Topic) valueAdvice() string {
-	if t.results.isDeclared() {
-		return cmp.Or(t.results.source.advice, "read only the values or the numbers of this topic's messages, or "+t.decodingAdvice())
+func (r *results) valueAdvice() string {
+	if r.isDeclared() {
+		return cmp.Or(r.source.advice, "read only the values or the numbers of this topic's messages, or "+r.values.decodingAdvice())
 	}
-	return "pass Handled the value of a message of this topic, or " + t.decodingAdvice()
+	return "pass Handled the value of a message of this topic, or " + r.values.decodingAdvice()
 }
 
 // considerResults adds to the error about unhandled messages that their results have disappeared. It ends the case if an
 // old value may hide the result of one of them.
-func (t *Topic) considerResults(unhandled []check.Violation, err error) error {
-	t.report.T.Helper()
-	gone, hidden := t.results.list.classify(unhandled)
+func (r *results) considerResults(unhandled []check.Violation, err error) error {
+	r.report.T.Helper()
+	gone, hidden := r.list.classify(unhandled)
 	if hidden != 0 {
-		t.owners.Reject("%s had #%d before the case, and has no further copy, so the run cannot show whether the consumer has stored it: "+
-			"delete the results of earlier runs before ReadResults", t.results.source.name, hidden)
+		r.owners.Reject("%s had #%d before the case, and has no further copy, so the run cannot show whether the consumer has stored it: "+
+			"delete the results of earlier runs before ReadResults", r.source.name, hidden)
 	}
 	if gone > 0 {
 		return fmt.Errorf("%w; %s had %d of them earlier, so they were rolled back, overwritten or deleted",
-			err, t.results.source.name, gone)
+			err, r.source.name, gone)
 	}
 	return err
 }
 
 // noteListOrder records that a list of results does not show the order in which they were stored, if that is so.
-func (t *Topic) noteListOrder(topic *check.Topic) {
-	t.report.T.Helper()
-	if t.results.source.list == nil || t.results.list.showsOrder(topic) {
+func (r *results) noteListOrder(topic *check.Topic) {
+	r.report.T.Helper()
+	if r.source.list == nil || r.list.showsOrder(topic) {
 		return
 	}
-	t.history.Append(history.Event{Kind: history.Shuffled})
+	r.history.Append(history.Event{Kind: history.Shuffled})
 	if len(topic.Glance(check.ConsumerOrder).Violations) == 0 {
-		t.owners.Judge.LeftOut(check.ConsumerOrder.ID, t.results.source.name+" does not list the results in the order in which "+
+		r.owners.Judge.LeftOut(check.ConsumerOrder.ID, r.source.name+" does not list the results in the order in which "+
 			"they were stored, so a brief reordering does not show; order them by a growing ID, or set AnyOrder")
 	}
 }

@@ -61,7 +61,7 @@ type result struct {
 // readList reads the list. It reads it once more if that may confirm a change, or prove that a message was overtaken.
 func (r *results) readList(ctx context.Context, isUnread func() bool) error {
 	for range 2 {
-		began := r.topic.history.Now()
+		began := r.history.Now()
 		values, err := r.fetchList(ctx)
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ func (r *results) fetchList(ctx context.Context) ([]string, error) {
 		err    error
 	}
 	returned := make(chan outcome, 1)
-	wait := poll.Options{Budget: r.topic.scaled(resultsReadLimit)}
+	wait := poll.Options{Budget: r.scaled(resultsReadLimit)}
 	_, err := poll.Until(r.dialed.watch(ctx), wait, func(ctx context.Context) error {
 		values, err := r.source.list(ctx)
 		returned <- outcome{values, err}
@@ -103,26 +103,25 @@ func (r *results) fetchList(ctx context.Context) ([]string, error) {
 func (l *resultList) update(r *results, values []string, isUnread func() bool) (isOpen bool, _ error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t := r.topic
 	isFirst := l.byNumber == nil
-	listed := l.count(t, values)
+	listed := l.count(r, values)
 	if isFirst {
-		if err := l.setOld(t, isUnread()); err != nil {
+		if err := l.setOld(r, isUnread()); err != nil {
 			return false, poll.Stop(err)
 		}
 	}
-	l.forgetDeleted(t)
+	l.forgetDeleted(r)
 	found := l.findNew(listed)
 	for _, copied := range found {
 		r.record(0, copied.number)
 	}
-	isUnconfirmed := l.noteDisappearances(t)
-	leavesGap := l.leavesGap(t, found)
-	return isUnconfirmed || leavesGap && !t.spec.AnyOrder, nil
+	isUnconfirmed := l.noteDisappearances(r)
+	leavesGap := l.leavesGap(r, found)
+	return isUnconfirmed || leavesGap && !r.spec.AnyOrder, nil
 }
 
 // count counts the copies in a list, and returns the result for each of its values.
-func (l *resultList) count(t *Topic, values []string) []*result {
+func (l *resultList) count(r *results, values []string) []*result {
 	if l.byNumber == nil {
 		l.byNumber = map[string]*result{}
 	}
@@ -139,7 +138,7 @@ func (l *resultList) count(t *Topic, values []string) []*result {
 	for i, value := range values {
 		known := l.byValue[value]
 		if known == nil {
-			known = l.resultOf(t.numberIn(value))
+			known = l.resultOf(r.values.numberIn(value))
 			l.byValue[value] = known
 		}
 		known.listed++
@@ -158,11 +157,11 @@ func (l *resultList) resultOf(number string) *result {
 
 // setOld decides which values of the first list precede the case: those that are no message so far, or all of them if the
 // consumer has received nothing. It returns an error if the list has the rows of an earlier run, and perhaps of this one too.
-func (l *resultList) setOld(t *Topic, isUnread bool) error {
-	latest := history.ID(t.history.Len())
+func (l *resultList) setOld(r *results, isUnread bool) error {
+	latest := history.ID(r.history.Len())
 	hasMessages := false
 	for _, known := range l.all {
-		if id := t.find(known.number); id != 0 && id <= latest && !isUnread {
+		if id := r.find(known.number); id != 0 && id <= latest && !isUnread {
 			hasMessages = true
 			continue
 		}
@@ -178,7 +177,7 @@ func (l *resultList) setOld(t *Topic, isUnread bool) error {
 
 // forgetDeleted stops subtracting the old copies that are gone. If most of them go at the same time, the service has emptied
 // its table, and a message that remains is a new result.
-func (l *resultList) forgetDeleted(t *Topic) {
+func (l *resultList) forgetDeleted(r *results) {
 	if l.oldRows == 0 {
 		return
 	}
@@ -189,7 +188,7 @@ func (l *resultList) forgetDeleted(t *Topic) {
 	}
 	if 2*remaining < l.oldRows {
 		for _, known := range l.all {
-			if known.old > 0 && t.find(known.number) != 0 {
+			if known.old > 0 && r.find(known.number) != 0 {
 				remaining -= known.old
 				known.old = 0
 			}
@@ -217,7 +216,7 @@ func (l *resultList) findNew(listed []*result) (found []*result) {
 }
 
 // noteDisappearances records the messages whose results are gone or back. It reports whether the next list has to confirm a change.
-func (l *resultList) noteDisappearances(t *Topic) (isUnconfirmed bool) {
+func (l *resultList) noteDisappearances(r *results) (isUnconfirmed bool) {
 	for _, known := range l.all {
 		copies := known.listed - known.old
 		isUnconfirmed = isUnconfirmed || copies > known.recorded
@@ -230,22 +229,22 @@ func (l *resultList) noteDisappearances(t *Topic) (isUnconfirmed bool) {
 			continue
 		}
 		known.isGone = isGone
-		switch id := t.find(known.number); {
+		switch id := r.find(known.number); {
 		case id == 0:
 		case isGone:
-			t.history.Append(history.Event{Kind: history.Withdrawn, Span: history.One(id)})
+			r.history.Append(history.Event{Kind: history.Withdrawn, Span: history.One(id)})
 		default: // The copy that is gone and this one are no duplicates.
-			t.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
+			r.history.Append(history.Event{Kind: history.Handled, Span: history.One(id)})
 		}
 	}
 	return isUnconfirmed
 }
 
 // leavesGap reports whether the new results skip a message.
-func (l *resultList) leavesGap(t *Topic, found []*result) bool {
+func (l *resultList) leavesGap(r *results, found []*result) bool {
 	former := l.highest
 	for _, known := range found {
-		l.highest = max(l.highest, t.find(known.number))
+		l.highest = max(l.highest, r.find(known.number))
 	}
 	for id := former + 1; id < l.highest; id++ {
 		if known := l.byNumber[id.String()]; known == nil || known.recorded == 0 {

@@ -36,7 +36,7 @@ func FromOutput(programs ...*testenv.Service) Results {
 		follow := func(_ context.Context, found func(int, string)) error {
 			for i, take := range takes {
 				for _, line := range take() {
-					if t.find(t.numberIn(line)) != 0 {
+					if t.find(t.values.numberIn(line)) != 0 {
 						found(i, line)
 					}
 				}

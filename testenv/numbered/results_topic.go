@@ -47,7 +47,7 @@ func FromTopic(output *Topic) Results {
 
 // holdWrites returns a valve in front of the topic, or nil if the links cannot read the clients' requests.
 func (t *Topic) holdWrites() (service.Valve, error) {
-	rules := t.instances.broker.Frames()
+	rules := t.nodes.Frames()
 	if rules == nil {
 		return nil, nil
 	}

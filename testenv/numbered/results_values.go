@@ -9,21 +9,21 @@ import (
 )
 
 // numberIn returns the number of the message that a result stands for. For any other value, it returns what Spec.Decode makes
-// of it. Unlike [Topic.decode], it does not depend on which messages were sent so far.
-func (t *Topic) numberIn(value string) string {
+// of it. Unlike [values.decode], it does not depend on which messages were sent so far.
+func (v *values) numberIn(value string) string {
 	plain := plainNumber(value)
 	if plain == "" {
-		number := t.form.Value([]byte(value))
+		number := v.form.Value([]byte(value))
 		if unpadded := strings.TrimRight(value, " "); unpadded != value && !isNumber(number) {
-			return t.form.Value([]byte(unpadded))
+			return v.form.Value([]byte(unpadded))
 		}
 		return number
 	}
-	if t.spec.Decode == nil {
+	if v.spec.Decode == nil {
 		return plain
 	}
 	for _, encoded := range []string{value, plain} { // The case's format may consist of digits too.
-		if number, err := t.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(t.form.Stored(number)) == encoded {
+		if number, err := v.callDecode([]byte(encoded)); err == nil && isNumber(number) && string(v.form.Stored(number)) == encoded {
 			return number
 		}
 	}

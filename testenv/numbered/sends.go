@@ -8,12 +8,17 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
@@ -159,82 +164,96 @@ func isInBackground() bool {
 	return !strings.Contains(stack, "testing.tRunner") && !strings.Contains(stack, "testenv/internal/support/poll.")
 }
 
+// producer follows the calls of Send and Next, and checks that they resume after a fault.
+type producer struct {
+	*base
+	phase    *phase
+	linkView *linkView
+	waiter   *waiter
+	reader   *reader
+	blame    *blame
+
+	sends     sendLog
+	callers   callers
+	producers producers
+}
+
 // prepareProducer waits until a producer under Env.Busy has stored a message or failed, since its calls may succeed
 // before it has connected. A sender in the background gets the time to show that it is a loop, because only a loop has
 // to resume. It does not wait otherwise, because the case then wants the fault to hit its queued messages.
-func (t *Topic) prepareProducer() {
-	if !t.spec.Finite {
-		t.await(loopSends*settleFor, func() bool { return !t.sends.read().mayBecomeLoop() && !t.instances.producers.mayBecomeLoop() })
+func (pr *producer) prepareProducer() {
+	if !pr.spec.Finite {
+		pr.waiter.await(loopSends*settleFor, func() bool { return !pr.sends.read().mayBecomeLoop() && !pr.producers.mayBecomeLoop() })
 	}
-	if owners := t.owners; len(owners.Busy.All()) > 0 && t.sends.read().queued > 0 {
-		t.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return t.sends.read().results > 0 })
-		t.awaitFirstStored()
+	if owners := pr.owners; len(owners.Busy.All()) > 0 && pr.sends.read().queued > 0 {
+		pr.waiter.await(owners.Settings.Scaled(check.UsualLimit), func() bool { return pr.sends.read().results > 0 })
+		pr.awaitFirstStored()
 	}
-	t.sends.update(func(s *sends) { s.earlyFailures = s.failures() })
+	pr.sends.update(func(s *sends) { s.earlyFailures = s.failures() })
 }
 
 // awaitFirstStored waits until the topic has a message of a producer that has reported one as sent. The case ends if a
 // producer that only queues has stored none, because nothing then shows that it works before the fault.
-func (t *Topic) awaitFirstStored() {
-	t.report.T.Helper()
-	owners := t.owners
-	if t.sends.read().acknowledged == 0 {
+func (pr *producer) awaitFirstStored() {
+	pr.report.T.Helper()
+	owners := pr.owners
+	if pr.sends.read().acknowledged == 0 {
 		return
 	}
 	isOwn := func(r history.Stored) bool {
-		return r.ID == 0 || t.history.Query(func(s *history.State) bool { return s.Record(r.ID).Caller != history.Reference })
+		return r.ID == 0 || pr.history.Query(func(s *history.State) bool { return s.Record(r.ID).Caller != history.Reference })
 	}
 	hasOwn := func(records []history.Stored) bool { return slices.ContainsFunc(records, isOwn) }
-	limit := owners.Settings.Scaled(t.lingerLimit())
+	limit := owners.Settings.Scaled(pr.lingerLimit())
 	for began := time.Now(); poll.Since(began) < limit; {
-		topic, err := t.readWithoutAppending(bestEffortLimit)
-		if err != nil || slices.ContainsFunc(topic.Read.Partitions, hasOwn) || !poll.Sleep(t.env.Context(), time.Second) {
+		topic, err := pr.reader.readWithoutAppending(bestEffortLimit)
+		if err != nil || slices.ContainsFunc(topic.Read.Partitions, hasOwn) || !poll.Sleep(pr.env.Context(), time.Second) {
 			return // RequireStored reports a broker that cannot be read.
 		}
 	}
 	const format = "the producer's calls succeed, but it has stored no message in %q within %v, before any fault"
-	if t.spec.OnlyQueues {
-		owners.Reject(format, t.Name, limit)
+	if pr.spec.OnlyQueues {
+		owners.Reject(format, pr.name, limit)
 	}
-	t.env.Note(format, t.Name, limit)
+	pr.env.Note(format, pr.name, limit)
 }
 
 // mustResume reports whether the producer has to send a new message after the latest fault: it sent steadily until a fault,
 // or it is a loop whose sends have failed since.
-func (t *Topic) mustResume() bool {
-	s := t.sends.read()
+func (pr *producer) mustResume() bool {
+	s := pr.sends.read()
 	hasFailed := s.inBackground == loopSends && s.failures() > s.earlyFailures
-	isDue := (s.wasSteady || hasFailed) && t.coverage.producerIsDue || t.instances.producers.isDue()
-	return isDue && !t.spec.Finite && t.owners.Judge.JudgesClient()
+	isDue := (s.wasSteady || hasFailed) && pr.phase.producerIsDue || pr.producers.isDue()
+	return isDue && !pr.spec.Finite && pr.owners.Judge.JudgesClient()
 }
 
 // requireResumption checks that the producer does not hang, give up or keep failing.
-func (t *Topic) requireResumption() {
-	t.report.T.Helper()
-	before := t.sends.read().queued
-	since := t.owners.Faults.OverAt()
+func (pr *producer) requireResumption() {
+	pr.report.T.Helper()
+	before := pr.sends.read().queued
+	since := pr.owners.Faults.OverAt()
 	// A case sees the failures of Send itself, and may have listed them under another check.
-	isReported := t.owners.Judge.HasFailures() && t.callers.wereUsed()
+	isReported := pr.owners.Judge.HasFailures() && pr.callers.wereUsed()
 	if before == 0 || isReported {
 		return
 	}
 	c := check.ProducerResumes.Saying("a new message of the producer is acknowledged")
-	if !t.canWork() {
+	if !pr.phase.canWork() {
 		return
 	}
-	mustResume := t.mustResume()
-	isAtWork := func() bool { return mustResume || t.sends.read().queued > before }
-	t.await(settleFor, isAtWork)
-	if !isAtWork() && !t.callers.hasCallUpTo(before) && !t.sends.read().isStuck(since) {
+	mustResume := pr.mustResume()
+	isAtWork := func() bool { return mustResume || pr.sends.read().queued > before }
+	pr.waiter.await(settleFor, isAtWork)
+	if !isAtWork() && !pr.callers.hasCallUpTo(before) && !pr.sends.read().isStuck(since) {
 		return
 	}
-	defer t.takeWitness()()
-	signs := t.watchProducer()
-	hasResumed := t.report.Within(c, check.ProducerLimit, nil, func(context.Context) error {
-		s := t.sends.read()
+	defer pr.reader.takeWitness()()
+	signs := pr.watchProducer()
+	hasResumed := pr.report.Within(c, check.ProducerLimit, nil, func(context.Context) error {
+		s := pr.sends.read()
 		err := s.stall(since, time.Now(), before)
 		switch {
-		case t.callers.hasCallUpTo(before):
+		case pr.callers.hasCallUpTo(before):
 			err = errors.New("a call of Send has not returned")
 		case err == nil && mustResume && s.workedAt < since: // A client also delivers the buffer of a loop that has ended.
 			err = &evidence.HintedError{Err: errors.New("the producer's loop has sent no new message since the fault"), Hint: finiteAdvice}
@@ -242,6 +261,82 @@ func (t *Topic) requireResumption() {
 		return judge.WithSigns(signs(), err)
 	})
 	if hasResumed && mustResume {
-		t.requireEachProducer(since)
+		pr.requireEachProducer(since)
 	}
+}
+
+// awaitSigns returns the first evidence that a rule finds within settleFor. Sends in flight can hide a difference
+// between two counts, but they do not last.
+func (pr *producer) awaitSigns(rule func(*tally.Tally) verdict.Signs) verdict.Signs {
+	counted := pr.owners.Leases.Tally()
+	var found atomic.Pointer[verdict.Signs]
+	found.Store(new(verdict.Signs))
+	pr.waiter.await(settleFor, func() bool {
+		found.Store(new(rule(counted)))
+		return *found.Load() != verdict.Signs{}
+	})
+	return *found.Load()
+}
+
+func (pr *producer) signsOfLostSends(checked, missing int) verdict.Signs {
+	return pr.awaitSigns(func(counted *tally.Tally) verdict.Signs {
+		// The producer's count is read first, because the links count a confirmation before the client receives it.
+		reported := pr.sends.read().acknowledged
+		return facts{requests: counted.Read(), onlyQueues: pr.spec.OnlyQueues}.ofLostSends(reported, int64(checked), int64(missing))
+	})
+}
+
+func (pr *producer) signsOfRepeatedSends(*check.Topic, history.ID) verdict.Signs {
+	return pr.awaitSigns(func(counted *tally.Tally) verdict.Signs {
+		sent := counted.SentTo(pr.name) // This count is read first, because a message is queued before it is sent.
+		return facts{requests: counted.Read()}.ofRepeatedSends(pr.sends.read().queued, sent)
+	})
+}
+
+// watchProducer returns a function with the evidence against a producer that has stopped sending. Any goroutine may call
+// it.
+func (pr *producer) watchProducer() func() verdict.Signs {
+	counted := pr.owners.Leases.Tally()
+	atStart := pr.blame.facts(nil)
+	hasReconnected := pr.linkView.hasReconnected()
+	return func() verdict.Signs {
+		f := atStart
+		f.requests = counted.Read()
+		f.window.Now = time.Now()
+		f.awaitsReceipt = counted.AwaitsReceipt()
+		return f.ofStoppedProducer(hasReconnected)
+	}
+}
+
+// stopsProducer reports whether an active fault keeps the producer's remaining checks from running, because no message has
+// been sent and acknowledged under it.
+func (pr *producer) stopsProducer(active *lifecycle.Injection) bool {
+	pr.report.T.Helper()
+	isForgotten := !active.Lasting && pr.owners.Judge.JudgesClient()
+	mayPreventRead := active.OfBroker && !pr.phase.hasCheckedLoss
+	if !isForgotten && !mayPreventRead {
+		return false
+	}
+	works := func() bool { return pr.sends.read().workedAt > active.ProvenAt }
+	if pr.mustResume() {
+		pr.waiter.await(pr.implicitBudget(), works)
+	}
+	return !works()
+}
+
+// lingerLimit returns how long the producer gets to store a message that it has reported as sent.
+func (pr *producer) lingerLimit() time.Duration {
+	if pr.spec.OnlyQueues {
+		return check.ProducerLimit
+	}
+	return lingerLimit
+}
+
+func (pr *producer) sentBy(i *service.Instance) (sent []history.ID) {
+	for e := range pr.history.EventsOf(history.Sent) {
+		if e.Instance == i.Number {
+			sent = append(sent, e.First)
+		}
+	}
+	return sent
 }

@@ -3,58 +3,17 @@ package numbered
 import (
 	"errors"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
-
-const (
-	// startLimit is how long a restart waits to learn whether the topic has a consumer.
-	startLimit = 10 * time.Second
-	// nackLimit outlasts the default delay of a Pulsar message after a Nack. That is a minute, and pulsar-client-go looks for such
-	// messages only once a minute.
-	nackLimit = 150 * time.Second
-)
-
-const restartAdvice = "this is the wait for the recovery that precedes Redeploy and Kill, which lasts while the consumer makes " +
-	"progress; to allow more, call RequireHandled with a longer budget before that fault"
-
-// deployments is the [service.Topic] of a topic.
-type deployments struct {
-	topic *Topic
-	// isCalm says that the consumer had recovered when the latest restart began. canReceive says that no active fault
-	// keeps messages from it.
-	isCalm, canReceive atomic.Bool
-	// handledAtStop has the messages that were handled when the latest redeployment began, with [Spec.CommitsAtClose].
-	handledAtStop *check.Topic
-	// precedesRestart says that the running check is the one before a restart. It belongs to the test's goroutine.
-	precedesRestart bool
-
-	// handler holds the calls of Handled, unless they are known to come from another service than target.
-	handler valve.Valve
-	target  atomic.Pointer[service.Runner]
-	burst   burst
-	stops   stops
-
-	mu sync.Mutex
-	// consumers and producers have the services whose goroutines have called Handled and Send. Any other caller counts as nil.
-	consumers, producers map[*service.Runner]bool
-}
-
-func newDeployments(t *Topic) *deployments {
-	return &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
-}
 
 // Starting implements [service.Topic].
 func (d *deployments) Starting(i *service.Instance) {
-	d.topic.noteUnflushed(i)
+	d.topic.unflushed.noteUnflushed(i)
 	if d.isCalm.Load() {
-		d.topic.noteFloor()
+		d.topic.commits.noteFloor()
 	}
 	d.topic.endStops(i)
 	d.topic.history.Append(history.Event{Kind: history.Started, Actor: i.Number})
@@ -67,18 +26,18 @@ func (d *deployments) Stopped(s service.Stop) {
 		return
 	}
 	if s.IsKill && s.IsProgram() {
-		d.handledAtStop = nil // A killed process does not close.
+		t.commits.handledAtStop = nil // A killed process does not close.
 	}
 	if s.IsHeld || s.IsKill {
 		t.noteUnfinished(s)
 	}
 	t.history.Append(history.Event{Kind: history.Stopped, Actor: s.Number})
-	t.notePending(s)
+	t.unflushed.notePending(s)
 }
 
 // Supplies implements [service.Topic].
 func (d *deployments) Supplies(i *service.Instance) bool {
-	return d.mayConsume(i.Runner) && d.canReceive.Load()
+	return d.mayConsume(i.Runner) && d.topic.unflushed.canReceive.Load()
 }
 
 // mayConsume reports whether a service may be the topic's consumer. It is, unless each call of Handled is known to be another
@@ -128,11 +87,11 @@ func (d *deployments) CheckKill(i *service.Instance) error {
 	t := d.topic
 	const advice = ", so a function cannot show what a kill would lose: run the service with RunProgram, or use Redeploy"
 	switch {
-	case t.spec.OnlyQueues && len(t.sentBy(i)) > 0:
+	case t.spec.OnlyQueues && len(t.producer.sentBy(i)) > 0:
 		return errors.New("the producer only queues its messages, and a function cannot show whether they survive a kill: use Redeploy")
 	case !d.Supplies(i):
 		return nil
-	case t.spec.OwnOffsets || !t.hasJoined():
+	case t.spec.OwnOffsets || !t.group.hasJoined():
 		return errors.New("the consumer keeps its position outside the group" + advice)
 	case t.hidesAcknowledgements() && t.owners.Leases.Tally().Read().Unreadable:
 		return errors.New("the links cannot read the consumer's acknowledgements" + advice)
@@ -146,11 +105,11 @@ func (d *deployments) admit(id history.ID) bool {
 	d.mu.Lock()
 	d.consumers[caller] = true
 	d.mu.Unlock()
-	d.stops.noteReport()
+	d.topic.stops.noteReport()
 	if caller == nil || caller == d.target.Load() {
 		d.handler.Pass(nil) // Whether a message is dropped depends on its commit, and not on the valve.
 	}
-	return !d.topic.dropsReport(id, caller)
+	return !d.topic.stops.dropsReport(id, caller)
 }
 
 // noteSend records a message of a producer, and returns the number of the calling instance, or zero.
@@ -163,39 +122,4 @@ func (d *deployments) noteSend() int {
 		return i.Number
 	}
 	return 0
-}
-
-// prepareRestart requires the recovery from the earlier faults, because a new instance would hide a stall.
-func (t *Topic) prepareRestart() {
-	t.report.T.Helper()
-	hasConsumer := func() bool { return t.history.Query(hasDeliveries) }
-	if t.feeding || t.appended {
-		t.await(t.scaled(startLimit), hasConsumer)
-	}
-	switch {
-	case !t.owners.Faults.AllowWork() || t.owners.Judge.HasFailures():
-	case t.coverage.consumerIsDue && hasConsumer():
-		t.env.Note("the restart waits for the recovery from the earlier fault")
-		t.requireHandledBeforeRestart()
-	case t.coverage.producerIsDue && t.mustResume():
-		t.requireResumption()
-	}
-	if t.spec.CommitsAtClose && hasConsumer() && t.owners.Faults.AllowWork() {
-		if topic := t.readNow(); topic != nil {
-			t.deployments.handledAtStop = t.onlyHandled(topic)
-		}
-	}
-}
-
-// requireHandledBeforeRestart checks the consumer within a budget that the case has not chosen. The budget therefore fits
-// the clients' default settings, and begins again with each message that is handled.
-func (t *Topic) requireHandledBeforeRestart() {
-	t.report.T.Helper()
-	limit := check.ConsumerLimit
-	if t.backend.kind == onPulsar {
-		limit = nackLimit
-	}
-	t.deployments.precedesRestart = true
-	defer func() { t.deployments.precedesRestart = false }()
-	t.requireHandled(max(t.implicitBudget(), t.scaled(limit)))
 }

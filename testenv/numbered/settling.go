@@ -29,40 +29,6 @@ var ofMembership = []string{
 	"FENCED_INSTANCE_ID", "UNRELEASED_INSTANCE_ID", "ConsumerBusy",
 }
 
-// groupState is what the broker and the links show of a topic's group.
-type groupState struct {
-	// joins is [tally.Membership.Joins].
-	joins   tally.Series
-	members int
-	// size is the most members that the group is known to have had, and at least one.
-	size          int
-	isRebalancing bool
-}
-
-// readGroup describes the group. A broker that does not describe it leaves only what the links have seen since a time.
-func (t *Topic) readGroup(since time.Time) (g groupState) {
-	source := tally.Source{Group: t.Group}
-	switch t.backend.kind {
-	case onKafka:
-		ctx, cancel := t.limited(bestEffortLimit)
-		defer cancel()
-		described, _ := t.backend.kafka.Client.Describe(ctx, t.Group)
-		g.members = described.Clients
-		g.isRebalancing = described.Clients > 0 && !described.Stable
-	case onPulsar:
-		source = t.sourceOf(0)
-		g.members, _ = t.countConsumers()
-	case onRocketMQ:
-	}
-	seen := t.owners.Leases.Tally().Membership(source, since)
-	if t.backend.kind == onRocketMQ {
-		g.members = seen.Size
-	}
-	g.joins = seen.Joins
-	g.size = max(1, g.members, seen.Size)
-	return g
-}
-
 // calmNeeded returns how long the group must go without a join, given its joins since a fault. A single member that has
 // joined once needs no more than the usual watch.
 func calmNeeded(joins tally.Series, hasSeveral bool) time.Duration {
@@ -77,41 +43,41 @@ func calmNeeded(joins tally.Series, hasSeveral bool) time.Duration {
 }
 
 // requireSettled checks that each instance is in the group, and that the group then works for a time without a change. The
-// topic is fed meanwhile, so the checks that follow cover the messages of every member.
-func (t *Topic) requireSettled(limit time.Duration) {
-	t.report.T.Helper()
-	faults := t.owners.Faults
+// topic is fed meanwhile, so the checks that follow cover the messages of every member. It reports whether it had to wait.
+func (in *instances) requireSettled(limit time.Duration) (hasWaited bool) {
+	in.report.T.Helper()
+	faults := in.owners.Faults
 	mayUnsettle := func(i *lifecycle.Injection) bool { return i.IsActive() && (i.Slows || i.Instance > 0) }
-	if !t.owners.Judge.JudgesClient() || t.owners.Judge.HasFailures() || !faults.AllowWork() || faults.Any(mayUnsettle) {
-		return
+	if !in.owners.Judge.JudgesClient() || in.owners.Judge.HasFailures() || !faults.AllowWork() || faults.Any(mayUnsettle) {
+		return false
 	}
-	w := &groupWatch{topic: t, began: time.Now()}
+	w := &groupWatch{instances: in, began: time.Now()}
 	defer w.end()
-	if t.requireMembers(w, limit) {
-		t.awaitNewInstance(w, limit)
-		t.requireCalm(w, limit)
+	if in.requireMembers(w, limit) {
+		in.awaitNewInstance(w, limit)
+		in.requireCalm(w, limit)
 	}
-	t.instances.settledAt = time.Now()
+	in.settledAt = time.Now()
+	return w.stopFeed != nil
 }
 
 // groupWatch feeds a topic from the first time that a check has to wait for its group.
 type groupWatch struct {
-	topic *Topic
-	began time.Time
+	instances *instances
+	began     time.Time
 	// stopFeed is nil until then.
 	stopFeed func()
 }
 
 // pause waits for the next description of the group, and reports whether the case is still running.
 func (w *groupWatch) pause() bool {
-	t := w.topic
-	t.report.T.Helper()
+	in := w.instances
+	in.report.T.Helper()
 	if w.stopFeed == nil {
-		t.env.Note("the check waits for the group %q to settle, while the reference client feeds %q", t.Group, t.Name)
-		w.stopFeed = t.startFeed()
-		t.headStart = nil // Its commits may be those of the former members.
+		in.env.Note("the check waits for the group %q to settle, while the reference client feeds %q", in.groupName, in.name)
+		w.stopFeed = in.supply.startFeed()
 	}
-	return poll.Sleep(t.env.Context(), groupInterval)
+	return poll.Sleep(in.env.Context(), groupInterval)
 }
 
 func (w *groupWatch) end() {
@@ -121,13 +87,13 @@ func (w *groupWatch) end() {
 }
 
 // read describes the group. The usual watch has preceded this one.
-func (w *groupWatch) read() groupState { return w.topic.readGroup(w.began.Add(-settleFor)) }
+func (w *groupWatch) read() groupState { return w.instances.group.readGroup(w.began.Add(-settleFor)) }
 
 // requireCalm waits until no rebalance is pending, and no member has joined for some time. Each member may join, and take
 // part in both rounds of a cooperative rebalance, however late. The group fails only for further joins after the limit.
-func (t *Topic) requireCalm(w *groupWatch, limit time.Duration) {
-	t.report.T.Helper()
-	since := tally.Later(t.owners.Faults.Clock.Start, t.instances.settledAt)
+func (in *instances) requireCalm(w *groupWatch, limit time.Duration) {
+	in.report.T.Helper()
+	since := tally.Later(in.owners.Faults.Clock.Start, in.settledAt)
 	began := time.Now()
 	steadyFrom := w.began.Add(-settleFor)
 	size := 1
@@ -138,22 +104,22 @@ func (t *Topic) requireCalm(w *groupWatch, limit time.Duration) {
 		latest := g.joins.Latest().At
 		if latest.After(steadyFrom) { // A rebalance is a reason to handle a message again.
 			steadyFrom = latest
-			t.beginSteadyPeriod()
+			in.results.beginSteadyPeriod()
 		}
 		isCalm := poll.Since(latest) >= calmNeeded(joins, size > 1)
 		switch waited := poll.Since(tally.Later(began, latest)); {
 		case isCalm && !g.isRebalancing:
-			t.report.Conclude(check.ConsumerSettles, nil)
+			in.report.Conclude(check.ConsumerSettles, nil)
 			return
-		case t.hasShortSessions(g, size):
+		case in.hasShortSessions(g, size):
 			if size == 1 || poll.Since(began) >= groupCalm { // A new member still gets the time for its share.
 				return
 			}
 		case poll.Between(began, latest) > limit && joins.Count() > int64(2*size):
-			t.failForJoins(joins.Since(began).Count(), began)
+			in.failForJoins(joins.Since(began).Count(), began)
 			return
-		case g.isRebalancing && waited > t.patience(limit):
-			t.failForRebalance(waited)
+		case g.isRebalancing && waited > in.patience(limit):
+			in.failForRebalance(waited)
 			return
 		}
 		if !w.pause() {
@@ -162,47 +128,42 @@ func (t *Topic) requireCalm(w *groupWatch, limit time.Duration) {
 	}
 }
 
-// patience returns the limit of a wait for something that may take a session timeout, however soon the messages were handled.
-func (t *Topic) patience(limit time.Duration) time.Duration {
-	return max(limit, t.scaled(check.ConsumerLimit))
-}
-
 // hasShortSessions reports whether the consumer joins again on purpose: the case says so, or it did so before the first
 // fault without making other members rebalance.
-func (t *Topic) hasShortSessions(g groupState, size int) bool {
+func (in *instances) hasShortSessions(g groupState, size int) bool {
 	early := g.joins
-	if faults := t.owners.Faults.All(); len(faults) > 0 {
+	if faults := in.owners.Faults.All(); len(faults) > 0 {
 		early = early.Until(faults[0].Began)
 	}
-	disturbsOthers := t.backend.kind == onKafka && size > 1
-	return t.spec.ShortSessions || early.Count() > int64(size) && !disturbsOthers
+	disturbsOthers := in.backend.kind == onKafka && size > 1
+	return in.spec.ShortSessions || early.Count() > int64(size) && !disturbsOthers
 }
 
-func (t *Topic) failForJoins(joins int64, since time.Time) {
-	t.report.T.Helper()
+func (in *instances) failForJoins(joins int64, since time.Time) {
+	in.report.T.Helper()
 	c := check.ConsumerSettles
 	c.Hint = "keep the client open when its partitions are revoked; " +
 		"if the consumer connects anew for each batch on purpose, set ShortSessions in the topic's Spec"
 	signs := verdict.Signs{ClientAct: "it keeps joining the group again, although the broker works"}
-	for _, e := range t.owners.Leases.Tally().Read().Errors {
+	for _, e := range in.owners.Leases.Tally().Read().Errors {
 		if e.Since(since).Count() > 1 && !slices.Contains(ofMembership, e.Code.Name) {
 			signs = verdict.Signs{Unexplained: fmt.Sprintf("the broker keeps responding to %s with %s", e.Kind.Name, e.Code.Name)}
 		}
 	}
 	when := "although no fault is active"
-	if t.owners.Faults.AnyActive() {
+	if in.owners.Faults.AnyActive() {
 		when = "although the consumer had recovered"
 	}
-	defer t.takeWitness()()
-	t.report.Conclude(c, judge.WithSigns(signs, fmt.Errorf("the members keep leaving and joining the group %q, %s: %d times in %v",
-		t.Group, when, joins, poll.Since(since).Round(time.Second))))
+	defer in.reader.takeWitness()()
+	in.report.Conclude(c, judge.WithSigns(signs, fmt.Errorf("the members keep leaving and joining the group %q, %s: %d times in %v",
+		in.groupName, when, joins, poll.Since(since).Round(time.Second))))
 }
 
-func (t *Topic) failForRebalance(waited time.Duration) {
-	t.report.T.Helper()
+func (in *instances) failForRebalance(waited time.Duration) {
+	in.report.T.Helper()
 	c := check.ConsumerSettles
 	c.Hint = "look for a member that blocks its rebalance; if the group's timeouts are longer, raise the budget"
-	err := fmt.Errorf("after %v, a rebalance of the group %q is still pending", waited.Round(time.Second), t.Group)
-	defer t.takeWitness()()
-	t.report.Conclude(c, judge.Unexplained("the run does not show whether a member or the coordinator delays it", err))
+	err := fmt.Errorf("after %v, a rebalance of the group %q is still pending", waited.Round(time.Second), in.groupName)
+	defer in.reader.takeWitness()()
+	in.report.Conclude(c, judge.Unexplained("the run does not show whether a member or the coordinator delays it", err))
 }

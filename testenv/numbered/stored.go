@@ -34,12 +34,12 @@ const queueAdvice = "return each error from the function given to Send; " +
 // the topic lacks an offset for it. The result counts such messages.
 func (t *Topic) RequireStored() {
 	t.report.T.Helper()
-	t.rejectExcess()
-	t.coverage.hasCheckedProducer = true
-	t.coverage.hasCheckedLoss = true
-	t.requireResumption()
-	t.coverage.producerIsDue = !t.canWork()
-	topic := t.appendAndRead(t.messages.Read)
+	t.limit.rejectExcess()
+	t.phase.hasCheckedProducer = true
+	t.phase.hasCheckedLoss = true
+	t.producer.requireResumption()
+	t.phase.producerIsDue = !t.phase.canWork()
+	topic := t.reader.appendAndRead(t.reader.messages.Read)
 	if topic == nil {
 		return
 	}
@@ -48,34 +48,48 @@ func (t *Topic) RequireStored() {
 		t.owners.Reject("no message of %q was acknowledged, so there is nothing to check: send with Send or Next", t.Name)
 	}
 	t.env.RecordCount("acknowledged", acknowledged)
-	defer t.takeWitness()()
-	topic = t.awaitStored(topic, lost)
-	t.judgeLoss(topic)
-	t.judgeUnflushed(topic)
-	t.judgeStoredDuplicates(topic)
-	t.judgeStoredOrder(topic)
-	t.judgeUnreported(topic)
+	defer t.reader.takeWitness()()
+	topic = t.storage.awaitStored(topic, lost)
+	t.storage.judgeLoss(topic)
+	t.unflushed.judgeUnflushed(topic)
+	t.storage.judgeStoredDuplicates(topic)
+	t.sequence.judgeStoredOrder(topic)
+	t.storage.judgeUnreported(topic)
+}
+
+// storage checks that the topic has the producer's messages.
+type storage struct {
+	*base
+	waiter     *waiter
+	reader     *reader
+	phantoms   *phantoms
+	blame      *blame
+	excuses    *excuses
+	removals   *removals
+	compaction *compaction
+	producer   *producer
+	unflushed  *unflushed
 }
 
 // requireSentStored is the part of the producer's checks that every case gets. A message that the consumer has handled was
 // stored, even if the topic no longer has it.
-func (t *Topic) requireSentStored(topic *check.Topic) {
-	t.report.T.Helper()
+func (st *storage) requireSentStored(topic *check.Topic) {
+	st.report.T.Helper()
 	missing := func(topic *check.Topic) []check.Violation {
 		all := lost(topic)
-		return t.history.Query(func(s *history.State) []check.Violation {
+		return st.history.Query(func(s *history.State) []check.Violation {
 			return seq.Filter(all, func(m check.Violation) bool {
 				return s.Record(m.ID).Caller != history.Reference && s.Record(m.ID).Handled == 0
 			})
 		})
 	}
-	topic = t.awaitStored(topic, missing)
+	topic = st.awaitStored(topic, missing)
 	if len(missing(topic)) > 0 {
-		defer t.takeWitness()()
-		t.judgeLoss(topic)
-		t.release(check.TopicNoLoss, "", idsOf(missing(topic)))
+		defer st.reader.takeWitness()()
+		st.judgeLoss(topic)
+		st.excuses.release(check.TopicNoLoss, "", idsOf(missing(topic)))
 	}
-	t.judgeUnflushed(topic)
+	st.unflushed.judgeUnflushed(topic)
 }
 
 func lost(topic *check.Topic) []check.Violation { return topic.Evaluate(check.TopicNoLoss).Violations }
@@ -94,94 +108,86 @@ func countAcknowledged(topic *check.Topic) int {
 
 // awaitStored rereads the topic while messages are missing, and returns the latest read. They may still be in the
 // producer's buffer, or the read may have overlapped a compaction. Messages acknowledged since the first read are not required.
-func (t *Topic) awaitStored(topic *check.Topic, missing func(*check.Topic) []check.Violation) *check.Topic {
-	t.report.T.Helper()
+func (st *storage) awaitStored(topic *check.Topic, missing func(*check.Topic) []check.Violation) *check.Topic {
+	st.report.T.Helper()
 	first := topic
-	deadline := poll.In(t.scaled(t.lingerLimit()))
+	deadline := poll.In(st.scaled(st.producer.lingerLimit()))
 	for len(missing(topic)) > 0 {
-		t.markCompacted()
-		if len(missing(topic)) == 0 || deadline.HasPassed() || !poll.Sleep(t.env.Context(), time.Second) {
+		st.compaction.markCompacted()
+		if len(missing(topic)) == 0 || deadline.HasPassed() || !poll.Sleep(st.env.Context(), time.Second) {
 			break
 		}
-		if read := t.appendAndRead(t.messages.Peek); read != nil {
-			topic = check.Peek(t.history, first.Read.AsOf, read.Read.Partitions)
+		if read := st.reader.appendAndRead(st.reader.messages.Peek); read != nil {
+			topic = check.Peek(st.history, first.Read.AsOf, read.Read.Partitions)
 		}
 	}
 	if topic == first {
 		return first
 	}
-	return check.Record(t.history, first.Read.AsOf, topic.Read.Partitions)
-}
-
-// lingerLimit returns how long the producer gets to store a message that it has reported as sent.
-func (t *Topic) lingerLimit() time.Duration {
-	if t.spec.OnlyQueues {
-		return check.ProducerLimit
-	}
-	return lingerLimit
+	return check.Record(st.history, first.Read.AsOf, topic.Read.Partitions)
 }
 
 // judgeLoss checks that the acknowledged messages are stored.
-func (t *Topic) judgeLoss(topic *check.Topic) {
-	t.report.T.Helper()
-	t.rejectUnknownStored(topic)
+func (st *storage) judgeLoss(topic *check.Topic) {
+	st.report.T.Helper()
+	st.phantoms.rejectUnknownStored(topic)
 	c := check.TopicNoLoss
 	result := topic.Evaluate(c)
-	err := t.report.Describe(result)
+	err := st.report.Describe(result)
 	if err == nil {
-		t.countExcused(check.TopicNoLoss, byCompaction, idsOf(topic.Query(func(v *check.View) []check.Violation {
+		st.excuses.countExcused(check.TopicNoLoss, byCompaction, idsOf(topic.Query(func(v *check.View) []check.Violation {
 			return v.WhereSent(func(id history.ID) bool { return v.Record(id).Compacted })
 		})))
 	} else {
-		err = t.considerCompaction(result.Violations, err)
-		if gone := t.onceStored(topic, result.Violations); len(gone) > 0 {
-			err = judge.Unexplained(t.causeOfRemoval(), t.explainRemoved(topic, len(result.Violations), gone, err))
+		err = st.compaction.considerCompaction(result.Violations, err)
+		if gone := st.removals.onceStored(topic, result.Violations); len(gone) > 0 {
+			err = judge.Unexplained(st.removals.causeOfRemoval(), st.removals.explainRemoved(topic, len(result.Violations), gone, err))
 		}
-		signs := t.signsOfLostSends(countAcknowledged(topic), len(result.Violations))
-		if signs.ClientAct != "" && t.callers.wereUsed() && !t.spec.OnlyQueues {
+		signs := st.producer.signsOfLostSends(countAcknowledged(topic), len(result.Violations))
+		if signs.ClientAct != "" && st.producer.callers.wereUsed() && !st.spec.OnlyQueues {
 			c.Hint = cmp.Or(c.Hint, queueAdvice)
 		}
 		err = judge.WithSigns(signs, err)
 	}
-	t.report.ConcludeWithResult(c, &result, err)
+	st.report.ConcludeWithResult(c, &result, err)
 }
 
-func (t *Topic) judgeStoredDuplicates(topic *check.Topic) {
-	t.report.T.Helper()
+func (st *storage) judgeStoredDuplicates(topic *check.Topic) {
+	st.report.T.Helper()
 	c := check.TopicNoDuplicates
 	const ifAllowed = "if the producer may store a retry twice, set Repeats in the topic's Spec"
 	c.Hint = ifAllowed
 	switch {
-	case t.spec.Repeats:
+	case st.spec.Repeats:
 		return
-	case !t.backend.promises.Deduplicates && !t.spec.ExactlyOnce:
-		t.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
+	case !st.backend.promises.Deduplicates && !st.spec.ExactlyOnce:
+		st.owners.Judge.NotApplicable(c.ID, "the broker may store a retry twice; set ExactlyOnce to forbid that")
 		return
-	case slices.Contains(t.owners.Leases.Observed().Values(observed.Idempotence), "off"):
+	case slices.Contains(st.owners.Leases.Observed().Values(observed.Idempotence), "off"):
 		c.Hint = "make the producer idempotent, and leave retries to it; " + ifAllowed
 	}
-	t.judgeWith(topic, c, t.signsOfRepeatedSends)
+	st.blame.judgeWith(topic, c, st.producer.signsOfRepeatedSends)
 }
 
 // judgeUnreported checks that each message of Next is stored or gets a result. The producer owes no result if an active
 // fault may block a partition, or if a fault of the service or a custom fault may have ended it.
-func (t *Topic) judgeUnreported(topic *check.Topic) {
-	t.report.T.Helper()
+func (st *storage) judgeUnreported(topic *check.Topic) {
+	st.report.T.Helper()
 	c := check.ProducerReturns.Saying("each message of Next is stored, or gets a result")
 	c.Symptom = evidence.Loss
 	c.Hint = "call done for each message, also if its send has failed"
 	isPending := func() bool { return len(topic.Glance(c).Violations) > 0 }
-	if t.owners.Judge.HasFailures() || !isPending() {
+	if st.owners.Judge.HasFailures() || !isPending() {
 		return
 	}
-	faults := t.owners.Faults
+	faults := st.owners.Faults
 	if !faults.AreKnown() || faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() || i.RestartsClient }) {
-		t.countExcused(c, withoutResult, idsOf(topic.Evaluate(c).Violations))
+		st.excuses.countExcused(c, withoutResult, idsOf(topic.Evaluate(c).Violations))
 		return
 	}
-	t.await(t.scaled(check.ProducerLimit), func() bool { return !isPending() })
-	topic = check.Record(t.history, topic.Read.AsOf, t.reread(topic).Read.Partitions)
-	t.judgeWith(topic, c, func(*check.Topic, history.ID) verdict.Signs {
+	st.waiter.await(st.scaled(check.ProducerLimit), func() bool { return !isPending() })
+	topic = check.Record(st.history, topic.Read.AsOf, st.reader.reread(topic).Read.Partitions)
+	st.blame.judgeWith(topic, c, func(*check.Topic, history.ID) verdict.Signs {
 		return verdict.Signs{Unexplained: "the producer may have dropped them, or the case may have ignored their errors"}
 	})
 }

@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -112,58 +109,11 @@ type Topic struct {
 	// DeadLetters is the topic in which poison messages belong. It is empty without [Spec.Poison], and with [Spec.NoDeadLetters].
 	DeadLetters string
 
-	env         *testenv.Env
-	owners      *hooks.Owners
-	spec        Spec
-	form        clientcall.Form
-	broker      any
-	backend     backend
-	history     *history.History
-	messages    *referenceTopic
-	report      report.Reporter
-	group       group
+	*base
+	parts
 	deployments *deployments
-	instances   instances
-	unflushed   unflushed
-	pace        *pace
-	appends     appendLog
-	limit       *limit
-	removals    removals
-	excuses     excuses
-	coverage    coverage
-	poison      poison
-	results     results
-
 	// headStart is nil unless the topic's next check can skip waits.
 	headStart *headStart
-
-	// began is when the history began.
-	began time.Time
-	// hasFault says that a fault has begun, and eventsAtFault is how many events the history had before the first one.
-	hasFault      bool
-	eventsAtFault int
-	callers       callers
-	// feeding and appended say that the case has called Feed and Append.
-	feeding, appended bool
-	// feeders counts the feed's appends in progress.
-	feeders      atomic.Int64
-	isFeedPaused atomic.Bool
-	// subscriptionTypes has the types that Pulsar has reported for the subscription so far.
-	subscriptionTypes []string
-	// backlog is the topic as read before the active faults. It is nil unless that read found unhandled messages.
-	backlog    *check.Topic
-	backlogErr error
-	// preventsWrites is the fault under which the reference client could not append, or nil.
-	preventsWrites *lifecycle.Injection
-	// storedAtFault has the producer's messages that were read before the first fault.
-	storedAtFault check.Census
-	// issuedAtFault is the latest message from before the first fault, or zero.
-	issuedAtFault history.ID
-	// used says that the client under test has sent or handled a message.
-	used atomic.Bool
-	// handlings counts the calls of Handled, or the results.
-	handlings atomic.Int64
-	sends     sendLog
 }
 
 // NewTopic creates a topic, and on RocketMQ its group. From then on, each fault must affect the client, as in a
@@ -178,15 +128,12 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	test.Helper()
 	spec.Name = cmp.Or(spec.Name, env.UniqueName("orders"))
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
-	t := &Topic{Name: spec.Name, Group: spec.Group, env: env, spec: spec, form: clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}}
-	t.owners = owners
-	t.broker = broker
-	t.results.topic = t
-	t.limit = newLimit()
-	t.excuses = excuses{released: map[history.ID]reason{}, counted: map[history.ID]bool{}}
-	t.unflushed = unflushed{pending: map[*service.Runner][]history.ID{}, isFlushed: map[*service.Runner]bool{}}
-	t.deployments = newDeployments(t)
-	healthy := t.findHealthyNumber()
+	b := &base{name: spec.Name, groupName: spec.Group, env: env, owners: owners, spec: spec, broker: broker}
+	b.form = clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}
+	b.nodes = hooks.OfBroker(any(broker).(hooks.PublicBroker))
+	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, parts: newParts(b)}
+	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
+	healthy := t.poison.findHealthyNumber()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
 		owners.Reject("Spec.Partitions is %d: it takes 0 to %d", spec.Partitions, maxPartitions)
@@ -206,10 +153,10 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	if spec.Finite { // The producer may have nothing left to send after a fault.
 		owners.Judge.MaySkip(evidence.RecoverySeenCheck)
 	}
-	t.form.Decode = t.decode
-	t.recognizePoison()
+	t.form.Decode = t.values.decode
+	t.poison.recognizePoison()
 	var err error
-	if t.backend, err = create(env, broker, spec, t.form, t.keyOf); err != nil {
+	if t.backend, err = create(env, broker, spec, t.form, t.values.keyOf); err != nil {
 		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.history = history.New(history.Promises{
@@ -217,21 +164,21 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		SharedOrder: true, AtLeastOnce: true,
 	})
 	t.began = time.Now()
-	t.instances.broker = hooks.OfBroker(any(broker).(hooks.PublicBroker))
 	if k, is := any(broker).(*testenv.Kafka); is {
-		hooks.OnRemoval(k, t.Name, t.noteRemoval)
+		hooks.OnRemoval(k, t.Name, t.removals.noteRemoval)
 	}
-	t.pace = newPace(t.backend.partitions)
-	t.messages = t.newReferenceTopic()
+	t.pace.partitions = make([]progress, t.backend.partitions)
+	t.reader.messages = newReferenceTopic(pacedStore{t.backend.store, b, t.pace, &t.waiter.appends}, t.values, t.brokerView, healthy)
 	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
 	owners.Record.KeepHistory(t.history)
 	owners.Record.NoteTopic(t.Name, t.Group)
 	owners.Services.Add(t.deployments)
-	owners.Programs.AtExit(t.evictDead)
+	owners.Programs.AtExit(t.eviction.evictDead)
 	owners.Judge.BeforeEachFault(t.beforeFault)
 	owners.Judge.AtEnd(t.judgeAtEnd)
-	t.watchPoison(broker)
-	t.watchGroup()
+	t.poison.watchPoison(broker)
+	t.DeadLetters = t.poison.deadLetterTopic
+	t.group.watchGroup()
 	return t
 }
 
@@ -245,15 +192,15 @@ func (t *Topic) Append(n int) {
 	if n < 1 || n > maxAppend {
 		t.owners.Reject("Append(%d): it takes 1 to %d", n, maxAppend)
 	}
-	t.rejectExcess()
-	if total := t.history.Len() + n*t.messages.Partitions(); total > t.limit.messages {
+	t.limit.rejectExcess()
+	if total := t.history.Len() + n*t.reader.messages.Partitions(); total > t.limit.messages {
 		t.owners.Reject("Append(%d): %q would have %d messages, and the limit is %d: append fewer",
 			n, t.Name, total, t.limit.messages)
 	}
-	t.appended = true
+	t.supply.appended = true
 	t.headStart = nil
 	t.env.Note("the reference client appends %d messages to each partition of %q", n, t.Name)
-	t.withReferenceFor(t.messages.timeFor(n*t.messages.Partitions()), t.messages.appending(n))
+	t.reader.withReferenceFor(t.reader.messages.timeFor(n*t.reader.messages.Partitions()), t.reader.messages.appending(n))
 }
 
 // Handled records that the handler under test has processed a message, and returns the message's number. value is the
@@ -268,28 +215,17 @@ func (t *Topic) Handled(value []byte) int {
 		return int(t.find(t.form.Value(value)))
 	}
 	t.owners.Judge.NoteWork()
-	t.used.Store(true)
+	t.phase.used.Store(true)
 	number := t.form.Value(value)
 	if n := t.limit.findExcess(number); n != 0 {
 		return n
 	}
-	t.handlings.Add(1)
-	t.noteHandler()
+	t.results.handlings.Add(1)
+	t.instances.noteHandler()
 	if id := t.find(number); id != 0 && !t.deployments.admit(id) {
 		return int(id)
 	}
-	return int(t.recordHandled(0, number))
-}
-
-// recordHandled records that the message with a number was handled, and returns it, or zero if nobody sent it. partition is
-// that of an output topic, and otherwise zero.
-func (t *Topic) recordHandled(partition int, number string) history.ID {
-	id, _ := t.history.Deliver(partition, number)
-	if id != 0 {
-		t.history.Append(history.Event{Kind: history.Handled, Actor: partition, Span: history.One(id)})
-		t.pace.noteHandled(id, time.Now())
-	}
-	return id
+	return int(t.results.recordHandled(0, number))
 }
 
 // Send calls send with the value of a new message, and returns its error. If the error is nil, the message must be
@@ -297,14 +233,14 @@ func (t *Topic) recordHandled(partition int, number string) history.ID {
 // must be stored in order, whichever goroutines make the calls. If send only queues the message, use [Topic.Next], or set
 // [Spec.OnlyQueues] if the producer reports no result.
 func (t *Topic) Send(send func(value []byte) error) error {
-	call := t.sends.begin()
-	caller := t.callers.take(call.number)
-	defer t.callers.release(caller)
+	call := t.producer.sends.begin()
+	caller := t.producer.callers.take(call.number)
+	defer t.producer.callers.release(caller)
 	value, done := t.issue(caller, call)
 	began := order.Next()
 	err := send(value)
 	done(err)
-	t.sends.update(func(s *sends) {
+	t.producer.sends.update(func(s *sends) {
 		s.activeAt = time.Now()
 		if err == nil {
 			s.sentAt = began
@@ -320,19 +256,19 @@ func (t *Topic) Send(send func(value []byte) error) error {
 // A call that only queues a message always succeeds, so [testenv.BusyClient.Survives] times only the producer's first
 // request. Let the call wait for done if the budget matters.
 func (t *Topic) Next() (value []byte, done func(error)) {
-	return t.issue(check.Queuing, t.sends.begin())
+	return t.issue(check.Queuing, t.producer.sends.begin())
 }
 
 // issue returns the message of a call, and the function that records the result of sending it.
 func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)) {
-	t.used.Store(true)
+	t.phase.used.Store(true)
 	if t.history.Len() >= t.limit.messages {
-		return t.issueExcess(), func(err error) { t.sends.finish(call, err) }
+		return t.limit.issueExcess(), func(err error) { t.producer.sends.finish(call, err) }
 	}
-	message := t.messages.IssueFrom(t.deployments.noteSend(), caller, 1)
-	finish := t.instances.producers.begin(t.owners.Services.Starter(), caller != check.Queuing)
+	message := t.reader.messages.IssueFrom(t.deployments.noteSend(), caller, 1)
+	finish := t.producer.producers.begin(t.owners.Services.Starter(), caller != check.Queuing)
 	return t.form.Stored(message.First.String()), func(err error) {
-		defer t.sends.finish(call, err)
+		defer t.producer.sends.finish(call, err)
 		finish(err)
 		if err != nil {
 			t.history.Append(history.Event{Kind: history.Failed, Span: message, Text: err.Error()})
@@ -345,7 +281,7 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 // Read returns the current values of each partition, in order, decoded with Spec.Decode if that is set. To check a
 // service that forwards messages, see [FromTopic].
 func (t *Topic) Read(ctx context.Context) ([][]string, error) {
-	return store.ReadEach(ctx, t.messages.Partitions(), func(ctx context.Context, p int) ([]string, error) {
+	return store.ReadEach(ctx, t.reader.messages.Partitions(), func(ctx context.Context, p int) ([]string, error) {
 		records, err := store.Read(ctx, t.backend.store, p, "")
 		if err != nil {
 			return nil, evidence.OfHarness(fmt.Errorf("read partition %d of %q: %w", p, t.Name, err))
@@ -357,54 +293,4 @@ func (t *Topic) Read(ctx context.Context) ([][]string, error) {
 // Committed returns the group's position in each partition, below which all messages are committed. It is zero or less
 // for a partition without a committed position. On Pulsar it is the ledger ID times a million plus the entry ID. For
 // RocketMQ's gRPC consumers it advances on delivery, not on acknowledgement.
-func (t *Topic) Committed(ctx context.Context) ([]int64, error) {
-	offsets, err := t.backend.store.Committed(ctx, t.messages.Partitions())
-	if err != nil {
-		return nil, evidence.OfHarness(fmt.Errorf("read the position of %q: %w", t.Group, err))
-	}
-	return offsets, nil
-}
-
-// callers numbers the concurrent calls of Send from 1. A number is reused once its call has returned.
-type callers struct {
-	mu sync.Mutex
-	// inUse maps each call in progress to its number from sendLog.begin.
-	inUse map[int]int64
-}
-
-func (c *callers) take(count int64) int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.inUse == nil {
-		c.inUse = map[int]int64{}
-	}
-	n := 1
-	for c.inUse[n] > 0 {
-		n++
-	}
-	c.inUse[n] = count
-	return n
-}
-
-func (c *callers) release(n int) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.inUse, n)
-}
-
-func (c *callers) hasCallUpTo(count int64) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, call := range c.inUse {
-		if call <= count {
-			return true
-		}
-	}
-	return false
-}
-
-func (c *callers) wereUsed() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.inUse != nil
-}
+func (t *Topic) Committed(ctx context.Context) ([]int64, error) { return t.brokerView.committed(ctx) }

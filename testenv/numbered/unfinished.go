@@ -21,6 +21,8 @@ const reportLimit = 5 * time.Second
 
 // stops has the stops of a service that have left committed messages unfinished. It is safe for concurrent use.
 type stops struct {
+	*base
+
 	all atomic.Pointer[[]*stop]
 }
 
@@ -42,15 +44,15 @@ type stop struct {
 	isAwaited atomic.Bool
 }
 
-func (s *stops) list() []*stop {
-	if all := s.all.Load(); all != nil {
+func (ss *stops) list() []*stop {
+	if all := ss.all.Load(); all != nil {
 		return *all
 	}
 	return nil
 }
 
-func (s *stops) noteReport() {
-	for _, earlier := range s.list() {
+func (ss *stops) noteReport() {
+	for _, earlier := range ss.list() {
 		if earlier.isOver.Load() {
 			earlier.succeed()
 		}
@@ -62,10 +64,10 @@ func (t *Topic) noteUnfinished(at service.Stop) {
 	if !t.deployments.mayConsume(at.Runner) {
 		return
 	}
-	t.updatePosition()
+	t.group.updatePosition()
 	position := t.position()
-	delivered := t.readDeliveries()
-	topic, err := t.readWithoutAppending(bestEffortLimit)
+	delivered := t.linkView.readDeliveries()
+	topic, err := t.reader.readWithoutAppending(bestEffortLimit)
 	if err != nil {
 		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
 		return
@@ -86,32 +88,26 @@ func (t *Topic) noteUnfinished(at service.Stop) {
 	s.latest = history.ID(t.history.Len())
 	s.succeeded = make(chan struct{})
 	s.succeed = sync.OnceFunc(func() { close(s.succeeded) })
-	t.deployments.stops.all.Store(new(append(slices.Clip(t.deployments.stops.list()), s)))
+	t.stops.all.Store(new(append(slices.Clip(t.stops.list()), s)))
 	t.owners.Record.Timeline().Add("service", "the group has committed %s of %q that the instance has not handled",
 		evidence.Plural(len(s.unfinished), "message"), t.Name)
 }
 
 // endStops records that a service has its next instance. The results that its predecessor has stored are read first.
 func (t *Topic) endStops(next *service.Instance) {
-	for _, s := range t.deployments.stops.list() {
+	for _, s := range t.stops.list() {
 		if s.Runner == next.Runner && !s.isOver.Load() {
-			_ = t.readResults() // A check reports the results that cannot be read.
+			_ = t.results.readResults() // A check reports the results that cannot be read.
 			s.isOver.Store(true)
 		}
 	}
-}
-
-func (t *Topic) readResults() error {
-	ctx, cancel := t.limited(check.UsualLimit)
-	defer cancel()
-	return t.results.catchUp(ctx)
 }
 
 // awaitReports lets the history catch up with what a service has stored, while its outputs are held. It reports whether that
 // has succeeded.
 func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
 	if t.results.isDeclared() {
-		return t.readResults() == nil
+		return t.results.readResults() == nil
 	}
 	for deadline := poll.In(t.scaled(reportLimit)); !at.IsAtHandler && !isComplete() && !deadline.HasPassed(); {
 		if !poll.Sleep(t.env.Context(), t.pause()) {
@@ -123,8 +119,8 @@ func (t *Topic) awaitReports(at service.Stop, isComplete func() bool) bool {
 
 // dropsReport reports whether a message counts as lost at a stop, although it is reported as handled now. caller is the service
 // that is known to report it, or nil.
-func (t *Topic) dropsReport(id history.ID, caller *service.Runner) bool {
-	s := seq.Find(t.deployments.stops.list(), func(s *stop) bool {
+func (ss *stops) dropsReport(id history.ID, caller *service.Runner) bool {
+	s := seq.Find(ss.list(), func(s *stop) bool {
 		isOwn := caller == nil || caller == s.Runner
 		// All that reaches the store of a program was written while the program was running.
 		mayBeLate := s.IsAtHandler || !s.IsProgram()
@@ -133,22 +129,22 @@ func (t *Topic) dropsReport(id history.ID, caller *service.Runner) bool {
 	if s == nil {
 		return false
 	}
-	t.history.Append(history.Event{Kind: history.Outlived, Actor: s.Number, Span: history.One(id)})
+	ss.history.Append(history.Event{Kind: history.Outlived, Actor: s.Number, Span: history.One(id)})
 	if s.IsAtHandler {
-		t.testCaller(s)
+		ss.testCaller(s)
 	}
 	return true
 }
 
 // testCaller blocks a dropped call of Handled until the call is seen to be the service's own work: either the function waits
 // for it, or the next instance reports a message without it. A reader of a store, which outlives the service, shows neither.
-func (t *Topic) testCaller(s *stop) {
+func (ss *stops) testCaller(s *stop) {
 	if s.isAwaited.Load() {
 		return
 	}
 	select {
 	case <-s.Done():
-	case <-time.After(t.scaled(reportLimit)):
+	case <-time.After(ss.scaled(reportLimit)):
 		s.isAwaited.Store(true)
 		return
 	}
@@ -156,25 +152,25 @@ func (t *Topic) testCaller(s *stop) {
 	defer s.blocked.Add(-1)
 	select {
 	case <-s.succeeded:
-	case <-t.env.Context().Done():
+	case <-ss.env.Context().Done():
 	}
 }
 
 // rejectOutsideCaller ends the case if the consumer continues after a stop, and all its reports wait for a call that
 // testCaller blocks.
-func (t *Topic) rejectOutsideCaller() {
-	t.report.T.Helper()
-	if slices.ContainsFunc(t.deployments.stops.list(), func(s *stop) bool { return s.isOver.Load() && s.blocked.Load() > 0 }) {
-		t.owners.Reject("the caller of Handled outlives the service, so holding it has not stopped the consumer of %q at work: "+
+func (ss *stops) rejectOutsideCaller() {
+	ss.report.T.Helper()
+	if slices.ContainsFunc(ss.list(), func(s *stop) bool { return s.isOver.Load() && s.blocked.Load() > 0 }) {
+		ss.owners.Reject("the caller of Handled outlives the service, so holding it has not stopped the consumer of %q at work: "+
 			"if it reads a store, replace it with ReadResults, and put env.Link in front of the store or let the handler call a "+
-			"Dependency; if it is a worker of the service, start it in the service's function", t.Name)
+			"Dependency; if it is a worker of the service, start it in the service's function", ss.name)
 	}
 }
 
 // considerUnfinished adds the cause to the error of a loss, if a stop has left the first missing message unfinished, and no
 // later message is missing. missing is sorted by number.
-func (t *Topic) considerUnfinished(missing []check.Violation, err error) error {
-	all := t.deployments.stops.list()
+func (ss *stops) considerUnfinished(missing []check.Violation, err error) error {
+	all := ss.list()
 	s := seq.Find(all, func(s *stop) bool { return s.unfinished[missing[0].ID] })
 	if s == nil || missing[len(missing)-1].ID > all[len(all)-1].latest {
 		return err

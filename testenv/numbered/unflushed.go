@@ -3,12 +3,12 @@ package numbered
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
@@ -23,6 +23,15 @@ const (
 // unflushed finds the messages that an instance has reported as sent, and that were stored only after its stop, by the
 // goroutines which it has left behind. A real process would have lost them. It is safe for concurrent use.
 type unflushed struct {
+	*base
+	linkView *linkView
+	reader   *reader
+	blame    *blame
+	producer *producer
+
+	// canReceive says that no active fault keeps the clients from the broker.
+	canReceive atomic.Bool
+
 	mu sync.Mutex
 	// pending has the messages that were not stored at the latest stop of a service.
 	pending map[*service.Runner][]history.ID
@@ -32,11 +41,7 @@ type unflushed struct {
 
 // AwaitsResponses implements [service.Topic].
 func (d *deployments) AwaitsResponses() bool {
-	return d.topic.sends.read().queued > 0 && d.canReceive.Load() && !d.topic.sendsUnconfirmed()
-}
-
-func (t *Topic) sendsUnconfirmed() bool {
-	return slices.Contains(t.owners.Leases.Observed().Values(observed.Acks), "0")
+	return d.topic.producer.sends.read().queued > 0 && d.topic.unflushed.canReceive.Load() && !d.topic.linkView.sendsUnconfirmed()
 }
 
 // HasResumed implements [service.Topic].
@@ -45,7 +50,7 @@ func (d *deployments) HasResumed(i *service.Instance) bool {
 	t.unflushed.mu.Lock()
 	isFlushed := t.unflushed.isFlushed[i.Runner]
 	t.unflushed.mu.Unlock()
-	sent := t.sentBy(i)
+	sent := t.producer.sentBy(i)
 	return isFlushed && t.history.Query(func(s *history.State) bool {
 		return slices.ContainsFunc(sent, func(id history.ID) bool {
 			outcome, _ := s.Outcome(id)
@@ -54,39 +59,29 @@ func (d *deployments) HasResumed(i *service.Instance) bool {
 	})
 }
 
-func (t *Topic) sentBy(i *service.Instance) (sent []history.ID) {
-	for e := range t.history.EventsOf(history.Sent) {
-		if e.Instance == i.Number {
-			sent = append(sent, e.First)
-		}
-	}
-	return sent
-}
-
 // notePending records the messages of a stopped instance that are not stored yet. The links hold the clients' requests
 // meanwhile. An instance without goroutines cannot store them any more: either they are lost, or they wait in a store that
 // survives, such as an outbox.
-func (t *Topic) notePending(s service.Stop) {
-	u := &t.unflushed
+func (u *unflushed) notePending(s service.Stop) {
 	u.mu.Lock()
 	delete(u.isFlushed, s.Runner)
 	u.mu.Unlock()
-	if t.sends.read().acknowledged == 0 || !t.deployments.canReceive.Load() {
+	if u.producer.sends.read().acknowledged == 0 || !u.canReceive.Load() {
 		return
 	}
-	asOf := t.history.Now()
-	if t.sendsUnconfirmed() { // No response orders such a request before the stop.
-		poll.Sleep(t.env.Context(), t.scaled(unconfirmedDelay))
+	asOf := u.history.Now()
+	if u.linkView.sendsUnconfirmed() { // No response orders such a request before the stop.
+		poll.Sleep(u.env.Context(), u.scaled(unconfirmedDelay))
 	}
-	ctx, cancel := t.limited(bestEffortLimit + t.messages.timeToRead())
+	ctx, cancel := u.limited(bestEffortLimit + u.reader.messages.timeToRead())
 	defer cancel()
-	topic, err := t.messages.Peek(ctx)
+	topic, err := u.reader.messages.Peek(ctx)
 	if err != nil {
-		t.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", t.Name, err)
+		u.owners.Record.Timeline().Add("note", "%q could not be read when the instance had stopped: %v", u.name, err)
 		return
 	}
-	isMissing := setOf(idsOf(lost(check.Peek(t.history, asOf, topic.Read.Partitions))))
-	own := slices.DeleteFunc(t.sentBy(s.Instance), func(id history.ID) bool { return !isMissing[id] })
+	isMissing := setOf(idsOf(lost(check.Peek(u.history, asOf, topic.Read.Partitions))))
+	own := slices.DeleteFunc(u.producer.sentBy(s.Instance), func(id history.ID) bool { return !isMissing[id] })
 	isLeftBehind := len(own) > 0 && s.HasGoroutines() // Those of a closed client have ended by now.
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -97,28 +92,27 @@ func (t *Topic) notePending(s service.Stop) {
 }
 
 // noteUnflushed records the pending messages that are stored before the next instance of their service runs.
-func (t *Topic) noteUnflushed(next *service.Instance) {
-	u := &t.unflushed
+func (u *unflushed) noteUnflushed(next *service.Instance) {
 	u.mu.Lock()
 	pending := setOf(u.pending[next.Runner])
 	delete(u.pending, next.Runner)
 	u.mu.Unlock()
 	var late []check.Placed
-	deadline := poll.In(t.scaled(leftoverLimit))
-	for len(pending) > 0 && len(late) == 0 && !deadline.HasPassed() && poll.Sleep(t.env.Context(), time.Second) {
-		if topic, err := t.readWithoutAppending(bestEffortLimit); err == nil {
+	deadline := poll.In(u.scaled(leftoverLimit))
+	for len(pending) > 0 && len(late) == 0 && !deadline.HasPassed() && poll.Sleep(u.env.Context(), time.Second) {
+		if topic, err := u.reader.readWithoutAppending(bestEffortLimit); err == nil {
 			late = placedWhere(topic, func(_ *check.View, p check.Placed) bool { return pending[p.ID] })
 		}
 	}
 	for _, p := range late {
-		t.history.Append(history.Event{Kind: history.Unflushed, Span: history.One(p.ID)})
+		u.history.Append(history.Event{Kind: history.Unflushed, Span: history.One(p.ID)})
 	}
 }
 
-func (t *Topic) judgeUnflushed(topic *check.Topic) {
-	t.report.T.Helper()
+func (u *unflushed) judgeUnflushed(topic *check.Topic) {
+	u.report.T.Helper()
 	if len(topic.Evaluate(check.ServiceFlushes).Violations) > 0 {
-		t.judgeWith(topic, check.ServiceFlushes, func(*check.Topic, history.ID) verdict.Signs {
+		u.blame.judgeWith(topic, check.ServiceFlushes, func(*check.Topic, history.ID) verdict.Signs {
 			return verdict.Signs{ClientAct: "it has stopped before its producer had sent them"}
 		})
 	}

@@ -42,7 +42,7 @@ func TestValueAndNumberAsTextMeanTheSameMessage(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			topic := &Topic{spec: spec, history: history.New(history.Promises{})}
+			topic := &values{base: &base{spec: spec, history: history.New(history.Promises{})}}
 			topic.form = clientcall.Form{Encode: spec.Encode, Decode: topic.decode}
 			for id := range topic.history.Send(history.Reference, 2000).IDs() {
 				require.Equal(t, id.String(), topic.form.Value([]byte(id.String())))

@@ -1,0 +1,196 @@
+package numbered
+
+import (
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+// steadyRounds is how many further periods must have a repeat before a consumer counts as one that keeps repeating.
+const steadyRounds = 2
+
+// RequireHandled checks the consumer of the topic:
+//
+//   - [Topic.Handled] sees every stored message within the budget, including a new one in each partition.
+//   - It also sees those of the next two seconds and of [Spec.WatchFor], because one success is not a recovery.
+//   - Its group settles within another budget: each instance is a member, no rebalance is pending, and no member keeps joining.
+//   - If the consumer has joined the group, it commits or acknowledges all of them within another budget.
+//   - The messages are in order, the group's position has not gone back, and no message is repeated without a reason.
+//   - Each message of [Spec.Poison], and no other, arrives in the dead-letter topic within another budget.
+//
+// If order is required, the wait ends two seconds after the handler and the group's position have both passed an unhandled
+// message. The handler has passed it once it has handled a later message of the same key that the wait includes. Calls for
+// several topics in a row share their waits, if those topics are fed.
+//
+// If the case has a producer, every message that it has reported as sent must be stored, and it must still work if it sent
+// steadily until a fault. If the latest fault has not affected the client yet, RequireHandled first waits up to ten seconds
+// for that.
+//
+// A message that was stored, and has left the topic unhandled, is lost. That does not hold for the messages that
+// [testenv.Kafka.ExpireRecords], [testenv.Kafka.ElectUnclean] or [testenv.Kafka.DeleteTopic] has removed. Nor is a
+// message required that compaction has replaced before the consumer fetched it.
+//
+// The new messages come from the reference client, so they have only the headers of [Spec.Headers]. If the consumer passes
+// over them, and handles all that the case has sent itself, the case ends with the verdict environment.
+//
+// If an active fault prevents writes, only the backlog that [Topic.Append] left before that fault is required.
+func (t *Topic) RequireHandled(budget time.Duration) {
+	t.report.T.Helper()
+	if budget <= 0 {
+		t.owners.Reject("RequireHandled(%v): the budget must be positive", budget)
+	}
+	t.requireHandled(allowance{limit: t.scaled(budget)})
+}
+
+func (t *Topic) requireHandled(a allowance) {
+	t.report.T.Helper()
+	t.beginConsumerCheck()
+	others := t.beginOverlap()
+	defer others.stop()
+	defer func() { t.headStart = nil }()
+	began := time.Now()
+
+	required := t.supplyConsumer(a.limit)
+	r := t.awaitRecovery(required, a)
+	if r.topic == nil {
+		return
+	}
+	t.results.requireResults()
+	defer t.reader.takeWitness()()
+	r.topic = t.judgeHandling(r, a.limit)
+	if !r.canWork || t.owners.Judge.HasFailures() {
+		return
+	}
+	// Each of the checks above names a cause for which commits can be missing, so they come first.
+	t.judgeRecovered(r, began, a)
+	others.finish()
+}
+
+func (t *Topic) beginConsumerCheck() {
+	t.report.T.Helper()
+	t.limit.rejectExcess()
+	t.phase.rejectIdleMember()
+	t.phase.hasCheckedConsumer = true
+	t.owners.Judge.SkipGroup(t.Group)
+	t.owners.Judge.AwaitMeeting()
+}
+
+// supplyConsumer gives the consumer new messages, and returns all that it has to handle. It returns nil if that has failed.
+func (t *Topic) supplyConsumer(limit time.Duration) *check.Topic {
+	t.report.T.Helper()
+	if t.supply.feeding && !t.phase.hasFault {
+		t.waiter.await(limit, func() bool { return t.pace.firstUnreached() < 0 })
+		t.excuses.excuseMessagesBeforeStart(t.reader.readNow())
+	}
+	return t.reader.readForConsumer()
+}
+
+// recovery is the outcome of the waits for a consumer.
+type recovery struct {
+	// topic is the latest read, or nil if that has failed.
+	topic *check.Topic
+	// owed is the outcome of the wait for commits, or nil if there was none.
+	owed *debt
+	// canWork is [phase.canWork] after the first wait.
+	canWork bool
+}
+
+// awaitRecovery waits for the consumer to handle the required messages, and then watches it.
+func (t *Topic) awaitRecovery(required *check.Topic, a allowance) recovery {
+	t.report.T.Helper()
+	took, isComplete := t.consumer.awaitHandled(required, a)
+	r := recovery{topic: required, canWork: t.phase.canWork()}
+	t.phase.consumerIsDue = !r.canWork || t.isInstanceAway()
+	if !isComplete {
+		return r
+	}
+	t.results.recordRecovery(took, a.limit)
+	t.instances.requireReturns(a.limit)
+	if t.phase.isReadOnly() {
+		poll.Sleep(t.env.Context(), t.spec.WatchFor)
+		return r
+	}
+	r.topic, r.owed = t.watchConsumer(a, r.canWork)
+	return r
+}
+
+// watchConsumer checks that a consumer which has handled all messages handles later ones too. It returns the latest read, which
+// is nil if it has failed, and the outcome of the wait for commits.
+func (t *Topic) watchConsumer(a allowance, canCommit bool) (_ *check.Topic, owed *debt) {
+	t.report.T.Helper()
+	if t.producer.mustResume() {
+		t.producer.requireResumption()
+	}
+	t.phase.producerIsDue = !canCommit
+	if t.headStart == nil {
+		t.results.beginSteadyPeriod()
+		t.supply.feedFor(settleFor + t.spec.WatchFor)
+	}
+	if t.instances.requireSettled(a.limit) {
+		t.headStart = nil // Its commits may be those of the former members.
+	}
+	if canCommit && !t.owners.Judge.HasFailures() {
+		// The wait for commits must not add to the budget of these messages.
+		watched := t.reader.appendAndRead(t.reader.messages.Read)
+		if _, isComplete := t.consumer.awaitHandled(watched, a); !isComplete {
+			return watched, nil
+		}
+		owed = t.commits.awaitCommits(a.limit, t.headStart)
+	}
+	return t.consumer.requireNewRead(a), owed
+}
+
+// judgeHandling applies the rules about what the consumer has handled. It returns the read with the handled messages that
+// have left the topic.
+func (t *Topic) judgeHandling(r recovery, limit time.Duration) *check.Topic {
+	t.report.T.Helper()
+	t.poison.rejectPoisonMistakes()
+	t.poison.requireDeadLetters(r.topic, limit, r.canWork)
+	t.excuses.countReleased()
+	t.phantoms.judgePhantoms(r.topic)
+	topic := t.removals.restoreHandled(r.topic)
+	t.sequence.judgeRepeats(topic)
+	t.sequence.judgeHandledOrder(topic)
+	return topic
+}
+
+// judgeRecovered applies the rules for a consumer that no fault keeps from working. began is when its check has begun.
+func (t *Topic) judgeRecovered(r recovery, began time.Time, a allowance) {
+	t.report.T.Helper()
+	if r.owed != nil {
+		t.report.ConcludeWithResult(r.owed.result.Check, &r.owed.result, r.owed.err)
+	}
+	t.requireSteadiness(r.topic, a)
+	t.owners.EndIf(t.owners.Judge.RequireRequests(began, a.limit))
+	if !t.isInstanceAway() {
+		t.commits.noteFloor()
+	}
+}
+
+// requireSteadiness checks that a consumer which has recovered does not keep repeating messages. One period with repeats
+// may have a reason, such as a late rebalance or the retry of a batch, so the consumer gets further ones.
+func (t *Topic) requireSteadiness(topic *check.Topic, a allowance) {
+	t.report.T.Helper()
+	if t.spec.Repeats || t.spec.ExactlyOnce || t.owners.Judge.HasFailures() {
+		return
+	}
+	c := check.ConsumerDeliversOnce.Saying("the consumer does not keep handling messages again")
+	c.Symptom = evidence.Duplicates
+	c.Hint = repeatAdvice
+	recovered := t.history.Query(func(s *history.State) int { return s.SteadyAsOf })
+	for range steadyRounds {
+		if len(topic.Evaluate(c).Violations) == 0 {
+			break
+		}
+		t.history.Append(history.Event{Kind: history.Steady, AsOf: recovered})
+		t.supply.feedFor(max(settleFor, min(a.limit/(steadyRounds+1), maxQuiet)))
+		topic = t.consumer.requireNewRead(a)
+		if topic == nil {
+			return
+		}
+	}
+	t.blame.judgeWith(topic, c, t.blame.signsOfRepeat)
+}
