@@ -14,8 +14,3 @@ func (e *Env) MaySkip(checks ...string) {
 	}
 	e.judge.MaySkip(checks...)
 }
-
-// Strict does nothing.
-//
-// Deprecated: Every case is strict. No check of a case only warns, and one that cannot run ends the case; see [Env.MaySkip].
-func (e *Env) Strict(...string) {}
