@@ -112,14 +112,15 @@ func (d *deployments) admit(id history.ID) bool {
 	return !d.topic.stops.dropsReport(id, caller)
 }
 
-// noteSend records a message of a producer, and returns the number of the calling instance, or zero.
-func (d *deployments) noteSend() int {
-	services := d.topic.owners.Services
+// noteSend records a message of a producer. It returns the number of the calling instance or zero, and the service that is known
+// to have started the caller.
+func (d *deployments) noteSend() (instance int, _ *service.Runner) {
+	i, starter := d.topic.owners.Services.Caller()
 	d.mu.Lock()
-	d.producers[services.Starter()] = true
-	d.mu.Unlock()
-	if i := services.Caller(); i != nil {
-		return i.Number
+	defer d.mu.Unlock()
+	d.producers[starter] = true
+	if i != nil {
+		instance = i.Number
 	}
-	return 0
+	return instance, starter
 }

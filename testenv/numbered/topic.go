@@ -265,8 +265,9 @@ func (t *Topic) issue(caller int, call sendCall) (value []byte, done func(error)
 	if t.history.Len() >= t.limit.messages {
 		return t.limit.issueExcess(), func(err error) { t.producer.sends.finish(call, err) }
 	}
-	message := t.reader.messages.IssueFrom(t.deployments.noteSend(), caller, 1)
-	finish := t.producer.producers.begin(t.owners.Services.Starter(), caller != check.Queuing)
+	instance, starter := t.deployments.noteSend()
+	message := t.reader.messages.IssueFrom(instance, caller, 1)
+	finish := t.producer.producers.begin(starter, caller != check.Queuing)
 	return t.form.Stored(message.First.String()), func(err error) {
 		defer t.producer.sends.finish(call, err)
 		finish(err)

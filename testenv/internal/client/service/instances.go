@@ -106,17 +106,18 @@ func (i *Instance) HasGoroutines() bool {
 
 // Starter returns the service that is known to have started the calling goroutine, or nil.
 func (s *Set) Starter() *Runner {
-	if i, isKnown := s.find(goroutineLabels()); isKnown {
-		return i.Runner
-	}
-	return nil
+	_, starter := s.Caller()
+	return starter
 }
 
 // Caller returns the instance for which the calling goroutine works, or nil for a goroutine of the case. One that has
-// labels of its own, or none as that of a timer, counts for the latest instance.
-func (s *Set) Caller() *Instance {
-	i, _ := s.find(goroutineLabels())
-	return i
+// labels of its own, or none as that of a timer, counts for the latest instance. It also returns [Set.Starter].
+func (s *Set) Caller() (_ *Instance, starter *Runner) {
+	i, isKnown := s.find(goroutineLabels())
+	if isKnown {
+		starter = i.Runner
+	}
+	return i, starter
 }
 
 func (s *Set) find(labels unsafe.Pointer) (_ *Instance, isKnown bool) {
