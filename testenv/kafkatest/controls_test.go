@@ -29,7 +29,7 @@ func TestWrongClientsAreFound(t *testing.T) {
 		{Claim: "member-killed", Name: "from-start", Client: client{Consume: consumeFromStart}, Fails: ids("consumer/no-replay")},
 		{
 			Claim: "connections-reset", Name: "fails-some", Client: client{Produce: produceWithRejections},
-			Fails: ids("producer/uninterrupted"), Warns: []string{"producer/stops-failing"},
+			Fails: ids("producer/uninterrupted producer/stops-failing"),
 		},
 
 		{Full: true, Claim: "leader-killed", Name: "gives-up", Client: givesUp, Fails: ids("producer/resumes")},

@@ -31,7 +31,7 @@ func Replay(t testing.TB, c Client, schedule string) {
 }
 
 func (c Client) explorer() explore.Suite {
-	api, subject := explore.Complete(c.API, c.basicAPI(nil), c.Strict)
+	api, subject := explore.Complete(c.API, c.basicAPI(nil))
 	c.API = api
 	return explore.Suite{
 		Broker:   "kafka",

@@ -56,7 +56,7 @@ func (d *driver) newMember() *reference.Member {
 func (d *driver) killMember(r *conformance.Run) {
 	m := d.newMember()
 	var assigned []int32
-	joins := check.ConsumerShares.At(check.Required).Saying("another member joins, reads and commits").Within(90 * time.Second)
+	joins := check.ConsumerShares.Saying("another member joins, reads and commits").Within(90 * time.Second)
 	r.Await(joins, conformance.Succeeds(func(ctx context.Context) (err error) {
 		if m.ID == "" || m.Heartbeat(ctx) != nil {
 			assigned, err = nil, m.Join(ctx)

@@ -27,23 +27,25 @@ func TestLookupLoopIsAStorm(t *testing.T) {
 	type expectations = []claimstest.Expectation[kafkatest.Client]
 	spins, storm := kafkatest.Client{Produce: produceWithLookupLoop}, []string{"retries/back-off"}
 	t.Run("quick broker", func(t *testing.T) {
-		kafkatest.Expect(t, franzGo, expectations{{Claim: "leaders-missing", Name: "spins", Client: spins, Warns: storm}})
+		kafkatest.Expect(t, franzGo, expectations{{Claim: "leaders-missing", Name: "spins", Client: spins, Fails: storm}})
 	})
 	t.Run("trial with requests in flight", func(t *testing.T) {
 		if os.Getenv("BROKERFAULT_LIST") == "1" {
 			t.Skip("faulty clients are not cases")
 		}
 		reported := testdouble.Subtest(t, "verdict", func(t *testdouble.T) {
-			kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop}, "start.producer-metadata.leader-not-available.lasting")
+			const trial = "start.producer-metadata.leader-not-available.lasting"
+			known := map[string][]testenv.Combination{trial: {{Check: storm[0], Open: "on purpose"}}}
+			kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "spins", Produce: produceWithLookupLoop, KnownBad: known}, trial)
 		}).Attrs()
-		require.Contains(t, reported["warnings"], storm[0])
+		require.Contains(t, reported["failed_checks"], storm[0])
 	})
 	t.Run("slow broker", func(t *testing.T) {
 		suite := claims.Suite[kafkatest.Client]{Broker: "kafka", Claims: []claims.Claim{{Name: "slow-lookups", Text: "lookups back off"}}, Run: withSlowLookups}
 		prepare := func(c kafkatest.Client) (claims.Subject, kafkatest.Client) {
 			return claims.Subject{Client: franzGo}, c
 		}
-		claimstest.Expect(t, suite, prepare, expectations{{Claim: "slow-lookups", Name: "spins", Client: spins, Warns: storm}})
+		claimstest.Expect(t, suite, prepare, expectations{{Claim: "slow-lookups", Name: "spins", Client: spins, Fails: storm}})
 	})
 }
 

@@ -104,10 +104,11 @@ func TestTrialsKeepFaultsThatTheClientMustEnd(t *testing.T) {
 		running.Go(func() {
 			reported := testdouble.Subtest(t, c.trial, func(t *testdouble.T) {
 				t.Shortened = []string{c.check}
-				kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "faulty", Consume: c.consume}, c.trial)
+				known := map[string][]testenv.Combination{c.trial: {{Check: c.check, Open: "on purpose"}}}
+				kafkatest.Trial(t, kafkatest.Client{Client: franzGo, Name: "faulty", Consume: c.consume, KnownBad: known}, c.trial)
 			}).Attrs()
-			if reported != nil && !strings.Contains(reported["warnings"], c.check) {
-				t.Errorf("%s: the warnings are %q", c.trial, reported["warnings"])
+			if reported != nil && !strings.Contains(reported["failed_checks"], c.check) {
+				t.Errorf("%s: the failed checks are %q", c.trial, reported["failed_checks"])
 			}
 		})
 	}

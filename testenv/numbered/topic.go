@@ -160,7 +160,7 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 		owners.Reject("create the numbered topic: %v", err)
 	}
 	t.history = history.New(history.Promises{
-		Strict: true, Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
+		Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
 		SharedOrder: true, AtLeastOnce: true,
 	})
 	t.began = time.Now()

@@ -44,7 +44,7 @@ func (d *driver) closeWhileReconnecting(r *conformance.Run) {
 			closed.Add(1)
 		})
 	}
-	r.Await(check.ProducerCloses.At(check.Required).Saying("each close returns").Within(time.Minute),
+	r.Await(check.ProducerCloses.Saying("each close returns").Within(time.Minute),
 		conformance.Succeeds(func(context.Context) error {
 			if n := closed.Load(); n < producers {
 				return fmt.Errorf("%d of %d have returned", n, producers)

@@ -84,9 +84,9 @@ type Client struct {
 	Shared bool
 	// IgnoresContext says that Send may keep blocking after its context has ended.
 	IgnoresContext bool
-	// Strict turns warnings into failures. Warnings are about retry storms, leaks, slow shutdown and the like:
-	// docs/reference/checks.md lists them. Unless IgnoresContext is set, stop may then be called while calls to Send
-	// are pending; their contexts end a second later. Send is also called concurrently.
+	// Strict says that the client is safe for concurrent use, which makes the workload harder. Send is then called
+	// concurrently. Unless IgnoresContext is set, stop may also be called while calls to Send are pending; their contexts
+	// end a second later. The checks are the same without it.
 	Strict bool
 	// API describes the client's own API and settings to [Explore]. It is optional.
 	API episode.API[Cluster]

@@ -77,7 +77,7 @@ func (d *driver) rejectProducers() testenv.Fault {
 }
 
 func (d *driver) expectNoProducer(r *conformance.Run) {
-	r.Await(check.BrokerNoProducer.At(check.Expected), conformance.Succeeds(func(ctx context.Context) error {
+	r.Await(check.BrokerNoProducer, conformance.Succeeds(func(ctx context.Context) error {
 		d.reference.Disconnect()
 		return d.hasNoProducer(d.topic)(ctx)
 	}))

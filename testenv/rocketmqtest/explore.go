@@ -35,7 +35,7 @@ func Replay(t testing.TB, c Client, schedule string) {
 }
 
 func (c Client) explorer() explore.Suite {
-	api, subject := explore.Complete(c.API, c.basicAPI(), c.Strict)
+	api, subject := explore.Complete(c.API, c.basicAPI())
 	c.API = api
 	subject.Patience = episodePatience
 	// The broker never frees the space of large records. A transaction has one message.

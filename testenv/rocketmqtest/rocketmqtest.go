@@ -73,8 +73,8 @@ type Client struct {
 	// them, values are stored unchanged.
 	Encode func(value string) []byte
 	Decode func(stored []byte) (value string, err error)
-	// Strict turns warnings into failures. Warnings are about retry storms, leaks, slow shutdown and the like:
-	// docs/reference/checks.md lists them. Send and Consume are then also called concurrently.
+	// Strict says that the client is safe for concurrent use, which makes the workload harder. Send and Consume are then
+	// called concurrently. The checks are the same without it.
 	Strict bool
 	// API describes the client's own API and settings to [Explore]. It is optional.
 	API episode.API[Cluster]

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -22,14 +21,11 @@ type Level int
 const (
 	// Required checks fail any client.
 	Required Level = iota
-	// Expected checks go beyond the basic contract of a client: they warn unless the client is strict. A loss or a
-	// phantom breaks that contract, so no such check has this level.
-	Expected
 	// Advisory checks always warn, because a correct client may be configured to fail them.
 	Advisory
 )
 
-func (l Level) String() string { return [...]string{"required", "expected", "advisory"}[l] }
+func (l Level) String() string { return [...]string{"required", "advisory"}[l] }
 
 // Stage says when every run automatically applies a check's rule.
 type Stage int
@@ -127,7 +123,5 @@ func (c Check) String() string {
 	return fmt.Sprintf("%s (%v, %v)", c.Text, c.Level, c.Limit)
 }
 
-// Warns reports whether a failure is only a warning for a client with these promises.
-func (c Check) Warns(p history.Promises) bool {
-	return c.Level == Advisory || c.Level == Expected && !p.Strict
-}
+// Warns reports whether a failure is only a warning.
+func (c Check) Warns() bool { return c.Level == Advisory }

@@ -165,7 +165,7 @@ func TestRulesOfCommitsOnScriptedHistories(t *testing.T) {
 			result := s.read().Evaluate(tt.check)
 			assert.Len(t, result.Violations, tt.violations)
 
-			s.Append(result.Event(s.Promises()))
+			s.Append(result.Event())
 			var saved bytes.Buffer
 			require.NoError(t, s.Save(&saved))
 			loaded, err := history.Load(&saved)

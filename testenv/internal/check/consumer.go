@@ -59,7 +59,6 @@ var (
 	})
 	ConsumerNoRewind = define(Check{
 		ID:      "consumer/no-rewind",
-		Level:   Expected,
 		Text:    "the group never goes back to records that it had committed before the fault",
 		Symptom: evidence.Duplicates,
 		Heading: "delivered again, or no longer committed",
@@ -70,7 +69,7 @@ var (
 			"undo their commit. Claims apply it if they start with one member, on Kafka, and on Pulsar unless a process fails.",
 	})
 	ConsumerRetryOrder = define(Check{
-		ID: "consumer/retry-order", Level: Expected, Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
+		ID: "consumer/retry-order", Text: "no record overtakes one whose handler has failed", Symptom: evidence.Order,
 		Heading: "delivered ahead of a failed record",
 		Stage:   Consumed, Rule: overtookRetry,
 		When: func(v *View) bool { return v.RetriesInOrder && len(Outstanding(v))+len(Uncommitted(v)) == 0 },

@@ -27,19 +27,19 @@ func (r Result) Err() error {
 
 // Event returns the result as an event. The event refers to the read of the topic, so that [Rejudge] can apply the rule
 // again.
-func (r Result) Event(p history.Promises) history.Event {
-	e := r.Check.Event(p, r.Err())
+func (r Result) Event() history.Event {
+	e := r.Check.Event(r.Err())
 	e.Ref = r.Read
 	e.AsOf = r.AsOf
 	return e
 }
 
 // Event returns the check's result as an event. A nil err means that it passed.
-func (c Check) Event(p history.Promises, err error) history.Event {
+func (c Check) Event(err error) history.Event {
 	switch {
 	case err == nil:
 		return history.Event{Kind: history.CheckPassed, Name: c.ID}
-	case c.Warns(p):
+	case c.Warns():
 		return history.Event{Kind: history.CheckWarned, Name: c.ID, Text: err.Error()}
 	}
 	return history.Event{Kind: history.CheckFailed, Name: c.ID, Text: err.Error()}
@@ -103,7 +103,7 @@ func (t *Topic) Judge(stages ...Stage) (failed []Result) {
 			if r := t.Evaluate(c); len(r.Violations) > 0 {
 				failed = append(failed, r)
 			} else {
-				t.history.Append(r.Event(t.history.Promises()))
+				t.history.Append(r.Event())
 			}
 		}
 	}

@@ -63,17 +63,17 @@ var (
 		Doc: "A producer that serves several topics sends to a new one while its bootstrap broker is unreachable (in `bootstrap-cut`).",
 	})
 	ProducerStopsFailing = define(Check{
-		ID: "producer/stops-failing", Level: Expected, Text: "no call fails any more", Limit: ProducerLimit,
+		ID: "producer/stops-failing", Text: "no call fails any more", Limit: ProducerLimit,
 		Doc: "After the fault, a round of calls has no error.",
 	})
 	ProducerNoTimeouts = define(Check{
-		ID: "producer/no-timeouts", Level: Expected, Text: "no call hangs until its timeout after the fault", Symptom: evidence.Stall,
+		ID: "producer/no-timeouts", Text: "no call hangs until its timeout after the fault", Symptom: evidence.Stall,
 		Doc: "No call hangs for 20 s on a healthy broker and then fails.",
 	})
 	ProducerCloses = define(Check{
-		ID: "producer/closes", Level: Expected, Text: "the producer's stop function returns", Limit: ProducerLimit,
+		ID: "producer/closes", Text: "the producer's stop function returns", Limit: ProducerLimit,
 		Act: hangs,
-		Doc: "`stop` returns. It is required in `closed-while-reconnecting`.",
+		Doc: "`stop` returns.",
 	})
 	ProducerWaits = define(Check{
 		ID: "producer/waits", Level: Advisory, Text: "no call fails immediately", Symptom: evidence.Violation,
@@ -84,13 +84,13 @@ var (
 		Doc: "A single transient error reaches no caller (in `errors-recur` and the sweep).",
 	})
 	SendCancels = define(Check{
-		ID: "send/cancels", Level: Expected, Text: "Send returns when its context ends", Limit: 10 * time.Second,
+		ID: "send/cancels", Text: "Send returns when its context ends", Limit: 10 * time.Second,
 		Act: hangs,
 		Doc: "`Send` returns when its context ends (in `calls-cancelled`, `callers-give-up` and `buffers-full`), " +
 			"and within 30 s when `stop` has returned too (in `close-during-outage` and `close-unreachable`).",
 	})
 	SendTimesOut = define(Check{
-		ID: "send/times-out", Level: Expected, Text: "Send returns after its timeout during an outage", Limit: 20 * time.Second,
+		ID: "send/times-out", Text: "Send returns after its timeout during an outage", Limit: 20 * time.Second,
 		Act: hangs,
 		Doc: "`Send` returns after its timeout during an outage (in `sends-time-out` and `resends-time-out`).",
 	})
@@ -129,34 +129,32 @@ var (
 		Doc: "A Pulsar consumer or reader reconnects while its handler hangs (in `consumer-queue` and `reader-queue`).",
 	})
 	ConsumerShares = define(Check{
-		ID: "consumer/shares", Level: Expected, Text: "every member receives records", Limit: ConsumerLimit,
-		Doc: "Every member gets records (in `members-change`). It is required in `member-killed`.",
+		ID: "consumer/shares", Text: "every member receives records", Limit: ConsumerLimit,
+		Doc: "Every member gets records (in `members-change`).",
 	})
 	ConsumerSettles = define(Check{
 		ID: "consumer/settles", Text: "the group settles", Symptom: evidence.Violation,
 		Doc: "After a fault, the members of a group stop leaving and joining it, and its rebalance ends (in a case with a numbered topic).",
 	})
 	ConsumerDeliversOnce = define(Check{
-		ID: "consumer/delivers-once", Level: Expected, Text: "a settled group gets each record once", Limit: UsualLimit,
+		ID: "consumer/delivers-once", Text: "a settled group gets each record once", Limit: UsualLimit,
 		Rule: repeatedWhileSteady, Heading: "handled again while nothing disturbed the consumer",
 		Doc: "A group that has recovered does not keep handling records more than once. In episodes, only a repeat " +
 			"by another member counts.",
 	})
 	ConsumerKeepsRunning = define(Check{
 		ID:    "consumer/keeps-running",
-		Level: Expected,
 		Text:  "Consume does not return before its context ends",
 		Needs: []string{"consumer/resumes"},
 		Doc:   "Once it has delivered records, `Consume` returns only for its context or a handler's error.",
 	})
 	ConsumerCloses = define(Check{
-		ID: "consumer/closes", Level: Expected, Text: "Consume returns when its context ends", Limit: ConsumerLimit,
+		ID: "consumer/closes", Text: "Consume returns when its context ends", Limit: ConsumerLimit,
 		Act: hangs,
 		Doc: "`Consume` returns when its context ends.",
 	})
 	ConsumerStopsHandling = define(Check{
 		ID:      "consumer/stops-handling",
-		Level:   Expected,
 		Text:    "no records are handled after Consume has returned",
 		Symptom: evidence.Violation,
 		Act:     callsBack,
@@ -205,31 +203,31 @@ var (
 // The checks of lookups and retries.
 var (
 	MetadataDiscovers = define(Check{
-		ID: "metadata/discovers", Level: Expected, Text: "the group discovers the new partitions", Limit: UsualLimit,
+		ID: "metadata/discovers", Text: "the group discovers the new partitions", Limit: UsualLimit,
 		Doc: "The group finds a new topic or partition. RocketMQ clients get 75 s.",
 	})
 	MetadataLooksUp = define(Check{
-		ID: "metadata/looks-up", Level: Expected, Text: "the client looks for the broker that has taken over", Limit: ConsumerLimit,
+		ID: "metadata/looks-up", Text: "the client looks for the broker that has taken over", Limit: ConsumerLimit,
 		Doc: "After an error that says that a broker has lost its role, the client looks for the successor (in the sweep).",
 	})
 	// The limit allows default settings and a rebalance. sarama waits three times for 30 s on one connection.
 	RequestsTimeOut = define(Check{
-		ID: "requests/time-out", Level: Expected, Text: "the client gives up a request that gets no response", Limit: 150 * time.Second,
+		ID: "requests/time-out", Text: "the client gives up a request that gets no response", Limit: 150 * time.Second,
 		Doc: "The client resumes although one request never gets a response (in the sweep).",
 	})
 	// The limit allows for a route refresh, which clients make every 30 s, and for the 30 s timeout of a pending pull.
 	ReplicaIsRead = define(Check{
-		ID: "replica/is-read", Level: Expected, Text: "the consumer reads the replica", Limit: 75 * time.Second,
+		ID: "replica/is-read", Text: "the consumer reads the replica", Limit: 75 * time.Second,
 		Doc: "An unordered RocketMQ remoting consumer reads the replica while the master is down (in `master-killed`).",
 	})
 	RetriesBackOff = define(Check{
-		ID: evidence.BackOffCheck, Level: Expected, Text: "the client backs off between retries", Needs: []string{evidence.BackOffCheck},
+		ID: evidence.BackOffCheck, Text: "the client backs off between retries", Needs: []string{evidence.BackOffCheck},
 		Act: storms,
 		Doc: "During a fault, each producer and consumer makes at most 100 connections and lookups a second, " +
 			"plus 5 for each of the first four records of a call.",
 	})
 	RetriesSlowDown = define(Check{
-		ID: "retries/slow-down", Level: Expected, Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,
+		ID: "retries/slow-down", Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,
 		Act: storms,
 		Doc: "A Pulsar producer's pauses grow while its writes fail (in `storage-fails`).",
 	})
@@ -238,18 +236,17 @@ var (
 // The checks of what a client holds and leaves behind.
 var (
 	ClientCloses = define(Check{
-		ID: evidence.ClosesCheck, Level: Expected, Text: "the client closes", Limit: LingerLimit,
+		ID: evidence.ClosesCheck, Text: "the client closes", Limit: LingerLimit,
 		Act: hangs,
 		Doc: "The functions given to `CloseAtEnd` return.",
 	})
 	GoroutinesNoBusyLoop = define(Check{
-		ID: evidence.BusyLoopCheck, Level: Expected, Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation,
+		ID: evidence.BusyLoopCheck, Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation,
 		Act: spins,
 		Doc: "No goroutine keeps running for about 8 s while there is little traffic.",
 	})
 	GoroutinesReleased = define(Check{
 		ID:      "goroutines/released",
-		Level:   Expected,
 		Text:    "the closed clients leave no goroutines running",
 		Limit:   LingerLimit,
 		Symptom: evidence.Violation,
@@ -259,7 +256,6 @@ var (
 	})
 	ConnectionsReleased = define(Check{
 		ID:      "connections/released",
-		Level:   Expected,
 		Text:    "the closed clients leave no connections open",
 		Limit:   ProducerLimit,
 		Symptom: evidence.Violation,
@@ -268,7 +264,6 @@ var (
 	})
 	ResourcesBounded = define(Check{
 		ID:      evidence.BoundedCheck,
-		Level:   Expected,
 		Text:    "no connections or goroutines pile up",
 		Limit:   LingerLimit,
 		Symptom: evidence.Violation,
@@ -279,8 +274,7 @@ var (
 	})
 	BrokerNoProducer = define(Check{
 		ID: "broker/no-producer", Text: "the broker has no producer", Limit: 10 * time.Second, Needs: []string{"producer"},
-		Doc: "A closed Pulsar producer is not left registered on the broker (in `closed-while-reconnecting`). " +
-			"In `creation-times-out` it is a warning without `Strict`.",
+		Doc: "A closed Pulsar producer is not left registered on the broker (in `closed-while-reconnecting` and `creation-times-out`).",
 	})
 	BrokerNoProducerLater = define(Check{
 		ID: "broker/no-producer-later", Text: "none comes back", Needs: []string{"producer"},

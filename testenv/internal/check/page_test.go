@@ -25,33 +25,29 @@ takes more than 100 ms to respond to the reference client, the clock runs up to 
 No wait takes more than four minutes.
 
 ` + "`faultgate judge`" + ` decides the checks marked *history* again from a saved history.
-`
 
-var sections = map[Level]string{
-	Required: "## Required checks\n\nThese fail any client.",
-	Expected: "## Checks that warn unless the client is strict\n\n`go test -v` and the reports show warnings, and `compare` treats a new one as a regression. With `Strict` they are failures.",
-	Advisory: "## Checks that always warn\n\nA correct client may be configured to fail these.",
-}
+A check only *warns* if a correct client may be configured to violate it. ` + "`go test -v`" + ` and the reports show warnings, and ` + "`compare`" + ` treats a new one as a regression.
+
+| ID | requires | limit | a violation | judged from |
+| --- | --- | --- | --- | --- |
+`
 
 func TestReferencePageIsCurrent(t *testing.T) {
 	var page strings.Builder
 	page.WriteString(introduction)
-	for _, level := range []Level{Required, Expected, Advisory} {
-		fmt.Fprintf(&page, "\n%s\n\n| ID | requires | limit | judged from |\n| --- | --- | --- | --- |\n", sections[level])
-		for _, c := range All() {
-			if c.Level != level {
-				continue
-			}
-			require.NotEmpty(t, c.Doc, c.ID)
-			limit, source := "", "observation"
-			if c.Limit > 0 {
-				limit = fmt.Sprintf("%.0f s", c.Limit.Seconds())
-			}
-			if c.Rule != nil {
-				source = "history"
-			}
-			fmt.Fprintf(&page, "| `%s` | %s | %s | %s |\n", c.ID, c.Doc, limit, source)
+	for _, c := range All() {
+		require.NotEmpty(t, c.Doc, c.ID)
+		limit, result, source := "", "fails", "observation"
+		if c.Limit > 0 {
+			limit = fmt.Sprintf("%.0f s", c.Limit.Seconds())
 		}
+		if c.Warns() {
+			result = "warns"
+		}
+		if c.Rule != nil {
+			source = "history"
+		}
+		fmt.Fprintf(&page, "| `%s` | %s | %s | %s | %s |\n", c.ID, c.Doc, limit, result, source)
 	}
 	const file = "../../../docs/reference/checks.md"
 	if *update {

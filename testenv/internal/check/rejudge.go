@@ -25,11 +25,18 @@ func (j Judgment) Changed() bool {
 
 // Current returns the new result if it has changed, and otherwise the recorded one.
 func (j Judgment) Current(p history.Promises) history.Event {
-	if j.Changed() {
-		return j.Again.Event(p)
+	if !j.Changed() {
+		return j.Recorded
 	}
-	return j.Recorded
+	again := *j.Again
+	if p.Lenient && slices.Contains(lenientRules, again.Check.ID) {
+		again.Check.Level = Advisory
+	}
+	return again.Event()
 }
+
+// lenientRules are the rules that only warn in a history with [history.Promises.Lenient].
+var lenientRules = []string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}
 
 // Verdict returns the verdict of a saved history: the test's own, unless the judgments change a rule's result. reason
 // is empty unless something other than a check ended the test.

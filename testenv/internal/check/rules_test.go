@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -211,7 +212,7 @@ func TestEachBugBreaksExactlyItsRuleAlsoWhenJudgedAgain(t *testing.T) {
 				test.bug(s)
 				for _, r := range s.read().Judge(Stored, Consumed) {
 					broken += r.Check.ID
-					s.Append(r.Event(test.promises))
+					s.Append(r.Event())
 				}
 				require.Equal(t, test.want, broken, "seed %d", seed)
 				if seed == 0 {
@@ -220,6 +221,30 @@ func TestEachBugBreaksExactlyItsRuleAlsoWhenJudgedAgain(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestStoredHistoryWithoutStrictKeepsItsWarnings(t *testing.T) {
+	s := simulate(0, history.Promises{})
+	s.floor()
+	s.commit([]int64{0, 0})
+	passed := s.read().Evaluate(ConsumerNoRewind)
+	passed.Violations = nil // An earlier rule has missed the rewind.
+	s.Append(passed.Event())
+	s.Append(history.Event{Kind: history.Concluded, Name: string(evidence.Recovered)})
+	var file strings.Builder
+	require.NoError(t, s.Save(&file))
+	for saved, want := range map[string]evidence.Verdict{
+		file.String(): evidence.NotRecovered,
+		strings.Replace(file.String(), `"strict":true`, "", 1): evidence.Recovered,
+	} {
+		h, err := history.Load(strings.NewReader(saved))
+		require.NoError(t, err)
+		all, err := Rejudge(h)
+		require.NoError(t, err)
+		verdict, _, err := Verdict(h, all)
+		require.NoError(t, err)
+		require.Equal(t, want, verdict)
 	}
 }
 
@@ -232,7 +257,7 @@ func judgedAgain(t *testing.T, h *history.History) (broken string) {
 	all, err := Rejudge(loaded)
 	require.NoError(t, err)
 	for _, j := range all {
-		require.Equal(t, j.Recorded.Text, j.Again.Event(h.Promises()).Text)
+		require.Equal(t, j.Recorded.Text, j.Again.Event().Text)
 		if j.Again.Err() != nil {
 			broken += j.Again.Check.ID
 		}
@@ -301,11 +326,11 @@ func TestSkippedRecordIsNamedWithItsPlace(t *testing.T) {
 		"committed before they were handled: 2 (partition 0, offset 1) [never delivered]")
 }
 
-func TestLossOrPhantomFailsWithoutStrict(t *testing.T) {
+func TestLossOrPhantomNeverOnlyWarns(t *testing.T) {
 	for _, c := range All() {
 		findsSkipped := c.Rule != nil && reflect.ValueOf(c.Rule).Pointer() == reflect.ValueOf(Unhandled).Pointer()
 		if c.Symptom == evidence.Loss || c.Symptom == evidence.Phantom || findsSkipped {
-			assert.NotEqual(t, Expected, c.Level, c.ID)
+			assert.False(t, c.Warns(), c.ID)
 		}
 	}
 }

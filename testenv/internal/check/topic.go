@@ -49,7 +49,7 @@ var (
 		Doc:     "Only records that were sent are stored.",
 	})
 	TopicKeyAffinity = define(Check{
-		ID: "topic/key-affinity", Level: Expected, Text: "records with the same key are stored in one partition", Symptom: evidence.Order,
+		ID: "topic/key-affinity", Text: "records with the same key are stored in one partition", Symptom: evidence.Order,
 		Heading: "in another partition than their key",
 		Stage:   Stored, Rule: strayed, When: func(v *View) bool { return !v.Grown },
 		Hint: "choose a partitioner that hashes the key over all partitions, including unavailable ones",

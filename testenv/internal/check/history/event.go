@@ -229,8 +229,8 @@ func (k *Kind) UnmarshalText(name []byte) error {
 
 // Promises are the guarantees that the rules hold a client to. They do not change during a history.
 type Promises struct {
-	// Strict turns most warnings into failures.
-	Strict bool `json:"strict,omitempty"`
+	// Lenient is set only by [Load], for a history of an earlier release in which some checks only warned.
+	Lenient bool `json:"-"`
 	// Repeats allows duplicates in the topic, and any order within one call.
 	Repeats bool `json:"repeats,omitempty"`
 	// SharedOrder says that the callers from 1 on share one order: a record that was acknowledged before another was sent

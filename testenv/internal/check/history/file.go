@@ -33,16 +33,23 @@ var ErrTooLarge = errors.New("the history is too large")
 
 // header is the first line of a saved history. Each further line is an [Event].
 type header struct {
-	Format   int       `json:"history_format"`
-	Began    time.Time `json:"began"`
-	Promises Promises  `json:"promises"`
+	Format   int           `json:"history_format"`
+	Began    time.Time     `json:"began"`
+	Promises savedPromises `json:"promises"`
+}
+
+type savedPromises struct {
+	// Strict is the opposite of [Promises.Lenient].
+	Strict bool `json:"strict,omitempty"`
+	Promises
 }
 
 // Save writes the history as JSON lines.
 func (h *History) Save(w io.Writer) error {
 	buffered := bufio.NewWriter(w)
 	lines := json.NewEncoder(buffered)
-	if err := lines.Encode(header{format, h.began, h.Promises()}); err != nil {
+	promises := savedPromises{Strict: !h.Promises().Lenient, Promises: h.Promises()}
+	if err := lines.Encode(header{format, h.began, promises}); err != nil {
 		return err
 	}
 	for e := range h.Events() {
@@ -67,7 +74,8 @@ func Load(r io.Reader) (*History, error) {
 	if head.Format != format {
 		return nil, fmt.Errorf("the history has format %d, and this release reads format %d", head.Format, format)
 	}
-	l := loader{History: New(head.Promises)}
+	head.Promises.Lenient = !head.Promises.Strict
+	l := loader{History: New(head.Promises.Promises)}
 	l.began = head.Began
 	for number := 2; ; number++ {
 		line, err := readLine(lines)

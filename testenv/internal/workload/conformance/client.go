@@ -27,7 +27,7 @@ type Client struct {
 
 // Promises are the guarantees that a client is held to.
 type Promises struct {
-	// Strict turns warnings into failures, and makes two steps harder: see closesDuringSends and providesSuccessor.
+	// Strict makes some steps harder: see closesDuringSends and providesSuccessor.
 	Strict bool
 	// OneCaller forbids concurrent calls of Send, and OneMember a second consumer in the group.
 	OneCaller, OneMember bool
@@ -63,7 +63,7 @@ func (p Promises) providesSuccessor() bool { return p.Strict }
 
 func (p Promises) ofRecords(transactional bool) history.Promises {
 	return history.Promises{
-		Strict: p.Strict, Repeats: p.Repeats, Transactional: transactional, AnyOrder: p.AnyOrder, Keyed: p.Key != nil,
+		Repeats: p.Repeats, Transactional: transactional, AnyOrder: p.AnyOrder, Keyed: p.Key != nil,
 		RetriesInOrder: p.RetriesInOrder, Replays: p.Replays, Reader: p.Reader, Ledgers: p.Ledgers,
 	}
 }

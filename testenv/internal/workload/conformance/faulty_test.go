@@ -83,7 +83,7 @@ var faulty = []faultyClient{
 	{memory.ReleaseHangs, "acks-lost-under-load", "client/closes"},
 }
 
-// The clients are not strict, so violating an optional check causes only a warning.
+// The clients do not set Strict, which changes no check.
 func TestEachBugViolatesExactlyItsChecks(t *testing.T) {
 	t.Setenv("BROKERFAULT_SCALE", "1")
 	for _, f := range faulty {
@@ -98,7 +98,7 @@ func TestEachBugViolatesExactlyItsChecks(t *testing.T) {
 			switch last, _ := check.Find(want[len(want)-1]); {
 			case slices.Contains([]string{"producer/starts", "consumer/starts", "topic/as-sent"}, last.ID):
 				require.Equal(t, "environment", o.Attrs()["verdict"], "%v", o)
-			case last.Level == check.Required:
+			case !last.Warns():
 				require.Equal(t, "not recovered, client", o.Attrs()["verdict"]+", "+o.Attrs()["at_fault"], "%v", o)
 			default:
 				require.Equal(t, "recovered", o.Attrs()["verdict"], "%v", o)

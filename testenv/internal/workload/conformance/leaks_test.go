@@ -24,8 +24,7 @@ func TestClientThatDoesNotCloseIsExplainedOnlyByAPendingCall(t *testing.T) {
 			client.Release = b.Client(memory.Options{Bug: memory.ReleaseHangs}).Release
 			c.Test(t, env, b, client)
 		})
-		require.NotEmpty(t, o.checks(t, "failed_checks"), "%v", o)
-		closes := seq.Find(o.checks(t, "warnings"), func(f evidence.FailedCheck) bool { return f.Check == "client/closes" })
+		closes := seq.Find(o.checks(t, "failed_checks"), func(f evidence.FailedCheck) bool { return f.Check == "client/closes" })
 		require.Contains(t, closes.Reason, want.waits, "%v", o)
 		require.Equal(t, want.follows, closes.Follows, bug)
 	}

@@ -81,7 +81,7 @@ func (o *outcome) results(t *testing.T, kinds ...history.Kind) (ids []string) {
 	require.NoError(t, err)
 	for _, j := range judgments {
 		if j.Again != nil {
-			require.Equal(t, j.Recorded.Kind, j.Again.Event(saved.Promises()).Kind, j.Recorded.Name)
+			require.Equal(t, j.Recorded.Kind, j.Again.Event().Kind, j.Recorded.Name)
 		}
 		if slices.Contains(kinds, j.Recorded.Kind) && !slices.Contains(ids, j.Recorded.Name) {
 			ids = append(ids, j.Recorded.Name)

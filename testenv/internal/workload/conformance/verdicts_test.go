@@ -3,7 +3,6 @@ package conformance_test
 import (
 	"cmp"
 	"encoding/json"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,10 +75,11 @@ func TestScaleStretchesOnlyUnlistedWaits(t *testing.T) {
 	}
 }
 
-func TestRestartByTheHarnessIsNoRecovery(t *testing.T) {
-	o := test(t, claim("partitions-added"), memory.Options{Bug: memory.NeverRefreshes})
-	require.Equal(t, "recovered", o.Attrs()["verdict"])
-	require.Equal(t, []string{check.ProducerResumes.Text}, slices.Collect(maps.Keys(o.recoveries(t))))
+func TestClaimContinuesWithARestartAfterAKnownFailureToDiscover(t *testing.T) {
+	o := test(t, claim("partitions-added"), memory.Options{Bug: memory.NeverRefreshes},
+		testenv.Combination{Check: "metadata/discovers", Open: "on purpose"})
+	require.Equal(t, []string{"metadata/discovers"}, o.violated(t), "%v", o)
+	require.False(t, o.Failed())
 }
 
 func TestFailureOfTheReferenceClientIsNeverTheClients(t *testing.T) {
@@ -99,7 +99,7 @@ func TestFailureOfTheReferenceClientIsNeverTheClients(t *testing.T) {
 		"until the witness":      {steps{start, shortOutage, downFor(65 * time.Second), resume}, "environment/harness-failed/"},
 		"for good":               {steps{start, shortOutage, downFor(time.Hour), resume}, "not recovered/wait-failed/broker"},
 		"in a preparation":       {steps{start, shortOutage, downFor(65 * time.Second), engine.Backlog}, "environment/harness-failed/"},
-		"in a check that warns":  {steps{start, shortOutage, downFor(65 * time.Second), engine.Discover}, "environment/harness-failed/"},
+		"in a discovery":         {steps{start, shortOutage, downFor(65 * time.Second), engine.Discover}, "environment/harness-failed/"},
 		"in a proof":             {steps{start, downFor(time.Hour), engine.AddPartitions}, "environment/proof-failed/"},
 		"before the first fault": {steps{downFor(time.Hour), start}, "environment/harness-failed/"},
 	} {
@@ -135,11 +135,10 @@ func TestWarningHasTheLinesAndTheEvidenceOfAFailure(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("BROKERFAULT_KEEP", "1")
-	o := test(t, claim("handler-fails"), memory.Options{Bug: memory.RetriesLater})
+	o := test(t, claim("commits-rejected"), memory.Options{Bug: memory.NoCommitRetries})
 	require.False(t, o.Failed())
 	warning := o.checks(t, "warnings")[0]
 	require.Contains(t, warning.Responsible, "the client: on the same broker")
-	require.Contains(t, warning.Hint, "Client.DeadLetters")
 	read := func(name string) string {
 		files, err := filepath.Glob(filepath.Join(dir, "*", name))
 		require.NoError(t, err)
@@ -151,7 +150,7 @@ func TestWarningHasTheLinesAndTheEvidenceOfAFailure(t *testing.T) {
 		require.NoError(t, err)
 		return string(text)
 	}
-	require.Regexp(t, `(?s)warning .*consumer/retry-order.*responsible: .*hint: `, read("summary.txt"))
+	require.Regexp(t, `(?s)warning .*consumer/retries-commit.*responsible: `, read("summary.txt"))
 	require.Contains(t, read("goroutines.txt"), "memory.client.consume")
 	require.Contains(t, read(history.FileName), `"kind":"check-warned"`)
 }

@@ -69,7 +69,7 @@ func newFakeSession(t testing.TB, bugs ...string) (*session, *fakeBroker) {
 // newFakeSessionWith also takes the timeout, which cannot change once the session's clock runs.
 func newFakeSessionWith(t testing.TB, patience time.Duration, bugs ...string) (*session, *fakeBroker) {
 	b := &fakeBroker{bugs: bugs}
-	s := newSession(t.Context(), Subject{Kinds: schedule.Kinds, Strict: true, Patience: patience}, b, fakeRequests, 1)
+	s := newSession(t.Context(), Subject{Kinds: schedule.Kinds, Patience: patience}, b, fakeRequests, 1)
 	t.Cleanup(s.close)
 	return s, b
 }

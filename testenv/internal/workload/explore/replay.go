@@ -43,7 +43,7 @@ func (s *session) playWaves(
 		outcomes = append(outcomes, o)
 		if o.unsupported != nil || slices.ContainsFunc(o.failures, wanted) {
 			failed++
-		} else if slices.ContainsFunc(o.failures, func(f failure) bool { return !s.warns(f) }) {
+		} else if slices.ContainsFunc(o.failures, func(f failure) bool { return !f.check.Warns() }) {
 			others++
 		}
 	}

@@ -138,7 +138,7 @@ func (e *explorer) report(r reporter, plan schedule.Schedule, seen []*observatio
 			next.acceptance = &bug
 		}
 		isPromoted := isFrequent && o.isForbiddenBy(plan)
-		if e.warns(o.failure) && !isPromoted || o.isAccident() {
+		if o.check.Warns() && !isPromoted || o.isAccident() {
 			next.as.Level = check.Advisory
 			next.rank = warning
 		}

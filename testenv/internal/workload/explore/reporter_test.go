@@ -101,7 +101,7 @@ func TestSavedHistoryOfAnEpisodeHasTheVerdictOfItsTest(t *testing.T) {
 			o := s.playAll([]schedule.Schedule{parse(t, plan)}, limits{until: t.Context()})[0]
 			var found []*discovery
 			for _, f := range o.failures {
-				if !c.searched || e.warns(f) {
+				if !c.searched || f.check.Warns() {
 					found = append(found, &discovery{failure: f, first: o, plan: o.plan, count: 1, known: true})
 				}
 			}

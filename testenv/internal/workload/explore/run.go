@@ -116,7 +116,7 @@ func (s *session) newRun(plan schedule.Schedule, l limits, releaseSlot func()) *
 	r := &run{
 		session: s, limits: l, id: episodeIDs.Add(1), plan: plan, name: plan.String(), releaseSlot: releaseSlot, began: s.responsiveNow(),
 		changed: make(chan struct{}, 1), chosen: map[string]string{},
-		history: history.New(history.Promises{Strict: s.Strict, Transactional: plan.Kind == schedule.Transactions, Ledgers: s.Ledgers}),
+		history: history.New(history.Promises{Transactional: plan.Kind == schedule.Transactions, Ledgers: s.Ledgers}),
 	}
 	r.ctx, r.end = context.WithCancel(l.until)
 	return r

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -135,7 +134,7 @@ func (s *search) record(o *outcome) {
 		switch {
 		case i >= 0:
 			s.discoveries[i].count++
-		case len(s.discoveries) < maxDiscoveries || f.check.Level != check.Advisory && len(s.discoveries) < 2*maxDiscoveries:
+		case len(s.discoveries) < maxDiscoveries || !f.check.Warns() && len(s.discoveries) < 2*maxDiscoveries:
 			found := &discovery{failure: f, first: o, plan: o.plan, count: 1, known: known}
 			if s.announce != nil {
 				s.announce(found)
@@ -151,7 +150,7 @@ func (s *search) record(o *outcome) {
 func (s *search) shrink(f *discovery) {
 	poll.Sleep(s.drawing, s.shrinkAfter)
 	// A warning neither slows the search down nor hides other failures, so it is shrunk only after the budget is spent.
-	if f.check.Level == check.Advisory {
+	if f.check.Warns() {
 		<-s.drawing.Done()
 	}
 	if acquire(s.drawing, s.shrinkers) {

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
@@ -36,15 +35,11 @@ type Subject struct {
 	Untuned []schedule.Kind
 	// SmallRecords disables padded records, and SingleTransactions limits each transaction to one record.
 	SmallRecords, SingleTransactions bool
-	// Strict turns most warnings into failures.
-	Strict bool
-	// Ledgers says that each offset encodes a Pulsar ledger ID and entry ID (see [history.LedgerSize]).
+	// Ledgers says that each offset encodes a Pulsar ledger ID and entry ID (see history.LedgerSize).
 	Ledgers bool
 	// Patience is how long a client with short timers may make no progress. Zero means shortPatience.
 	Patience time.Duration
 }
-
-func (s Subject) warns(f failure) bool { return f.check.Warns(history.Promises{Strict: s.Strict}) }
 
 // hasTunedKind reports whether at least one kind of episode can set the client's timers.
 func (s Subject) hasTunedKind() bool { return len(s.Untuned) < len(schedule.Kinds) }

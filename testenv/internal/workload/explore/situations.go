@@ -80,7 +80,7 @@ type BoundAPI struct {
 
 // BindAPI returns an API with the driver that newDriver makes for it.
 func BindAPI[Cluster any](api episode.API[Cluster], newDriver func(episode.API[Cluster]) Driver) BoundAPI {
-	_, subject := Complete(api, episode.API[Cluster]{}, false)
+	_, subject := Complete(api, episode.API[Cluster]{})
 	return BoundAPI{newDriver(api), subject.Kinds}
 }
 

@@ -48,8 +48,8 @@ type Suite struct {
 }
 
 // Complete fills an API's missing constructors from basic, and returns it with its Subject.
-func Complete[Cluster any](api, basic episode.API[Cluster], strict bool) (episode.API[Cluster], Subject) {
-	s := Subject{Strict: strict}
+func Complete[Cluster any](api, basic episode.API[Cluster]) (episode.API[Cluster], Subject) {
+	var s Subject
 	add := func(kind schedule.Kind, own, isBasic bool) {
 		if own || isBasic {
 			s.Kinds = append(s.Kinds, kind)
@@ -360,7 +360,7 @@ func (e *explorer) replay(t testing.TB, name string, plan schedule.Schedule, fou
 // wants returns which failures a replay looks for: those that the search has found, or else any that fails the case.
 func (e *explorer) wants(plan schedule.Schedule, found []*discovery) func(failure) bool {
 	if found == nil {
-		return func(f failure) bool { return (!e.warns(f) || f.isForbiddenBy(plan)) && !e.isKnown(f, plan) }
+		return func(f failure) bool { return (!f.check.Warns() || f.isForbiddenBy(plan)) && !e.isKnown(f, plan) }
 	}
 	return func(f failure) bool {
 		return slices.ContainsFunc(found, func(other *discovery) bool { return other.key() == f.key() })

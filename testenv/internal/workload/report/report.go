@@ -51,7 +51,7 @@ func (r Reporter) ConcludeWithResult(c check.Check, result *check.Result, err er
 	err = r.traced(result, err)
 	err = r.compareWithSends(c, result, err)
 	err = r.explain(c, err)
-	return hooks.Of(r.Env).Conclude(r.judged(c), c.Text, err)
+	return hooks.Of(r.Env).Conclude(judged(c), c.Text, err)
 }
 
 // Judge checks that no record of a read topic violates the check's rule.
@@ -92,27 +92,20 @@ func (r Reporter) RecordFaults(name string, noEffect error) {
 	hooks.Of(r.Env).RecordFaults(name, noEffect)
 }
 
-func (r Reporter) warns(c check.Check) bool {
-	if r.History == nil {
-		return c.Warns(history.Promises{})
-	}
-	return c.Warns(r.History.Promises())
-}
-
-func (r Reporter) judged(c check.Check) judge.Check {
-	return judge.Check{ID: c.ID, Needs: c.Needs, Advisory: r.warns(c)}
+func judged(c check.Check) judge.Check {
+	return judge.Check{ID: c.ID, Needs: c.Needs, Advisory: c.Warns()}
 }
 
 func (r Reporter) named(c check.Check) hooks.Waits {
 	r.T.Helper()
-	return hooks.Of(r.Env).Named(r.judged(c))
+	return hooks.Of(r.Env).Named(judged(c))
 }
 
 func (r Reporter) record(c check.Check, result *check.Result, err error) {
 	if r.History == nil || evidence.IsOfHarness(err) {
 		return
 	}
-	e := c.Event(r.History.Promises(), err)
+	e := c.Event(err)
 	if err == nil {
 		e.Text = c.String()
 	}
