@@ -27,7 +27,7 @@ const kip890 = "https://cwiki.apache.org/confluence/display/KAFKA/KIP-890%3A+Tra
 // transaction instead, which then times out. BROKERFAULT_KAFKA=3.5.1 selects a broker that fails this test.
 func TestBatchOutsideTransactionStarvesNobody(t *testing.T) {
 	t.Parallel()
-	for _, version := range testenv.KafkaVersions("3.9.2", "4.4.0") { // The README selects 3.9.2, whatever the default is.
+	for _, version := range testenv.KafkaVersions("3.9.2", "4.4.0") {
 		for name, produce := range map[string]int16{"newest Produce": newestProduce, "Produce before TV2": lastVersionBeforeTV2} {
 			t.Run(version+" "+name, func(t *testing.T) { starvesNobody(t, version, produce) })
 		}
