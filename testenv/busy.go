@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/busy"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -61,7 +62,7 @@ func (e *Env) Busy(open func() (call Probe, client io.Closer, err error)) *BusyC
 	hadConsumer := e.busy.HasEarlierConsumer(e.judge.Activity() > 0)
 	c := &BusyClient{env: e, client: e.busy.Add(open)}
 	c.takeWitness()
-	e.Named("client/starts").Within("the client works before the fault", startLimit, c.client.Starts)
+	e.Named(check.ClientStarts.ID).Within(check.ClientStarts.Text, startLimit, c.client.Starts)
 	c.client.SetBaseline()
 	if !hadConsumer {
 		c.client.NoteConsumer()
@@ -192,15 +193,12 @@ func (c *BusyClient) NeverFailed() {
 	c.env.t.Helper()
 	if !c.hasFailed() {
 		c.takeWitness()
-		c.env.Named(judge.NeverFailsCheck).Check("no call fails", c.client.NeverFailed)
+		c.env.Named(check.ClientNeverFails.ID).Check(check.ClientNeverFails.Text, c.client.NeverFailed)
 	}
 }
 
-const (
-	recoversCheck, recoversClaim = "client/recovers", "the same client works steadily again"
-	// minUncheckedBudget is the minimum recovery budget of a busy client whose recovery the case never checks.
-	minUncheckedBudget = 45 * time.Second
-)
+// minUncheckedBudget is the minimum recovery budget of a busy client whose recovery the case never checks.
+const minUncheckedBudget = 45 * time.Second
 
 // Recovers requires that the client works steadily again: a call succeeds within the budget, and all calls of the next
 // two seconds succeed without being slow. The budget is measured as in [Env.Recovers], and within it the client also has
@@ -217,16 +215,16 @@ func (c *BusyClient) Recovers(budget time.Duration) {
 	}
 	c.takeWitness()
 	c.client.ObserveFromNow(e.faults.MayDelayCalls())
-	check := NamedCheck{e, c.check()}
-	check.check.SteadySince = c.client.StreakBegan
-	check.check.SteadyFor = busy.SteadyFor
-	if r := check.awaitRecovery(recoversClaim, budget, c.client.Steady); r != nil {
+	named := NamedCheck{e, c.check()}
+	named.check.SteadySince = c.client.StreakBegan
+	named.check.SteadyFor = busy.SteadyFor
+	if r := named.awaitRecovery(check.ClientRecovers.Text, budget, c.client.Steady); r != nil {
 		c.confirm(r, r.Deadline())
 	}
 }
 
 func (c *BusyClient) check() judge.Check {
-	return judge.Check{ID: recoversCheck, First: c.client.FirstError}
+	return judge.Check{ID: check.ClientRecovers.ID, First: c.client.FirstError}
 }
 
 // confirm requires that traffic through the links confirms the recovery that the calls have reported.
@@ -256,7 +254,7 @@ func (c *BusyClient) requireWorkAtEnd() {
 		e.healActive(func(*lifecycle.Injection) bool { return true })
 	}
 	limit := max(e.settings.Scaled(minUncheckedBudget), e.faults.Clock.LongestBudget())
-	defer e.record.Announce(recoversClaim)()
+	defer e.record.Announce(check.ClientRecovers.Text)()
 	c.takeWitness()
 	const mayBeSlow = true
 	c.client.ObserveFromNow(mayBeSlow)
@@ -264,9 +262,9 @@ func (c *BusyClient) requireWorkAtEnd() {
 	_, err := poll.Until(e.Context(), poll.Options{Budget: limit}, c.client.WorkedAfter(e.faults.Clock.Start))
 	switch {
 	case err == nil:
-		c.confirm(&judge.Recovery{Claim: recoversClaim}, deadline)
+		c.confirm(&judge.Recovery{Claim: check.ClientRecovers.Text}, deadline)
 	case c.client.Hanging() != nil || poll.IsPanic(err) || e.judge.Interrupted(err) != "":
-		e.endIf(e.judge.Fail(c.check(), recoversClaim, limit, err))
+		e.endIf(e.judge.Fail(c.check(), check.ClientRecovers.Text, limit, err))
 	default:
 		e.environmentf(evidence.RecoveryNotSeen,
 			"a busy client has not worked since the last fault, and the case never asks about it: %v; "+

@@ -1,16 +1,22 @@
 package testenv
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
 	"github.com/brokerfault/brokerfault/internal/tier"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor/spintest"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing/framingtest"
@@ -107,6 +113,24 @@ func receive(t *testing.T, e *Env, messages int) {
 		return nil, nil
 	}
 	framingtest.Through(t, e.leases.Tally().Tap(decode, link.Unchanged))
+}
+
+func TestRequestAfterTheFailureDoesNotChangeTheSide(t *testing.T) {
+	const budget = 10 * time.Second
+	for after, want := range map[time.Duration]string{budget - time.Second: "unknown", budget + 100*time.Millisecond: "client"} {
+		d := timedScenario(t, func(tb testing.TB) {
+			t := tb.(*testdouble.T).TB.(*testing.T) // Its clean-up runs on the virtual clock.
+			e := New(tb, Case{})
+			e.Witness("a fresh client works", succeeds)
+			var conn *tally.Conn
+			keep := func(c *tally.Conn) (requests, responses tally.Reader) { conn = c; return nil, nil }
+			framingtest.Through(t, e.leases.Tally().Tap(keep, link.Unchanged))
+			e.Inject(harmless).Heal()
+			time.AfterFunc(after, func() { conn.Fail(tally.Kind{Name: "Produce"}, tally.Code{Name: "INVALID_RECORD", Final: true}) })
+			e.Recovers("it works", budget, func(context.Context) error { return errors.New("no message") })
+		})
+		assert.Equal(t, want, d.Attrs()["at_fault"], d.Text())
+	}
 }
 
 // callOften calls a dependency n times, at 100,000 calls a second.
@@ -227,6 +251,33 @@ func TestDependencyMustBeRetriedWithAPause(t *testing.T) {
 	}
 }
 
+func TestRetryStormOfACaseIsJudgedAgainFromItsEvidence(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
+	t.Setenv("BROKERFAULT_KEEP", "1")
+	timedScenario(t, func(tb testing.TB) {
+		tb.(*testdouble.T).Artifacts = filepath.Join(dir, "artifacts") // With -artifacts too, the evidence is below dir.
+		require.NoError(tb, os.Mkdir(filepath.Join(dir, "artifacts"), 0o700))
+		e := New(tb, Case{})
+		db := e.Dependency("the database")
+		e.Go(func(ctx context.Context) { callOften(ctx, db, 200_000) })
+		e.Inject(db.Down().For(2 * time.Second))
+		e.Recovers("it works", time.Minute, succeeds)
+	})
+	files, err := filepath.Glob(filepath.Join(dir, "*", history.FileName))
+	require.NoError(t, err)
+	require.Len(t, files, 1)
+	saved, err := os.ReadFile(files[0])
+	require.NoError(t, err)
+	h, err := history.Load(bytes.NewReader(saved))
+	require.NoError(t, err)
+	all, err := check.Rejudge(h)
+	require.NoError(t, err)
+	require.Len(t, all, 1)
+	assert.ErrorContains(t, all[0].Again.Err(), "the database is down: ")
+	assert.False(t, all[0].Changed())
+}
+
 // ofSpintest is a case whose client library is package spintest.
 var ofSpintest = Case{Client: Client{Module: spintest.Module, Symbol: (*spintest.Buffer).Close}}
 
@@ -317,6 +368,40 @@ func TestClientsMustNotPileUp(t *testing.T) {
 					}
 					open(e)
 				}
+			})
+			requireCheck(t, d, tt.check)
+		})
+	}
+}
+
+// A program has no goroutines in this process, and neither has a function whose library the case does not name.
+func TestConnectionsOfAServiceMustNotPileUp(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		outages int
+		// connections returns how many the service has after a number of outages.
+		connections func(outages int) int
+		check       string
+	}{
+		"one more after each outage": {8, func(n int) int { return 1 + n }, "resources/bounded"},
+		"many after one outage":      {1, func(n int) int { return 1 + 40*n }, "resources/bounded"},
+		"a pool that fills up":       {8, func(n int) int { return min(1+2*n, 8) }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, _ := scenario(t, func(tb testing.TB) {
+				e := New(tb, Case{})
+				b := echoBroker(t, e, "one")
+				e.RunService(func(ctx context.Context) error { <-ctx.Done(); return nil })
+				connected(t, b, "one")
+				for outage := range tt.outages {
+					e.Inject(b.Cut()).Heal()
+					for range tt.connections(outage + 1) {
+						connected(t, b, "one")
+					}
+				}
+				e.Recovers("it works", time.Minute, roundTrip(b.nodes.Links()["one/client"]))
+				e.judge.AtEnd(func() { e.settings.Scale = 0.01 }) // This shortens the wait for the connections to end.
 			})
 			requireCheck(t, d, tt.check)
 		})

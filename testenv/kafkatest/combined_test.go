@@ -34,7 +34,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 			Fails: ids("topic/abort-holds"),
 		},
 		{Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit}, Fails: ids("consumer/retry-order")},
-		{Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/no-stale-commit")},
+		{Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/no-evicted-commit")},
 		{Claim: "repeated-restarts", Name: "no-final-commit", Client: client{Consume: consumeWithoutFinalCommit}, Warns: ids("consumer/commits-at-close")},
 		{Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())}, Fails: ids("goroutines/released")},
 		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Fails: ids("consumer/closes")},
@@ -61,7 +61,7 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Full: true, Claim: "large-records", Name: "leaks-bytes", Client: client{Produce: produceLeakingBytes}, Fails: ids("producer/returns")},
 		{Full: true, Claim: "buffers-full", Name: "leaks-permits", Client: client{Produce: produceLeakingPermits}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "window-redelivered", Name: "ends", Client: client{Consume: consumeSmallUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
-		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits")},
+		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits-advance")},
 		{Full: true, Claim: "endless-rebalance", Name: "waits-for-assignment", Client: client{Consume: consumeUntilAssigned}, Fails: ids("consumer/closes")},
 	})
 }

@@ -87,7 +87,7 @@ func adapter() kafkatest.Client {
 // finds the new coordinator just in time.
 func waitsForCoordinator(version string) testenv.Combination {
 	return testenv.Combination{
-		Client: version, Versions: ">=v1.21.7", Check: "consumer/commits", Symptom: testenv.Stall, Sometimes: true,
+		Client: version, Versions: ">=v1.21.7", Check: "consumer/commits-advance", Symptom: testenv.Stall, Sometimes: true,
 		Open:     "no public report was found",
 		Evidence: "the client keeps sending its commits to the broker that hangs: they resumed after 101 s in one run, and not within 120 s in another",
 		Helps:    "kgo.RequestTimeoutOverhead(5*time.Second) and kgo.SessionTimeout(10*time.Second): 21 s and 36 s in two runs",

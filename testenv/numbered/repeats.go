@@ -35,7 +35,7 @@ func (sq *sequence) judgeRepeats(topic *check.Topic) {
 
 func (sq *sequence) judgeSetbacks(topic *check.Topic) bool {
 	sq.report.T.Helper()
-	c := check.ConsumerNoStaleCommit.At(check.Required).Saying("the group's committed position never goes back")
+	c := check.ConsumerNoStaleCommit
 	return sq.blame.judgeWith(topic, c, func(topic *check.Topic, _ history.ID) verdict.Signs {
 		return sq.blame.withHandled(ofSetback(topic.Query(check.Setbacks)))
 	})

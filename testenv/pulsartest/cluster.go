@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/claims"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/conformance"
 )
@@ -116,9 +117,6 @@ func (d *driver) failStorage(r *conformance.Run) {
 		sendTimeout = 32 * time.Second
 		// A back-off that doubles from 100 ms allows seven reconnects.
 		limit = 20
-		// A constant pause of 100 ms allows 80 reconnects. This limit has its own check, so that a known failure of the
-		// lower limit cannot hide a retry storm.
-		stormLimit = 200
 	)
 	r.Inject(d.broker.Bookie(1).Kill())
 	r.Do(conformance.NoAcks(expiry))
@@ -126,17 +124,16 @@ func (d *driver) failStorage(r *conformance.Run) {
 	r.Do(conformance.NoAcks(lasts))
 	reconnects := d.sent("PRODUCER") - before
 	d.env.RecordCount("reconnects", reconnects)
-	atMost := func(limit int) testenv.Probe {
-		return func(context.Context) error {
+	d.whileUnwritable(r, func(r *conformance.Run) {
+		// The higher limit has its own check, so that a known failure of the lower one cannot hide a retry storm.
+		pauses := check.RetriesBackOff.Saying("the producer pauses between reconnects")
+		r.JudgeRetries(pauses, history.Retries{Took: lasts, Reconnects: reconnects})
+		r.Verify(check.RetriesSlowDown, func(context.Context) error {
 			if reconnects > limit {
 				return fmt.Errorf("%d reconnects in %v; the limit is %d", reconnects, lasts, limit)
 			}
 			return nil
-		}
-	}
-	d.whileUnwritable(r, func(r *conformance.Run) {
-		r.Verify(check.RetriesBackOff.Saying("the producer pauses between reconnects"), atMost(stormLimit))
-		r.Verify(check.RetriesSlowDown, atMost(limit))
+		})
 	})
 	r.Do(conformance.NoAcks(sendTimeout - expiry - lasts))
 }

@@ -32,9 +32,9 @@ func newJudge() *cobra.Command {
 		Use:     "judge FILE|DIR",
 		Short:   "check saved histories again, without a broker",
 		Example: `  faultgate judge evidence/`,
-		Long: "judge applies the checks of records to a history.jsonl from a test's evidence, or to all of them below a\n" +
-			"directory, and prints the events of the first record that violates each check. Checks of time, goroutines and\n" +
-			"connections keep their recorded result. It exits with 1 if a check fails, known or not, and with 3 if a\n" +
+		Long: "judge applies the checks of records, retries, busy loops and leaks to a history.jsonl from a test's evidence, or\n" +
+			"to all of them below a directory, and prints the events of the first record that violates each check. Checks\n" +
+			"of time keep their recorded result. It exits with 1 if a check fails, known or not, and with 3 if a\n" +
 			"test had no verdict.\n" +
 			fmt.Sprintf("A history may have %d records, %d MB in a line and %d MB in all, and may take %d MB of memory to load.\n"+
 				"Its checks times their records may be at most %d.",
@@ -77,7 +77,7 @@ func historiesIn(path string) (files []string, err error) {
 		return err
 	})
 	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("%s has no %s: run a conformance suite with -artifacts", path, history.FileName)
+		err = fmt.Errorf("%s has no %s: run a test with -artifacts", path, history.FileName)
 	}
 	return files, err
 }

@@ -1,9 +1,9 @@
-// Package check is the registry of the checks that claims, trials and episodes apply to a client.
+// Package check is the registry of the checks that cases, claims, trials and episodes apply to a client.
 //
-// Each check is registered with define. A check of the records also has a rule: a pure function of a [View], which is a
-// history and one read of the topic. Rules never act and never look at wall-clock time, so [Rejudge] reaches the same
-// verdict from a saved history. Checks without a rule observe something else, such as goroutines; the history then has
-// only their result.
+// Each check is registered with define. A check of the records, the retries, the goroutines or the connections also has a
+// rule: a pure function of a [View], which is a history and one read of the topic. Rules never act and never look at a
+// clock, so [Rejudge] reaches the same verdict from a saved history. Checks without a rule observe something else, such as
+// a call that hangs; the history then has only their result.
 package check
 
 import (
@@ -63,6 +63,8 @@ type Check struct {
 
 	// Rule returns the records that violate the check. For a wait, those are the records that it still waits for.
 	Rule func(*View) []Violation
+	// OfSamples says that the rule reads [history.Samples], and no topic.
+	OfSamples bool
 	// Heading precedes the violating records in the error. Empty means "it is not true of the records with these
 	// values".
 	Heading string

@@ -65,6 +65,9 @@ func (t *Topic) Evaluate(c Check) Result {
 	return t.Query(func(v *View) Result { return v.evaluate(c) })
 }
 
+// Apply applies the rule of a check with OfSamples to a history so far.
+func Apply(h *history.History, c Check) Result { return Peek(h, 0, nil).Evaluate(c) }
+
 // Glance is [Topic.Evaluate] for a wait, which needs to know only whether there is a violation. It may leave out all but one,
 // because describing millions at each attempt would keep the client from working.
 func (t *Topic) Glance(c Check) Result {

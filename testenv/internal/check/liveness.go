@@ -3,7 +3,6 @@ package check
 import (
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -13,7 +12,9 @@ const (
 	ProducerLimit = 45 * time.Second
 	// ConsumerLimit lets a rebalance wait for a lost member: 45 to 60 s with default settings.
 	ConsumerLimit = 75 * time.Second
-	LingerLimit   = monitor.LingerLimit
+	// LingerLimit is how long Close, and the goroutines of a closed client, may take to end. It lets a request that was
+	// pending time out (30 s by default), and its back-off end.
+	LingerLimit = 75 * time.Second
 )
 
 // BeforeFault ends the texts of the checks of a client's start. A claim without a fault leaves it out.
@@ -108,10 +109,13 @@ var (
 		Doc: "A new record of every partition is handled. In claims about \"the same consumer\", `Consume` must not return meanwhile.",
 	})
 	ConsumerCommits = define(Check{
-		ID: "consumer/commits", Text: "the group commits every partition", Limit: ProducerLimit,
+		ID: "consumer/commits", Text: "the group commits what it has handled",
 		Rule: owed, Heading: "handled, and not committed",
-		Doc: "After a fault, the group commits or acknowledges again in every partition. In a case with a numbered topic, " +
-			"that covers all that it has handled. In a claim, each position advances, and `consumer/commits-all` requires the rest.",
+		Doc: "The group commits or acknowledges all that it has handled, within the budget (in a case with a numbered topic).",
+	})
+	ConsumerCommitsAdvance = define(Check{
+		ID: "consumer/commits-advance", Text: "the group commits every partition", Limit: ProducerLimit,
+		Doc: "After a fault, the committed position of every partition advances (in claims that state a limit for it).",
 	})
 	ConsumerFirstRecords = define(Check{
 		ID:    "consumer/first-records",
@@ -186,17 +190,22 @@ var (
 		Doc: "No handled message stays unacknowledged while later ones are acknowledged (in a case with a numbered topic, on Pulsar, " +
 			"in a share group and with RocketMQ's proxy).",
 	})
-	// In a claim this check only warns, because some libraries leave it to the caller to drop the records of a lost partition.
 	ConsumerNoStaleCommit = define(Check{
-		ID:      "consumer/no-stale-commit",
+		ID: "consumer/no-stale-commit", Text: "the group's committed position never goes back", Symptom: evidence.Duplicates,
+		Rule: staleCommits, Heading: "the group's committed position went back",
+		Doc: "No commit takes the group's position back, unless it reports records that the group has read again " +
+			"(in a case with a numbered topic).",
+	})
+	// This check only warns, because some libraries leave it to the caller to drop the records of a lost partition.
+	ConsumerNoEvictedCommit = define(Check{
+		ID:      "consumer/no-evicted-commit",
 		Level:   Advisory,
 		Text:    "an evicted member does not take back its successor's commit",
 		Symptom: evidence.Duplicates,
 		Rule:    staleCommits,
-		Heading: "the group's committed position went back",
-		Doc: "No commit takes the group's position back, unless it reports records that the group has read again. It fails a case. " +
-			"In the claim `member-evicted`, kafka-go gets the warning, as does franz-go with `CommitRecords` and without " +
-			"`BlockRebalanceOnPoll`.",
+		Heading: ConsumerNoStaleCommit.Heading,
+		Doc: "An evicted member does not take back its successor's commit (in `member-evicted`). kafka-go gets this warning, " +
+			"as does franz-go with `CommitRecords` and without `BlockRebalanceOnPoll`.",
 	})
 )
 
@@ -221,10 +230,12 @@ var (
 		Doc: "An unordered RocketMQ remoting consumer reads the replica while the master is down (in `master-killed`).",
 	})
 	RetriesBackOff = define(Check{
-		ID: evidence.BackOffCheck, Text: "the client backs off between retries", Needs: []string{evidence.BackOffCheck},
-		Act: storms,
-		Doc: "During a fault, each producer and consumer makes at most 100 connections and lookups a second, " +
-			"plus 5 for each of the first four records of a call.",
+		ID: "retries/back-off", Text: "the client backs off between retries", Symptom: evidence.Violation,
+		Needs: []string{"retries/back-off"}, Act: storms, Hint: "pause after each error, for example for 100 ms",
+		Rule: storm, OfSamples: true, Heading: "too many retries",
+		Doc: "During a fault, each client or worker makes at most 100 lookups or failing requests a second, plus 5 for each record. " +
+			"A case allows three times as many failed connections, and 100 workers that call a `Dependency`. " +
+			"In `storage-fails`, a producer reconnects at most 25 times a second.",
 	})
 	RetriesSlowDown = define(Check{
 		ID: "retries/slow-down", Text: "the producer backs off while its writes fail", Symptom: evidence.Violation,
@@ -236,41 +247,34 @@ var (
 // The checks of what a client holds and leaves behind.
 var (
 	ClientCloses = define(Check{
-		ID: evidence.ClosesCheck, Text: "the client closes", Limit: LingerLimit,
+		ID: "client/closes", Text: "the client closes", Limit: LingerLimit,
 		Act: hangs,
 		Doc: "The functions given to `CloseAtEnd` return.",
 	})
 	GoroutinesNoBusyLoop = define(Check{
-		ID: evidence.BusyLoopCheck, Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation,
-		Act: spins,
+		ID: "goroutines/no-busy-loop", Text: "no goroutine runs in a busy loop", Symptom: evidence.Violation, Act: spins,
+		Rule: busyLoops, OfSamples: true, Heading: "goroutines that keep running without work",
 		Doc: "No goroutine keeps running for about 8 s while there is little traffic.",
 	})
 	GoroutinesReleased = define(Check{
-		ID:      "goroutines/released",
-		Text:    "the closed clients leave no goroutines running",
-		Limit:   LingerLimit,
-		Symptom: evidence.Violation,
-		Act:     leaks,
-		Needs:   []string{"producer", "consumer", "connections/released"},
-		Doc:     "Closed producers and consumers, including those that failed to start, leave no goroutines.",
+		ID: "goroutines/released", Text: "the closed clients leave no goroutines running", Limit: LingerLimit,
+		Symptom: evidence.Violation, Act: leaks, Needs: []string{"producer", "consumer", "connections/released"},
+		Rule: leftGoroutines, OfSamples: true, Heading: "goroutines",
+		Doc: "Closed producers and consumers, including those that failed to start, leave no goroutines (in claims and episodes).",
 	})
 	ConnectionsReleased = define(Check{
-		ID:      "connections/released",
-		Text:    "the closed clients leave no connections open",
-		Limit:   ProducerLimit,
-		Symptom: evidence.Violation,
-		Act:     leaks,
-		Doc:     "Open connections do not add up over restarts (in `repeated-restarts`).",
+		ID: "connections/released", Text: "the closed clients leave no connections open", Limit: ProducerLimit,
+		Symptom: evidence.Violation, Act: leaks,
+		Rule: leftConnections, OfSamples: true, Heading: "open connections",
+		Doc: "Closed producers and consumers leave no connections (in episodes), or none that add up (in `repeated-restarts`).",
 	})
 	ResourcesBounded = define(Check{
-		ID:      evidence.BoundedCheck,
-		Text:    "no connections or goroutines pile up",
-		Limit:   LingerLimit,
-		Symptom: evidence.Violation,
-		Act:     leaks,
-		Needs:   []string{"producer", "consumer"},
-		Doc: "Connections and goroutines of a running client do not grow with each of eight outages (in `repeated-outages`). " +
-			"On Linux, a connection counts until the client closes its socket.",
+		ID: "resources/bounded", Text: "no connections or goroutines pile up", Limit: LingerLimit,
+		Symptom: evidence.Violation, Act: leaks, Needs: []string{"producer", "consumer"}, Hint: "close a client before you replace it",
+		Rule: piledUp, OfSamples: true, Heading: "grown",
+		Doc: "Connections and goroutines do not keep growing over eight outages or more, and a service does not multiply them. " +
+			"A case leaves no clients running that it has opened since its first fault. " +
+			"In `repeated-outages` on Linux, a connection counts until the client closes its socket.",
 	})
 	BrokerNoProducer = define(Check{
 		ID: "broker/no-producer", Text: "the broker has no producer", Limit: 10 * time.Second, Needs: []string{"producer"},

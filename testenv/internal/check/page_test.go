@@ -19,10 +19,10 @@ const introduction = `<!-- Generated from testenv/internal/check by go test -upd
 
 Messages, reports and ` + "`Combination.Check`" + ` name a check by its ID.
 
-A limit counts from the client's latest progress, so a slow client passes. A limit that a claim's text states replaces it, and counts
+In a claim, a limit counts from the client's latest progress, so a slow client passes. A limit that a claim's text states replaces it, and counts
 from the fault or its end, for producer and consumer together; a client that is making steady progress by then may finish. While the broker
 takes more than 100 ms to respond to the reference client, the clock runs up to three times slower, except for checks that ` + "`KnownBad`" + ` lists.
-No wait takes more than four minutes.
+No wait of a claim takes more than four minutes. A case gives its waits their own budgets.
 
 ` + "`faultgate judge`" + ` decides the checks marked *history* again from a saved history.
 

@@ -29,14 +29,19 @@ func (j Judgment) Current(p history.Promises) history.Event {
 		return j.Recorded
 	}
 	again := *j.Again
-	if p.Lenient && slices.Contains(lenientRules, again.Check.ID) {
+	if warnedFormerly(again.Check.ID, p) {
 		again.Check.Level = Advisory
 	}
 	return again.Event()
 }
 
-// lenientRules are the rules that only warn in a history with [history.Promises.Lenient].
-var lenientRules = []string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}
+// warnedFormerly reports whether a rule only warned when an earlier release wrote a history with these promises.
+func warnedFormerly(id string, p history.Promises) bool {
+	if id == ConsumerNoStaleCommit.ID {
+		return !p.AtLeastOnce // Claims had this ID for ConsumerNoEvictedCommit.
+	}
+	return p.Lenient && slices.Contains([]string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}, id)
+}
 
 // Verdict returns the verdict of a saved history: the test's own, unless the judgments change a rule's result. reason
 // is empty unless something other than a check ended the test.
@@ -62,7 +67,7 @@ func Verdict(h *history.History, all []Judgment) (verdict evidence.Verdict, reas
 	return verdict, "", nil
 }
 
-// MaxWork limits the time of [Rejudge]. It is the sum, over all applications of a rule, of the records that the rule looks at.
+// MaxWork limits the time of [Rejudge]. It is the sum, over all applications of a rule, of the records or samples that it looks at.
 const MaxWork = 32 * history.MaxRecords
 
 // keptViolations limits the violations of a [Judgment], because each of many checks may find millions.
@@ -87,7 +92,7 @@ func Rejudge(h *history.History) ([]Judgment, error) {
 		state.Apply(e)
 		for _, i := range due[e.Seq] {
 			recorded := all[i].Recorded
-			if topic.Read.Seq != recorded.Ref {
+			if recorded.Ref != 0 && topic.Read.Seq != recorded.Ref {
 				topic = topicOf(h, h.Event(recorded.Ref))
 			}
 			c, _ := Find(recorded.Name)
@@ -108,28 +113,34 @@ func judgmentsOf(h *history.History) (all []Judgment, due map[int][]int, err err
 	due = map[int][]int{}
 	results := map[application]*Result{}
 	stored := map[int]int{} // It maps the number of a read to its records.
-	work, sent := 0, 0
-	for e := range h.EventsOf(history.Sent, history.Read, history.CheckPassed, history.CheckFailed, history.CheckWarned) {
+	work, sent, sampled := 0, 0, 0
+	for e := range h.EventsOf(history.Sent, history.Read, history.Sampled, history.CheckPassed, history.CheckFailed, history.CheckWarned) {
 		a := application{e.Name, e.Ref, e.AsOf}
 		switch {
 		case e.Kind == history.Sent:
 			sent += e.N
+		case e.Kind == history.Sampled:
+			sampled += e.Sample.Size()
 		case e.Kind == history.Read:
 			stored[e.Seq] = 0
 			for _, records := range e.Partitions {
 				stored[e.Seq] += len(records)
 			}
-		case e.Ref == 0 || results[a] != nil:
+		case results[a] != nil || e.Ref == 0 && !isOfSamples(e):
 			all = append(all, Judgment{e, results[a]})
 		default:
 			if c, known := Find(e.Name); !known || c.Rule == nil {
 				return nil, nil, fmt.Errorf("event %d: this release has no rule for the check %.60q", e.Seq, e.Name)
 			}
 			size, isRead := stored[e.Ref]
-			if e.AsOf < e.Ref || !isRead {
+			if e.Ref != 0 && (e.AsOf < e.Ref || !isRead) {
 				return nil, nil, fmt.Errorf("event %d: the check %s refers to no earlier read of the topic", e.Seq, e.Name)
 			}
-			work += max(sent, size)
+			if isOfSamples(e) {
+				work += sampled
+			} else {
+				work += max(sent, size)
+			}
 			results[a] = &Result{}
 			due[e.AsOf] = append(due[e.AsOf], len(all))
 			all = append(all, Judgment{e, results[a]})
@@ -139,4 +150,10 @@ func judgmentsOf(h *history.History) (all []Judgment, due map[int][]int, err err
 		return nil, nil, fmt.Errorf("%w: its checks times their records are %d, and the limit is %d", history.ErrTooLarge, work, MaxWork)
 	}
 	return all, due, nil
+}
+
+// isOfSamples reports whether a result comes from a rule about samples. Earlier releases observed those checks without a rule.
+func isOfSamples(result history.Event) bool {
+	c, _ := Find(result.Name)
+	return c.OfSamples && result.AsOf != 0
 }

@@ -131,7 +131,7 @@ func attachFake(t *testing.T, env *testenv.Env, hasTLS bool) *testenv.Kafka {
 
 func TestGroupWithoutANumberedTopicHasToCommitAgain(t *testing.T) {
 	t.Parallel()
-	stops := expectation{"consumer/commits", testenv.Stall, "has committed none of them"}
+	stops := expectation{"consumer/keeps-committing", testenv.Stall, "has committed none of them"}
 	for name, want := range map[string]expectation{"healthy": {}, "stops": stops} {
 		for _, hasTLS := range []bool{false, true} {
 			want.run(t, fmt.Sprint(name, ", TLS ", hasTLS), func(t *testing.T, env *testenv.Env) {

@@ -115,7 +115,7 @@ func seeksBack(s connectingService) {
 
 func TestClientsOfAServiceMustNotPileUpUntilItStops(t *testing.T) {
 	t.Parallel()
-	leak := expectation{"resources/bounded", testenv.Violation, "still running while the service runs"}
+	leak := expectation{"resources/bounded", testenv.Violation, "while the service runs"}
 	for name, tt := range map[string]struct {
 		want expectation
 		// The service opens a client after each error, and keeps up to this many open.

@@ -64,6 +64,8 @@ type Event struct {
 	Offsets []int64 `json:"offsets,omitempty"`
 	// Partitions has the stored records of each partition, in order.
 	Partitions [][]Stored `json:"partitions,omitempty"`
+	// Sample is that of a [Sampled] event.
+	Sample *Sample `json:"sample,omitempty"`
 	// Ref and AsOf are the Seq of earlier events.
 	Ref  int `json:"ref,omitempty"`
 	AsOf int `json:"as_of,omitempty"`
@@ -178,10 +180,12 @@ const (
 	Returned
 	// Noted has the remark Text.
 	Noted
+	// Sampled has a Sample of the retries, the goroutines or the connections of the clients.
+	Sampled
 
 	// CheckPassed, CheckFailed and CheckWarned are the result of the check Name, with its error or claim in Text. Ref
 	// is the Read event that the check's rule used, and AsOf the latest event that the rule saw. Both are zero for a
-	// check without a rule.
+	// check without a rule, and Ref is zero for a rule about samples.
 	CheckPassed
 	CheckFailed
 	CheckWarned
@@ -203,7 +207,7 @@ var kindNames = [...]string{
 	CommitsAtRisk: "commits-at-risk", Started: "started", Stopped: "stopped", Outlived: "outlived", Unflushed: "unflushed",
 	Read: "read", PartitionsAdded: "partitions-added", TopicDeleted: "topic-deleted", Expired: "expired", Truncated: "truncated",
 	Compacted: "compacted", Discarded: "discarded", Excused: "excused", OffsetsReset: "offsets-reset", Waived: "waived",
-	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted",
+	Injected: "injected", Healed: "healed", Called: "called", Returned: "returned", Noted: "noted", Sampled: "sampled",
 	CheckPassed: "check-passed", CheckFailed: "check-failed", CheckWarned: "check-warned", Concluded: "concluded",
 }
 

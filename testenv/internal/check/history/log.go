@@ -30,7 +30,8 @@ type shape struct {
 	actor, instance, n, ref, asOf int
 	name, text                    string
 	// lists is nil if the event has neither offsets nor partitions.
-	lists *lists
+	lists  *lists
+	sample *Sample
 }
 
 type lists struct {
@@ -74,6 +75,7 @@ func (v *varints) next() int64 {
 
 func (l *eventLog) add(e Event) {
 	s := shape{kind: e.Kind, actor: e.Actor, instance: e.Instance, n: e.N, ref: e.Ref, asOf: e.AsOf, name: e.Name, text: e.Text}
+	s.sample = e.Sample
 	if e.Offsets != nil || e.Partitions != nil {
 		s.lists = &lists{e.Offsets, packRead(e.Partitions)}
 	}
@@ -117,7 +119,7 @@ func (l *eventLog) events(fromBlock, toBlock int, wanted func(seq int, kind Kind
 func (s *shape) event(seq int, at time.Duration, first ID) Event {
 	e := Event{
 		Seq: seq, At: at, Kind: s.kind, Actor: s.actor, Instance: s.instance, Span: Span{first, s.n},
-		Name: s.name, Text: s.text, Ref: s.ref, AsOf: s.asOf,
+		Name: s.name, Text: s.text, Ref: s.ref, AsOf: s.asOf, Sample: s.sample,
 	}
 	if s.lists != nil {
 		e.Offsets = s.lists.offsets

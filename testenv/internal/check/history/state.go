@@ -35,6 +35,7 @@ type State struct {
 	Shuffled    bool
 	// Waived has the IDs of the checks that do not apply.
 	Waived map[string]bool
+	Samples
 
 	now     int
 	records recordTable
@@ -267,6 +268,8 @@ func (s *State) Apply(e Event) {
 		s.Waived[e.Name] = true
 	case Injected, Healed:
 		s.FaultAt = e.Seq
+	case Sampled:
+		s.add(e.Sample)
 	case PartitionsAdded:
 		s.Grown = true
 	case TopicDeleted, Expired, Truncated:
@@ -359,6 +362,8 @@ func (s *State) validate(e Event) error {
 		return fmt.Errorf("event %d refers to an event that does not precede it", e.Seq)
 	case (e.Kind == CommitSent || e.Kind == Positioned || e.Kind == Sought) && (len(e.Offsets) != 1 || e.Actor < 0):
 		return fmt.Errorf("event %d needs a partition and one offset", e.Seq)
+	case e.Kind == Sampled && e.Sample == nil:
+		return fmt.Errorf("event %d has no sample", e.Seq)
 	case e.Kind == Sent && (int(e.First) != sent+1 || e.N < 0):
 		return fmt.Errorf("event %d sends %d records from %d, but the next record is %d", e.Seq, e.N, e.First, sent+1)
 	case e.Kind != Sent && e.N != 0 && !spanWasSent:

@@ -43,14 +43,3 @@ func TestOnlyAGoroutineThatNeverWaitsIsRunning(t *testing.T) {
 		assert.Regexp(c, `\.spin\b`, spinner.RunningIn(profile))
 	}, time.Minute, 10*time.Millisecond)
 }
-
-func TestBusyLoopNeedsManySamples(t *testing.T) {
-	for pattern, busy := range map[string]bool{"rrrrrrrr": true, "rrrr.rrrrrr": true, "rrrrrrr....": false, "rr.rr.rr.rr.rr.rr.rr..": false} {
-		var b BusyLoops
-		for _, sample := range pattern {
-			b.Sample(map[rune]map[string]string{'r': {"loop": "loop"}}[sample])
-		}
-		require.True(t, b.Decided(), pattern)
-		require.Equal(t, busy, len(b.Found()) > 0, pattern)
-	}
-}

@@ -1,12 +1,11 @@
-// Package monitor observes what a client does besides moving records: the goroutines that it leaves or keeps
-// busy, and the rate of its retries. Its measures are counts and ratios, so load causes no false alarm.
+// Package monitor observes what a client does besides moving records: the goroutines that it leaves or keeps busy. A [Sampler]
+// appends that to a history, with the counts of the client's retries and connections, for the rules of package check.
 package monitor
 
 import (
 	"bytes"
 	"context"
 	"fmt"
-	"maps"
 	"regexp"
 	"runtime"
 	"runtime/pprof"
@@ -17,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
@@ -41,10 +41,13 @@ func (o Owner) NewInstance(ctx context.Context) func() {
 
 // Stack is a group of one producer's or consumer's goroutines with the same call stack.
 type Stack struct {
-	// Function is the entry function. origin adds the function that it calls, since many goroutines may share a helper.
-	Function, origin, text string
-	instance               int64
-	count                  int
+	// Function is the entry function. Origin adds the function that it calls, since many goroutines may share a helper.
+	Function, Origin string
+	// Text is the stack as the profile has it.
+	Text string
+	// Instance is the value of the owner's label.
+	Instance int64
+	Count    int
 	// addresses are the program counters in hexadecimal, the innermost first.
 	addresses []string
 }
@@ -64,10 +67,10 @@ func (o Owner) Stacks(profile string) (all []Stack) {
 		if len(head) < 3 || len(outer) == 0 {
 			continue
 		}
-		s := Stack{text: text, addresses: head[2:], Function: outer[0], origin: strings.Join(outer, " > ")}
+		s := Stack{Text: text, addresses: head[2:], Function: outer[0], Origin: strings.Join(outer, " > ")}
 		label, _, _ = strings.Cut(label, `"`)
-		s.instance, _ = strconv.ParseInt(label, 10, 64)
-		s.count, _ = strconv.Atoi(head[0])
+		s.Instance, _ = strconv.ParseInt(label, 10, 64)
+		s.Count, _ = strconv.Atoi(head[0])
 		all = append(all, s)
 	}
 	return all
@@ -88,16 +91,16 @@ func outermost(text string, n int) (functions []string) {
 // StacksOfTest reads the goroutines with a test's label from a profile in text form.
 func StacksOfTest(profile, test string) []Stack {
 	labelled := Owner(panicking.TestLabel).Stacks(profile)
-	return slices.DeleteFunc(labelled, func(s Stack) bool { return !s.HasLabel(panicking.TestLabel, test) })
+	return slices.DeleteFunc(labelled, func(s Stack) bool { return s.Label(panicking.TestLabel) != test })
 }
 
-// HasLabel reports whether the goroutines with this stack have a pprof label.
-func (s Stack) HasLabel(key, value string) bool {
-	return strings.Contains(s.text, fmt.Sprintf("%q:%q", key, value))
+// Label returns the value of a pprof label of the goroutines with this stack, or "".
+func (s Stack) Label(key string) string {
+	_, rest, _ := strings.Cut(s.Text, strconv.Quote(key)+":")
+	quoted, _ := strconv.QuotedPrefix(rest) // Without the label, there is no value.
+	value, _ := strconv.Unquote(quoted)
+	return value
 }
-
-// Count returns the number of goroutines with this stack.
-func (s Stack) Count() int { return s.count }
 
 // Frames returns the frames, the innermost first. Unlike the text of a profile, they include those of the runtime.
 func (s Stack) Frames() (all []runtime.Frame) {
@@ -114,9 +117,9 @@ func (s Stack) Frames() (all []runtime.Frame) {
 	return all
 }
 
-// runs reports whether the goroutines were interrupted in Go code. A stack of only two frames belongs to a goroutine
+// Runs reports whether the goroutines were interrupted in Go code. A stack of only two frames belongs to a goroutine
 // that has not started, so it does not count.
-func (s Stack) runs() bool {
+func (s Stack) Runs() bool {
 	address, _ := strconv.ParseUint(s.addresses[0], 0, 64)
 	top := runtime.FuncForPC(uintptr(address)).Name() // the text leaves out the runtime's frames
 	waits := func(prefix string) bool { return strings.HasPrefix(top, prefix) }
@@ -127,37 +130,25 @@ func (s Stack) runs() bool {
 // moduleFrame matches a function whose package path begins with a domain.
 var moduleFrame = regexp.MustCompile(`\t([\w-]+\.[\w.-]+/\S+)\+0x`)
 
-// location returns the innermost function outside the standard library.
-func (s Stack) location() string {
-	if m := moduleFrame.FindStringSubmatch(s.text); m != nil {
-		return m[1]
-	}
-	return s.Function
+// Functions returns the functions outside the standard library, the innermost first.
+func (s Stack) Functions() []string {
+	return seq.Map(moduleFrame.FindAllStringSubmatch(s.Text, -1), func(m []string) string { return m[1] })
 }
 
 // RunningIn maps the entry function of each of the owner's running goroutines to where it was interrupted.
 func (o Owner) RunningIn(profile string) map[string]string {
 	running := map[string]string{}
-	for _, s := range seq.Filter(o.Stacks(profile), Stack.runs) {
-		running[s.Function] = s.location()
-	}
-	return running
-}
-
-// RunningInstances returns one stack in text form for each producer or consumer with a running goroutine.
-func (o Owner) RunningInstances(profile string) map[string]string {
-	running := map[string]string{}
-	for _, s := range seq.Filter(o.Stacks(profile), Stack.runs) {
-		running[fmt.Sprint(s.instance)] = s.text
+	for _, s := range seq.Filter(o.Stacks(profile), Stack.Runs) {
+		running[s.Function] = append(s.Functions(), s.Function)[0]
 	}
 	return running
 }
 
 // Census returns the number of the owner's goroutines for each entry function.
-func (o Owner) Census(profile string) Census {
-	counts := Census{}
+func (o Owner) Census(profile string) history.Counts {
+	counts := history.Counts{}
 	for _, s := range o.Stacks(profile) {
-		counts[s.Function] += s.count
+		counts[s.Function] += s.Count
 	}
 	return counts
 }
@@ -166,47 +157,11 @@ func (o Owner) Census(profile string) Census {
 func OriginsAfter(stacks []Stack, label int64) map[string]bool {
 	origins := map[string]bool{}
 	for _, s := range stacks {
-		if s.instance > label {
-			origins[s.origin] = true
+		if s.Instance > label {
+			origins[s.Origin] = true
 		}
 	}
 	return origins
-}
-
-// Usage distinguishes leaks from the process-wide goroutines that a library starts on first use.
-type Usage struct {
-	// FirstUse is the last instance number of the library's first use, or zero if unknown. Instances after LastUse are
-	// not judged.
-	FirstUse, LastUse int64
-	// Ends has the origins of goroutines that have started and ended with another instance.
-	Ends map[string]bool
-}
-
-// Leaked returns the leaked goroutines: those whose entry function several instances left running, and those that first
-// use does not explain.
-func (u Usage) Leaked(stacks []Stack) (found []string) {
-	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s Stack) bool { return s.instance > u.LastUse })
-	counts := map[string]int{}
-	instance := map[string]int64{}
-	leaks := map[string]bool{}
-	for _, s := range stacks {
-		other, seen := instance[s.Function]
-		isOfSeveral := seen && other != s.instance
-		followsFirstUse := u.FirstUse > 0 && s.instance > u.FirstUse
-		if isOfSeveral || followsFirstUse || u.Ends[s.origin] {
-			leaks[s.Function] = true
-		}
-		instance[s.Function] = s.instance
-	}
-	for _, s := range stacks {
-		if leaks[s.Function] {
-			counts[s.origin] += s.count
-		}
-	}
-	for _, origin := range slices.Sorted(maps.Keys(counts)) {
-		found = append(found, fmt.Sprintf("%d in %s", counts[origin], origin))
-	}
-	return found
 }
 
 // Profile returns the goroutines of the process in text form.

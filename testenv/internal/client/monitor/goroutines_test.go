@@ -1,6 +1,9 @@
 package monitor
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -13,14 +16,10 @@ import (
 
 func linger(until <-chan struct{}) { <-until }
 
-func leakedNow(o Owner) []string {
-	return Usage{LastUse: labels.Load()}.Leaked(o.Stacks(Profile()))
-}
-
-func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
+func TestGoroutinesAreAttributedToTheirOwnerAndInstance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		leaky, singleton, end := NewOwner(), NewOwner(), make(chan struct{})
-		for _, o := range []Owner{leaky, leaky, singleton} {
+		twice, once, end := NewOwner(), NewOwner(), make(chan struct{})
+		for _, o := range []Owner{twice, twice, once} {
 			go func() {
 				o.NewInstance(t.Context())()
 				go linger(end)
@@ -28,45 +27,43 @@ func TestLeaksAreAttributedToTheirOwner(t *testing.T) {
 			}()
 		}
 		synctest.Wait()
-		leaked, shared := leakedNow(leaky), leakedNow(singleton)
+		profile := Profile()
 		close(end)
 		synctest.Wait()
-		require.Len(t, leaked, 1)
-		require.Regexp(t, `^4 in .*\.linger$`, leaked[0])
-		require.Empty(t, shared)
-		require.Empty(t, leakedNow(leaky))
+		instances := map[int64]int{}
+		for _, s := range twice.Stacks(profile) {
+			instances[s.Instance] += s.Count
+		}
+		require.Equal(t, []int{2, 2}, slices.Collect(maps.Values(instances)))
+		require.Regexp(t, `^map\[.*\.linger:4\]$`, fmt.Sprint(twice.Census(profile)))
+		require.Empty(t, twice.Stacks(Profile()))
+	})
+}
+
+// All goroutines have one entry function, as in sarama.
+func TestOriginTellsGoroutinesOfOneHelperApart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, end := NewOwner(), make(chan struct{})
+		defer close(end)
+		before := LatestInstance()
+		go func() {
+			o.NewInstance(t.Context())()
+			go spawn(linger, end)
+			go spawn(serveProcess, end)
+		}()
+		synctest.Wait()
+		require.Len(t, OriginsAfter(o.Stacks(Profile()), before), 2)
+		require.Empty(t, OriginsAfter(o.Stacks(Profile()), LatestInstance()))
 	})
 }
 
 func spawn(work func(<-chan struct{}), until <-chan struct{}) { work(until) }
 func serveProcess(until <-chan struct{})                      { <-until }
 
-// All goroutines have one entry function, as in sarama.
-func TestOneInstanceLeaksOnlyWhatAnotherHasEnded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o, end := NewOwner(), make(chan struct{})
-		defer close(end)
-		instance := func(work func(<-chan struct{})) []Stack {
-			go func() {
-				o.NewInstance(t.Context())()
-				go spawn(work, end)
-			}()
-			synctest.Wait()
-			return o.Stacks(Profile())
-		}
-		instance(serveProcess)
-		lastUse := labels.Load()
-		all := instance(linger)
-		require.Empty(t, Usage{LastUse: lastUse, Ends: OriginsAfter(all, lastUse)}.Leaked(all))
-		all = instance(serveProcess)
-		require.Len(t, Usage{LastUse: lastUse, Ends: OriginsAfter(all, lastUse)}.Leaked(all), 1)
-	})
-}
-
 func FuzzGoroutineProfile(f *testing.F) {
 	f.Add("total 2\n1 @ 0x1\n# labels: {\"o\":\"1\"}\n#\t0x1\tf+0x1\tf.go:1\n\n1 @ 0x1\n# labels: {\"o\":\"2\"}\n#\t0x1\tf+0x1\tf.go:1\n")
 	f.Fuzz(func(t *testing.T, profile string) {
-		if len(Usage{FirstUse: 1, LastUse: 9}.Leaked(Owner("o").Stacks(profile)))+len(Owner("o").RunningIn(profile)) > 0 {
+		if len(Owner("o").Census(profile))+len(Owner("o").RunningIn(profile)) > 0 {
 			require.Contains(t, profile, `"o":`)
 		}
 	})

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// promptResponse is the response time up to which a broker does not hold a client up.
-	promptResponse = 100 * time.Millisecond
+	// PromptResponse is the response time up to which a broker does not hold a client up.
+	PromptResponse = 100 * time.Millisecond
 	// maxSlowdown limits how much slower than real time a stopwatch runs.
 	maxSlowdown = 3
 	pingEvery   = 2 * time.Second
@@ -32,11 +32,11 @@ func NewStopwatch(ping func(context.Context)) *Stopwatch {
 // Elapsed returns the time so far. It may ping the broker.
 func (s *Stopwatch) Elapsed(ctx context.Context) time.Duration {
 	if s.ping != nil && poll.Since(s.latest) >= pingEvery {
-		ctx, cancel := context.WithTimeout(ctx, maxSlowdown*promptResponse)
+		ctx, cancel := context.WithTimeout(ctx, maxSlowdown*PromptResponse)
 		defer cancel()
 		sent := time.Now()
 		s.ping(ctx)
-		slowdown := min(max(1, float64(poll.Since(sent))/float64(promptResponse)), maxSlowdown)
+		slowdown := min(max(1, float64(poll.Since(sent))/float64(PromptResponse)), maxSlowdown)
 		s.counted += time.Duration(float64(poll.Since(s.latest)) / slowdown)
 		s.latest = time.Now()
 	}

@@ -10,9 +10,9 @@ import (
 )
 
 func TestTimeCountsLessOnlyWhileTheBrokerIsSlow(t *testing.T) {
-	for responseTime, limit := range map[time.Duration]float64{time.Millisecond: 30, promptResponse: 30, 2 * promptResponse: 60, time.Hour: 90} {
+	for responseTime, limit := range map[time.Duration]float64{time.Millisecond: 30, PromptResponse: 30, 2 * PromptResponse: 60, time.Hour: 90} {
 		synctest.Test(t, func(t *testing.T) {
-			s, began := NewStopwatch(func(context.Context) { time.Sleep(min(responseTime, maxSlowdown*promptResponse)) }), time.Now()
+			s, began := NewStopwatch(func(context.Context) { time.Sleep(min(responseTime, maxSlowdown*PromptResponse)) }), time.Now()
 			for s.Elapsed(t.Context()) < 30*time.Second {
 				time.Sleep(50 * time.Millisecond)
 			}

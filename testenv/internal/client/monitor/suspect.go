@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
@@ -17,6 +18,8 @@ import (
 type Suspect struct {
 	// Test is the name of the test, and Run the value of its [panicking.RunLabel].
 	Test, Run string
+	// Entry is the entry function of the test's own goroutine.
+	Entry string
 	// Modules are the paths of the client's library, and of a wrapper around it.
 	Modules []string
 	// Caller is the function through which the harness makes a single call of the client.
@@ -34,17 +37,17 @@ const callPrefix = "a call of "
 func IsCall(name string) bool { return strings.HasPrefix(name, callPrefix) }
 
 func (s Suspect) stacks(profile string) []Stack {
-	return seq.Filter(StacksOfTest(profile, s.Test), func(stack Stack) bool { return stack.HasLabel(panicking.RunLabel, s.Run) })
+	return seq.Filter(StacksOfTest(profile, s.Test), func(stack Stack) bool { return stack.Label(panicking.RunLabel) == s.Run })
 }
 
 // RunningIn maps the name of each goroutine that was interrupted in the suspect's code to its innermost function there.
 // The test's own steps and probes count only while they are in the client, because they may compute for a long time.
 func (s Suspect) RunningIn(profile string) map[string]string {
 	running := map[string]string{}
-	for _, stack := range seq.Filter(s.stacks(profile), Stack.runs) {
+	for _, stack := range seq.Filter(s.stacks(profile), Stack.Runs) {
 		frames := stack.Frames()
 		known := s.known(frames)
-		isOfTest := runsTest(frames) || hasFunction(frames, s.Prober)
+		isOfTest := stack.Function == s.Entry || hasFunction(frames, s.Prober)
 		if len(known) > 0 && (!isOfTest || known[0].isOfClient) {
 			running[s.NameOf(frames)] = known[0].String()
 		}
@@ -78,22 +81,20 @@ func (s Suspect) NameOf(frames []runtime.Frame) string {
 // Callers returns how many goroutines are in the code of the service or the test. Each may be retrying by itself.
 func (s Suspect) Callers(profile string) (n int) {
 	for _, stack := range s.stacks(profile) {
-		frames := stack.Frames()
-		isCaller := slices.ContainsFunc(frames, s.isOfCase)
-		if isCaller && !runsTest(frames) {
-			n += stack.count
+		if stack.Function != s.Entry && slices.ContainsFunc(stack.Frames(), s.isOfCase) {
+			n += stack.Count
 		}
 	}
 	return n
 }
 
 // Census counts the goroutines that the client has started, by their outermost two functions.
-func (s Suspect) Census(profile string) Census {
-	counts := Census{}
+func (s Suspect) Census(profile string) history.Counts {
+	counts := history.Counts{}
 	for _, stack := range s.stacks(profile) {
-		outer := strings.Split(unescape(stack.origin), " > ")
+		outer := strings.Split(unescape(stack.Origin), " > ")
 		if slices.ContainsFunc(outer, s.owns) {
-			counts[strings.Join(seq.Map(outer, path.Base), " > ")] += stack.count
+			counts[strings.Join(seq.Map(outer, path.Base), " > ")] += stack.Count
 		}
 	}
 	return counts
@@ -108,11 +109,6 @@ func (s Suspect) owns(function string) bool {
 func (s Suspect) isOfCase(f runtime.Frame) bool { return isOfTestFile(f) || s.IsOfService(f) }
 
 func isOfTestFile(f runtime.Frame) bool { return strings.HasSuffix(f.File, "_test.go") }
-
-// runsTest reports whether a stack is that of a test's or a benchmark's own goroutine.
-func runsTest(frames []runtime.Frame) bool {
-	return hasFunction(frames, "testing.tRunner") || hasFunction(frames, "testing.(*B).runN")
-}
 
 func hasFunction(frames []runtime.Frame, function string) bool {
 	return slices.ContainsFunc(frames, func(f runtime.Frame) bool { return f.Function == function })

@@ -105,26 +105,11 @@ const FaultMetCheck = "fault/met"
 // RecoverySeenCheck is like [FaultMetCheck] for the check that the client has used the broker after the fault.
 const RecoverySeenCheck = "fault/recovery-seen"
 
-// CommitsCheck is the ID of the check that a group commits what it handles.
-const CommitsCheck = "consumer/commits"
-
 // RequestsCheck is the ID of the check that the requests which worked before a fault work again.
 const RequestsCheck = "requests/work-again"
 
 // RejoinsCheck is the ID of the check that a member does not keep working with a generation that the broker has rejected.
 const RejoinsCheck = "consumer/rejoins"
-
-// These are the IDs of the checks of a client's conduct, which both claims and cases have.
-const (
-	// BusyLoopCheck requires that no goroutine of the client keeps running without work.
-	BusyLoopCheck = "goroutines/no-busy-loop"
-	// BackOffCheck requires that the client pauses between its retries.
-	BackOffCheck = "retries/back-off"
-	// BoundedCheck requires that what the client holds does not grow with its errors.
-	BoundedCheck = "resources/bounded"
-	// ClosesCheck requires that the functions given to CloseAtEnd return.
-	ClosesCheck = "client/closes"
-)
 
 // CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
 // joined by dashes.

@@ -11,7 +11,7 @@ import (
 func TestOpenBugExplainsOnlyItsOwnFailure(t *testing.T) {
 	const franz, claim = "github.com/twmb/franz-go", "coordinator-hangs"
 	explains := func(module, version, claim string, symptom evidence.Symptom) bool {
-		_, found := FindOpenBug(module, version, "3.9.2", claim, evidence.FailedCheck{Check: "consumer/commits", Symptom: symptom})
+		_, found := FindOpenBug(module, version, "3.9.2", claim, evidence.FailedCheck{Check: "consumer/commits-advance", Symptom: symptom})
 		return found
 	}
 	require.True(t, explains(franz, "v1.22.4", claim, evidence.Stall))

@@ -1,93 +1,87 @@
 package judge
 
 import (
-	"fmt"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/retries"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 const (
-	backOffClaim = "the client backs off between retries"
 	// minClients allows for one client that tries its seeds as well as its broker.
 	minClients = 3
-	// dialsPerTry allows for the immediate redials of a library: franz-go dials three times if its connection is reset.
-	dialsPerTry = 3
+	// minNoted is the fewest attempts that the timeline mentions.
+	minNoted = 16
 )
 
-// judgeBackOff checks the rate of the client's failed connections and requests during each fault.
+// judgeBackOff checks the rate of the client's failed connections and requests during each fault, and that of its
+// connections during each cut of a link to a dependency.
 func (j *Judge) judgeBackOff() (end error) {
 	j.t.Helper()
-	requests := j.leases.Tally().Read()
-	messages := int(requests.Confirmed + requests.Deliveries.Count())
-	callers := int(j.goroutines.callers.Load())
+	var all []history.Retries
 	for _, i := range j.faults.All() {
-		if i.Read == nil {
-			continue
-		}
-		for _, w := range attemptsOf(i.Observe(), callers, messages) {
-			if end := j.requireBackOff(i.Name, w); end != nil {
-				return end
-			}
+		if i.Read != nil {
+			all = append(all, j.retriesDuring(i))
 		}
 	}
-	return j.judgeRedials()
-}
-
-// judgeRedials checks the rate of the connections during each cut of a link to a dependency.
-func (j *Judge) judgeRedials() (end error) {
-	j.t.Helper()
-	if !j.JudgesClient() {
-		return nil
+	if j.JudgesClient() {
+		all = append(all, j.redials()...)
 	}
-	for _, d := range j.leases.Dependencies() {
-		for _, o := range d.Outages() {
-			w := j.windowOf(o, "failed connections", dialsPerTry*max(1, o.Callers))
-			if end := j.requireBackOff("the link to "+d.Name+" is cut", w); end != nil {
-				return end
-			}
+	for _, r := range all {
+		if end := j.requireBackOff(r); end != nil {
+			return end
 		}
 	}
 	return nil
 }
 
-// attemptsOf returns a window of the failed connections during a fault, and one of the error responses. The links cannot
-// count the clients, so each connection and each of the service's goroutines stands for one. Each message that the clients
-// have sent or received may get its own error, as when a consumer commits its backlog message by message.
-func attemptsOf(o lifecycle.Observation, callers, messages int) []monitor.Window {
+// retriesDuring returns the failed connections and the error responses during a fault. The links cannot count the clients,
+// so each connection and each of the service's goroutines stands for one.
+func (j *Judge) retriesDuring(i *lifecycle.Injection) history.Retries {
+	o := i.Observe()
 	end := o.Now
 	if o.End != nil {
 		end = *o.End
 	}
-	took := end.At.Sub(o.Start.At)
 	during := end.All.Since(o.Start.All)
-	clients := max(minClients, o.Start.Connections, callers)
-	calls := int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity)
-	dials := monitor.Window{Unit: "failed connections", Took: took, Attempts: int(during.Lost + during.FailedDials)}
-	dials.Limit = monitor.AttemptLimit(dialsPerTry*took, clients, calls)
-	requests := monitor.Window{Unit: "error responses", Took: took, Attempts: int(during.Errors)}
-	requests.Limit = monitor.AttemptLimit(took, clients, calls+messages)
-	return []monitor.Window{dials, requests}
+	requests := j.leases.Tally().Read()
+	return history.Retries{
+		Fault:       i.Name,
+		Took:        end.At.Sub(o.Start.At),
+		Clients:     max(minClients, o.Start.Connections, int(j.goroutines.callers.Load())),
+		Calls:       int(end.FailedCalls - o.Start.FailedCalls + end.Activity - o.Start.Activity),
+		Messages:    int(requests.Confirmed + requests.Deliveries.Count()),
+		FailedDials: int(during.Lost + during.FailedDials),
+		Errors:      int(during.Errors),
+	}
 }
 
-// RequireBackOffOfCalls checks the retries during an outage of a dependency. The limit always allows for a pool of workers.
+// redials returns the connections during each cut of a link to a dependency.
+func (j *Judge) redials() (all []history.Retries) {
+	for _, d := range j.leases.Dependencies() {
+		for _, o := range d.Outages() {
+			r := j.retriesOf("the link to "+d.Name+" is cut", o)
+			r.DependencyDials = o.Retries
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// RequireBackOffOfCalls checks the retries during an outage of a dependency.
 func (j *Judge) RequireBackOffOfCalls(fault string, o retries.Outage) (end error) {
 	j.t.Helper()
 	if !j.hasClient() {
 		return nil
 	}
-	const usualPool = 100
-	return j.requireBackOff(fault, j.windowOf(o, "calls without a pause", max(usualPool, o.Callers)))
+	r := j.retriesOf(fault, o)
+	r.DependencyCalls = o.Retries
+	return j.requireBackOff(r)
 }
 
-// windowOf returns the retries of an outage, with the limit for a number of workers.
-func (j *Judge) windowOf(o retries.Outage, unit string, workers int) monitor.Window {
-	took := max(0, o.Latest.Sub(o.Began)-o.Held)
-	limit := monitor.AttemptLimit(took, workers, int(j.countSetAside(o)))
-	return monitor.Window{Unit: unit, Took: took, Attempts: o.Retries, Limit: limit}
+// retriesOf returns the circumstances of the outage of a dependency.
+func (j *Judge) retriesOf(fault string, o retries.Outage) history.Retries {
+	return history.Retries{Fault: fault, Took: max(0, o.Latest.Sub(o.Began)-o.Held), Clients: o.Callers, Messages: int(j.countSetAside(o))}
 }
 
 // countSetAside returns how often the service may have tried a message during an outage, and have continued with the next one.
@@ -108,16 +102,13 @@ func (j *Judge) countSetAside(o retries.Outage) int64 {
 	return notHandled + int64(o.Rests)*max(0, backlog)
 }
 
-func (j *Judge) requireBackOff(fault string, w monitor.Window) (end error) {
+func (j *Judge) requireBackOff(r history.Retries) (end error) {
 	j.t.Helper()
-	if w.Attempts >= monitor.MinLoop {
-		j.record.Note("%s: %d %s; the limit is %d", fault, w.Attempts, w.Unit, w.Limit)
+	for _, rate := range check.Rates(r) {
+		if rate.Attempts >= minNoted {
+			j.record.Note("%s: %d %s; the limit is %d", r.Fault, rate.Attempts, rate.Unit, rate.Limit)
+		}
 	}
-	err := w.NoStorm(j.scope.Context())
-	if err == nil {
-		return nil
-	}
-	err = &evidence.HintedError{Err: fmt.Errorf("%s: %w", fault, err), Hint: "pause after each error, for example for 100 ms"}
-	signs := verdict.Signs{ClientAct: "the pace of its retries is its own"}
-	return j.failByAct(evidence.BackOffCheck, backOffClaim, WithSigns(signs, WithSymptom(evidence.Violation, err)))
+	j.sampler().AddRetries(r)
+	return j.judgeSamples(check.RetriesBackOff)
 }

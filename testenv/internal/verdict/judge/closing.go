@@ -5,21 +5,15 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-const (
-	closesClaim = "the client closes"
-	// stopLimit is how long a service may take to stop at the end, as it may at a redeployment.
-	stopLimit = 30 * time.Second
-	// lingerInterval is the time between two looks at what the clean-up has left.
-	lingerInterval = 250 * time.Millisecond
-)
+// lingerInterval is the time between two looks at what the clean-up has left.
+const lingerInterval = 250 * time.Millisecond
 
 // JudgeClosing checks that the service has stopped, and that the clients have closed and have left no others behind. Call
 // it once the scope has ended. The clean-up continues after a failure, which [Judge.Conclude] reports.
@@ -49,39 +43,36 @@ func (j *Judge) judgeClosing() (end error) {
 	if len(j.scope.Unclosed()) > 0 {
 		return nil // Its goroutines still run, and awaitClose has said why.
 	}
-	return j.judgePileUp()
-}
-
-type closeCheck struct {
-	id, claim string
-	limit     time.Duration
+	if j.goroutines.suspect.Load() == nil {
+		return nil
+	}
+	return j.judgeLeaks(true)
 }
 
 // awaitClose gives a close that the clean-up has left behind the rest of its limit.
 func (j *Judge) awaitClose(c scope.Closing) (end error) {
 	j.t.Helper()
-	check := closeCheck{evidence.ClosesCheck, closesClaim, monitor.LingerLimit}
+	closes := check.ClientCloses
 	if c.IsService {
-		check = closeCheck{serviceStopsCheck, serviceStopsClaim, stopLimit}
+		closes = check.ServiceCloses
 	}
 	if c.IsService && j.findHungProgram() != nil {
-		check.claim = programStopsClaim
+		closes.Text = programStopsClaim
 	}
-	hasReturned, end := j.linger(check.claim, c.Began, check.limit, c.HasReturned)
+	hasReturned, end := j.linger(closes.Text, c.Began, closes.Limit, c.HasReturned)
 	if hasReturned || end != nil {
 		return end
 	}
 	if j.leavesNodeDown {
-		j.NotChecked(check.id, c.Name+" has not stopped, but a node is still down: heal that fault before the case ends")
+		j.NotChecked(closes.ID, c.Name+" has not stopped, but a node is still down: heal that fault before the case ends")
 		return nil
 	}
 	err := fmt.Errorf("%s has not stopped in the %v since the end of the test", c.Name, poll.Since(c.Began).Round(time.Second))
-	signs := verdict.Signs{ClientAct: "the call hangs, which no fault excuses"}
 	if p := j.findHungProgram(); c.IsService && p != nil {
 		err = ignoresSIGTERM(p, poll.Since(c.Began))
-		signs.ClientAct = "its process does not exit, which no fault excuses"
+		closes.Act = "its process does not exit, which no fault excuses"
 	}
-	return j.failByAct(check.id, check.claim, WithSigns(signs, WithSymptom(evidence.Stall, err)))
+	return j.failByAct(closes, WithSymptom(evidence.Stall, err))
 }
 
 // linger waits for a condition after the scope has ended, until a limit has passed since a time.
@@ -103,7 +94,7 @@ func (j *Judge) linger(claim string, since time.Time, limit time.Duration, holds
 // prepareClosing notes what [Judge.JudgeClosing] needs from before the clean-up.
 func (j *Judge) prepareClosing() {
 	j.leavesNodeDown = j.faults.Any(func(i *lifecycle.Injection) bool { return i.IsActive() && i.EndsUnhealed })
-	if j.goroutines.beforeFaults != nil && j.IsPassing() {
-		j.goroutines.atEnd = j.census()
+	if j.censuses.first != nil && j.IsPassing() {
+		j.takeCensus(false)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -13,13 +14,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-const commitsClaim = "a group that committed before the fault commits after it"
-
 // requireCommits checks the groups whose handlers report to no numbered topic. Only their traffic is known, so a group has
 // to commit within the budget if it committed before the first fault, and has kept consuming.
 func (j *Judge) requireCommits(since time.Time, budget time.Duration) (end error) {
 	j.t.Helper()
-	defer j.record.Announce(commitsClaim)()
+	c := check.ConsumerKeepsCommitting
+	defer j.record.Announce(c.Text)()
 	deadline := poll.In(max(budget-poll.Since(since), j.settings.Scaled(CommitLimit)))
 	debt := j.findDebt(since)
 	for debt != nil && !deadline.HasPassed() && j.scope.Pause(time.Second) {
@@ -29,10 +29,10 @@ func (j *Judge) requireCommits(since time.Time, budget time.Duration) (end error
 	case debt == nil:
 		return nil
 	case active != nil:
-		j.NotChecked(evidence.CommitsCheck, active.LeftActive())
+		j.NotChecked(c.ID, active.LeftActive())
 		return nil
 	case evidence.IsOfHarness(debt):
-		j.NotChecked(evidence.CommitsCheck, debt.Error()+"; keep the group's coordinator available, or use a numbered topic")
+		j.NotChecked(c.ID, debt.Error()+"; keep the group's coordinator available, or use a numbered topic")
 		return nil
 	}
 	if seq.Count(j.leases.Tally().Streams(), func(s tally.Stream) bool { return s.Topic == "" }) > 1 {
@@ -41,7 +41,7 @@ func (j *Judge) requireCommits(since time.Time, budget time.Duration) (end error
 	}
 	signs := verdict.Signs{Omission: "it keeps consuming, and has stopped sending new commits"}
 	defer j.WithWitness("", nil)() // No witness repeats a commit.
-	_, end = j.Report(Check{ID: evidence.CommitsCheck}, commitsClaim, WithSigns(signs, WithSymptom(evidence.Stall, debt)))
+	_, end = j.Report(Check{ID: c.ID}, c.Text, WithSigns(signs, Explain(c, debt)))
 	return end
 }
 

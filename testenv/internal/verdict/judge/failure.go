@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -77,8 +78,9 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	if j.followsServiceExit(err) {
 		return j.RequireRunningService()
 	}
+	seen := j.readTraffic()
 	defer j.reportSoFar()
-	if warned, end := j.warn(c, claim, err); warned || end != nil {
+	if warned, end := j.warn(c, claim, err, seen); warned || end != nil {
 		return end
 	}
 	j.preserve() // The stacks are saved first, because they change while the witness runs.
@@ -103,7 +105,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 			continue
 		}
 		if blamed.AtFault == "" {
-			blamed, reason, end = j.blame(f, j.obstacle(f.Symptom, budget > 0))
+			blamed, reason, end = j.blame(f, seen, j.obstacle(f.Symptom, budget > 0))
 			if end != nil {
 				return end
 			}
@@ -130,15 +132,15 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	return nil
 }
 
-// failByAct fails a passing case with an error that shows an act of the client, so that no witness is needed. It does
+// failByAct fails a passing case in a check that proves an act of the client, so that no witness is needed. It does
 // nothing if err is nil.
-func (j *Judge) failByAct(id, claim string, err error) (end error) {
+func (j *Judge) failByAct(c check.Check, err error) (end error) {
 	j.t.Helper()
 	if err == nil || !j.IsPassing() {
 		return nil
 	}
 	defer j.WithWitness("", nil)()
-	return j.Fail(Check{ID: id, Once: true}, claim, 0, err)
+	return j.Fail(Check{ID: c.ID, Once: true}, c.Text, 0, Explain(c, err))
 }
 
 // addRoot completes and records a failure that no earlier one explains.
@@ -153,7 +155,7 @@ func (j *Judge) addRoot(c Check, f failure) (end error) {
 	if end := j.watchOvertime(c, &f); end != nil {
 		return end
 	}
-	clientIsGone := f.Check == serviceRunsCheck || f.Check == programStaysUpCheck || j.witnessHasClosedClients()
+	clientIsGone := f.Check == check.ServiceKeepsRunning.ID || f.Check == check.ServiceStaysUp.ID || j.witnessHasClosedClients()
 	f.explainsAll = (f.byTextOnly() && !record.KeepsGoing()) || clientIsGone
 	j.record.Say("failed", "%v: %s", f.FailedCheck, f.Claim)
 	j.assignEntry(f)

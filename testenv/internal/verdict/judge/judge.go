@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -66,6 +68,9 @@ type Judge struct {
 	obstacles       []func() string
 	requests        requests
 	goroutines      goroutines
+	censuses        censuses
+	// samples is nil until [Judge.sampler] is called.
+	samples atomic.Pointer[monitor.Sampler]
 	// isEnding says that the test's function has returned.
 	isEnding bool
 	// leavesNodeDown says that the clean-up may not heal a fault, so a correct client may not finish its work.
@@ -123,9 +128,7 @@ func (j *Judge) PrepareFault(next lifecycle.Fault) (end error) {
 	for _, finish := range begun {
 		finish()
 	}
-	if j.faults.Latest() == nil {
-		j.countBeforeFaults()
-	}
+	j.countBeforeFault()
 	return j.RequireRunningService()
 }
 
@@ -136,7 +139,9 @@ func (j *Judge) RunFinalChecks() (end error) {
 		return nil
 	}
 	j.isEnding = true
-	j.goroutines.loops.Close() // A deferred Close may make a loop spin from now on.
+	if s := j.samples.Load(); s != nil {
+		s.KeepOnlySuspects() // A deferred Close may make a loop spin from now on.
+	}
 	if end := j.judgeRecoveries(); end != nil {
 		return end
 	}
@@ -151,14 +156,16 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if end := j.RequireRequests(j.faults.Clock.Start, j.Budget()); end != nil {
 		return end
 	}
-	if end := j.failByAct(evidence.RejoinsCheck, rejoinsClaim, j.zombie()); end != nil {
+	if end := j.failByAct(check.ConsumerRejoins, j.staleUse()); end != nil {
 		return end
 	}
 	if end := j.judgeBackOff(); end != nil {
 		return end
 	}
-	if end := j.judgeOpenClients(); end != nil {
-		return end
+	if j.runsService() {
+		if end := j.judgeLeaks(false); end != nil {
+			return end
+		}
 	}
 	if end := j.judgeBusyLoops(); end != nil {
 		return end

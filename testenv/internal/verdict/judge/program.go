@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -13,11 +14,11 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
-// These are the checks of the program of Env.RunProgram.
+// These are the texts of the checks of a service if it is a program.
 const (
-	programRunsClaim                         = "the program runs until it is stopped"
-	programStopsClaim                        = "the program exits after SIGTERM"
-	programStaysUpCheck, programStaysUpClaim = "service/stays-up", "the program does not keep exiting after the fault"
+	programRunsClaim    = "the program runs until it is stopped"
+	programStopsClaim   = "the program exits after SIGTERM"
+	programStaysUpClaim = "the program does not keep exiting after the fault"
 )
 
 // NoteProgram records that the case runs a program.
@@ -53,10 +54,10 @@ func (j *Judge) failProgramExit(exit *program.ExitError, err error) (end error) 
 	err = WithSymptom(evidence.Violation, err)
 	if exit.IsLoop {
 		signs := verdict.Signs{Omission: "it keeps exiting although the fault is over"}
-		return j.Fail(Check{ID: programStaysUpCheck, Once: true}, programStaysUpClaim, 0, WithSigns(signs, err))
+		return j.Fail(Check{ID: check.ServiceStaysUp.ID, Once: true}, programStaysUpClaim, 0, WithSigns(signs, err))
 	}
 	signs := verdict.Signs{Omission: "it has stopped by itself"}
-	return j.Fail(Check{ID: serviceRunsCheck, Once: true}, programRunsClaim, 0, WithSigns(signs, err))
+	return j.Fail(Check{ID: check.ServiceKeepsRunning.ID, Once: true}, programRunsClaim, 0, WithSigns(signs, err))
 }
 
 // awaitSettledPrograms watches the programs that have exited after the fault. One that handles some messages before each
@@ -71,13 +72,10 @@ func (j *Judge) awaitSettledPrograms() {
 	_, _ = poll.Until(j.scope.Context(), limit, poll.That("a program has just been restarted", isKnown))
 }
 
-// noteUnseenGoroutines says that the checks of goroutines do not cover the programs.
+// noteUnseenGoroutines says that the check of busy loops does not cover the programs.
 func (j *Judge) noteUnseenGoroutines() {
 	j.t.Helper()
-	const why = "the goroutines of a program are not visible to the test"
-	for _, id := range []string{evidence.BusyLoopCheck, evidence.BoundedCheck} {
-		j.NotApplicable(id, why)
-	}
+	j.NotApplicable(check.GoroutinesNoBusyLoop.ID, "the goroutines of a program are not visible to the test")
 }
 
 // findHungProgram returns a program that is running although it has got SIGTERM, or nil.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -14,8 +15,7 @@ import (
 )
 
 const (
-	requestsClaim = "the requests that worked before the fault work again"
-	unreadable    = "the links cannot read every connection: check the messages with a numbered topic"
+	unreadable = "the links cannot read every connection: check the messages with a numbered topic"
 	// usualBudget is the time allowed for a recovery if the case has set none.
 	usualBudget = 30 * time.Second
 	// CommitLimit is how long a consumer gets to commit what it has handled. Most commit every five seconds at the latest.
@@ -68,7 +68,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 		return nil
 	case j.leases.Tally().Read().Unreadable:
 		j.NotChecked(evidence.RequestsCheck, unreadable)
-		j.NotChecked(evidence.CommitsCheck, unreadable)
+		j.NotChecked(check.ConsumerKeepsCommitting.ID, unreadable)
 		return nil
 	case !slices.ContainsFunc(j.omissions.pendingSkips(), isOfRequests):
 		if broken := j.awaitRequests(max(budget, j.settings.Scaled(CommitLimit))); broken.Count() > 0 {
@@ -81,7 +81,7 @@ func (j *Judge) RequireRequests(since time.Time, budget time.Duration) (end erro
 // awaitRequests waits until the client's requests work again. If a request has only failed for the whole budget, it returns
 // that request's errors, unless even a correct client may get them.
 func (j *Judge) awaitRequests(budget time.Duration) (overdue tally.Errors) {
-	defer j.record.Announce(requestsClaim)()
+	defer j.record.Announce(check.RequestsWorkAgain.Text)()
 	for {
 		progress, broken := j.leases.Tally().Read().Progress(j.window(), budget)
 		if progress == tally.Working {
@@ -122,7 +122,7 @@ func (j *Judge) failRequests(broken tally.Errors) (end error) {
 	j.t.Helper()
 	err := fmt.Errorf("%s has only failed in the %v since the %s, with %s", broken.Kind.Name,
 		poll.Since(j.faults.Clock.Start).Round(time.Second), j.faults.Clock.Event, broken.Code.Name)
-	_, end = j.Report(Check{ID: evidence.RequestsCheck}, requestsClaim, WithSymptom(evidence.Stall, err))
+	_, end = j.Report(Check{ID: evidence.RequestsCheck}, check.RequestsWorkAgain.Text, WithSymptom(evidence.Stall, err))
 	return end
 }
 

@@ -5,17 +5,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
-)
-
-// These are the checks of the function of Env.RunService.
-const (
-	serviceRunsCheck, serviceRunsClaim   = "service/keeps-running", "the service runs until its context is canceled"
-	serviceStopsCheck, serviceStopsClaim = "service/closes", "the service returns once its context is canceled"
 )
 
 // ErrServiceHangs is the error of a service that is still running although it was told to stop.
@@ -61,7 +56,7 @@ func (j *Judge) RequireRunningService() (end error) {
 		err = WithSymptom(evidence.Violation, &evidence.HintedError{Err: err, Hint: hint})
 	}
 	signs := verdict.Signs{Omission: "it has stopped by itself"}
-	return j.Fail(Check{ID: serviceRunsCheck, Once: true}, serviceRunsClaim, 0, WithSigns(signs, err))
+	return j.Fail(Check{ID: check.ServiceKeepsRunning.ID, Once: true}, check.ServiceKeepsRunning.Text, 0, WithSigns(signs, err))
 }
 
 // followsServiceExit reports whether the exit of a service is to be reported in place of a wait's error. An exit explains
@@ -89,11 +84,11 @@ func (j *Judge) FailServiceHang(err error) (end error) {
 	if j.faults.Any(func(i *lifecycle.Injection) bool { return i != latest && i.IsActive() }) {
 		signs.Unexplained = "another fault is still active, and may keep the service from finishing its work"
 	}
-	claim := serviceStopsClaim
+	claim := check.ServiceCloses.Text
 	if p := j.findHungProgram(); p != nil {
 		defer p.Kill()
 		claim = programStopsClaim
 		err = ignoresSIGTERM(p, latest.ProofLimit)
 	}
-	return j.Fail(Check{ID: serviceStopsCheck, Once: true}, claim, 0, WithSigns(signs, err))
+	return j.Fail(Check{ID: check.ServiceCloses.ID, Once: true}, claim, 0, WithSigns(signs, err))
 }

@@ -56,8 +56,8 @@ type circumstances struct {
 	setting string
 }
 
-// signs returns the evidence about a failure from the workload and the links. r must be read before the witness runs.
-func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs {
+// signs returns the evidence about a failure from the workload and the links.
+func (j *Judge) signs(f failure, seen trafficAtFailure) verdict.Signs {
 	c := circumstances{
 		ofSuite:           j.c.OfSuite,
 		hasNoClient:       j.c.Client.IsNone,
@@ -66,10 +66,10 @@ func (j *Judge) signs(f failure, r tally.Reading, w tally.Window) verdict.Signs 
 		awaitsHealing:     j.faults.AwaitsHealing(),
 		hasActiveFault:    j.faults.AnyActive(),
 		expectsRejections: j.expectsRejections(),
-		hasUnacknowledged: j.leases.Tally().HasUnacknowledged(),
+		hasUnacknowledged: seen.hasUnacknowledged,
 		setting:           j.observedCause(f).Setting,
 	}
-	return signsIn(f.err).Or(c.signsOfSetting(f)).Or(c.signs(f, r, w))
+	return signsIn(f.err).Or(c.signsOfSetting(f)).Or(c.signs(f, seen.requests, seen.window))
 }
 
 func (c circumstances) signsOfSetting(f failure) (s verdict.Signs) {

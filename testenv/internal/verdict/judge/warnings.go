@@ -3,12 +3,13 @@ package judge
 import (
 	"slices"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // warn records the failed wait of an advisory check as a warning, and reports whether it did.
-func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) {
+func (j *Judge) warn(c Check, claim string, err error, seen trafficAtFailure) (warned bool, end error) {
 	j.t.Helper()
 	if !c.Advisory || j.Interrupted(err) != "" || evidence.IsOfHarness(err) {
 		return false, nil
@@ -22,7 +23,7 @@ func (j *Judge) warn(c Check, claim string, err error) (warned bool, end error) 
 	j.record.PreserveGoroutines()
 	blamed := verdict.Attribution{Responsible: "unknown: WitnessAfterClose would close the clients, so it does not run for a warning"}
 	if j.witness == nil || !j.witness.Closing {
-		blamed, _, end = j.blame(found[0], "")
+		blamed, _, end = j.blame(found[0], seen, "")
 		if end != nil {
 			return false, end
 		}
@@ -60,14 +61,16 @@ func (j *Judge) warnBesideFailure() {
 		return
 	}
 	defer j.WithWitness("", nil)() // No witness says anything about these checks.
-	warn := func(id, claim string, err error) {
+	warn := func(c check.Check, err error) {
 		j.t.Helper()
-		hasFailed := slices.ContainsFunc(j.failures.all, func(f failure) bool { return f.Check == id })
-		if err != nil && !hasFailed && !j.hasWarned(id) {
-			_, _ = j.warn(Check{ID: id, Advisory: true, Once: true}, claim, err) // The test is ending already.
+		hasFailed := slices.ContainsFunc(j.failures.all, func(f failure) bool { return f.Check == c.ID })
+		if err != nil && !hasFailed && !j.hasWarned(c.ID) {
+			_, _ = j.warn(Check{ID: c.ID, Advisory: true, Once: true}, c.Text, err, j.readTraffic()) // The test is ending already.
 		}
 	}
 	const unknownReason = "the requests do not show why the broker has rejected the generation"
-	warn(evidence.RejoinsCheck, rejoinsClaim, Unexplained(unknownReason, j.staleUse()))
-	warn(evidence.BusyLoopCheck, noBusyLoopClaim, j.busyLoopError())
+	warn(check.ConsumerRejoins, Unexplained(unknownReason, j.staleUse()))
+	if s, c := j.samples.Load(), check.GoroutinesNoBusyLoop; s != nil {
+		warn(c, Explain(c, check.Apply(s.History, c).Err()))
+	}
 }

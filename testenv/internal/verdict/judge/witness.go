@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -15,21 +16,33 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
 
+// trafficAtFailure is what the links have seen when a check fails. Blame reads only this and the witness's result, because
+// requests continue while the stacks are saved, and would change the side by chance.
+type trafficAtFailure struct {
+	requests tally.Reading
+	window   tally.Window
+	// hasUnacknowledged is [tally.Tally.HasUnacknowledged].
+	hasUnacknowledged bool
+}
+
+func (j *Judge) readTraffic() trafficAtFailure {
+	return trafficAtFailure{j.leases.Tally().Read(), j.window(), j.leases.Tally().HasUnacknowledged()}
+}
+
 // blame gathers the evidence about a failed wait, and returns who is at fault and the reason for the verdict.
-func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, reason string, end error) {
+func (j *Judge) blame(f failure, seen trafficAtFailure, obstacle string) (found verdict.Attribution, reason string, end error) {
 	j.t.Helper()
 	claim, err := f.Claim, f.err
 	reason = fmt.Sprintf("%s: %v", claim, err)
 	if f.Symptom == evidence.Stall {
 		reason = asBehind(reason, err)
 	}
-	requests, window := j.Requests()
 	facts := verdict.FailedWait{
 		Suspect:        j.suspect(),
 		FaultActive:    j.faults.AwaitsHealing(),
 		Obstacle:       obstacle,
 		Listed:         j.listedSide(f),
-		Signs:          j.signs(f, requests, window),
+		Signs:          j.signs(f, seen),
 		ClientPanicked: errors.As(err, new(*panicking.Client)),
 		Incompatible:   isIncompatibility(err),
 		ProbePanicked:  poll.IsPanic(err),
@@ -48,8 +61,8 @@ func (j *Judge) blame(f failure, obstacle string) (found verdict.Attribution, re
 		facts.Hung = j.hungCall(err)
 		facts.Witness = j.askAbout(f, j.witnessFor(f))
 		afterWitness := j.leases.Tally().Read()
-		request, clause := j.finalRejection(f, requests, window)
-		if request != "" && !afterWitness.HasSucceeded(request, window.Now) {
+		request, clause := j.finalRejection(f, seen.requests, seen.window)
+		if request != "" && !afterWitness.HasSucceeded(request, seen.window.Now) {
 			facts.Unexplained = cmp.Or(facts.Unexplained, clause)
 		}
 	}
@@ -179,16 +192,13 @@ type Witness struct {
 	asked, closed bool
 }
 
-// NeverFailsCheck is the ID of the check that no call of a busy client has failed.
-const NeverFailsCheck = "client/never-fails"
-
 // repeats reports whether a successful witness repeated the operation that failed. The readings are from before and
 // after its run.
 func (w *Witness) repeats(f failure, ofSuite bool, before, after tally.Reading) bool {
 	switch {
 	case w.bypasses: // The reference client shares neither settings, nor a group, nor any state with the client.
 		return false
-	case f.Check == NeverFailsCheck: // The call has failed during a fault, and the witness runs afterward.
+	case f.Check == check.ClientNeverFails.ID: // The call has failed during a fault, and the witness runs afterward.
 		return false
 	case w.Only != "":
 		// The witness of a busy client makes the same calls, so it also repeats that client's requests.

@@ -7,16 +7,8 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
-
-const rejoinsClaim = "a rejected member rejoins its group"
-
-// zombie returns [Judge.staleUse] as an act of the client.
-func (j *Judge) zombie() error {
-	return WithSigns(verdict.Signs{ClientAct: "it has kept a generation that the broker had rejected"}, j.staleUse())
-}
 
 // staleUse describes the requests of a member that has kept a rejected generation, even if it has rejoined since. It
 // returns nil if there is none.

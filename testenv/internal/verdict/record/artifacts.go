@@ -109,13 +109,13 @@ func (r *Record) addRequests(b *evidence.Bundle) {
 // addHistories saves each history. If a test has several, as the fault-free run of a sweep does, the later files are
 // numbered.
 func (r *Record) addHistories(b *evidence.Bundle, result verdict.Result) {
-	for i, h := range r.histories {
+	for i, h := range r.allHistories() {
 		h.Append(history.Event{Kind: history.Concluded, Name: string(result.Verdict), Text: result.Reason})
 		name := history.FileName
 		if i > 0 {
 			name = strings.Replace(name, ".", fmt.Sprintf("-%d.", i+1), 1)
 		}
-		b.Add(name, "each send, delivery, commit, fault and check; faultgate judge reads it",
+		b.Add(name, "each send, delivery, commit, fault, sample and check; faultgate judge reads it",
 			func(_ context.Context, w io.Writer) error { return h.Save(w) })
 	}
 }

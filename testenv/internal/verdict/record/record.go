@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,6 +50,8 @@ type Record struct {
 	timeline  *evidence.Timeline
 	held      heldLog
 	histories []*history.History
+	// ofSamples is nil unless the test has needed a history for samples before it had any other.
+	ofSamples *history.History
 	timings   map[Phase]time.Duration
 	counts    map[string]int
 	counters  map[string]func() int
@@ -209,9 +212,25 @@ func (r *Record) History() *history.History {
 	return r.histories[len(r.histories)-1]
 }
 
+// HistoryForSamples returns the history that is to get the samples of a case's clients. Call it once.
+func (r *Record) HistoryForSamples() *history.History {
+	if len(r.histories) > 0 {
+		return r.histories[0]
+	}
+	r.ofSamples = history.New(history.Promises{})
+	return r.ofSamples
+}
+
+func (r *Record) allHistories() []*history.History {
+	if r.ofSamples == nil {
+		return r.histories
+	}
+	return append(slices.Clone(r.histories), r.ofSamples)
+}
+
 // NoteInHistory appends an event about a fault to the histories of the test.
 func (r *Record) NoteInHistory(kind history.Kind, fault string) {
-	for _, h := range r.histories {
+	for _, h := range r.allHistories() {
 		h.Append(history.Event{Kind: kind, Name: fault})
 	}
 }

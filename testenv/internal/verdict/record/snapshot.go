@@ -103,8 +103,8 @@ func (r *Record) OwnGoroutines() []byte {
 func (r *Record) OwnStacks() (stacks [][]goruntime.Frame) {
 	run, _ := pprof.Label(r.scope.Context(), panicking.RunLabel)
 	for _, s := range monitor.StacksOfTest(monitor.Profile(), r.t.Name()) {
-		if s.HasLabel(panicking.RunLabel, run) {
-			stacks = append(stacks, slices.Repeat([][]goruntime.Frame{s.Frames()}, s.Count())...)
+		if s.Label(panicking.RunLabel) == run {
+			stacks = append(stacks, slices.Repeat([][]goruntime.Frame{s.Frames()}, s.Count)...)
 		}
 	}
 	return stacks

@@ -2,13 +2,23 @@ package conformance
 
 import (
 	"context"
-	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+)
+
+// Load slows down a retry loop that waits for the broker's responses. As long as that could hide such a loop, the
+// fault is extended, and the links respond to repeated lookups in the broker's place.
+const (
+	// extension is how long each further window lasts.
+	extension     = 2 * time.Second
+	maxExtensions = 30
+	// minLoop is the fewest requests that look like a loop.
+	minLoop = 16
 )
 
 // Last returns the step that keeps the latest fault active for d, and checks that the client backs off meanwhile.
@@ -17,20 +27,66 @@ func Last(d time.Duration) Step { return func(r *Run) { r.BacksOff(d, nil) } }
 // BacksOff keeps the latest fault active for d, and checks the rate of connections and lookups. failing, unless nil,
 // counts the requests that the fault hits, whose rate is checked too.
 func (r *Run) BacksOff(d time.Duration, failing func() int) {
-	extend := func() monitor.Window { return r.meter(monitor.Extension, failing, true) }
-	w, isConclusive := monitor.Conclusive(r.meter(d, failing, false), extend, r.env.Note)
-	if !isConclusive {
+	extend := func() window { return r.meter(extension, failing, true) }
+	if w, isConclusive := conclusive(r.meter(d, failing, false), extend, r.env.Note); isConclusive {
+		r.JudgeRetries(check.RetriesBackOff, w.Retries)
+	} else {
 		hooks.Of(r.env).Judge.NotChecked(check.RetriesBackOff.ID, "the machine stayed overloaded: run fewer tests at a time")
-	} else if !r.Verify(check.RetriesBackOff, w.NoStorm) {
-		r.busy.Excuse()
 	}
 	awaitBusyLoops(r)
 }
 
+// JudgeRetries appends a sample of retries to the history, and applies a variant of [check.RetriesBackOff] to it.
+func (r *Run) JudgeRetries(c check.Check, retries history.Retries) {
+	r.t.Helper()
+	r.sampler.AddRetries(retries)
+	r.judgeSamples(c)
+}
+
+// window is what a client did during a part of a fault.
+type window struct {
+	history.Retries
+	// awaited counts the requests that had to wait for the broker, whose mean response time was roundTrip, or zero if that
+	// was not measured.
+	awaited   int
+	roundTrip time.Duration
+	// extends says that the previous window looked like a loop.
+	extends bool
+}
+
+// mayHideStorm reports whether the client kept up with a broker that was too slow for a retry loop to exceed the limit.
+// The client's requests pass through a proxy, so they may take several times longer than the measured ones. Only a fast
+// broker rules out a loop: on an overloaded machine, even a loop may make just a few requests.
+func (w window) mayHideStorm() bool {
+	const detour = 4
+	keepsUp := time.Duration(w.awaited)*detour*w.roundTrip >= w.Took
+	switch {
+	case check.IsStorm(w.Retries):
+		return false
+	case w.extends:
+		return keepsUp || detour*w.roundTrip > monitor.PromptResponse
+	}
+	return keepsUp && w.awaited >= minLoop
+}
+
+// conclusive calls extend until a window shows whether the client backs off, and returns that window, or false if none does.
+func conclusive(w window, extend func() window, note func(format string, args ...any)) (window, bool) {
+	for i := 0; w.mayHideStorm(); i++ {
+		if i == maxExtensions {
+			return w, false
+		}
+		note("%d requests while the broker needs %v for a response, which could hide a retry loop",
+			w.awaited, w.roundTrip.Round(time.Millisecond))
+		w = extend()
+	}
+	note("%d connections and requests in %v", w.Requests, w.Took.Round(time.Millisecond))
+	return w, true
+}
+
 // meter keeps the latest fault active for d, and measures the client's attempts and the broker's round trip meanwhile.
 // extends says that this window follows one that was inconclusive.
-func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.Window {
-	w := monitor.Window{Extends: extends}
+func (r *Run) meter(d time.Duration, failing func() int, extends bool) window {
+	w := window{extends: extends}
 	if extends {
 		defer r.instruments.CacheLookups()()
 	}
@@ -48,7 +104,7 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 		var total, pings time.Duration
 		for ; ctx.Err() == nil; poll.Sleep(ctx, 100*time.Millisecond) {
 			sent := time.Now()
-			if extends || requests() >= monitor.MinLoop/4 {
+			if extends || requests() >= minLoop/4 {
 				r.driver.Ping(ctx)
 				total += time.Since(sent)
 				pings++
@@ -57,38 +113,11 @@ func (r *Run) meter(d time.Duration, failing func() int, extends bool) monitor.W
 		roundTrip <- total / max(1, pings)
 	}()
 	r.LatestFault().Last(d)
-	w.Requests = requests()
-	w.Attempts = max(dials()+lookups(), failed())
+	w.awaited = requests()
+	w.Requests = max(dials()+lookups(), failed())
 	w.Took = time.Since(began)
-	w.Limit = monitor.AttemptLimit(w.Took, 1+len(r.group.Members), records())
-	w.RoundTrip = <-roundTrip
+	w.Clients = 1 + len(r.group.Members)
+	w.Calls = records()
+	w.roundTrip = <-roundTrip
 	return w
 }
-
-// maxQuietEvents is the most events between two profiles for which the client counts as nearly idle.
-const maxQuietEvents = 600
-
-type busyLoops struct {
-	monitor.BusyLoops
-	// profiles counts all goroutine profiles, sampled or not.
-	profiles atomic.Int64
-}
-
-func (r *Run) watchBusyLoops(ctx context.Context) {
-	for ctx.Err() == nil {
-		before := r.history.Now()
-		running := r.instruments.Running(r.shared.Owner)
-		if r.history.Now()-before <= maxQuietEvents {
-			r.busy.Sample(running)
-		}
-		r.busy.profiles.Add(1)
-	}
-}
-
-// observed returns the goal that enough further profiles have been taken to notice a new busy loop.
-func (b *busyLoops) observed() Goal {
-	enough := b.profiles.Load() + 2
-	return Until(func() bool { return b.profiles.Load() >= enough })
-}
-
-func awaitBusyLoops(r *Run) { r.Allow(check.UsualLimit, Until(r.busy.Decided)) }

@@ -44,6 +44,11 @@ func (r *Run) judge(topic *check.Topic, c check.Check) bool {
 	return r.reporter().Judge(topic, r.forClient(c))
 }
 
+func (r *Run) judgeSamples(c check.Check) {
+	r.t.Helper()
+	r.judge(check.Peek(r.history, 0, nil), c)
+}
+
 func (r *Run) judgeStage(topic *check.Topic, stage check.Stage) {
 	r.t.Helper()
 	for _, c := range topic.Checks(stage) {

@@ -14,7 +14,7 @@ const rejoinTime = 18 * time.Second
 
 // EvictWhileBusy returns the step in which a member loses its partitions while its handler hangs, and a successor
 // handles and commits all their records. It checks that the member does not take that commit back when its handler
-// returns ("consumer/no-stale-commit"). evict keeps the group empty until it is healed.
+// returns ("consumer/no-evicted-commit"). evict keeps the group empty until it is healed.
 func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx context.Context, offsets []int64) error) Step {
 	return func(r *Run) {
 		r.Do(Idle, HangHandler, Inject(evict))
@@ -34,8 +34,8 @@ func EvictWhileBusy[D Driver](evict func(D) testenv.Fault, commit func(d D, ctx 
 		r.Allow(rejoinTime, r.groupHas(1))
 		defer r.group.Commits.WatchClosely()()
 		r.Do(Last(2*time.Second), releaseHandler)
-		r.Allow(Period, Until(func() bool { return topic.Evaluate(check.ConsumerNoStaleCommit).Err() != nil }))
-		r.judge(topic, check.ConsumerNoStaleCommit)
+		r.Allow(Period, Until(func() bool { return topic.Evaluate(check.ConsumerNoEvictedCommit).Err() != nil }))
+		r.judge(topic, check.ConsumerNoEvictedCommit)
 	}
 }
 

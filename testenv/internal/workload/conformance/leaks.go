@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/platform"
@@ -24,8 +25,8 @@ type leaks struct {
 	sending bool
 	// firstUse is the number of the last producer or consumer created before warmUp, or zero.
 	firstUse int64
-	// connections is the number of open connections that proves a leak at the end. Zero means unknown.
-	connections int
+	// restarts counts how often restartRepeatedly has replaced the clients.
+	restarts int
 }
 
 // restartRepeatedly replaces producer and consumer several times, so that leaked connections add up.
@@ -43,10 +44,10 @@ func restartRepeatedly(r *Run) {
 			stayed++
 		}
 		if i == 0 {
-			r.Allow(2*time.Second, r.fewerConnections(1))
-			_, open := r.instruments.ConnectionCounts()
-			r.leaks.connections = open + restarts - 1 // one may have been closing
+			r.Allow(2*time.Second, Until(func() bool { return r.connectionsLeft().Held[history.Connections] == 0 }))
+			r.sampler.AddCensus(r.connectionsLeft())
 		}
+		r.leaks.restarts++
 		r.Do(StartProducer, Rejoin, Resume)
 	}
 	r.Verify(check.ConsumerLeaves, func(context.Context) error {
@@ -76,21 +77,14 @@ func (r *Run) groupIsEmpty(ctx context.Context) (int, error) {
 	return n, err
 }
 
-func (r *Run) fewerConnections(limit int) Goal {
-	return func(context.Context) (int, error) {
-		if _, open := r.instruments.ConnectionCounts(); open >= limit {
-			return open, fmt.Errorf("%d connections are open, and their number grew with the restarts", open)
-		}
-		return 0, nil
-	}
+// connectionsLeft counts the connections of closed clients.
+func (r *Run) connectionsLeft() history.Census {
+	_, open := r.instruments.ConnectionCounts()
+	return history.Census{IsClosed: true, Rounds: r.leaks.restarts, Held: history.Counts{history.Connections: open}}
 }
 
-// pileUpRounds exceeds the number of rounds in which a correct client still opens connections or starts goroutines on
-// demand.
-const pileUpRounds = 8
-
 // resources counts the client's goroutines by entry function, and its connections until it closes them.
-func (r *Run) resources() monitor.Census {
+func (r *Run) resources() history.Counts {
 	counts := r.shared.Owner.Census(r.instruments.Profile())
 	_, open := r.instruments.ConnectionCounts()
 	held := r.instruments.HeldSockets()
@@ -100,7 +94,7 @@ func (r *Run) resources() monitor.Census {
 		runtime.GC()
 		held = r.instruments.HeldSockets()
 	}
-	counts["connections"] = max(open, held)
+	counts[history.Connections] = max(open, held)
 	return counts
 }
 
@@ -113,33 +107,22 @@ func withoutPileUp(n int, steps ...Step) Step {
 			hooks.Of(r.env).Judge.LeftOut(check.ResourcesBounded.ID, why)
 		}
 		r.Do(steps...)
-		base := r.resources()
-		rounds := 0
-		nothingGrows := func(context.Context) (int, error) {
-			var found []string
-			now := r.resources()
-			total := 0
-			for _, kind := range now.Grown(base, rounds) {
-				found = append(found, now.DescribeGrowth(base, kind))
-				total += now[kind]
-			}
-			return total, check.Listing(fmt.Sprintf("grown over %d outages", rounds), found)
-		}
+		outages := 1
+		census := func() history.Census { return history.Census{Rounds: outages, Held: r.resources()} }
 		// A pool that grew once stops growing, so the second half starts from a new base.
-		for half := range 2 {
-			if half > 0 {
-				base = r.resources()
-				rounds = 0
-			}
-			for rounds < pileUpRounds/2 {
+		for range 2 {
+			base := census()
+			r.sampler.AddCensus(base)
+			for rounds := 1; rounds <= check.LeakRounds; rounds++ {
 				r.Do(steps...)
-				rounds++
+				outages++
+				nothingGrows := Until(func() bool { return len(check.Grown(base.Held, r.resources(), rounds)) == 0 })
 				if rounds >= n-1 && r.Allow(2*time.Second, nothingGrows) {
 					return
 				}
 			}
 		}
-		r.Await(check.ResourcesBounded, nothingGrows)
+		r.awaitCensus(check.ResourcesBounded, census)
 	}
 }
 
@@ -169,26 +152,40 @@ func release(r *Run) {
 
 func verifyReleased(r *Run) {
 	release(r)
-	restarted := r.leaks.connections > 0
+	restarted := r.leaks.restarts > 0
 	if r.leaks.unclosed || r.client.LeaksOnlyOnRestarts && !restarted {
 		return
 	}
 	released := check.GoroutinesReleased
-	if restarted && !r.Await(check.ConnectionsReleased, r.fewerConnections(r.leaks.connections)) {
+	if restarted && !r.awaitCensus(check.ConnectionsReleased, r.connectionsLeft) {
 		released.Limit = time.Second // the goroutines have had the same time
 	}
-	known := monitor.Usage{FirstUse: r.leaks.firstUse, LastUse: monitor.LatestInstance()}
+	lastUse := monitor.LatestInstance()
 	clean := r.Allow(settleTime, r.nothingRunsAfter(0))
+	var ended map[string]bool
 	if !clean && r.leaks.firstUse == 0 && !restarted {
-		known.Ends = r.endedWithoutFault()
+		ended = r.endedWithoutFault()
 	}
-	r.Await(released, func(context.Context) (int, error) {
+	r.awaitCensus(released, func() history.Census {
 		if clean {
-			return 0, nil
+			return history.Census{IsClosed: true}
 		}
-		leaked := known.Leaked(r.running())
-		return len(leaked), check.Listing("goroutines", leaked)
+		return r.goroutinesLeft(lastUse, ended)
 	})
+}
+
+// goroutinesLeft lists the goroutines of the closed clients up to the instance lastUse. ended is the result of endedWithoutFault.
+func (r *Run) goroutinesLeft(lastUse int64, ended map[string]bool) history.Census {
+	census := history.Census{IsClosed: true}
+	for _, s := range r.running() {
+		if s.Instance <= lastUse {
+			census.Left = append(census.Left, history.Leftover{
+				Function: s.Function, Origin: s.Origin, Client: s.Instance, Count: s.Count,
+				FollowsFirstUse: r.leaks.firstUse > 0 && s.Instance > r.leaks.firstUse, EndsElsewhere: ended[s.Origin],
+			})
+		}
+	}
+	return census
 }
 
 // settleTime is enough for most goroutines to end after their client is closed.
@@ -197,7 +194,7 @@ const settleTime = 3 * time.Second
 // running returns the client's goroutines, except those that are known to end with a timer.
 func (r *Run) running() []monitor.Stack {
 	return slices.DeleteFunc(r.shared.Owner.Stacks(r.instruments.Profile()), func(s monitor.Stack) bool {
-		return r.leaks.connections == 0 && r.client.Lingers != "" && strings.HasSuffix(s.Function, r.client.Lingers)
+		return r.leaks.restarts == 0 && r.client.Lingers != "" && strings.HasSuffix(s.Function, r.client.Lingers)
 	})
 }
 

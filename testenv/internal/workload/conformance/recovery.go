@@ -50,13 +50,13 @@ func Consuming(limit time.Duration) Recovery {
 	}
 }
 
-// Committing returns a Recovery that waits until the committed offset of every partition advances ("consumer/commits").
+// Committing returns a Recovery that waits until the committed offset of every partition advances ("consumer/commits-advance").
 func Committing(limit time.Duration) Recovery {
 	return func(r *Run) *wait {
 		if !r.hasMembers() {
 			return nil
 		}
-		return &wait{run: r, check: check.ConsumerCommits.Within(limit), goal: r.CommitsAdvance(), stated: true}
+		return &wait{run: r, check: check.ConsumerCommitsAdvance.Within(limit), goal: r.CommitsAdvance(), stated: true}
 	}
 }
 

@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -53,9 +54,11 @@ type Run struct {
 	transactor *workload.Transactor
 	group      *workload.Group
 
-	faults faults
-	leaks  leaks
-	busy   busyLoops
+	faults  faults
+	leaks   leaks
+	sampler *monitor.Sampler
+	// profiles counts all goroutine profiles, sampled or not.
+	profiles atomic.Int64
 }
 
 // Step is a part of a claim. A claim must end with a running producer and, if the client has a consumer, with a
@@ -78,6 +81,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client, transaction
 		history:     history.New(client.ofRecords(transactional)),
 	}
 	hooks.Of(env).Record.KeepHistory(r.history)
+	r.sampler = &monitor.Sampler{History: r.history}
 	r.topic = &workload.Topic{Store: d, History: r.history, Key: client.Key}
 	r.shared = &workload.Shared{Env: env, Topic: r.topic, Owner: monitor.NewOwner()}
 	r.group = &workload.Group{
@@ -101,7 +105,7 @@ func newRun(t testing.TB, env *testenv.Env, d Driver, client Client, transaction
 		r.producers.Produce = r.transactor.Produce
 	}
 	r.ResetWitness()
-	go r.watchBusyLoops(env.Context()) // the clean-up need not wait for its last profile
+	go r.sampleGoroutines(env.Context()) // the clean-up need not wait for its last profile
 	return r
 }
 

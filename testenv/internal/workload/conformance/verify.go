@@ -22,7 +22,7 @@ const maxLateCalls = 2 * workload.MaxCallers
 // verify ends every claim: it heals the faults, shuts the clients down and runs all checks.
 func verify(r *Run) {
 	Heal(r)
-	observed := r.busy.observed()
+	observed := r.furtherProfiles()
 	Resume(r)
 	r.Await(check.ProducerStopsFailing, r.producer.StopsFailing())
 	r.Allow(check.UsualLimit, observed) // a quick recovery must not end the claim before a loop is seen
@@ -37,9 +37,7 @@ func verify(r *Run) {
 		r.verifyConsumer(topic)
 	}
 	r.Verify(check.ProducerNoTimeouts, func(context.Context) error { return r.producers.TimedOut.Load() })
-	r.Verify(check.GoroutinesNoBusyLoop, func(context.Context) error {
-		return check.Listing("goroutines that keep running without work", r.busy.Found())
-	})
+	r.judgeSamples(check.GoroutinesNoBusyLoop)
 	verifyReleased(r)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -217,6 +218,24 @@ func (r *Run) awaitRule(topic *check.Topic, c check.Check, meanwhile func(contex
 		left, err := ruling.Goal(ctx)
 		if err != nil && meanwhile != nil {
 			meanwhile(ctx)
+		}
+		return left, err
+	}
+	w := &wait{run: r, check: c, ruling: ruling, goal: goal}
+	w.begin()
+	return w.finish()
+}
+
+// awaitCensus takes censuses until the rule of a check holds.
+func (r *Run) awaitCensus(c check.Check, take func() history.Census) bool {
+	r.t.Helper()
+	ruling := r.reporter().Ruling(check.Peek(r.history, 0, nil), c)
+	goal := func(ctx context.Context) (int, error) {
+		census := take()
+		r.sampler.AddCensus(census)
+		left, err := ruling.Goal(ctx)
+		for _, n := range census.Held {
+			left += n
 		}
 		return left, err
 	}

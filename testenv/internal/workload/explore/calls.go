@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
@@ -92,7 +93,7 @@ func (r *run) invoke(name string, who int, f func() error) (err error) {
 		if value := recover(); value != nil {
 			at, _ := panicking.Where()
 			err = &panicking.Client{Function: name, Value: value, At: at}
-			r.keepStacks([]stack{{text: string(debug.Stack())}})
+			r.keepStacks([]monitor.Stack{{Text: string(debug.Stack())}})
 			r.fail(failure{check: check.CallsNoPanic, cause: fmt.Sprintf("%s panics at %s", name, at), detail: fmt.Sprint(value)})
 		}
 	}()
@@ -142,9 +143,12 @@ func (r *run) stalledFor(limit time.Duration, c check.Check, cause string) {
 		} else if closes {
 			f.check = check.ProducerCloses
 		}
-		runsSuspect := func(s stack) bool { return s.call == callOf(suspect.name, suspect.who) && s.inCall() }
+		runsSuspect := func(s monitor.Stack) bool {
+			isInCall := strings.Contains(s.Text, panicking.FunctionName((*run).invoke)) // Its goroutines inherit the label.
+			return isInCall && s.Label(callLabel) == callOf(suspect.name, suspect.who)
+		}
 		if i := slices.IndexFunc(stacks, runsSuspect); i >= 0 {
-			f.cause += " from " + stacks[i].functions[0]
+			f.cause += " from " + functionsOf(stacks[i])[0]
 		}
 	}
 	r.fail(f)

@@ -3,16 +3,16 @@ package explore
 import (
 	"context"
 	"fmt"
-	"regexp"
+	"path"
 	"runtime/pprof"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -33,43 +33,37 @@ func callOf(name string, who int) string {
 // profilePause limits the cost of profiles, each of which stops the world.
 const profilePause = 1500 * time.Millisecond
 
-// stack is a group of an episode's goroutines that wait at the same place.
-type stack struct {
-	// call is the client call that the goroutines run, or that started them.
-	call string
-	// functions are those outside the standard library, the innermost first.
-	functions []string
-	text      string
+// functionsOf returns the functions of a stack outside the standard library, without their packages' paths.
+func functionsOf(s monitor.Stack) []string {
+	return append(seq.Map(s.Functions(), path.Base), "the standard library")
 }
 
-// inCall reports whether the goroutine is inside a call from the episode to the client.
-func (s stack) inCall() bool { return strings.Contains(s.text, panicking.FunctionName((*run).invoke)) }
-
-// origin returns the goroutine's entry function. It skips panic-recovery wrappers, which all goroutines would share.
-func (s stack) origin() string {
-	for _, function := range slices.Backward(s.functions) {
-		if !strings.Contains(strings.ToLower(function), "recover") {
-			return function
-		}
-	}
-	return "the standard library"
+// originOf returns a goroutine's entry function. It skips panic-recovery wrappers, which all goroutines would share.
+func originOf(s monitor.Stack) string {
+	functions := slices.DeleteFunc(functionsOf(s), func(f string) bool { return strings.Contains(strings.ToLower(f), "recover") })
+	return functions[max(0, len(functions)-2)]
 }
 
 // profile has the goroutines of all episodes at one moment.
 type profile struct {
-	stacks map[int64][]stack
-	// running is the result of [monitor.Owner.RunningInstances], without the episodes that have made progress since the
-	// previous profile. A client may spin while it waits for another goroutine, which a busy machine prolongs.
-	running map[string]string
+	stacks map[int64][]monitor.Stack
+	// running has a running goroutine of each episode that has made no progress since the previous profile. A client may spin
+	// while it waits for another goroutine, which a busy machine prolongs.
+	running map[string]monitor.Stack
 }
 
 // profiler lets all episodes of the process share goroutine profiles.
 var profiler = monitor.Profiler[profile]{Pause: profilePause, Take: func() profile {
-	text := monitor.Profile()
-	p := profile{parseProfile(text), monitor.Owner(episodeLabel).RunningInstances(text)}
+	p := profile{map[int64][]monitor.Stack{}, map[string]monitor.Stack{}}
+	for _, s := range monitor.Owner(episodeLabel).Stacks(monitor.Profile()) {
+		p.stacks[s.Instance] = append(p.stacks[s.Instance], s)
+		if s.Runs() {
+			p.running[fmt.Sprint(s.Instance)] = s
+		}
+	}
 	for episode := range advanced.Range {
 		advanced.Delete(episode)
-		delete(p.running, strconv.FormatInt(episode.(int64), 10))
+		delete(p.running, fmt.Sprint(episode))
 	}
 	return p
 }}
@@ -78,95 +72,74 @@ var profiler = monitor.Profiler[profile]{Pause: profilePause, Take: func() profi
 var advanced sync.Map
 
 // stacksOf returns an episode's goroutines from a profile that is taken after stacksOf is called.
-func stacksOf(episode int64) []stack { return profiler.Next().stacks[episode] }
-
-// moduleFrame matches a function whose package path begins with a domain, and captures it without the path.
-var moduleFrame = regexp.MustCompile(`^#\t0x\w+\t+[\w-]+\.[\w.-]+/(?:\S*/)?([^/\s]+)\+0x`)
-
-func parseProfile(profile string) map[int64][]stack {
-	stacks := map[int64][]stack{}
-	for text := range strings.SplitSeq(profile, "\n\n") {
-		if episode, err := strconv.ParseInt(label(text, episodeLabel), 10, 64); err == nil {
-			stacks[episode] = append(stacks[episode], parseStack(text))
-		}
-	}
-	return stacks
-}
-
-func parseStack(text string) stack {
-	s := stack{call: label(text, callLabel), text: text}
-	for line := range strings.Lines(text) {
-		if m := moduleFrame.FindStringSubmatch(line); m != nil {
-			s.functions = append(s.functions, m[1])
-		}
-	}
-	return s
-}
-
-func label(text, key string) string {
-	_, rest, _ := strings.Cut(text, `"`+key+`":"`)
-	value, _, _ := strings.Cut(rest, `"`)
-	return value
-}
-
-// findBusyLoop waits until an episode has been running in many profiles, and returns its stack, or "" once ctx ends. It
-// scores episodes, not functions, because the goroutines of a loop may take turns.
-func findBusyLoop(ctx context.Context) string {
-	var loops monitor.BusyLoops
-	for ctx.Err() == nil {
-		running := profiler.Next().running
-		loops.Sample(running)
-		for episode, text := range running {
-			if loops.Has(episode) && ctx.Err() == nil {
-				return text
-			}
-		}
-	}
-	return ""
-}
+func stacksOf(episode int64) []monitor.Stack { return profiler.Next().stacks[episode] }
 
 // crashOnBusyLoop ends the process as a panic of the looping goroutine would. Nothing else stops that goroutine, which
-// starves the other episodes until their clients seem to stall.
+// starves the other episodes until their clients seem to stall. It scores episodes, not functions, because the goroutines
+// of a loop may take turns.
 func crashOnBusyLoop(ctx context.Context) {
-	text := findBusyLoop(ctx)
-	if text == "" {
-		return
+	var loops check.Loops
+	var running map[string]monitor.Stack
+	for len(loops.Found()) == 0 {
+		running = profiler.Next().running
+		if ctx.Err() != nil {
+			return
+		}
+		places := map[string]string{}
+		for episode, s := range running {
+			places[episode] = s.Function
+		}
+		loops.Add(history.Profile{Running: places})
 	}
-	plan := label(text, schedule.Label)
-	functions := append(parseStack(text).functions, "the standard library")
-	labels := pprof.Labels(panicking.TestLabel, label(text, panicking.TestLabel), schedule.Label, plan)
+	s := running[loops.Found()[0]]
+	plan := s.Label(schedule.Label)
+	labels := pprof.Labels(panicking.TestLabel, s.Label(panicking.TestLabel), schedule.Label, plan)
 	pprof.SetGoroutineLabels(pprof.WithLabels(ctx, labels))
-	_, frames, _ := strings.Cut(text, "}\n") // they follow the labels
-	panic(fmt.Sprintf("%s %s\nschedule: %s\n%s", panicking.BusyLoop, functions[0], plan, frames))
+	_, frames, _ := strings.Cut(s.Text, "}\n") // they follow the labels
+	panic(fmt.Sprintf("%s %s\nschedule: %s\n%s", panicking.BusyLoop, functionsOf(s)[0], plan, frames))
 }
 
-// checkReleased waits for the goroutines of a closed client to end.
+// checkReleased waits for the goroutines and the connections of a closed client to end.
 func (r *run) checkReleased(p episode.Promises) {
 	r.releaseSlot()
 	if !p.Releases || r.firstUse || r.broken() {
 		return
 	}
-	var left []stack
-	retained := func(s stack) bool {
-		return slices.ContainsFunc(p.Retains, func(text string) bool { return strings.Contains(s.text, text) })
+	sampler := monitor.Sampler{History: r.history}
+	var left []monitor.Stack
+	var goroutines, connections check.Result
+	retained := func(s monitor.Stack) bool {
+		return slices.ContainsFunc(p.Retains, func(text string) bool { return strings.Contains(s.Text, text) })
 	}
 	if r.await(func() bool {
 		left = slices.DeleteFunc(slices.Clone(stacksOf(r.id)), retained)
-		return len(left) == 0 && (len(p.Retains) > 0 || r.paths.openConnections() == 0)
+		census := history.Census{IsClosed: true, Left: seq.Map(left, leftoverOf)}
+		if len(p.Retains) == 0 {
+			census.Held = history.Counts{history.Connections: r.paths.openConnections()}
+		}
+		sampler.AddCensus(census)
+		goroutines = check.Apply(r.history, check.GoroutinesReleased)
+		connections = check.Apply(r.history, check.ConnectionsReleased)
+		return goroutines.Err() == nil && connections.Err() == nil
 	}) {
 		r.released = len(p.Retains) == 0
 		return
 	}
-	origins := seq.Map(left, stack.origin)
-	slices.Sort(origins)
-	if len(origins) > 0 {
+	if goroutines.Err() != nil {
 		r.keepStacks(left)
-		detail := strings.Join(slices.Compact(origins), ", ")
+		origins := slices.Compact(slices.Sorted(slices.Values(seq.Map(left, originOf))))
+		detail := strings.Join(origins, ", ")
 		if r.constructorFailed.Load() {
 			detail += "; a constructor has failed, and must leave none either"
 		}
-		r.fail(failure{check: check.GoroutinesReleased, cause: "a goroutine of " + origins[0] + " outlives Close", detail: detail})
-	} else if r.paths.openConnections() > 0 {
-		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close"})
+		cause := "a goroutine of " + origins[0] + " outlives Close"
+		r.fail(failure{check: check.GoroutinesReleased, cause: cause, detail: detail, result: &goroutines})
+	} else if connections.Err() != nil {
+		r.fail(failure{check: check.ConnectionsReleased, cause: "a connection outlives Close", result: &connections})
 	}
+}
+
+// leftoverOf describes goroutines of an episode that follows the library's first use.
+func leftoverOf(s monitor.Stack) history.Leftover {
+	return history.Leftover{Function: s.Function, Origin: originOf(s), Client: s.Instance, Count: s.Count, FollowsFirstUse: true}
 }

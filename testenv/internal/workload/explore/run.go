@@ -16,6 +16,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/episode"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/schedule"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -35,7 +36,7 @@ type failure struct {
 	symptom evidence.Symptom
 	// cause is equal for failures that look alike. detail has what differs between them, and may be empty.
 	cause, detail string
-	// result has the records that violate a rule. It is nil for other checks.
+	// result is that of the rule. It is nil for a check without one.
 	result *check.Result
 }
 
@@ -275,11 +276,11 @@ func (r *run) closeRest(c check.Check) bool {
 	return r.finish(c, because("Close does not return"))
 }
 
-func (r *run) keepStacks(stacks []stack) {
+func (r *run) keepStacks(stacks []monitor.Stack) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, s := range stacks {
-		r.outcome.goroutines += s.text + "\n\n"
+		r.outcome.goroutines += s.Text + "\n\n"
 	}
 }
 

@@ -18,7 +18,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 )
@@ -133,16 +132,8 @@ func (r Reporter) explain(c check.Check, err error) error {
 	if suggestsKeys && r.History != nil && r.History.Promises().Keyed {
 		c.Hint = "" // The client already has keys.
 	}
-	if c.Hint != "" {
-		err = &evidence.HintedError{Err: err, Hint: c.Hint}
-	}
-	if act := r.actOf(c); act != "" {
-		err = judge.WithSigns(verdict.Signs{ClientAct: act}, err)
-	}
-	if c.Symptom != "" {
-		err = testenv.WithSymptom(c.Symptom, err)
-	}
-	return err
+	c.Act = r.actOf(c)
+	return judge.Explain(c, err)
 }
 
 var errNoResult = errors.New("the probe did not return in time")

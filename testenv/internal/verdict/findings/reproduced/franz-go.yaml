@@ -81,7 +81,7 @@
       cases: [kafkatxn/commit-takeover, kafkatxn/exactly-once, kafkatxn/join-takeover, kafkatest/coordinator-hangs/franz-go]
       formerly: [kafkatxn/join-takeover, kafkatest/coordinator-hangs/franz-go]
       impact: stall
-      conditions: {faults: [pause], checks: [commit/returns, consumer/commits]}
+      conditions: {faults: [pause], checks: [commit/returns, consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       since: v1.16.1
       description: >-
         The coordinator of a transaction or a group hangs, and its host still accepts connections. Another broker takes

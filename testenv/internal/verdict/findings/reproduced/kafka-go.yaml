@@ -241,7 +241,7 @@
     - title: A consumer group stalls while its coordinator hangs, if that is the first of its Brokers
       cases: [kafkaclients/coordinator-hangs/kafka-go]
       impact: stall
-      conditions: {faults: [pause], clients: [group], checks: [consumer/commits]}
+      conditions: {faults: [pause], clients: [group], checks: [consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       description: >-
         The group coordinator hangs, and another broker takes over. Without TLS, the reader looks up its coordinator only at
         the first address in `Brokers` that accepts a TCP connection, which a hung broker still does. If that is the hung

@@ -102,7 +102,7 @@
     - title: A consumer group can stop committing for a minute or more while its coordinator hangs
       cases: [kafkaclients/coordinator-hangs/sarama]
       impact: stall
-      conditions: {faults: [pause], clients: [group], checks: [consumer/commits]}
+      conditions: {faults: [pause], clients: [group], checks: [consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       feature: v1.19.0
       description: >-
         The group coordinator hangs, its host still accepts connections, and another broker takes over. With the default

@@ -23,7 +23,7 @@ func TestKafkaBlameRestsOnTheRequests(t *testing.T) {
 		row{
 			name:  "a consumer commits only when a fault revokes its partitions",
 			run:   commitsAtRevoke,
-			omits: patterns(`\[check consumer/commits\]`),
+			omits: patterns(`\[check consumer/(commits|keeps-committing)\]`),
 		},
 		row{
 			name:    "a consumer commits with its first generation",

@@ -60,7 +60,7 @@ func oldPassword(withTLS bool) func(testing.TB) {
 // newCertificate runs a healthy producer whose requests the links can read only before the fault.
 func newCertificate(t testing.TB) {
 	env, k, topic := startWithTopic(t, testenv.KafkaSecurity{ClientCertificate: true})
-	env.MaySkip("requests/work-again", "consumer/commits", "fault/recovery-seen")
+	env.MaySkip("requests/work-again", "consumer/keeps-committing", "fault/recovery-seen")
 	producer := env.Busy(queueing(k, topic, func() []kgo.Opt { return nil }))
 	env.Inject(k.RevokeClientCertificate())
 	env.Inject(k.ResetConnections())
