@@ -378,3 +378,17 @@ func TestTopicsCannotShareDeadLettersThatDoNotNameThem(t *testing.T) {
 		require.Contains(t, o.Attrs["reason"], "do not say which topic they come from")
 	})
 }
+
+// A broker does not show the subscriptions of a group that is rebalancing.
+func TestMemberIsAddedToAGroupThatIsRebalancing(t *testing.T) {
+	t.Parallel()
+	slow := []kgo.Opt{kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(35 * time.Second)}
+	expectation{}.runOnTopic(t, "slow heartbeat", numbered.Spec{Partitions: 2}, func(c compactedCase) {
+		replica{options: slow}.start(c)
+		replica{options: protocols["eager"], startsAfter: 2 * time.Second}.start(c)
+		c.orders.Feed()
+		poll.Sleep(c.env.Context(), 3*time.Second)
+		c.env.Inject(c.kafka.Rebalance(c.orders.Group).For(2 * time.Second))
+		c.orders.RequireHandled(2 * time.Minute)
+	})
+}

@@ -101,15 +101,20 @@ func (c *Cluster) newMember(group string, g reference.Group) *reference.Member {
 }
 
 // joinableGroup waits until a group has a member with a subscription, which is not visible during a rebalance. If
-// anyState is true, it does not wait for a subscription. It rejects any group that is not a consumer group.
+// anyState is true, it does not wait for a subscription. A rebalance that outlasts the wait is no error, because the checks
+// judge a group that does not settle. It rejects any group that is not a consumer group.
 func (c *Cluster) joinableGroup(ctx context.Context, group string, anyState bool) (reference.Group, error) {
 	noMember := fmt.Errorf("group %q has no member with a subscription: check its name, and start the consumer first", group)
 	var waitsFor error
+	hasClient := false
 	for began := time.Now(); ; poll.Sleep(c.Context(), rejoinPause) {
 		g, err := c.Describe(ctx, group)
 		if err == nil {
 			err = c.requireConsumerGroup(ctx, group)
 		}
+		hasClient = hasClient || g.Clients > 0
+		limit := c.Scaled(2 * rebalanceLimit)
+		isOverdue := time.Since(began) > limit
 		switch {
 		case ctx.Err() != nil:
 			return g, cmp.Or(waitsFor, err, ctx.Err())
@@ -117,12 +122,12 @@ func (c *Cluster) joinableGroup(ctx context.Context, group string, anyState bool
 			return g, err
 		case g.ServerSide && g.Owned == 0:
 			waitsFor = fmt.Errorf("no member of group %q has a partition: create its topic first", group)
-		case len(g.Topics) == 0 && !anyState:
-			waitsFor = noMember
-		default:
+		case len(g.Topics) > 0, anyState, hasClient && isOverdue:
 			return g, nil
+		default:
+			waitsFor = noMember
 		}
-		if limit := c.Scaled(2 * rebalanceLimit); time.Since(began) > limit {
+		if isOverdue {
 			return g, fmt.Errorf("after %v, %w", limit, waitsFor)
 		}
 	}
