@@ -10,6 +10,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -46,10 +47,20 @@ func (in *instances) noteMembers() {
 		return
 	}
 	in.members = 0
-	if running := len(in.possibleMembers()); running > 1 {
-		members, _ := in.brokerView.countConsumers() // Without the number, no instance is known to be missing.
-		in.members = min(members, running)
+	if running := in.possibleMembers(); len(running) > 1 {
+		// A former instance may have left its connection open, but has sent nothing since the start of the latest one.
+		g := in.group.readGroup(in.startOf(running[len(running)-1]))
+		in.members = min(g.members, len(running)) // Without the number, no instance is known to be missing.
 	}
+}
+
+// countReturned returns a number that is at least that of the group's members. RocketMQ does not list the consumers of its proxy,
+// so a member there has to have asked for messages since a time.
+func (in *instances) countReturned(since time.Time) (int, error) {
+	if in.backend.kind == onRocketMQ {
+		return in.owners.Leases.Tally().Membership(tally.Source{Group: in.groupName}, since).Connections, nil
+	}
+	return in.brokerView.countConsumers()
 }
 
 // requireMembers checks that the group has as many instances as before the fault. A fault of the case's own may have
@@ -66,7 +77,7 @@ func (in *instances) requireMembers(w *groupWatch, limit time.Duration) bool {
 	}
 	var members atomic.Int64
 	count := func(context.Context) error {
-		n, err := in.brokerView.countConsumers()
+		n, err := in.countReturned(w.began.Add(-settleFor))
 		members.Store(int64(n))
 		return err
 	}

@@ -62,7 +62,7 @@ func (sf *shortfall) explainUnhandled(c check.Check, result check.Result, err er
 		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for at least one of them", err)
 	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || sf.hasAcknowledgedEntry(passed)):
 		err = fmt.Errorf("%w, although later messages were handled", err)
-	case !hides && passed.isCommitted && passed.late == 0 && sf.group.readGroup(time.Now()).size > 1: // One member may handle nothing.
+	case !hides && passed.isCommitted && passed.late == 0 && sf.group.readGroup(sf.began).size > 1: // One member may handle nothing.
 		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
 	default:
 		c.Symptom = evidence.Stall

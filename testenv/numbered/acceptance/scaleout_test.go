@@ -211,10 +211,37 @@ func TestScaleOutOnRocketMQ(t *testing.T) {
 		env.Inject(service.ScaleOut())
 		orders.RequireHandled(budget)
 	}
+	closes := func(reopens bool) func(*testing.T, *testenv.Env) {
+		return func(_ *testing.T, env *testenv.Env) {
+			broker := env.StartRocketMQ(testenv.RocketMQSpec{})
+			orders := numbered.NewTopic(env, broker, numbered.Spec{Partitions: 2})
+			consume := func(ctx context.Context) error {
+				return withProxy(broker, orders)(ctx, func(value []byte) { orders.Handled(value) })
+			}
+			var isOver atomic.Bool
+			env.RunService(consume)
+			env.RunService(func(ctx context.Context) error {
+				session, _ := every(moment, isOver.Load)(ctx)
+				_ = consume(session) // The fault may keep it from closing cleanly.
+				if reopens {
+					return consume(ctx)
+				}
+				<-ctx.Done()
+				return nil
+			})
+			orders.Feed()
+			env.Inject(broker.Latency(moment).For(time.Second))
+			isOver.Store(true)
+			poll.Sleep(env.Context(), 5*time.Second)
+			orders.RequireHandled(budget)
+		}
+	}
 	runRealCases(t, rmq.NewPushConsumer, map[string]realCase{
-		"gRPC":                     {steps: steps(false)},
-		"gRPC, and it drops all":   {"not handled", testenv.Loss, steps(true)},
-		"remoting, with a standby": {steps: standby},
+		"gRPC, and one instance reopens": {steps: closes(true)},
+		"gRPC, and one never returns":    {"1 of the 2 members", testenv.Stall, closes(false)},
+		"gRPC":                           {steps: steps(false)},
+		"gRPC, and it drops all":         {"not handled", testenv.Loss, steps(true)},
+		"remoting, with a standby":       {steps: standby},
 	})
 }
 

@@ -23,10 +23,12 @@ type Membership struct {
 	Joins Series
 	// Size is the most members that the links know the group to have had at one time. It may be too small.
 	Size int
+	// Connections counts those of a RocketMQ group's consumers, each of which has at least one.
+	Connections int
 }
 
 // Membership returns what the links have seen of a group. The source has a topic only on Pulsar. A RocketMQ consumer
-// counts for the size only if it has sent a request since a time, because a closed one may leave its connection open.
+// counts only if it has sent a request since a time, because a closed one may leave its connection open.
 func (t *Tally) Membership(source Source, since time.Time) Membership {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -38,6 +40,7 @@ func (t *Tally) Membership(source Source, since time.Time) Membership {
 	atNode := map[string]int{}
 	for c, asked := range a.consumers {
 		if !asked.Before(since) {
+			m.Connections++
 			atNode[c.node]++
 			m.Size = max(m.Size, atNode[c.node])
 		}
