@@ -6,6 +6,7 @@ import (
 	"net"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
@@ -34,6 +35,7 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 		"standalone.conf": broker.Properties(settings, config),
 		"bookkeeper.conf": broker.Properties(bookieSettings, nil),
 		"log4j2.xml":      broker.Log4j2,
+		agentFile:         agentJar(),
 	})
 	return broker.Launch{
 		Main: broker.Program{
@@ -50,7 +52,7 @@ func (t Topology) launch(at broker.Site, security *Security, config map[string]s
 		Makes:         dataDir,
 		MadeFrom:      cluster,
 		BeforeRestart: []broker.Program{forgetBookies(at)},
-		JVM:           jvmFlags,
+		JVM:           append(slices.Clip(jvmFlags), "-javaagent:"+agentFile),
 		Files:         files,
 	}
 }

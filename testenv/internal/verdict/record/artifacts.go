@@ -224,6 +224,9 @@ func writeLaunch(w io.Writer, n runtime.Node) error {
 	words := slices.Concat(l.Env, []string{"java"}, l.JVM, []string{"-cp", "...", l.Main.Class}, l.Main.Args)
 	_, err := fmt.Fprintf(w, "runs on %s\n\n%s\n", n.Where(), strings.Join(words, " "))
 	for _, name := range slices.Sorted(maps.Keys(l.Files)) {
+		if strings.HasSuffix(name, ".jar") {
+			continue
+		}
 		content := privateKey.ReplaceAllString(l.Files[name], "(a private key, left out)")
 		if strings.HasSuffix(name, ".key") || strings.HasSuffix(name, ".p12") {
 			content = "(a private key, left out)\n"
