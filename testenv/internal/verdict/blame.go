@@ -93,6 +93,8 @@ type Attribution struct {
 	Suffix string
 	// Responsible names who is at fault, and how that is known.
 	Responsible string
+	// Presumed says that the broker is blamed only because the case has no client under test.
+	Presumed bool
 }
 
 type rule struct {
@@ -113,7 +115,7 @@ func (q FailedWait) rules() []rule {
 		{q.ClientPanicked, client, "the panic came from a call into it"},
 		{q.Incompatible, client, "this broker does not support its requests; upgrade the client, or choose another release of the broker"},
 		{q.Suspect == "" && q.CaseOmission != "" && !isListed, nobody, q.CaseOmission},
-		{q.Suspect == "", broker, "no client under test takes part"},
+		{q.Suspect == "", broker, cmp.Or(q.BrokerAct, "no client under test takes part")},
 		{q.Listed == broker, broker, knownBug},
 		{q.Obstacle != "" && !isListed, nobody, q.Obstacle},
 		{q.ClientAct != "", client, q.ClientAct},
@@ -152,6 +154,7 @@ func Blame(q FailedWait) Attribution {
 	case evidence.Broker:
 		found.Responsible = "the broker: " + r.why
 		found.Suffix += ": the broker is at fault"
+		found.Presumed = q.Suspect == "" && q.BrokerAct == "" && q.Listed != evidence.Broker
 	default:
 		found.Responsible = "unknown: " + r.why
 	}

@@ -46,6 +46,8 @@ type FailedCheck struct {
 	Sometimes bool `json:"sometimes,omitempty"`
 	// Warning says that the check is advisory, so its failure did not fail the test.
 	Warning bool `json:"warning,omitempty"`
+	// Presumed says that the broker is blamed only because the case has no client under test.
+	Presumed bool `json:"presumed,omitempty"`
 	// Follows is the ID of an earlier failed check that explains this failure, or empty.
 	Follows string `json:"follows,omitempty"`
 
@@ -110,6 +112,14 @@ const RequestsCheck = "requests/work-again"
 
 // RejoinsCheck is the ID of the check that a member does not keep working with a generation that the broker has rejected.
 const RejoinsCheck = "consumer/rejoins"
+
+// These are the IDs of the checks of a broker's processes.
+const (
+	// StopsCheck requires that a node exits after SIGTERM.
+	StopsCheck = "broker/stops"
+	// RestartsCheck requires that a broker which has worked starts again after a fault.
+	RestartsCheck = "broker/restarts"
+)
 
 // CheckID returns the ID of a wait that has no explicit one: the words of its claim in lower case,
 // joined by dashes.

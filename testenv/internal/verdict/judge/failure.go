@@ -113,6 +113,7 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 		f.Kind = blamed.Kind
 		f.AtFault = blamed.AtFault
 		f.Responsible = blamed.Responsible
+		f.Presumed = blamed.Presumed
 		f.Reason = reason
 		f.Budget = budget
 		f.Hint = j.hint(f)

@@ -211,6 +211,7 @@ func compare(b, h *results.Report, p Policy) *Comparison {
 		c.creditBugs(ch)
 		c.findSkippedChecks(ch, p)
 		ch.markNewLosses(p)
+		ch.reviseSide(p)
 		if ch.Kind == Unchanged {
 			ch.FailsOnBoth = ch.Base.Fails() && ch.Head.Fails()
 			ch.Flaky = !ch.FailsOnBoth && !seq.All(slices.Concat(ch.BaseRuns.cells, ch.HeadRuns.cells), isUneventful)

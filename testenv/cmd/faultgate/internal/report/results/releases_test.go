@@ -17,6 +17,7 @@ func TestFailureSaysFirstThatAnotherReleasePasses(t *testing.T) {
 		byEither = "the case passes with only the broker changed, to kafka 4 (1 run), or with only the client changed, " +
 			"to sarama v2 (1 run), and fails with kafka 3, sarama v1 (1 run)"
 	)
+	const byOldBroker = "the case passes with only the broker changed, to kafka 2 (1 run), and fails with kafka 3 (1 run)"
 	passes := func(client, broker string, changes ...func(*Cell)) Cell {
 		c := Cell{Case: "p/c", Client: "github.com/IBM/sarama", ClientVersion: client, Broker: "kafka", BrokerVersion: broker}
 		c.Verdict = evidence.Recovered
@@ -28,16 +29,20 @@ func TestFailureSaysFirstThatAnotherReleasePasses(t *testing.T) {
 	fails := func(c *Cell) { c.Verdict = evidence.NotRecovered }
 	missesFault := func(c *Cell) { c.Warnings = []evidence.FailedCheck{{Check: evidence.FaultMetCheck}} }
 	newBroker, newClient := passes("v1", "4"), passes("v2", "3")
+	oldBroker := passes("v1", "2")
 	for name, tt := range map[string]struct {
 		blamed evidence.Blame
 		others []Cell
 		want   string
 		side   evidence.Blame
 	}{
-		"no side":               {unknown, []Cell{newBroker, newBroker}, byBroker, unknown},
-		"the client is cleared": {client, []Cell{newBroker, newBroker}, byBroker, unknown},
+		"no side":               {unknown, []Cell{newBroker, newBroker}, "the broker: " + byBroker, broker},
+		"no side, a regression": {unknown, []Cell{oldBroker}, "the broker: " + byOldBroker, broker},
+		"no side, either":       {unknown, []Cell{newBroker, newClient}, byEither, unknown},
+		"the client is cleared": {client, []Cell{newBroker, newBroker}, "the broker: " + byBroker, broker},
+		"an older broker":       {client, []Cell{oldBroker}, byOldBroker, unknown},
 		"the broker stays":      {broker, []Cell{newBroker, newBroker}, byBroker + "; broker: why", broker},
-		"the broker is cleared": {broker, []Cell{newClient}, byClient, unknown},
+		"the broker is cleared": {broker, []Cell{newClient}, "the client: " + byClient, client},
 		"the client stays":      {client, []Cell{newClient}, byClient + "; client: why", client},
 		"either release":        {client, []Cell{newBroker, newClient}, byEither + "; client: why", client},
 		"both have changed":     {client, []Cell{passes("v2", "4")}, "", client},
@@ -64,8 +69,55 @@ func TestFailureSaysFirstThatAnotherReleasePasses(t *testing.T) {
 		assert.Equal(t, tt.want, check.Responsible, name)
 		assert.Empty(t, check.Next, name)
 		assert.Equal(t, got.Reason, check.Reason, name)
-		if tt.side == unknown {
+		if tt.side != tt.blamed {
 			assert.NotContains(t, got.Reason, "at fault", name)
+		}
+	}
+}
+
+func TestProvenBugOfTheClientDoesNotBecomeTheBrokers(t *testing.T) {
+	for name, check := range map[string]evidence.FailedCheck{
+		"a known bug":            {Check: "c", Listed: true},
+		"an unsupported request": {Check: "c", Symptom: evidence.Incompatible},
+	} {
+		failed := Cell{Case: "p/c", Broker: "kafka", BrokerVersion: "3", Verdict: evidence.NotRecovered, AtFault: evidence.Client}
+		failed.FailedChecks = []evidence.FailedCheck{check}
+		r := Report{Cells: []Cell{failed, {Case: "p/c", Broker: "kafka", BrokerVersion: "4", Verdict: evidence.Recovered}}}
+		r.CompareReleases()
+		assert.Equal(t, evidence.Unknown, r.Cells[0].AtFault, name)
+	}
+}
+
+func TestSideIsUnknownIfEveryBrokerFailsAlike(t *testing.T) {
+	fails := func(release, check string, isPresumed bool) Cell {
+		const reason = "it stalls: the broker is at fault"
+		return Cell{
+			Case: "p/c", Broker: "pulsar", BrokerVersion: release, Verdict: evidence.NotRecovered, AtFault: evidence.Broker, Reason: reason,
+			FailedChecks: []evidence.FailedCheck{{Check: check, Reason: reason, Presumed: isPresumed, Next: "-try-upgrades"}},
+		}
+	}
+	old, recent := fails("3", "c", true), fails("4", "c", true)
+	with := func(release string, v evidence.Verdict) Cell {
+		return Cell{Case: "p/c", Broker: "pulsar", BrokerVersion: release, Verdict: v}
+	}
+	for name, tt := range map[string]struct {
+		cells []Cell
+		want  evidence.Blame
+	}{
+		"both fail":              {[]Cell{old, recent}, evidence.Unknown},
+		"one release, twice":     {[]Cell{old, old}, evidence.Broker},
+		"another check fails":    {[]Cell{old, fails("4", "d", true)}, evidence.Broker},
+		"a third passes":         {[]Cell{old, recent, with("5", evidence.Recovered)}, evidence.Broker},
+		"the other has no run":   {[]Cell{old, with("4", evidence.Environment)}, evidence.Broker},
+		"the run has seen proof": {[]Cell{fails("3", "c", false), fails("4", "c", false)}, evidence.Broker},
+	} {
+		r := Report{Cells: tt.cells}
+		r.CompareReleases()
+		assert.Equal(t, tt.want, r.Cells[0].AtFault, name)
+		if tt.want == evidence.Unknown {
+			assert.Equal(t, evidence.Unknown, r.Cells[1].AtFault, name)
+			assert.Contains(t, r.Cells[0].FailedChecks[0].Responsible, "in the same way with pulsar 3 and with pulsar 4; suspect the case")
+			assert.NotContains(t, r.Cells[0].Reason, "at fault")
 		}
 	}
 }

@@ -112,14 +112,17 @@ func (e *experiment) noteConclusion(all *results.Report) {
 			remains = append(remains, runs.Versions)
 		}
 	}
+	alsoFails := "the case also fails after an upgrade to " + strings.Join(remains, " or to ")
 	for i := range all.Cells {
 		switch c := &all.Cells[i]; {
 		case len(fixes) > 0:
 			c.NoteFixes(e.Today, fixes)
 		case e.Conclusion == results.CannotTell:
 			c.NoteNoFix("the runs cannot tell whether an upgrade ends the failure")
+		case e.Broker.Failed > 0:
+			c.NoteOtherBrokerFails(alsoFails)
 		case len(remains) > 0:
-			c.NoteNoFix("the case also fails after an upgrade to " + strings.Join(remains, " or to "))
+			c.NoteNoFix(alsoFails)
 		default:
 			c.NoteNoFix("there is no upgrade to try")
 		}

@@ -243,8 +243,8 @@ func TestExperimentRetractsABlameThatItContradicts(t *testing.T) {
 		withClient, withBroker change
 		want                   evidence.Blame
 	}{
-		"the client, and the broker has the fix": {evidence.Client, fails, passes, evidence.Unknown},
-		"the broker, and the client has the fix": {evidence.Broker, passes, fails, evidence.Unknown},
+		"the client, and the broker has the fix": {evidence.Client, fails, passes, evidence.Broker},
+		"the broker, and the client has the fix": {evidence.Broker, passes, fails, evidence.Client},
 		"the client, which has the fix":          {evidence.Client, passes, fails, evidence.Client},
 		"the client, and both have a fix":        {evidence.Client, passes, passes, evidence.Client},
 		"the client, and nothing has a fix":      {evidence.Client, fails, fails, evidence.Client},
@@ -257,8 +257,8 @@ func TestExperimentRetractsABlameThatItContradicts(t *testing.T) {
 		got := r.Cells[0]
 		assert.Equal(t, tt.want, got.AtFault, name)
 		said := got.FailedChecks[0].Responsible
-		assert.Regexp(t,
-			`^the case (passes with only the \w+ changed, to .* \(3 of 3 runs\), and fails with .* \(2 of 2 runs\)|also fails)`, said)
+		const passes = `passes with only the \w+ changed, to .* \(3 of 3 runs\), and fails with .* \(2 of 2 runs\)`
+		assert.Regexp(t, `^(the \w+: )?the case (`+passes+`|also fails)`, said)
 		assert.Equal(t, tt.want == tt.blamed, strings.HasSuffix(said, "; "+string(tt.blamed)), name)
 		assert.Equal(t, got.Reason, got.FailedChecks[0].Reason, name)
 	}
