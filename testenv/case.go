@@ -142,6 +142,9 @@ func Program(name string) Client { return Client{Module: name, program: true} }
 
 // NoClient is for a test that speaks the broker's protocol itself, so a failed claim is blamed on the broker. The broker
 // is not blamed for numbered messages that the test's consumer has received but has not reported as handled.
+//
+// The case also fails if the broker has to be killed in a graceful stop, if it cannot start again after a fault, or if a
+// graceful fault makes it forget an acknowledgement or a commit of a numbered topic.
 var NoClient = Client{none: true}
 
 // Version returns the version of Module that the test was built with. It returns FORK@VERSION if the module is replaced

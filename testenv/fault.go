@@ -57,6 +57,8 @@ type Fault struct {
 	harms bool
 	// ofBroker says that the fault hits all clients of the broker, including other tests.
 	ofBroker bool
+	// graceful says that the fault is planned maintenance, so a correct broker forgets nothing that it has confirmed.
+	graceful bool
 	// ofLinks says that the fault hits only connections or frames, and so moves no leader.
 	ofLinks bool
 	// ofClient says that the fault hits only the service or its handler, and leaves the broker and the network alone.
@@ -146,6 +148,7 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		ApplyLimit: limit, ProofLimit: limit, HealLimit: h.Settings.Scaled(lease.HealLimit),
 		OfBroker: f.ofBroker, OfLinks: f.ofLinks, OfClient: f.ofClient, RestartsClient: f.restartsClient,
 		MayForget: f.ofBroker && f.hits.selection().MayForget(f.freezes),
+		Graceful:  f.graceful && (!hitsNodes || f.hits.nodes.Serves()),
 		HitsNodes: hitsNodes, SparesNodes: sparesNodes, Joins: f.joins, AddsInstance: f.addsInstance,
 		Freezes: f.freezes, Slows: f.slows, CausesErrors: f.causesErrors, Avoidable: f.avoidable, Spent: f.spent,
 		StartsCall: len(f.followUps) > 0, Lasting: f.lasting, EndsUnhealed: f.endsUnhealed,
@@ -162,6 +165,11 @@ func (h *holder) stepsOf(f Fault) lifecycle.Fault {
 		}
 	}
 	return steps
+}
+
+func (f Fault) gracefully() Fault {
+	f.graceful = true
+	return f
 }
 
 func (f Fault) with(s fault.Steps) Fault {

@@ -1,14 +1,12 @@
 package testenv
 
 import (
-	"time"
-
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
 // changeLimit is enough time to stop and start nodes.
-const changeLimit = lease.ReadyLimit + 2*lease.StopGrace
+const changeLimit = lease.ReadyLimit + lease.StopLimit
 
 // takeDown returns a fault that ends the selected nodes, and heals by starting them.
 func (b *Broker) takeDown(name string, apply Probe) Fault {
@@ -41,21 +39,24 @@ func (b *Broker) PowerOff() Fault {
 	return f
 }
 
-// Stop returns the fault of a graceful shutdown: all nodes get SIGTERM, ZooKeeper last, and new
-// connections are refused. A node that takes longer than 20 s is killed, which the timeline records.
-// Healing restarts the nodes with their data, at the same client addresses.
+// Stop returns the fault of a graceful shutdown: the brokers get SIGTERM, then the bookies, and ZooKeeper last. New
+// connections are refused. Healing restarts the nodes with their data, at the same client addresses.
+//
+// A node that takes longer than 20 s is killed, and the result says so. With [NoClient], it gets 40 s, and its kill
+// fails the check broker/stops.
 func (b *Broker) Stop() Fault {
 	b.requireStoppable("Stop")
 	f := b.takeDown(b.nodes.Name()+" is stopped", b.nodes.ShutDown)
-	f.BitesWithin = 2*lease.StopGrace + 30*time.Second
-	return f
+	f.BitesWithin = lease.StopLimit
+	return f.gracefully()
 }
 
 // Restart returns a one-shot fault: the broker is stopped (SIGTERM), started again with
 // its data, and ready when Inject returns.
 func (b *Broker) Restart() Fault {
 	b.requireStoppable("Restart")
-	return Fault{Name: b.nodes.Name() + " is restarted", BitesWithin: changeLimit, ofBroker: true, hits: b}.with(b.nodes.Restart())
+	f := Fault{Name: b.nodes.Name() + " is restarted", BitesWithin: changeLimit, ofBroker: true, hits: b}
+	return f.gracefully().with(b.nodes.Restart())
 }
 
 // Pause returns the fault of a broker that hangs: its nodes are frozen, and their connections stay open. Healing
@@ -90,12 +91,13 @@ func (c Change) String() string { return lease.Change(c).String() }
 //
 // The change is rejected if the new version needs other nodes or ports, as Kafka with and without ZooKeeper does. If
 // the broker does not start, for example because it cannot read the data, the test ends as an environment failure and
-// quotes the errors in the broker's log.
+// quotes the errors in the broker's log. With [NoClient], a failed upgrade within a major version, without other settings,
+// fails the check broker/restarts instead.
 func (b *Broker) RestartWith(c Change) Fault {
 	b.requireOwn("RestartWith")
 	f := Fault{Name: b.nodes.Name() + " is restarted with " + c.String(), ofBroker: true, hits: b, harms: true}
 	f.BitesWithin = lease.PlaceLimit + changeLimit // The jars may have to be downloaded.
-	return f.with(b.nodes.RestartWith(lease.Change(c)))
+	return f.gracefully().with(b.nodes.RestartWith(lease.Change(c)))
 }
 
 // FillDisk returns the fault of a full disk: nothing more can be written to the broker's data directory, except into

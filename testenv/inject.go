@@ -102,6 +102,7 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 		e.Note("%s", why)
 	}
 	e.faults.NoteProven(i.life)
+	e.endIf(e.judge.JudgeStops(f.Name))
 	if serviceHangs {
 		e.endIf(e.judge.FailServiceHang(err))
 	}
@@ -199,6 +200,7 @@ func (i *Injected) Heal() {
 	e.noteCalm()
 	e.leases.Tally().Log.EndFault(i.life.Name, e.faults.AnyActive())
 	e.record.SayWait(wait.After(e.faults.Clock.Start.Sub(began)), "heal", "%s: healed", i.life.Name)
+	e.endIf(e.judge.JudgeStops(i.life.Name))
 }
 
 // healAfterStall heals the lasting faults, so that a stalled client can catch up for the remaining

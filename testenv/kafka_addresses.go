@@ -59,7 +59,7 @@ func (k *Kafka) MoveBrokers(ids ...int) Fault {
 	k.requireOwn("MoveBrokers")
 	k.requireNoInstances("MoveBrokers")
 	f := Fault{Name: "new addresses for " + brokerNames(ids) + k.nodes.Suffix(), ofBroker: true, BitesWithin: changeLimit}
-	return f.with(k.control.MoveBrokers(ids, k.keepFormer))
+	return f.gracefully().with(k.control.MoveBrokers(ids, k.keepFormer))
 }
 
 // keepFormer keeps a broker's former address reserved until the test ends.

@@ -15,7 +15,7 @@ import (
 // effect once every broker lists the new one, which has no partitions until [Kafka.Reassign]. It needs Kafka 2.4.
 func (k *Kafka) AddBroker(id int) Fault {
 	k.requireOwn("AddBroker")
-	return changeOfMembers(kafka.NodeName(id)+" is added", k.control.AddBroker(id))
+	return changeOfMembers(kafka.NodeName(id)+" is added", k.control.AddBroker(id)).gracefully()
 }
 
 // RemoveBroker returns a one-shot fault: a broker hands its replicas to the others, shuts down and becomes a spare. The
@@ -23,7 +23,7 @@ func (k *Kafka) AddBroker(id int) Fault {
 // from 3.3 on [KafkaSpec.DedicatedController].
 func (k *Kafka) RemoveBroker(id int) Fault {
 	k.requireOwn("RemoveBroker")
-	return changeOfMembers(kafka.NodeName(id)+" is removed", k.control.RemoveBroker(id))
+	return changeOfMembers(kafka.NodeName(id)+" is removed", k.control.RemoveBroker(id)).gracefully()
 }
 
 // RotateBrokers returns a one-shot fault: as many spares join as there are brokers, all partitions
@@ -31,7 +31,7 @@ func (k *Kafka) RemoveBroker(id int) Fault {
 // [Kafka.Bootstrap]. It needs Kafka 2.4.
 func (k *Kafka) RotateBrokers() Fault {
 	k.requireOwn("RotateBrokers")
-	return changeOfMembers("all brokers are rotated", k.control.RotateBrokers())
+	return changeOfMembers("all brokers are rotated", k.control.RotateBrokers()).gracefully()
 }
 
 // ReplaceBroker returns a one-shot fault: a broker is killed and returns with an empty disk, under the same ID and
@@ -59,7 +59,7 @@ func changeOfMembers(name string, steps fault.Steps) Fault {
 // 2.4.
 func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 	k.requireOwn("Reassign")
-	f := k.withErrors(fmt.Sprintf("%q is reassigned to %v", topic, partitions), k.control.Reassign(topic, partitions...))
+	f := k.withErrors(fmt.Sprintf("%q is reassigned to %v", topic, partitions), k.control.Reassign(topic, partitions...)).gracefully()
 	f.BitesWithin = kafka.PartitionLimit
 	return f
 }
@@ -69,7 +69,7 @@ func (k *Kafka) Reassign(topic string, partitions ...[]int) Fault {
 // Kafka 2.4.
 func (k *Kafka) ElectPreferred(topic string) Fault {
 	k.requireOwn("ElectPreferred")
-	f := k.withErrors(fmt.Sprintf("the preferred leaders of %q are elected", topic), k.control.ElectPreferred(topic))
+	f := k.withErrors(fmt.Sprintf("the preferred leaders of %q are elected", topic), k.control.ElectPreferred(topic)).gracefully()
 	f.BitesWithin = kafka.PartitionLimit
 	return f
 }
@@ -112,7 +112,7 @@ func (k *Kafka) withErrors(name string, steps fault.Steps) Fault {
 // new leaders serve clients and the former ones reject them. It needs two brokers and Kafka 2.4.
 func (k *Kafka) MoveLeaders(topic string, placements ...[]int) Fault {
 	k.requireOwn("MoveLeaders")
-	return k.withErrors("every partition gets another leader", k.control.MoveLeaders(topic, placements...))
+	return k.withErrors("every partition gets another leader", k.control.MoveLeaders(topic, placements...)).gracefully()
 }
 
 // MoveCoordinator returns a one-shot fault: another broker becomes the coordinator of a group, and of the groups that
@@ -120,7 +120,7 @@ func (k *Kafka) MoveLeaders(topic string, placements ...[]int) Fault {
 // one rejects its requests. It needs two brokers and Kafka 2.4.
 func (k *Kafka) MoveCoordinator(group string) Fault {
 	k.requireOwn("MoveCoordinator")
-	f := k.withErrors(fmt.Sprintf("the coordinator of group %q moves", group), k.control.MoveCoordinator(group))
+	f := k.withErrors(fmt.Sprintf("the coordinator of group %q moves", group), k.control.MoveCoordinator(group)).gracefully()
 	f.ofBroker = true
 	return f
 }

@@ -17,7 +17,8 @@ import (
 // no client has to come back.
 func (p *Pulsar) Unload(topic string) Fault {
 	p.requireOwn("Unload")
-	return Fault{Name: topic + " is unloaded" + p.nodes.Suffix(), causesErrors: !p.opaque()}.with(p.control().Unload(topic))
+	f := Fault{Name: topic + " is unloaded" + p.nodes.Suffix(), causesErrors: !p.opaque()}
+	return f.gracefully().with(p.control().Unload(topic))
 }
 
 // MoveTopic returns a one-shot fault: a non-partitioned topic, or one partition, moves to another broker, as in load
@@ -25,7 +26,7 @@ func (p *Pulsar) Unload(topic string) Fault {
 func (p *Pulsar) MoveTopic(topic string) Fault {
 	p.requireOwn("MoveTopic")
 	f := Fault{Name: topic + " moves to another broker" + p.nodes.Suffix(), causesErrors: !p.opaque(), BitesWithin: time.Minute}
-	return f.with(p.control().MoveTopic(topic))
+	return f.gracefully().with(p.control().MoveTopic(topic))
 }
 
 // RenewCertificate returns a one-shot fault: the running broker gets a new certificate from the same CA. It takes

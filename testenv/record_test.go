@@ -37,6 +37,7 @@ type fakeNode struct {
 func (n *fakeNode) Name() string                { return "kafka-1" }
 func (n *fakeNode) LogFile() string             { return n.log }
 func (n *fakeNode) Where() string               { return "the image" }
+func (n *fakeNode) PID() int                    { return 0 }
 func (n *fakeNode) Close(context.Context) error { return nil }
 
 func (n *fakeNode) Launch() broker.Launch {

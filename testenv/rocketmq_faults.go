@@ -28,7 +28,7 @@ func (r *RocketMQ) MoveBroker(id int) Fault {
 	choose := func() (fault.Nodes, error) { return node.nodes, nil }
 	keep := func(former *link.Link) { r.holder.Scope.CloseAtEnd("a former address", func() { _ = former.Close() }) }
 	f := Fault{Name: "a new address for " + node.nodes.Name(), ofBroker: true, hits: node, BitesWithin: changeLimit}
-	return f.with(fault.MoveAddresses(choose, keep, r.roundTrip))
+	return f.gracefully().with(fault.MoveAddresses(choose, keep, r.roundTrip))
 }
 
 // ChangeSecret returns the fault of a secret key that was changed: brokers and proxy reject the old one, and

@@ -17,7 +17,6 @@ import (
 	"github.com/brokerfault/brokerfault/internal/tier"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/record"
 )
 
 // runningBroker holds a broker and the details that the suite needs about its kind.
@@ -214,7 +213,7 @@ func conforms(t *testing.T, place string, start func(*Env) runningBroker) {
 		}},
 		{"tells its threads", func(t *testing.T) {
 			for _, n := range b.nodes.Processes() {
-				text, err := record.DumpThreads(t.Context(), n)
+				text, err := lease.DumpThreads(t.Context(), n)
 				require.NoError(t, err)
 				require.True(t, strings.HasPrefix(text, "Full thread dump"), text)
 			}

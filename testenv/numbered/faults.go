@@ -65,12 +65,13 @@ func (t *Topic) noteStateBefore(next lifecycle.Fault) {
 	t.deployments.isCalm.Store(isCalm && next.RestartsClient)
 	t.unflushed.canReceive.Store(t.owners.Faults.AllowWork())
 	if isCalm {
+		t.commits.noteConfirmed(next)
 		t.commits.noteFloor()
 	}
 	if !next.OfLinks && !next.OfClient {
 		t.reader.messages.isAtRisk.Store(true)
 	}
-	if next.IsOpaque() || next.MayForget && !t.backend.promises.KeepsCommits {
+	if t.mayUndoCommits(next) {
 		t.history.Append(history.Event{Kind: history.CommitsAtRisk})
 		t.group.isAtRisk.Store(true)
 	}

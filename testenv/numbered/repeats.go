@@ -22,6 +22,8 @@ func (sq *sequence) judgeRepeats(topic *check.Topic) {
 		return
 	case sq.removals.askedUpTo.Load() > 0:
 		sq.owners.Judge.NotApplicable(check.ConsumerNoRewind.ID, "after a truncation or a deletion, any consumer may have to go back")
+	case sq.owners.Case.Client.IsNone && len(sq.owners.Leases.ForcedStops()) > 0:
+		sq.owners.Judge.LeftOut(check.ConsumerNoRewind.ID, "the broker was killed in a graceful stop, so it may have forgotten commits")
 	case !sq.judgeSetbacks(topic) || !sq.judgeRewind(topic):
 		return
 	}
@@ -67,7 +69,7 @@ func (sq *sequence) judgeRewind(topic *check.Topic) bool {
 			}
 		}
 	}
-	return sq.blame.judgeWith(topic, c, sq.blame.signsOfRepeat)
+	return sq.blame.judgeWith(topic, c, sq.signsOfRewind)
 }
 
 // redeliveryDelay is how long a broker may take to redeliver a message whose invisible time has expired.

@@ -27,13 +27,27 @@ type Node struct {
 	DataLimit int64
 	// Spare is set if the node is allocated with the others, but stays down until a fault starts it.
 	Spare bool
-	// StopsLast is set if the other nodes need this one in order to stop, so that it is stopped
-	// after them.
-	StopsLast bool
+	// Layer says when the node is stopped: after the nodes of the layers above it, which need it in order to stop.
+	Layer Layer
 	// GivesUp is the message that the node logs when it aborts its startup because another node was slow to respond. The
 	// node is then restarted. Empty means that it never aborts.
 	GivesUp string
 }
+
+// Layer is a part of a cluster that the layers before it depend on.
+type Layer int
+
+// The layers, in the order in which they stop.
+const (
+	// Serving nodes are brokers and proxies.
+	Serving Layer = iota
+	// Storage nodes hold the messages of the serving ones, as bookies do.
+	Storage
+	// Metadata nodes are ZooKeeper and a dedicated controller.
+	Metadata
+	// Layers is the number of layers.
+	Layers
+)
 
 // Port is a port that a node listens on.
 type Port struct {

@@ -47,6 +47,16 @@ var (
 		Symptom: evidence.Stall, Act: hangs,
 		Doc: "The function of `RunService` returns once its context is canceled, and a program exits after SIGTERM.",
 	})
+	BrokerStops = define(Check{
+		ID: evidence.StopsCheck, Text: "the broker exits after SIGTERM", Limit: 40 * time.Second, Symptom: evidence.Stall,
+		Act: "it has not exited when it was told to",
+		Doc: "A graceful stop does not have to be turned into a kill (with `NoClient`). The result of any other case lists the kill.",
+	})
+	BrokerRestarts = define(Check{
+		ID: evidence.RestartsCheck, Text: "the broker starts again", Symptom: evidence.Stall,
+		Act: "it had worked before the fault",
+		Doc: "A broker that has worked starts again after a fault (with `NoClient`).",
+	})
 	FaultMet = define(Check{
 		ID: evidence.FaultMetCheck, Text: "the client meets the fault",
 		Doc: "Each fault of a case affects the client. A failure has the verdict *environment*.",

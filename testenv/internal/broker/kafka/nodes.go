@@ -54,7 +54,7 @@ func Nodes(distribution dist.Distribution, t Topology, security *Security) []bro
 		nodes = append(nodes, zooKeeper(distribution))
 	} else if t.DedicatedController {
 		nodes = append(nodes, broker.Node{
-			Name: controllerNode, Distribution: distribution, StopsLast: true,
+			Name: controllerNode, Distribution: distribution, Layer: broker.Metadata,
 			Ports:  []broker.Port{{Name: controllerPort, Inside: 9093}},
 			Launch: func(at broker.Site) broker.Launch { return c.launch(at, controllerID) },
 		})

@@ -17,7 +17,7 @@ func zooKeeper(distribution dist.Distribution) broker.Node {
 	return broker.Node{
 		Name: ZooKeeper,
 		// A broker needs ZooKeeper to hand over its partitions before it exits.
-		StopsLast:    true,
+		Layer:        broker.Metadata,
 		Distribution: distribution,
 		Ports:        []broker.Port{{Name: ZooKeeper, Inside: 2181}},
 		Launch: func(at broker.Site) broker.Launch {

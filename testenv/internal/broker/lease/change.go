@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,9 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/mod/semver"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/fault"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logfile"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/versionrange"
 )
 
 // Change is the internal form of testenv.Change.
@@ -81,10 +85,14 @@ func (s *Selection) RestartWith(c Change) fault.Steps {
 			if err := poll.InOrder(s.ShutDown, s.RefusesConnections)(ctx); err != nil {
 				return err
 			}
+			isPromised := s.isMinorUpgrade(c)
 			if c.Version != "" {
 				s.NoteUpgrade(releaseOf(c.Version, c.Image))
 			}
 			for _, n := range s.nodes {
+				if !isPromised {
+					s.state.markUntried(n.Name())
+				}
 				logs[n.LogFile()] = logfile.Size(n.LogFile())
 				if err := n.Become(ctx, next.Node(n.Name()), s.set.prepares); err != nil {
 					return err
@@ -110,6 +118,15 @@ func (s *Selection) RestartWith(c Change) fault.Steps {
 			})(ctx)
 		},
 	}
+}
+
+// isMinorUpgrade reports whether a change only takes a released broker forward within its major version. A broker has to
+// start after such a change. Any other change may be one that it rightly rejects.
+func (s *Selection) isMinorUpgrade(c Change) bool {
+	changesOnlyRelease := len(c.Config) == 0 && c.Image == "" && s.plan.Image == ""
+	first, next := versionrange.OfBroker(s.plan.Version), versionrange.OfBroker(c.Version)
+	current := versionrange.OfBroker(cmp.Or(s.Upgraded().Release, s.plan.Version))
+	return changesOnlyRelease && semver.Major(next) == semver.Major(first) && semver.Compare(next, current) >= 0
 }
 
 // joinedOthers waits until a separately upgraded node has caught up with its cluster. An incompatible version is a

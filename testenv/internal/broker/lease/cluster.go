@@ -66,6 +66,7 @@ func (c *cluster) place(ctx context.Context, rt runtime.Runtime, fixedPorts map[
 	}
 	c.relays = rt.Relays()
 	for _, n := range c.specs {
+		c.state.markUntried(n.Name)
 		if n.Spare {
 			c.state.markDown(n.Name)
 		}
@@ -132,6 +133,7 @@ func (c *cluster) NoteExit(node string, err error) {
 		exit.log = evidence.LogTail(n.LogFile(), lastLines)
 		if c.state.isStarting(node) {
 			exit.quotes, _ = c.state.quoteLogs(n)
+			exit.failsRestart = c.state.isRestarting() && !c.state.logsOutsideCause(n)
 		}
 	}
 	exit.abortedStart = slices.ContainsFunc(c.specs, func(n broker.Node) bool {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,10 +21,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logfile"
 )
-
-// StopGrace is how long a node may take to exit after SIGTERM. RocketMQ's nodes take 14 s, mostly in the consecutive
-// quiet periods of their Netty event loops.
-const StopGrace = 20 * time.Second
 
 // Kill sends SIGKILL to the nodes.
 func (s *Selection) Kill(ctx context.Context) error {
@@ -97,7 +92,7 @@ func (s *Selection) ShutDown(ctx context.Context) error {
 // StartUp starts the nodes and waits until they are ready. Each link accepts connections once its node does.
 func (s *Selection) StartUp(ctx context.Context) error {
 	if err := errors.Join(s.eachNodeLink((*link.Link).Follow), s.Present().start(ctx, s.plan.Ready)); err != nil {
-		return s.explain(err)
+		return s.classifyStart(ctx, s.explain(err))
 	}
 	return s.setLinksDown(false)
 }
@@ -159,7 +154,7 @@ func (s *Selection) start(ctx context.Context, ready poll.Probe) error {
 		return err
 	}
 	if err := s.awaitReady(ctx, ready); err != nil {
-		return fmt.Errorf("wait until it is ready: %w", err)
+		return fmt.Errorf("%w: %w", errReadiness, err)
 	}
 	s.state.markReady()
 	return nil
@@ -206,37 +201,6 @@ func (s *Selection) assistance(n runtime.Node) poll.Probe {
 		return nil
 	}
 	return s.plan.Assist(n)
-}
-
-// stop sends SIGTERM to the nodes concurrently, as in a machine's shutdown. If peers stopped one after another, the last
-// would lack the quorum that its shutdown needs.
-func (s *Selection) stop(ctx context.Context) error {
-	for _, stopsLast := range []bool{false, true} {
-		var stopping errgroup.Group
-		for _, n := range s.nodes {
-			if s.plan.Node(n.Name()).StopsLast == stopsLast {
-				stopping.Go(func() error { return s.stopNode(ctx, n) })
-			}
-		}
-		if err := stopping.Wait(); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *Selection) stopNode(ctx context.Context, n runtime.Node) error {
-	s.state.markDown(n.Name())
-	grace, cancel := context.WithTimeout(ctx, s.Scaled(StopGrace))
-	defer cancel()
-	if err := n.Stop(grace); err != nil {
-		return err
-	}
-	s.set.trace("%s is stopped", n.Name())
-	if grace.Err() != nil {
-		s.set.Say("broker", "%s did not end within %v after SIGTERM and was killed", n.Name(), s.Scaled(StopGrace))
-	}
-	return nil
 }
 
 // RefusesConnections returns nil if the nodes have stopped, and their links refuse dials.

@@ -71,6 +71,7 @@ type Set struct {
 	relaunch     func(name string, l *broker.Launch)
 	clients      observed.Clients
 	linkFaults   linkFaults
+	forced       forcedStops
 	spent        Spent
 }
 

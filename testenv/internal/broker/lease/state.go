@@ -30,6 +30,8 @@ type state struct {
 	paused map[string]bool
 	// starting holds the nodes that have been started since the broker was last ready.
 	starting map[string]*nodeStart
+	// untried holds the nodes that have not been ready with their current version and settings.
+	untried map[string]bool
 	// logSizes holds the length of each node's log at its latest start.
 	logSizes map[string]int64
 	// launching counts the nodes whose process is about to run.
@@ -39,7 +41,7 @@ type state struct {
 func newState() *state {
 	return &state{
 		full: map[string]bool{}, mayExit: map[string]bool{}, down: map[string]bool{}, absent: map[string]bool{},
-		paused: map[string]bool{}, starting: map[string]*nodeStart{}, logSizes: map[string]int64{},
+		paused: map[string]bool{}, untried: map[string]bool{}, starting: map[string]*nodeStart{}, logSizes: map[string]int64{},
 	}
 }
 
@@ -121,6 +123,24 @@ func (s *state) isStarting(node string) bool {
 	return s.starting[node] != nil
 }
 
+func (s *state) markUntried(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.untried[node] = true
+}
+
+// isRestarting reports whether nodes are starting, and all of them have worked before.
+func (s *state) isRestarting() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for node := range s.starting {
+		if s.untried[node] {
+			return false
+		}
+	}
+	return len(s.starting) > 0
+}
+
 // logAtStart returns the length of a node's log at its latest start.
 func (s *state) logAtStart(node string) int64 {
 	s.mu.Lock()
@@ -132,6 +152,9 @@ func (s *state) logAtStart(node string) int64 {
 func (s *state) markReady() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	for node := range s.starting {
+		delete(s.untried, node)
+	}
 	clear(s.starting)
 	maps.Copy(s.mayExit, s.full)
 }
@@ -209,6 +232,14 @@ func (s *state) leave(holder *Set) {
 	s.owners = slices.DeleteFunc(s.owners, func(owner *Set) bool { return owner == holder })
 }
 
+func (s *state) noteForcedStop(f ForcedStop) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, owner := range s.owners {
+		owner.forced.add(f)
+	}
+}
+
 func (s *state) progress(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -226,6 +257,8 @@ type ExitError struct {
 	quotes []string
 	// abortedStart means that the log contains the message of an aborted startup (broker.Node.GivesUp).
 	abortedStart bool
+	// failsRestart means that the node was starting, and that the exit is a failed restart. See [FailedRestart].
+	failsRestart bool
 }
 
 func (e *ExitError) Error() string {

@@ -61,11 +61,12 @@ func (t Topology) Nodes(distribution dist.Distribution, security *Security, conf
 	if t.Standalone() {
 		return t.standalone(distribution, security, config)
 	}
-	nodes := []broker.Node{{Name: ZooKeeper, Distribution: distribution, StopsLast: true,
+	nodes := []broker.Node{{Name: ZooKeeper, Distribution: distribution, Layer: broker.Metadata,
 		Ports: []broker.Port{{Name: ZooKeeper, Inside: 2181}}, Launch: launchZooKeeper}}
 	for id := 1; id <= t.Bookies; id++ {
 		nodes = append(nodes, broker.Node{
-			Name: BookieName(id), Distribution: distribution, Data: dataDir, Ports: []broker.Port{{Name: StoragePort, Inside: 3181}},
+			Name: BookieName(id), Distribution: distribution, Data: dataDir, Layer: broker.Storage,
+			Ports:  []broker.Port{{Name: StoragePort, Inside: 3181}},
 			Launch: func(at broker.Site) broker.Launch { return launchBookie(at, config) },
 		})
 	}

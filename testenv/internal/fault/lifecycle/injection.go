@@ -51,6 +51,8 @@ type Traits struct {
 	// MayForget says that a broker may lose what it had only in memory, because its process exits or another broker takes
 	// over.
 	MayForget bool
+	// Graceful says that the fault is planned maintenance, so a correct broker forgets nothing that it has confirmed.
+	Graceful bool
 	// CausesErrors says that an affected client gets an error response that the links can read.
 	CausesErrors bool
 	// Avoidable says that a correct client can work during the fault, because a new connection or a retry succeeds.

@@ -48,6 +48,8 @@ var headlines = []headline{
 	{"", "*/released", "leak", "the closed client did not release its resources"},
 	{"", "broker/no-producer*", "leak", "a closed producer is still registered on the broker"},
 	{"", "resources/*", "leak", "the client's resources grow with every fault"},
+	{Stall, StopsCheck, "stalled", "the broker did not shut down, and had to be killed"},
+	{Stall, RestartsCheck, "stalled", "the broker did not start again"},
 	{Stall, "service/closes", "hang on close", "the service did not stop"},
 	{Stall, "*/closes", "hang on close", "closing the client did not return"},
 	{Violation, "*/withholds-ack", "early ack", "a send succeeded that the broker could not have confirmed"},

@@ -121,6 +121,10 @@ func (j *Judge) Interrupted(err error) evidence.ReasonKind {
 
 // FaultFailed returns the reason to end a test after an error in a step of a fault, "inject" or "heal".
 func (j *Judge) FaultFailed(step, fault string, err error) (end error) {
+	j.t.Helper()
+	if end := j.judgeFailedRestart(fault, err); end != nil {
+		return end
+	}
 	if proof, is := errors.AsType[lifecycle.ProofError](err); is {
 		return j.NotProven(fault, proof.Err)
 	}

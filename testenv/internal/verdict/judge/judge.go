@@ -71,6 +71,8 @@ type Judge struct {
 	censuses        censuses
 	// samples is nil until [Judge.sampler] is called.
 	samples atomic.Pointer[monitor.Sampler]
+	// judgedStops counts the forced stops that have been reported.
+	judgedStops int
 	// isEnding says that the test's function has returned.
 	isEnding bool
 	// leavesNodeDown says that the clean-up may not heal a fault, so a correct client may not finish its work.

@@ -3,19 +3,16 @@ package record
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	goruntime "runtime"
 	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/runtime"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/system/logfile"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
 
@@ -32,12 +29,6 @@ type threads struct {
 	node, text string
 	err        error
 }
-
-// dumpLimit is the timeout of a thread dump. A JVM that is not paused writes its threads immediately.
-const dumpLimit = 3 * time.Second
-
-// dumpEnd is what a JVM writes after its last thread.
-const dumpEnd = "JNI global ref"
 
 // PreserveGoroutines is Preserve for a warning: it captures only the goroutines. The test continues, so it does not
 // pause the brokers for a thread dump.
@@ -65,16 +56,30 @@ func (r *Record) Preserve(blamesBroker bool) {
 		nodes = append(nodes, l.Whole().Present().Processes()...)
 	}
 	r.snapshot.threads = make([]threads, len(nodes))
-	ctx, cancel := context.WithTimeout(context.Background(), r.scope.Cap(2*dumpLimit))
+	ctx, cancel := context.WithTimeout(context.Background(), r.scope.Cap(2*lease.DumpLimit))
 	defer cancel()
 	var dumps sync.WaitGroup
 	for i, n := range nodes {
 		dumps.Go(func() {
-			text, err := DumpThreads(ctx, n)
+			text, err := lease.DumpThreads(ctx, n)
 			r.snapshot.threads[i] = threads{n.Name(), text, err}
 		})
 	}
 	dumps.Wait()
+}
+
+// PreserveKilled is Preserve for nodes that had to be killed: their threads from before the kill are the evidence.
+func (r *Record) PreserveKilled(stops []lease.ForcedStop) {
+	if !r.keeps() {
+		return
+	}
+	if r.snapshot == nil || r.snapshot.ofWarning {
+		r.snapshot = &snapshot{goroutines: r.dumpGoroutines()}
+	}
+	for _, stop := range stops {
+		r.snapshot.threads = slices.DeleteFunc(r.snapshot.threads, func(t threads) bool { return t.node == stop.Node })
+		r.snapshot.threads = append(r.snapshot.threads, threads{stop.Node, stop.Threads, stop.ThreadsErr})
+	}
 }
 
 // dumpGoroutines returns all stacks. For one of many trials it returns only those with the trial's label.
@@ -108,29 +113,4 @@ func (r *Record) OwnStacks() (stacks [][]goruntime.Frame) {
 		}
 	}
 	return stacks
-}
-
-// DumpThreads makes a JVM write its threads to its log, and returns them.
-func DumpThreads(ctx context.Context, n runtime.Node) (string, error) {
-	before := logfile.Size(n.LogFile())
-	var text string
-	_, err := poll.Until(ctx, poll.Options{Budget: dumpLimit}, poll.NoRetry(n.DumpThreads))
-	if err == nil {
-		_, err = poll.Until(ctx, poll.Options{Budget: dumpLimit}, func(context.Context) error {
-			whole, err := logfile.ReadFrom(n.LogFile(), before)
-			if err != nil {
-				return err
-			}
-			_, dump, begun := strings.Cut(whole, "Full thread dump")
-			if !begun || !strings.Contains(dump, dumpEnd) {
-				return fmt.Errorf("%s has not written a complete thread dump", n.Name())
-			}
-			text = "Full thread dump" + dump
-			return nil
-		})
-	}
-	if ended, is := errors.AsType[*poll.Ended](err); is {
-		err = ended.Why
-	}
-	return text, err
 }

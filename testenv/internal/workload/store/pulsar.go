@@ -10,6 +10,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -170,6 +171,34 @@ func (s Pulsar) position(ctx context.Context, partition int) (int64, error) {
 	return last + 1, err
 }
 
+// Range has the offsets from First to Last, both included.
+type Range struct{ First, Last int64 }
+
+// Acknowledged returns the entries beyond the mark-delete position that the broker reports as acknowledged.
+func (s Pulsar) Acknowledged(ctx context.Context, partition int) ([]Range, error) {
+	stats, err := s.ledgerStats(ctx, partition)
+	if err != nil {
+		return nil, err
+	}
+	return parseRanges(stats.Cursors[url.QueryEscape(s.Subscription)].IndividuallyDeletedMessages)
+}
+
+// openClosed matches a range of positions that excludes its start, such as "(3:4..3:9]". Some releases write the two dots as
+// one character.
+var openClosed = regexp.MustCompile(`\((\d+:-?\d+)(?:\.\.|‥)(\d+:-?\d+)]`)
+
+func parseRanges(text string) (ranges []Range, _ error) {
+	for _, match := range openClosed.FindAllStringSubmatch(text, -1) {
+		before, errBefore := parsePosition(match[1])
+		last, errLast := parsePosition(match[2])
+		if err := errors.Join(errBefore, errLast); err != nil {
+			return nil, err
+		}
+		ranges = append(ranges, Range{First: before + 1, Last: last})
+	}
+	return ranges, nil
+}
+
 // Withholds describes a broker that does not dispatch: every consumer of the subscription has permits, yet entries
 // remain unread.
 func (s Pulsar) Withholds(ctx context.Context, partitions int) (string, error) {
@@ -243,7 +272,7 @@ func (s Pulsar) subscriptionStats(ctx context.Context, partition int) (subscript
 type ledgerStats struct {
 	LastConfirmedEntry string
 	Ledgers            []struct{ LedgerID int64 }
-	Cursors            map[string]struct{ MarkDeletePosition, ReadPosition string }
+	Cursors            map[string]struct{ MarkDeletePosition, ReadPosition, IndividuallyDeletedMessages string }
 }
 
 func (s Pulsar) ledgerStats(ctx context.Context, partition int) (stats ledgerStats, err error) {

@@ -42,7 +42,8 @@ func (r Runs) steadySkips() evidence.Omissions {
 		return nil
 	}
 	return seq.Filter(passed[0].Omissions, func(o evidence.Omission) bool {
-		return o.IsSkip() && seq.All(passed, func(c *results.Cell) bool { return skipsCheck(c, o.Check) })
+		isOfMachine := o.Check == evidence.StopsCheck // Load can make a broker too slow to stop.
+		return o.IsSkip() && !isOfMachine && seq.All(passed, func(c *results.Cell) bool { return skipsCheck(c, o.Check) })
 	})
 }
 

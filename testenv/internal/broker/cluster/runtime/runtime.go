@@ -65,7 +65,7 @@ type Node interface {
 	// Pause freezes the node until Resume.
 	Pause(ctx context.Context) error
 	Resume(ctx context.Context) error
-	// DumpThreads makes the JVM write a thread dump to its log (QUIT).
+	// DumpThreads makes the JVM write a thread dump to its log (QUIT). It may be called while Stop waits.
 	DumpThreads(ctx context.Context) error
 	// Keep caches data from this start to speed up later starts of the same jars. Call it once the node is ready.
 	Keep(ctx context.Context) error

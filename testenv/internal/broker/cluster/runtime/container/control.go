@@ -53,10 +53,10 @@ func (n *node) signal(ctx context.Context, name string) error {
 	if err != nil && !gone(err) {
 		return err
 	}
-	if n.paused {
+	if n.paused.Load() {
 		// The error is ignored, because some engines have already resumed the container on the signal.
 		_, _ = n.engine.ContainerUnpause(ctx, n.container, client.ContainerUnpauseOptions{})
-		n.paused = false
+		n.paused.Store(false)
 	}
 	return nil
 }
@@ -68,7 +68,7 @@ func (n *node) Pause(ctx context.Context) error {
 	if err := Freeze(ctx, n.engine, n.container); err != nil {
 		return fmt.Errorf("pause %s: %w", n.Name(), err)
 	}
-	n.paused = true
+	n.paused.Store(true)
 	return nil
 }
 
@@ -91,7 +91,7 @@ func (n *node) Resume(ctx context.Context) error {
 	if _, err := n.engine.ContainerUnpause(ctx, n.container, client.ContainerUnpauseOptions{}); err != nil {
 		return fmt.Errorf("resume %s: %w", n.Name(), err)
 	}
-	n.paused = false
+	n.paused.Store(false)
 	return nil
 }
 
@@ -100,7 +100,7 @@ func (n *node) DumpThreads(ctx context.Context) error {
 	if n.running() {
 		// A paused container gets no signal, because the engine would resume it.
 		err = errors.New("it is paused")
-		if !n.paused {
+		if !n.paused.Load() {
 			_, err = n.engine.ContainerKill(ctx, n.container, client.ContainerKillOptions{Signal: "QUIT"})
 		}
 	}

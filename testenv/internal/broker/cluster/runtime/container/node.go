@@ -40,7 +40,7 @@ type node struct {
 	begun      bool // The node has been started since its creation or its last Wipe.
 	made       bool // The node's container exists.
 	closed     bool
-	paused     bool
+	paused     atomic.Bool
 	run        *run
 	watches    sync.WaitGroup
 	pid        atomic.Int64
@@ -110,7 +110,7 @@ func (n *node) start(ctx context.Context) error {
 	if err := n.copy(ctx, n.withHeadStart(l)); err != nil {
 		return err
 	}
-	n.paused = false
+	n.paused.Store(false)
 	if err := n.begin(ctx); err != nil {
 		return err
 	}
