@@ -8,6 +8,7 @@ var secondTier = []func(*testing.T){
 	TestConsumerResumesAfterKilledBrokerLostItsAcknowledgements,
 	TestWaitingZeroQueueConsumerResumesAfterBrokerWasKilled,
 	TestDelayedMessagesArriveWhenDueAfterTheBrokerWasKilled,
+	TestAcknowledgementsSurviveARestartWithAnotherRangeSet,
 
 	// This has no known bug.
 	TestReaderWithAnExclusiveStartRepeatsNothingAfterAReconnect,

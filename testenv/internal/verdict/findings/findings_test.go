@@ -146,7 +146,7 @@ func TestReleasesWithoutABugAreNotAccusedOfIt(t *testing.T) {
 		"pulsarexclusive/closed-while-reconnecting": "v0.12.0 v0.15.0",
 		"rocketmqpop/push-lost-answer":              "v5.1.2",
 		"kafkaclients/leaderless-group":             "v1.45.1 v1.46.3 v1.48.0",
-		"kafka/KAFKA-16814":                         "3.3.1 3.5.2 3.6.2",
+		"kafkaproducer/topic-id-lost":               "3.3.1 3.5.2 3.6.2",
 		"pulsar/25625":                              "3.0.7 3.3.7 4.0.5",
 		"pulsar/23772":                              "3.0.1 3.1.1",
 		"pulsar/24366":                              "3.0.2 3.1.2",

@@ -198,17 +198,6 @@ findings:
     backports: [3.7.1]
     needs: [transactions, older brokers in the same cluster]
     reports: [https://github.com/apache/kafka/pull/15971]
-  - id: kafka/KAFKA-16814
-    title: A broker cannot start if a crash has left a new partition without its `partition.metadata` file
-    impact: stall
-    feature: 2.8.0
-    since: 3.7.0
-    # These releases catch the exception, and their handler is not fatal. Its effect in 3.0 to 3.2 is unknown.
-    unaffected: [3.3.0, 3.3.1, 3.3.2, 3.4.0, 3.4.1, 3.5.0, 3.5.1, 3.5.2, 3.6.0, 3.6.1, 3.6.2]
-    fixed: 3.8.0
-    backports: [3.7.1]
-    needs: [KRaft]
-    reports: [https://github.com/apache/kafka/pull/16165]
   - id: kafka/KAFKA-16082
     title: >-
       A second log directory goes offline if a broker crashes during a replica's move and restarts without the first

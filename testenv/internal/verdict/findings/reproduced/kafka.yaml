@@ -316,3 +316,37 @@
       reports:
         - https://github.com/apache/kafka/pull/15621
         - https://issues.apache.org/jira/browse/KAFKA-16310
+
+    - title: A broker cannot start if a crash has left a new partition without its `partition.metadata` file
+      cases: [kafkaproducer/topic-id-lost]
+      formerly: [kafka/KAFKA-16814]
+      impact: stall
+      needs: [KRaft]
+      feature: 2.8.0
+      since: 3.7.0
+      # These releases catch the exception, and their handler is not fatal. Its effect in 3.0 to 3.2 is unknown.
+      unaffected: [3.3.0, 3.3.1, 3.3.2, 3.4.0, 3.4.1, 3.5.0, 3.5.1, 3.5.2, 3.6.0, 3.6.1, 3.6.2]
+      fixed: 3.8.0
+      backports: [3.7.1]
+      description: >-
+        A broker crashes after it has created a partition's directory, and before it has written the file with the topic ID.
+        It then exits at its next start, and logs that the directory does not have a topic ID. The case deletes the file
+        while the broker is down.
+      workaround: None has been tested.
+      reports:
+        - https://github.com/apache/kafka/pull/16165
+        - https://issues.apache.org/jira/browse/KAFKA-16814
+
+    - title: A broker with `log.segment.delete.delay.ms=0` hangs when it shuts down
+      cases: [kafkaproducer/shutdown-hangs]
+      impact: stall
+      needs: [the setting `log.segment.delete.delay.ms=0`]
+      since: 2.8.2
+      fixed: 3.8.0
+      description: >-
+        The task that deletes logs begins 30 s after the broker's start. Without a delay, it blocks until there is a log to
+        delete, and a graceful shutdown waits for it. The broker has to be killed, and recovers its logs at the next start.
+      workaround: Leave the setting at its default.
+      reports:
+        - https://github.com/apache/kafka/pull/15773
+        - https://issues.apache.org/jira/browse/KAFKA-16588

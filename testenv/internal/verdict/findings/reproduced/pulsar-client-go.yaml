@@ -857,3 +857,26 @@
           - checks: [goroutines/released]
             cause: '^a goroutine of internal\.\(\*connection'
             schedule: '(start|ms)\.([a-z-]+\.[a-z][a-z]|close-in-outage)'
+
+    - title: A consumer of a non-persistent topic drops the messages that follow an acknowledgement
+      cases: [pulsarconsumer/non-persistent]
+      impact: loss
+      needs: [non-persistent topics]
+      introduced: v0.10.0
+      unreleased_fix: https://github.com/apache/pulsar-client-go/pull/1561
+      description: >-
+        A consumer with default settings acknowledges the messages of a non-persistent topic. After each acknowledgement, it
+        drops all messages that arrive in up to 100 ms, without an error. The broker has delivered them.
+      cause:
+        function: (*timedAckGroupingTracker).isDuplicate
+        file: pulsar/ack_grouping_tracker.go
+        release: v0.21.0
+        text: >-
+          It takes a message for a duplicate if an acknowledgement of its ID is pending, and all messages of a non-persistent
+          topic have the ID 0:0.
+      workaround: Set `MaxSize` of the consumer's `AckGroupingOptions` to 1.
+      workaround_run: With that setting, the case passes with v0.21.0.
+      reports:
+        - https://github.com/apache/pulsar-client-go/issues/1519
+        - https://github.com/apache/pulsar-client-go/pull/1520
+        - https://github.com/apache/pulsar-client-go/pull/1561

@@ -251,3 +251,15 @@
           `skipEntries` can wait on the topic's BookKeeper worker for work that is queued on that same worker.
       workaround: >-
         Keep the default, `preciseTimeBasedBacklogQuotaCheck=false`. Sends then continue during an eviction.
+
+    - title: A broker forgets acknowledgements when `managedLedgerUnackedRangesOpenCacheSetEnabled` is turned off
+      cases: [pulsarconsumer/acks-forgotten]
+      impact: duplicates
+      needs: [a change to `managedLedgerUnackedRangesOpenCacheSetEnabled=false`]
+      introduced: 4.0.0
+      fixed: 4.0.3
+      description: >-
+        A subscription has gaps between its acknowledged messages, and the broker restarts with that setting turned off. It
+        cannot read the ranges in the cursor's ledger, and delivers every message behind the first gap again. The case lowers
+        `managedLedgerMaxUnackedRangesToPersistInMetadataStore` from 1,000 to 1, so that a few gaps are stored in the ledger.
+      workaround: None has been tested.
