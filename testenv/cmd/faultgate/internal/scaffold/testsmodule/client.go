@@ -81,25 +81,19 @@ func BrokerOf(clients []string) string {
 
 // wrappingPackage is a package that imports client libraries, directly or not.
 type wrappingPackage struct {
-	wrapper scaffold.Wrapper
-	clients []string
+	wrapper   scaffold.Wrapper
+	clients   []string
+	isProgram bool
 }
 
 // findWrapper returns the wrapper with a module path, an import path or a directory, and the library that it is built on.
 // It searches the builds of the modules in their order.
 func findWrapper(ctx context.Context, name string, modules []*pins.Module) (w scaffold.Wrapper, client string, err error) {
-	pattern := name
-	if build.IsLocalImport(name) {
-		if pattern, err = filepath.Abs(name); err != nil {
-			return w, "", err
-		}
-	}
-	const format = `-f={{if and .Module (ne .Name "main")}}{{.ImportPath}} {{.Module.Path}} {{.Module.Main}} {{join .Deps " "}}{{end}}`
 	var firstErr error
 	for _, module := range modules {
-		listed, err := gocmd.Runner{Dir: module.Dir}.Run(ctx, "list", "-e", format, "--", strings.TrimSuffix(pattern, "/")+"/...")
+		found, err := listWrapping(ctx, module, patternOf(name)+"/...")
 		firstErr = cmp.Or(firstErr, err)
-		found := wrappingPackages(listed)
+		found = slices.DeleteFunc(found, func(p wrappingPackage) bool { return p.isProgram })
 		if len(found) == 0 {
 			continue
 		}
@@ -113,8 +107,7 @@ func findWrapper(ctx context.Context, name string, modules []*pins.Module) (w sc
 				name, strings.Join(clients, " and "))
 		}
 		// The shortest path is the most likely to be the wrapper's API.
-		top := slices.MinFunc(found, func(a, b wrappingPackage) int { return len(a.wrapper.Package) - len(b.wrapper.Package) })
-		return top.wrapper, top.clients[0], nil
+		return found[0].wrapper, found[0].clients[0], nil
 	}
 	if firstErr != nil {
 		return w, "", fmt.Errorf("find the wrapper %q: %w", name, firstErr)
@@ -123,16 +116,28 @@ func findWrapper(ctx context.Context, name string, modules []*pins.Module) (w sc
 		"the libraries are\n  %s", name, strings.Join(scaffold.Clients(), "\n  "))
 }
 
-// wrappingPackages returns the packages in findWrapper's listing that use a client library, and that a test can import.
-func wrappingPackages(listed string) (found []wrappingPackage) {
+// patternOf returns a pattern that names the same package in every module. name is an import path, or a directory that is
+// relative to the current one.
+func patternOf(name string) string {
+	if absolute, err := filepath.Abs(name); err == nil && build.IsLocalImport(name) {
+		return absolute
+	}
+	return strings.TrimSuffix(name, "/")
+}
+
+// listWrapping returns the packages of a module's build that match a pattern and use a client library, the shortest path
+// first. It leaves out the internal packages of other modules.
+func listWrapping(ctx context.Context, module *pins.Module, pattern string) (found []wrappingPackage, err error) {
+	const format = `-f={{if .Module}}{{.ImportPath}} {{.Module.Path}} {{.Module.Main}} {{eq .Name "main"}} {{join .Deps " "}}{{end}}`
+	listed, err := gocmd.Runner{Dir: module.Dir}.Run(ctx, "list", "-e", format, "--", pattern)
 	for line := range strings.Lines(listed) {
 		fields := strings.Fields(line)
-		if len(fields) < 3 {
+		if len(fields) < 4 {
 			continue
 		}
 		w := scaffold.Wrapper{Package: fields[0], Module: fields[1], IsOwn: fields[2] == "true"}
 		var clients []string
-		for _, dependency := range fields[3:] {
+		for _, dependency := range fields[4:] {
 			// A current path comes first, because it may extend the former one with a major version.
 			if client := seq.Find(library.Paths(), func(path string) bool { return pins.Within(dependency, path) }); client != "" {
 				clients = append(clients, client)
@@ -140,8 +145,9 @@ func wrappingPackages(listed string) (found []wrappingPackage) {
 		}
 		isImportable := w.IsOwn || !strings.Contains(w.Package+"/", "/internal/")
 		if len(clients) > 0 && isImportable {
-			found = append(found, wrappingPackage{wrapper: w, clients: seq.Set(clients)})
+			found = append(found, wrappingPackage{wrapper: w, clients: seq.Set(clients), isProgram: fields[3] == "true"})
 		}
 	}
-	return found
+	slices.SortStableFunc(found, func(a, b wrappingPackage) int { return len(a.wrapper.Package) - len(b.wrapper.Package) })
+	return found, err
 }
