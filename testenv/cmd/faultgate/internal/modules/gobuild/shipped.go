@@ -110,6 +110,9 @@ func (m Module) shippedDependencies(ctx context.Context, clients []ModuleVersion
 // versions are pinned, because they are the same in every later run. The caller holds mu.
 func (sh *Shipped) noteExceptions(search *dependencySearch, isForPins bool) {
 	exceptions := seq.Filter(search.runByService(), func(module string) bool { return search.rejected[module] != "" })
+	if len(exceptions) > 0 && search.module.testsOnlyPrograms() {
+		return
+	}
 	present := search.build.versions()
 	for _, module := range exceptions {
 		text := fmt.Sprintf("not tested as shipped: %s is %s in the tests%s", module, present[module], search.rejected[module])

@@ -89,3 +89,21 @@ func TestRequirementsThatExcludeEachOtherCannotBePinned(t *testing.T) {
 	require.EqualError(t, err, "the service requires example.com/metrics v1.0.0, and brokerfault requires v1.1.0; "+
 		"the tests compile with neither.\nUpgrade it in the service: go get example.com/metrics@v1.1.0")
 }
+
+func TestDependencyOfAProgramIsTestedAsShipped(t *testing.T) {
+	const program = `func TestProgram() { env.RunProgram(testenv.ProgramSpec{Package: "example.com/orders"}) }` + "\n"
+	for source, isNamed := range map[string]bool{
+		program + "func TestMain() {}; func open() {}":                             false,
+		"func TestService() { servicetest.Test(t, service) }":                      false,
+		program + "func TestClaims() { kafkatest.Test(t, client) }":                true,
+		"func TestBoth() { env.RunProgram(spec); env.RunService(consume) }":        true,
+		`func TestOwn() { env.RunProgram(testenv.ProgramSpec{Package: "./cmd"}) }`: true,
+	} {
+		m, notes := testsOfService(t, "", `import "example.com/codec"; const _ = codec.New`)
+		// The tag keeps the go command from compiling the file, and with it the standard library.
+		hermetic.Files{"a_test.go": "//go:build never\n\npackage cases\n" + source}.Write(t, m.Dir)
+		_, err := m.DependenciesToPin(t.Context(), []ModuleVersion{shippedClient})
+		require.NoError(t, err)
+		assert.Equal(t, isNamed, strings.Contains(notes.String(), "not tested as shipped"), source)
+	}
+}
