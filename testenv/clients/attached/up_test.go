@@ -18,15 +18,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/certificates"
 )
 
 func fakeKafka(t *testing.T, options ...kfake.Opt) *kfake.Cluster {
-	_, err := supervisor.Current() // The session of this process has to outlive the directory of one test.
-	require.NoError(t, err)
-	_, err = faultgate()
+	_, err := faultgate()
 	require.NoError(t, err)
 	t.Setenv("TMPDIR", t.TempDir()) // The other commands find the running faultgate up through this directory.
 	fake, err := kfake.NewCluster(options...)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/gate"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 )
 
 const retryModule, unusedModule = "example.com/retry", "example.com/unused"
@@ -96,8 +95,6 @@ func newOwnService(t *testing.T, testsDir string) ownService {
 // behindLink returns the path of a new directory that leads through a symbolic link.
 func behindLink(t *testing.T) string {
 	t.Helper()
-	_, err := supervisor.Current() // The session of this process must not begin in a directory that ends with a test.
-	require.NoError(t, err)
 	dir := t.TempDir()
 	require.NoError(t, os.MkdirAll(dir+"/private/var/T", 0o700))
 	require.NoError(t, os.Symlink("private/var", dir+"/var"))

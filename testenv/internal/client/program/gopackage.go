@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -132,7 +133,7 @@ func executableOf(ctx context.Context, pkg goPackage) (string, error) {
 
 func buildInTempDir(ctx context.Context, pkg goPackage) (string, error) {
 	// GOTMPDIR is set where the usual directory does not allow programs to run.
-	bin, _, err := supervisor.TempDir(os.Getenv("GOTMPDIR"), "brokerfault-program-")
+	bin, _, err := supervisor.TempDir(cmp.Or(os.Getenv("GOTMPDIR"), supervisor.TempAtStart()), "brokerfault-program-")
 	if err != nil {
 		return "", err
 	}

@@ -2,6 +2,7 @@ package poll
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -19,6 +20,15 @@ const (
 func IsVirtual() bool {
 	now := time.Now()
 	return now == now.Round(0) //nolint:staticcheck // Only that clock has no monotonic reading.
+}
+
+// RequireRealClock returns an error if the caller runs on the virtual clock.
+func RequireRealClock() error {
+	if IsVirtual() {
+		return errors.New("a synctest bubble cannot use a real broker or process, because its clock does not wait for them: " +
+			"run this test without synctest.Test")
+	}
+	return nil
 }
 
 // stop is a time in which the process has not run, as under SIGSTOP or at a debugger's breakpoint.

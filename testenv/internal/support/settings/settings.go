@@ -155,6 +155,9 @@ func FromEnvironment() (Settings, error) {
 	return Parse(os.Environ())
 }
 
+// userCache is read before a test can set HOME to a temporary directory, which would get the jars of a shared broker.
+var userCache, errUserCache = os.UserCacheDir()
+
 // Parse reads settings from KEY=VALUE strings. An empty value means the default. The error names
 // every invalid setting; these have their default in the returned settings.
 func Parse(environment []string) (Settings, error) {
@@ -176,11 +179,10 @@ func Parse(environment []string) (Settings, error) {
 		}
 	}
 	if s.Cache == "" {
-		dir, err := os.UserCacheDir()
-		if err != nil {
-			wrong = append(wrong, fmt.Errorf("find the user's cache directory (set BROKERFAULT_CACHE): %w", err))
+		if errUserCache != nil {
+			wrong = append(wrong, fmt.Errorf("find the user's cache directory (set BROKERFAULT_CACHE): %w", errUserCache))
 		} else {
-			s.Cache = filepath.Join(dir, "brokerfault")
+			s.Cache = filepath.Join(userCache, "brokerfault")
 		}
 	}
 	return s, errors.Join(wrong...)

@@ -104,7 +104,11 @@ func TestAbandonedSessionIsRemovedWithItsOwnTLSSettings(t *testing.T) {
 	require.NoError(t, err)
 	t.Setenv("DOCKER_CERT_PATH", ".")
 	t.Setenv("DOCKER_TLS_VERIFY", "1")
-	require.NoError(t, (&Session{Dir: abandoned, in: io.Discard}).OwnsContainers(EngineAt("tcp://"+l.Addr().String())))
+	discard, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0)
+	require.NoError(t, err)
+	defer discard.Close()
+	s := &Session{Dir: abandoned, supervisor: &connection{requests: discard}}
+	require.NoError(t, s.OwnsContainers(EngineAt("tcp://"+l.Addr().String())))
 	require.NoError(t, lock.Close())
 
 	t.Setenv("DOCKER_CERT_PATH", "")

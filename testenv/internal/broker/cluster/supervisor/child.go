@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"syscall"
@@ -15,10 +16,17 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 
+// These are the values of [settings.Supervise]. A guard reads its requests from its standard input, and does not respond.
+const (
+	asSupervisor = "supervisor"
+	asGuard      = "guard"
+)
+
 // init turns this program into the supervisor if its parent started it as one. It runs before
 // main and before any test flag is parsed.
 func init() {
-	if os.Getenv(settings.Supervise) == "" {
+	role := os.Getenv(settings.Supervise)
+	if role == "" {
 		return
 	}
 	// Signals are caught and dropped, not ignored: a child process inherits ignored signals, and
@@ -28,10 +36,23 @@ func init() {
 	if !signal.Ignored(syscall.SIGHUP) { // under nohup it is ignored, and the children inherit that
 		signal.Notify(dropped, syscall.SIGHUP)
 	}
-	c := &child{out: json.NewEncoder(os.Stdout), running: map[int]int{}}
-	c.serve(os.Stdin)
-	c.end(os.Getenv(settings.SuperviseSession))
+	dir := os.Getenv(settings.SuperviseSession)
+	if role == asGuard {
+		supervise(dir, os.Stdin, io.Discard)
+		os.Exit(0)
+	}
+	_ = os.Chdir(filepath.Dir(dir)) // The goroutines of initializers should stay out of the user's directory.
+	supervise(dir, inherited(requestsFD), inherited(responsesFD))
+	_ = signalGroup(os.Getpid(), syscall.SIGKILL) // This also ends the processes that initializers have started.
 	os.Exit(0)
+}
+
+// supervise serves the session in dir, and removes it once the requests end.
+func supervise(dir string, requests io.Reader, responses io.Writer) {
+	c := &child{out: json.NewEncoder(responses), running: map[int]int{}}
+	c.respond(response{Op: opReady})
+	c.serve(requests)
+	c.end(dir)
 }
 
 // child is the state of the supervisor's own process.
@@ -131,7 +152,7 @@ func (c *child) signal(id int, s syscall.Signal) {
 	}
 }
 
-// respond sends a response. The caller holds c.mu.
+// respond sends a response. The caller holds c.mu, unless no request has come yet.
 func (c *child) respond(resp response) { _ = c.out.Encode(resp) }
 
 // end kills all process groups and removes the containers and the directories of the session.

@@ -37,7 +37,7 @@ func (s *Session) Guard(host string) Guard {
 	line, _ := json.Marshal(request{Op: opEngine, Engine: Engine{Host: host}}) // Strings always marshal.
 	return Guard{
 		Label: s.ID + guardSuffix,
-		Env:   []string{settings.Supervise + "=1", settings.SuperviseSession + "=/" + s.ID},
+		Env:   []string{settings.Supervise + "=" + asGuard, settings.SuperviseSession + "=/" + s.ID},
 		Input: append(line, '\n'),
 	}
 }

@@ -37,6 +37,13 @@ func TestMain(m *testing.M) {
 		help(how)
 		os.Exit(0)
 	}
+	if os.Getenv(envHabit) != "" {
+		if err := runWithHabit(); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+		os.Exit(0)
+	}
 	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
 	os.Exit(m.Run())
 }

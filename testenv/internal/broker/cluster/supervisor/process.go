@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
 
 // Command describes a process to start.
@@ -42,15 +44,14 @@ func (s *Session) Start(c Command) (*Process, error) {
 	if len(c.Args) == 0 {
 		return nil, errors.New("start a process: no command given")
 	}
+	if err := poll.RequireRealClock(); err != nil {
+		return nil, fmt.Errorf("start %q: %w", c.Args[0], err)
+	}
 	if c.Env == nil {
 		c.Env = os.Environ()
 	}
 	c.Env = withUTF8Locale(c.Env)
-	s.mu.Lock()
-	s.next++
-	p := &Process{id: s.next, session: s, started: make(chan struct{}), done: make(chan struct{})}
-	s.running[p.id] = p
-	s.mu.Unlock()
+	p := s.newProcess()
 	if err := s.send(request{Op: opStart, ID: p.id, Command: c}); err != nil {
 		return nil, fmt.Errorf("start %q: %w", c.Args[0], err)
 	}

@@ -1,17 +1,12 @@
 package supervisor
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 
 // Session is everything that this process started through its supervisor.
@@ -24,14 +19,19 @@ type Session struct {
 	// lock is held as long as this process lives.
 	lock *os.File
 
+	supervisor *connection
+
 	mu      sync.Mutex
-	in      io.Writer
 	next    int
 	running map[int]*Process // including those still starting
-	gone    bool
+	// isListening means that a goroutine reads the responses. It runs only while a process does, so that a leak detector
+	// finds nothing of an idle session.
+	isListening bool
+	// gone says how the supervisor has ended, or is nil.
+	gone error
 }
 
-// ErrGone is returned once the supervisor itself has exited, because somebody killed it.
+// ErrGone is returned once the supervisor itself has exited, because it has crashed or somebody has killed it.
 var ErrGone = errors.New("the supervisor of this process has exited")
 
 // Current returns the session of this process. The first call starts the session, and removes
@@ -39,7 +39,7 @@ var ErrGone = errors.New("the supervisor of this process has exited")
 func Current() (*Session, error) { return current() }
 
 var current = sync.OnceValues(func() (*Session, error) {
-	s, err := open(Root())
+	s, err := open(rootAtStart)
 	if err == nil {
 		endWithGoTest()
 	}
@@ -54,77 +54,73 @@ func open(root string) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := supervise(root, dir, lock)
+	c, err := launch(dir, lock)
 	if err != nil {
+		_ = os.RemoveAll(dir) // Otherwise the next session removes it.
 		lock.Close()
 		return nil, err
 	}
-	return s, nil
-}
-
-// supervise starts the supervisor. The supervisor and the processes that it starts inherit the lock, so the session does
-// not count as abandoned before all of them have exited.
-func supervise(root, dir string, lock *os.File) (*Session, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, fmt.Errorf("find this program: %w", err)
-	}
-	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), settings.Supervise+"=1", settings.SuperviseSession+"="+dir)
-	cmd.Dir = root
-	cmd.ExtraFiles = []*os.File{lock}
-	cmd.SysProcAttr = ownSession()
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, fmt.Errorf("open a pipe to the supervisor: %w", err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		return nil, fmt.Errorf("open a pipe from the supervisor: %w", err)
-	}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the supervisor: %w", err)
-	}
-	s := &Session{ID: filepath.Base(dir), Dir: dir, lock: lock, in: in, running: map[int]*Process{}}
-	go s.listen(out)
-	return s, nil
+	return &Session{ID: filepath.Base(dir), Dir: dir, lock: lock, supervisor: c, running: map[int]*Process{}}, nil
 }
 
 func (s *Session) send(r request) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.gone {
-		return ErrGone
-	}
 	line, err := json.Marshal(r)
 	if err != nil {
 		return fmt.Errorf("encode a request to the supervisor: %w", err)
 	}
-	if _, err := s.in.Write(append(line, '\n')); err != nil {
-		return fmt.Errorf("write to the supervisor: %w", err)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, err := s.supervisor.requests.Write(append(line, '\n')); err != nil {
+		s.markGone()
 	}
-	return nil
+	return s.gone
 }
 
-func (s *Session) listen(out io.Reader) {
-	lines := bufio.NewScanner(out)
-	for lines.Scan() {
+// newProcess returns a process that gets the responses to its ID.
+func (s *Session) newProcess() *Process {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.next++
+	p := &Process{id: s.next, session: s, started: make(chan struct{}), done: make(chan struct{})}
+	s.running[p.id] = p
+	if !s.isListening {
+		s.isListening = true
+		go s.listen()
+	}
+	return p
+}
+
+// listen handles responses until no process is running.
+func (s *Session) listen() {
+	for more := true; more; {
+		line, err := s.supervisor.lines.ReadBytes('\n')
 		var resp response
-		if json.Unmarshal(lines.Bytes(), &resp) == nil {
+		s.mu.Lock()
+		if err != nil {
+			s.markGone()
+		} else if json.Unmarshal(line, &resp) == nil {
 			s.handle(resp)
 		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.gone = true
-	for _, p := range s.running {
-		p.end(ErrGone)
+		more = len(s.running) > 0
+		s.isListening = more
+		s.mu.Unlock()
 	}
 }
 
+// markGone ends all processes with an error that says how the supervisor has ended. The caller holds s.mu.
+func (s *Session) markGone() {
+	if s.gone == nil {
+		ending := s.supervisor.close()
+		s.gone = fmt.Errorf("%w (%s)%s", ErrGone, ending, s.supervisor.quote())
+	}
+	for _, p := range s.running {
+		p.end(s.gone)
+	}
+	clear(s.running)
+}
+
+// handle passes a response to its process. The caller holds s.mu.
 func (s *Session) handle(resp response) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	switch p := s.running[resp.ID]; {
 	case p == nil:
 	case resp.Op == opStarted:
@@ -140,8 +136,7 @@ func (s *Session) handle(resp response) {
 	}
 }
 
-// The supervisor reads requests from its standard input and writes responses to its standard output, one JSON document
-// per line.
+// Requests and responses have one JSON document per line. The first response says that the supervisor is ready.
 
 type request struct {
 	Op string `json:"op"` // start, signal, engine, mark
@@ -154,7 +149,7 @@ type request struct {
 
 type response struct {
 	ID    int    `json:"id"`
-	Op    string `json:"op"` // started, ended
+	Op    string `json:"op"` // ready, started, ended
 	PID   int    `json:"pid,omitempty"`
 	Error string `json:"error,omitempty"` // why the start failed, or how the process exited; empty for exit status 0
 }
@@ -164,6 +159,7 @@ const (
 	opSignal  = "signal"
 	opEngine  = "engine"
 	opMark    = "mark"
+	opReady   = "ready"
 	opStarted = "started"
 	opEnded   = "ended"
 )

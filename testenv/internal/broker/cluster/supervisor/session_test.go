@@ -139,3 +139,19 @@ func TestNoProcessStartsOnceTheSupervisorIsGone(t *testing.T) {
 	require.ErrorIs(t, err, ErrGone)
 	require.ErrorIs(t, p.Signal(syscall.SIGKILL), ErrGone)
 }
+
+func TestSupervisorThatEndsWhileIdleIsQuoted(t *testing.T) {
+	s, err := open(newRoot(t))
+	require.NoError(t, err)
+	p, err := s.Start(command(t, "sleep", "300"))
+	require.NoError(t, err)
+	supervisor, err := parentOf(p.PID)
+	require.NoError(t, err)
+	require.NoError(t, p.Signal(syscall.SIGKILL))
+	<-p.Done()
+	require.NoError(t, syscall.Kill(supervisor, syscall.SIGABRT))
+	require.Eventually(t, func() bool { return !runs(supervisor) }, gone, 10*time.Millisecond)
+	_, err = s.Start(command(t, "sleep", "300"))
+	require.ErrorIs(t, err, ErrGone)
+	require.ErrorContains(t, err, "SIGABRT: abort")
+}

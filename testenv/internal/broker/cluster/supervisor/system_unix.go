@@ -25,3 +25,9 @@ func ownerOf(info os.FileInfo) int { return int(info.Sys().(*syscall.Stat_t).Uid
 func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
 func signalGroup(leader int, s syscall.Signal) error { return syscall.Kill(-leader, s) }
+
+// inherited opens a descriptor from the parent, and keeps it from this process's children.
+func inherited(fd int) *os.File {
+	syscall.CloseOnExec(fd)
+	return os.NewFile(uintptr(fd), "pipe")
+}

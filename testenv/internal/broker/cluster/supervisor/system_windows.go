@@ -29,3 +29,4 @@ func ownSession() *syscall.SysProcAttr    { return nil }
 func ownerOf(os.FileInfo) int             { return os.Geteuid() }
 func awaitEnd(cmd *exec.Cmd) func() error { return cmd.Wait }
 func programName(int) string              { return "" }
+func inherited(int) *os.File              { return nil }

@@ -14,6 +14,10 @@ import (
 // tempLink is the name prefix of the symbolic links from a session directory to its temporary directories.
 const tempLink = "temp-"
 
+// TempAtStart returns the directory for temporary files that this program had at its start. Use it for files that later
+// tests need, because a test may set TMPDIR to a directory that ends with the test.
+func TempAtStart() string { return filepath.Dir(rootAtStart) }
+
 // TempDir creates a directory in parent that is removed with the session of this process, even after a kill -9. remove
 // deletes it earlier. An empty parent means the directory for temporary files. The path is absolute and has no symbolic
 // link, so that it can be compared with the paths that git and the go command print.

@@ -10,8 +10,6 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 )
 
 func TestVersionsAreThoseOfTheWorkspace(t *testing.T) {
@@ -194,8 +192,6 @@ func TestInterruptLeavesNoCopies(t *testing.T) {
 	begun := filepath.Join(t.TempDir(), "begun")
 	t.Setenv("BEGUN", begun)
 	t.Setenv("PATH", filepath.Join(r.dir, "bin")+string(os.PathListSeparator)+os.Getenv("PATH"))
-	_, err := supervisor.Current() // The first call creates temporary files, so it precedes the change of TMPDIR.
-	require.NoError(t, err)
 	t.Setenv("TMPDIR", t.TempDir())
 	m, _, err := Open(t.Context(), "go.mod", "go.mod")
 	require.NoError(t, err)

@@ -22,7 +22,6 @@ import (
 	"github.com/brokerfault/brokerfault/internal/hermetic"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/dist"
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 )
 
 // envPingLimit turns this test binary into a program that looks for an engine with that PingLimit.
@@ -33,10 +32,6 @@ func TestMain(m *testing.M) {
 		PingLimit = limit
 		fmt.Println(Answers(context.Background()))
 		os.Exit(0)
-	}
-	// The supervisor's connection lasts as long as the process.
-	if _, err := supervisor.Current(); err != nil {
-		panic(err)
 	}
 	_ = flag.Set("test.parallel", "8") // The parallel tests mostly wait. The command line overrides this.
 	hermetic.MainWithoutLeaks(m)
