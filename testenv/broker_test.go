@@ -75,13 +75,13 @@ func idleNodes(names ...string) (nodes []runtime.Node) {
 type echoRuntime struct {
 	runtime.Runtime
 
-	t              *testing.T
+	t              testing.TB
 	scheduler      *scheduler.Scheduler
 	machine        lease.Machine
 	placed, probed atomic.Int32
 }
 
-func newEchoRuntime(t *testing.T) *echoRuntime {
+func newEchoRuntime(t testing.TB) *echoRuntime {
 	machine := lease.Machine{Starts: scheduler.Turnstile{Dir: t.TempDir(), Places: 1}}
 	return &echoRuntime{t: t, scheduler: privateScheduler(t), machine: machine}
 }
@@ -143,7 +143,7 @@ func (n *echoNode) Address(string) (string, error) {
 }
 
 // privateScheduler returns a scheduler whose clusters last until the test ends.
-func privateScheduler(t *testing.T) *scheduler.Scheduler {
+func privateScheduler(t testing.TB) *scheduler.Scheduler {
 	s := scheduler.New(func() scheduler.Limits {
 		return scheduler.Limits{Exclusive: 3, Dedicated: 3, CPUs: 2, IdleNodes: 9, IdleTime: time.Hour}
 	})

@@ -57,6 +57,9 @@ type Env struct {
 // traffic through the links (the proxies in front of the broker) shows otherwise, the test ends as an environment failure.
 func New(t testing.TB, c Case) *Env {
 	t.Helper()
+	if _, isFuzzTest := t.(*testing.F); isFuzzTest {
+		t.Fatal("a case cannot belong to a testing.F, which its fuzz target cannot use: begin the case inside the target, with its t")
+	}
 	e := newEnv(t, c)
 	e.record.ReportCase()
 	e.t.Cleanup(e.cleanup)

@@ -15,6 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -107,8 +108,12 @@ func beginOrdinary(t testing.TB, broker string, sharing []Sharing) *ordinaryTest
 	// The scope outlives the test's context, because the test's clean-up functions may still use the broker.
 	life := scope.New(context.Background(), t.Helper, o.noteCleanup)
 	limitByTimeout(t, life)
+	helper := t.Helper
+	if _, isFuzzTest := t.(*testing.F); isFuzzTest {
+		helper = func() {} // The fuzz target may call the broker's methods.
+	}
 	o.holder = newHolder(lease.Options{
-		Name: t.Name(), Case: c, Settings: &s, Scope: life, Progress: o.progress, Helper: t.Helper, Tally: new(tally.Tally),
+		Name: t.Name(), Case: c, Settings: &s, Scope: life, Progress: o.progress, Helper: helper, Tally: new(tally.Tally),
 	}, o.end)
 	o.holder.skip = t.Skipf
 	o.holder.ordinary = o
@@ -132,6 +137,9 @@ func requireBrokers(t testing.TB) settings.Settings {
 	}
 	if s.List {
 		t.Skip("BROKERFAULT_LIST=1 only lists the cases, and this is an ordinary test")
+	}
+	if err := poll.RequireRealClock(); err != nil {
+		t.Fatal(err)
 	}
 	switch err := supervisor.Supported(); {
 	case err != nil && testing.Short():
@@ -162,7 +170,20 @@ func countCluster(t testing.TB) (earlier int) {
 	return earlier
 }
 
+// isInFuzzTarget reports whether the broker belongs to a fuzz test whose target is running. The methods of that test, such
+// as Helper and Log, then panic.
+func (o *ordinaryTest) isInFuzzTarget() (is bool) {
+	if f, isFuzzTest := o.t.(*testing.F); isFuzzTest {
+		defer func() { is = recover() != nil }()
+		f.Skipped()
+	}
+	return false
+}
+
 func (o *ordinaryTest) end(reason error) {
+	if o.isInFuzzTarget() {
+		panic(reason) // The target's test is unknown here.
+	}
 	o.t.Helper()
 	o.ending = reason
 	kind, text := o.holder.leases.Diagnose(reason)
@@ -171,6 +192,10 @@ func (o *ordinaryTest) end(reason error) {
 }
 
 func (o *ordinaryTest) progress(e lease.Event) {
+	if o.isInFuzzTarget() {
+		o.record.Timeline().Add(e.Kind, "%s", e.Text)
+		return
+	}
 	o.t.Helper()
 	o.record.Progress(e)
 }

@@ -39,6 +39,13 @@ func (b *Broker) Inject(t testing.TB, f Fault) (heal func()) {
 		b.holder.environmentf(evidence.BadScenario, "inject %q: the broker belongs to a case, so call Env.Inject", f.Name)
 	}
 	f.Name = cmp.Or(f.Name, "a fault without a name")
+	if o.isInFuzzTarget() {
+		t.Fatalf("inject %q: the broker belongs to the testing.F, which a fuzz target cannot use: "+
+			"start the broker inside the fuzz target, with its t and with testenv.Shared or testenv.Reused", f.Name)
+	}
+	if err := poll.RequireRealClock(); err != nil {
+		t.Fatalf("inject %q: %v", f.Name, err)
+	}
 	if err := f.checkFor(o.holder.Case, "start this test's broker with testenv.Reused"); err != nil {
 		t.Fatal(err)
 	}

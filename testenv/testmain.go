@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 
@@ -24,6 +25,23 @@ func ProcessDir() (string, error) {
 		return "", fmt.Errorf("make a directory of the test process: %w", err)
 	}
 	return dir, nil
+}
+
+// Tests is a [testing.M], or a wrapper of one.
+type Tests interface{ Run() (exitCode int) }
+
+// StopBrokersAfter returns m with a Run method that also stops the brokers that the tests have left for reuse. Those
+// otherwise run until the process exits, so a leak detector would report their goroutines:
+//
+//	func TestMain(m *testing.M) { goleak.VerifyTestMain(testenv.StopBrokersAfter(m)) }
+func StopBrokersAfter(m Tests) Tests { return stoppingBrokers{m} }
+
+type stoppingBrokers struct{ m Tests }
+
+func (s stoppingBrokers) Run() int {
+	defer lease.CloseIdleConnections()
+	defer processScheduler.StopIdle()
+	return s.m.Run()
 }
 
 // KafkaVersions returns the Kafka versions to test a claim on: the given ones and the default. If BROKERFAULT_KAFKA is

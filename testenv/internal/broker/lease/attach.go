@@ -10,6 +10,8 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/dial"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/link"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/transport"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
@@ -20,6 +22,9 @@ func (s *Set) CheckAttached(name string, spec attached.Spec) (attached.Spec, err
 	s.Attr("broker_version", attached.Version)
 	s.Attr("runtime", attached.Version)
 	spec, err := spec.Checked(name)
+	if err == nil && transport.Of(spec.Addresses[0]) == transport.TCP {
+		err = poll.RequireRealClock()
+	}
 	if err != nil {
 		return spec, evidence.Environmentf(evidence.BadScenario, "attach to %s: %v", name, err)
 	}

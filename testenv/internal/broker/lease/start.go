@@ -304,9 +304,22 @@ var runtimes sync.Map
 
 // RuntimeOf returns the process's one runtime for these settings, chosen at the first call.
 func RuntimeOf(ctx context.Context, s settings.Settings) (runtime.Runtime, error) {
+	if err := poll.RequireRealClock(); err != nil {
+		return nil, err
+	}
 	key := auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
 	choose, _ := runtimes.LoadOrStore(key, sync.OnceValues(func() (runtime.Runtime, error) { return auto.New(ctx, key) }))
 	return choose.(func() (runtime.Runtime, error))()
+}
+
+// CloseIdleConnections closes the idle connections to the container engine, each of which has goroutines.
+func CloseIdleConnections() {
+	for _, choose := range runtimes.Range {
+		rt, err := choose.(func() (runtime.Runtime, error))()
+		if containers, is := rt.(*container.Runtime); is && err == nil {
+			containers.CloseIdleConnections()
+		}
+	}
 }
 
 // Pick returns the version and the image of the broker to start: those that a test names, or else those of the broker's

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
@@ -18,10 +19,12 @@ type idleCluster struct {
 	expiry  *time.Timer
 }
 
-func (c *idleCluster) stop() {
+func (c *idleCluster) stop() { stopCluster(c.cluster) }
+
+func stopCluster(c Cluster) {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
-	_ = c.cluster.Stop(ctx) // the supervisor removes any remains when the process exits
+	_ = c.Stop(ctx) // the supervisor removes any remains when the process exits
 }
 
 // Drain removes all idle clusters and returns them. The caller stops them.
@@ -29,6 +32,15 @@ func (s *Scheduler) Drain() []Cluster {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.evict(0)
+}
+
+// StopIdle stops all idle clusters.
+func (s *Scheduler) StopIdle() {
+	var stopping sync.WaitGroup
+	for _, c := range s.Drain() {
+		stopping.Go(func() { stopCluster(c) })
+	}
+	stopping.Wait()
 }
 
 func (s *Scheduler) addIdle(b *slot) {

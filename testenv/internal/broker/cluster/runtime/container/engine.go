@@ -75,6 +75,9 @@ func Answers(ctx context.Context) error {
 	return err
 }
 
+// CloseIdleConnections closes the idle connections to the engine. The runtime stays usable.
+func (r *Runtime) CloseIdleConnections() { _ = r.engine.Close() }
+
 // Name returns "container".
 func (*Runtime) Name() string { return "container" }
 
