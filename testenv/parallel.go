@@ -5,11 +5,9 @@ import (
 	"flag"
 	"runtime"
 	"strconv"
-	"testing"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/scheduler"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
 )
 
@@ -32,17 +30,14 @@ var processScheduler = scheduler.New(schedulerLimits)
 // maxTests and maxBrokers are the limits that SetParallel and SetBrokers have set, or zero.
 var maxTests, maxBrokers int
 
-// Package testing reads -parallel before the first test begins, so no call in a test could raise it. The packages of
-// this repository keep go test's default, or set a limit in TestMain.
-func init() {
-	if testing.Testing() && built.IsUsersPackage() {
-		testing.Init()
-		setDefaultParallel(testsPerCPU * runtime.GOMAXPROCS(0))
-	}
-}
-
-// setDefaultParallel changes the value of -parallel, without marking the flag as one that the command line has.
+// setDefaultParallel changes the value of -parallel, without marking the flag as one that the command line has. Package
+// testing reads it before the first test begins, so no call in a test could raise it.
 func setDefaultParallel(tests int) {
+	isGiven := settings.Parallel() > 0
+	isFuzzing := flag.Lookup("test.fuzz").Value.String() != "" // The flag is then also the number of fuzzing processes.
+	if isGiven || isFuzzing {
+		return
+	}
 	if err := flag.Lookup("test.parallel").Value.Set(strconv.Itoa(tests)); err != nil {
 		panic("testenv: " + err.Error())
 	}
@@ -69,6 +64,16 @@ func schedulerLimits() scheduler.Limits {
 	return limits
 }
 
+// RunTogether lets 16 of the package's parallel tests run concurrently for each CPU, in place of go test's default of one,
+// because cases mostly wait. Two for each CPU may have a cluster to themselves. The -parallel flag of go test overrides both
+// limits, and fuzzing keeps go test's default. Call it in TestMain, before m.Run:
+//
+//	func TestMain(m *testing.M) {
+//		testenv.RunTogether()
+//		m.Run()
+//	}
+func RunTogether() { setDefaultParallel(testsPerCPU * runtime.GOMAXPROCS(0)) }
+
 // SetBrokers sets how many of the package's parallel tests may each have a cluster to themselves at a time. The default
 // is two for each CPU. It lifts the limit on all other parallel tests, such as those whose [Case] is Concurrent. Call it
 // in TestMain, before m.Run, instead of [SetParallel]. The -parallel flag of go test overrides both limits.
@@ -78,11 +83,8 @@ func SetBrokers(tests int) {
 }
 
 // SetParallel sets how many of the package's parallel tests run concurrently, unless go test has a -parallel flag. Call
-// it in TestMain, before m.Run. In a package that imports testenv, the default is 16 for each CPU, because cases mostly
-// wait.
+// it in TestMain, before m.Run. Unlike with [RunTogether], each of those tests may have a cluster to itself.
 func SetParallel(tests int) {
-	if settings.Parallel() == 0 {
-		maxTests = tests
-		setDefaultParallel(tests)
-	}
+	maxTests = tests
+	setDefaultParallel(tests)
 }

@@ -24,6 +24,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	_ "github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/machine/quiet"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/repo"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/system/child"

@@ -69,6 +69,9 @@ func (c ClientTest) Write() (WrittenTest, error) {
 	if err := checkName(name, "a client", "orders-bus"); err != nil && !c.IsCase() {
 		return WrittenTest{}, err
 	}
+	if name == "main" && !c.IsCase() {
+		return WrittenTest{}, errors.New("TestMain cannot be the test of a client: give the client another name")
+	}
 	if err := checkPath(c.Dir); err != nil {
 		return WrittenTest{}, err
 	}

@@ -42,7 +42,7 @@ var filledIn = strings.NewReplacer(
 // team is the source of a consumer's case and of a case that kills its broker, by the kind of their skeletons.
 type team map[string]string
 
-// newTeam creates a service with a tests module, and enters that module, which then has no test.
+// newTeam creates a service with a tests module, and enters that module, which then has only its TestMain.
 func newTeam(t testing.TB) team {
 	t.Helper()
 	install(t)
@@ -65,6 +65,9 @@ func newTeam(t testing.TB) team {
 func compile(t testing.TB, pkg, source string, copies int, flags string) string {
 	t.Helper()
 	require.NoError(t, os.Mkdir(pkg, 0o755))
+	if !strings.Contains(flags, "baseline.mod") { // The baseline's cases run one after another.
+		shell(t, 0, "cp main_test.go "+pkg)
+	}
 	for i := range copies {
 		renamed := strings.NewReplacer("SomeCase", fmt.Sprint("Case", i), "some-case", fmt.Sprint("case-", i)).Replace(source)
 		require.NoError(t, os.WriteFile(filepath.Join(pkg, fmt.Sprintf("case%d_test.go", i)), []byte(renamed), 0o600))

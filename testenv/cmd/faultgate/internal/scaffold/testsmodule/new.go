@@ -209,6 +209,14 @@ func (e Editor) writeClientTest(ctx context.Context, t scaffold.ClientTest, dir 
 	if err != nil {
 		return w, err
 	}
+	hasLimit, err := w.AddTestMain()
+	if err != nil {
+		return w, err
+	}
+	if !hasLimit && t.IsCase() {
+		e.tell("go test runs one parallel test for each CPU; to run more of this package's cases together, " +
+			"call testenv.RunTogether() in TestMain")
+	}
 	return w, e.pinService(ctx, tests, owner, client)
 }
 

@@ -74,3 +74,30 @@ func TestNewWritesIntoANamedPackageOfTheServiceAndWarns(t *testing.T) {
 	assert.Contains(t, stderr.String(), "warning: example.com/orders contains production code")
 	assert.Equal(t, serviceGoMod("v0.4.1"), read(t, "go.mod"))
 }
+
+func TestOnlyAPackageWithoutTestsGetsTheLimitOfCases(t *testing.T) {
+	const advice = "call testenv.RunTogether() in TestMain"
+	for name, tt := range map[string]struct {
+		other               string
+		getsMain, isAdvised bool
+	}{
+		"no tests":           {getsMain: true},
+		"other tests":        {other: "func TestOrders(*testing.T) {}", isAdvised: true},
+		"TestMain":           {other: "func TestMain(m *testing.M) { m.Run() }", isAdvised: true},
+		"a limit of its own": {other: "func TestMain(m *testing.M) { testenv.SetParallel(3); m.Run() }"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			enterService(t, hermetic.Files{testsGoMod: pinnedTests[testsGoMod]})
+			if tt.other != "" {
+				hermetic.Files{"brokertests/other_test.go": "package brokertests\n" + tt.other}.Write(t, ".")
+			}
+			t.Setenv("GOPROXY", "off")
+			e, _, stderr := newEditor()
+			test := scaffold.ClientTest{Dir: ".", Client: "kafka-go", Name: "loss", Kind: scaffold.Producer}
+			require.NoError(t, e.NewClientTest(t.Context(), test))
+			main, _ := os.ReadFile("brokertests/main_test.go")
+			assert.Equal(t, tt.getsMain, strings.Contains(string(main), "testenv.RunTogether()"))
+			assert.Equal(t, tt.isAdvised, strings.Contains(stderr.String(), advice), stderr.String())
+		})
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/moby/moby/client"
@@ -111,9 +110,7 @@ func contextEngine(ctx context.Context) client.APIClient {
 func discover(ctx context.Context) (*testcontainers.DockerProvider, error) {
 	var library *testcontainers.DockerProvider
 	done := make(chan error, 1)
-	connecting.Add(1)
 	go func() {
-		defer connecting.Add(-1)
 		var err error
 		library, err = testcontainers.NewDockerProvider(testcontainers.WithLogger(log.NewNoopLogger()))
 		done <- err
@@ -133,19 +130,4 @@ func libraryOn(engine client.APIClient, logger log.Logger) *testcontainers.Docke
 	library := &testcontainers.DockerProvider{DockerProviderOptions: &testcontainers.DockerProviderOptions{GenericProviderOptions: options}}
 	library.SetClient(engine)
 	return library
-}
-
-// testcontainers-go prints ten lines to standard error when it first connects to an engine. Only those lines are dropped,
-// and only if connect caused them, because the user's containers may need the logger. The logger is set in init because
-// setting it later would be a race.
-func init() { log.SetDefault(quietWhileConnecting{log.Default()}) }
-
-var connecting atomic.Int32
-
-type quietWhileConnecting struct{ log.Logger }
-
-func (q quietWhileConnecting) Printf(format string, args ...any) {
-	if connecting.Load() == 0 || !strings.Contains(format, "Connected to docker") {
-		q.Logger.Printf(format, args...)
-	}
 }
