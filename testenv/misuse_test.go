@@ -21,6 +21,7 @@ func TestRealBrokerInABubbleGetsOneError(t *testing.T) {
 			d := timedScenario(t, run)
 			assert.True(t, d.Failed())
 			assert.Contains(t, d.Text(), "synctest bubble")
+			assert.NotContains(t, d.Text(), "faultgate doctor")
 		})
 	}
 }

@@ -304,9 +304,6 @@ var runtimes sync.Map
 
 // RuntimeOf returns the process's one runtime for these settings, chosen at the first call.
 func RuntimeOf(ctx context.Context, s settings.Settings) (runtime.Runtime, error) {
-	if err := poll.RequireRealClock(); err != nil {
-		return nil, err
-	}
 	key := auto.Choice{Runtime: s.Runtime, Cache: s.Cache, BaseImage: s.BaseImage}
 	choose, _ := runtimes.LoadOrStore(key, sync.OnceValues(func() (runtime.Runtime, error) { return auto.New(ctx, key) }))
 	return choose.(func() (runtime.Runtime, error))()
@@ -325,6 +322,9 @@ func CloseIdleConnections() {
 // Pick returns the version and the image of the broker to start: those that a test names, or else those of the broker's
 // setting. For an image, the version is read from the image.
 func (s *Set) Pick(broker, version, image, setting string) (pickedVersion, pickedImage string, err error) {
+	if err := poll.RequireRealClock(); err != nil { // This is the first step of each start.
+		return "", "", evidence.Environmentf(evidence.BadScenario, "start %s: %v", broker, err)
+	}
 	if version == "" && image == "" {
 		if !settings.IsImage(setting) {
 			return setting, "", nil
