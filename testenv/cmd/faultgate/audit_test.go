@@ -171,7 +171,7 @@ func TestBackportedFixUnblocksABrokerWithinItsLine(t *testing.T) {
 
 func TestAuditShowsAReportedBugOfKafka(t *testing.T) {
 	t.Chdir(t.TempDir())
-	const reproduced = "kafka/KAFKA-15591" // This is the former ID of kafkaproducer/first-batch.
+	const reproduced = "kafkaproducer/first-batch"
 	out, _ := says(t, results.ExitOK, "audit", "-strict", "-broker", "kafka=3.9.1", "-ignore", reproduced, "-show", "KAFKA-17941")
 	assert.Regexp(t, `ID: +kafka/KAFKA-17941\n +Status: +fixed in 3.9.2\n`, out)
 }
@@ -251,13 +251,6 @@ func TestAuditShowsTransactionalLossToUsersOfKafka4(t *testing.T) {
 	auditedModule(t, "require github.com/twmb/franz-go v1.22.5")
 	client := auditClients(t, results.ExitOK, "-broker", "kafka=4.4.0")[0]
 	assert.Contains(t, findingIDs(client), "franz-go/sequence-reused-after-abort")
-}
-
-func TestFormerIDStillIgnoresItsBug(t *testing.T) {
-	auditedModule(t, "require github.com/apache/pulsar-client-go v0.21.0")
-	for _, f := range auditClients(t, results.ExitOK, "-ignore", "pulsar-client-go/cancel-in-full-queue")[0].Findings {
-		assert.Equal(t, f.ID == "pulsar-client-go/canceled-while-full", f.Ignored, f.ID)
-	}
 }
 
 func TestAuditIgnoresOnlyWhatIsNamed(t *testing.T) {

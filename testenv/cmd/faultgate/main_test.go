@@ -159,7 +159,8 @@ func TestEachCommandThatNeedsGoSaysSo(t *testing.T) {
 	covered := []string{"audit", "base", "doctor", "heal", "inject", "judge", "merge", "report", "service", "up", "version"}
 	for _, line := range []string{
 		"bisect -case one -broker kafka -good 3.9.2 -bad 4.4.0", "compare -base go.mod", "controls", "explore",
-		"export kafkatest/topic-recreated/franz-go", "list", "new -client sarama", "new -package kafkalag -name catches-up", "pin",
+		"export kafkatest/topic-recreated/franz-go-without-workarounds", "list",
+		"new -client sarama", "new -package kafkalag -name catches-up", "pin",
 		"plan -shards 2", "prefetch", "run", "run -own", "sweep",
 	} {
 		args := strings.Fields(line)

@@ -57,8 +57,6 @@ type Finding struct {
 	// Name is the ID of a finding without Cases.
 	Name  string `yaml:"id"`
 	Title string
-	// Formerly lists the IDs of findings that were merged into this one. They still work with -ignore.
-	Formerly []string
 	// Cases names the cases that list the bug in KnownBad. The first name is the finding's ID, and that case determines
 	// which versions pass.
 	Cases []string
@@ -184,9 +182,9 @@ func (db Database) Broker(name string) *Product {
 	return seq.Find(db, func(p *Product) bool { return p.Module == "" && p.BrokerName() == name })
 }
 
-// Finding returns the finding with this current or former ID, or nil.
+// Finding returns the finding with this ID, or nil.
 func (db Database) Finding(id string) *Finding {
-	return seq.Find(db.Findings(), func(f *Finding) bool { return f.HasID(id) })
+	return seq.Find(db.Findings(), func(f *Finding) bool { return f.ID() == id })
 }
 
 // Findings returns the findings of all products.
@@ -249,9 +247,6 @@ func (f *Finding) ID() string {
 	}
 	return f.Cases[0]
 }
-
-// HasID reports whether id is the finding's present ID or a former one.
-func (f *Finding) HasID(id string) bool { return f.ID() == id || slices.Contains(f.Formerly, id) }
 
 // Product returns the client or broker that has the bug.
 func (f *Finding) Product() *Product { return f.product }

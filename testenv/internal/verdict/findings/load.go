@@ -200,11 +200,6 @@ func (db Database) link(cases []Case) error {
 			if f.Name != "" {
 				claim(f.Name)
 			}
-			for _, name := range f.Formerly {
-				if !slices.Contains(f.Cases, name) { // A merged finding's ID was the name of its case.
-					claim(name)
-				}
-			}
 			for _, name := range f.Cases {
 				claim(name)
 				if i := slices.IndexFunc(cases, func(c Case) bool { return c.Name == name && len(c.KnownBad) > 0 }); i >= 0 {

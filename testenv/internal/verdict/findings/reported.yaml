@@ -1050,7 +1050,6 @@ confluent-kafka-go:
       fixed: v2.15.1
       reports: [https://github.com/confluentinc/confluent-kafka-go/pull/1588]
     - id: confluent-kafka-go/close-during-outage
-      formerly: [kafkaclients/close-during-outage/confluent-kafka-go]
       title: "`Consumer.Close` can hang during an outage"
       impact: stall
       since: v1.8.2

@@ -53,7 +53,7 @@ func (p *printer) absent(r *Report, s search) {
 	})
 	absent := seq.Filter(s.found, func(bug *findings.Finding) bool {
 		isListed := r.count(func(f Finding) bool { return f.ID == bug.ID() }) > 0
-		return !isListed && (!matchesListed || bug.HasID(s.text) || bug.HasReport(s.text))
+		return !isListed && (!matchesListed || bug.ID() == s.text || bug.HasReport(s.text))
 	})
 	switch {
 	case matchesListed:

@@ -155,7 +155,6 @@
 
     - title: An idempotent producer can store a record twice when another error starts a new epoch
       id: confluent-kafka-go/duplicate-after-rejection
-      formerly: [kafkaclients/partitions-reassigned/confluent-kafka-go]
       since: v2.3.0
       impact: duplicates
       needs: [idempotence]

@@ -79,7 +79,6 @@
 
     - title: A client keeps retrying a hung coordinator after another broker has taken over
       cases: [kafkatxn/commit-takeover, kafkatxn/exactly-once, kafkatxn/join-takeover, kafkatest/coordinator-hangs/franz-go]
-      formerly: [kafkatxn/join-takeover, kafkatest/coordinator-hangs/franz-go]
       impact: stall
       conditions: {faults: [pause], checks: [commit/returns, consumer/commits, consumer/commits-advance, consumer/keeps-committing]}
       since: v1.16.1
@@ -455,7 +454,6 @@
 
     - title: A producer rejects a recreated topic until it is purged
       cases: [kafkatest/topic-recreated/franz-go-without-workarounds]
-      formerly: [kafkatest/topic-recreated/franz-go]
       impact: stall
       needs: [a recreated topic]
       introduced: v1.22.0
@@ -498,7 +496,6 @@
 
     - title: A consumer misses a log truncation after metadata without a leader epoch
       cases: [kafkaconsumer/leaderless-epoch]
-      formerly: [franz-go/leaderless-epoch]
       impact: loss
       conditions: {faults: [truncation, Metadata epochs], clients: [consumer], checks: [consumer/detects-truncation, consumer/complete]}
       brokers: {other: a broker that omits leader epochs (Redpanda)}
@@ -531,7 +528,6 @@
 
     - title: A share consumer waits up to five minutes after its leader dies
       cases: [kafkaconsumer/share-leader-killed]
-      formerly: [franz-go/share-leader-lost]
       impact: stall
       conditions: {faults: [node-down], clients: [share-group], checks: [consumer/complete]}
       needs: [share groups]

@@ -99,7 +99,6 @@
 
     - title: WatchPartitionChanges misses a topic or partitions that appear during a rebalance
       cases: [kafkaclients/grown-in-rebalance/kafka-go, kafkaclients/topic-created-late/kafka-go]
-      formerly: [kafkaclients/topic-created-late/kafka-go]
       impact: stall
       needs: ["`WatchPartitionChanges`"]
       feature: v0.2.3

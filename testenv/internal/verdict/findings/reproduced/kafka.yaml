@@ -29,7 +29,6 @@
 
     - title: An idempotent producer cannot store its first batch to a new partition if the broker accepts the second batch first
       cases: [kafkaproducer/first-batch]
-      formerly: [kafka/KAFKA-15591]
       impact: errors
       needs: [idempotence, two first batches in flight]
       introduced: 2.5.0
@@ -54,7 +53,6 @@
 
     - title: A share group skips the first records of partitions that are added to its topic
       cases: [kafkaconsumer/share-partition-added]
-      formerly: [kafka/KAFKA-20742]
       impact: loss
       needs: [share groups]
       feature: 4.1.0
@@ -89,7 +87,6 @@
 
     - title: A group coordinator cannot load its groups once compaction leaves a group's offsets before its streams group records
       cases: [kafkaconsumer/streams-group]
-      formerly: [kafka/KAFKA-20254]
       impact: stall
       needs: [a Kafka Streams group on the cluster]
       feature: 4.1.0
@@ -109,7 +106,6 @@
 
     - title: A static member cannot rejoin its group while the group has the maximum size
       cases: [kafkaconsumer/full-group]
-      formerly: [kafka/KAFKA-20601]
       impact: delay
       needs: [KIP-848 groups, static members, a low `group.consumer.max.size`]
       introduced: 4.0.0
@@ -319,7 +315,6 @@
 
     - title: A broker cannot start if a crash has left a new partition without its `partition.metadata` file
       cases: [kafkaproducer/topic-id-lost]
-      formerly: [kafka/KAFKA-16814]
       impact: stall
       needs: [KRaft]
       feature: 2.8.0

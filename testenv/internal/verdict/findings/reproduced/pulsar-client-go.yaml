@@ -80,7 +80,6 @@
       cases: [pulsarconsumer/partition-not-ready]
       impact: stall
       feature: v0.1.1
-      formerly: [pulsar-client-go/new-partition-rejected]
       description: >-
         Partitions are added to a topic, and the first subscription to one of them fails. Pulsar 3.0.2 causes this itself,
         with `Subscription is fenced`, if the client comes while the partitions are being created. The client closes the
@@ -142,7 +141,6 @@
       impact: stall
       introduced: v0.6.0
       seen: {case: pulsartest/buffers-full/pulsar-client-go, with: v0.21.0, sometimes: true}
-      formerly: [pulsar-client-go/cancel-in-full-queue]
       description: >-
         A send waits for room below `MaxPendingMessages`, and its context ends at the moment that a receipt frees that room.
         The goroutine that handles receipts then blocks in `(*semaphore).Release` until another send waits, so callbacks or
@@ -489,7 +487,6 @@
       impact: loss
       needs: [empty messages, any producer without batching]
       since: v0.11.0
-      formerly: [pulsar-client-go/empty-message-discarded]
       description: >-
         A message is sent without batching, and has an empty payload and no properties. The consumer logs `Discarding
         corrupted message`, and acknowledges it without delivering it. No fault is needed. Before v0.18.0 this happens
@@ -608,7 +605,6 @@
       needs: ["`AckWithResponse`, `HasNext` or `GetLastMessageIDs`"]
       feature: v0.9.0
       since: v0.10.0
-      formerly: [pulsar-client-go/last-ids-during-close]
       description: >-
         One goroutine closes a consumer or reader while another is inside `HasNext`, `GetLastMessageIDs`, or `Ack` with
         `AckWithResponse`. If the call's request is queued behind the close, the call blocks forever, whatever

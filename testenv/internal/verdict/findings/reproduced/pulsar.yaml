@@ -41,7 +41,6 @@
 
     - title: A reader skips retained messages that are older than the TTL
       cases: [pulsarconsumer/reader-ttl]
-      formerly: [pulsar/26505]
       impact: loss
       conditions: {faults: [expiry], clients: [reader], symptom: loss, checks: [reader/complete, consumer/complete]}
       needs: [a message TTL, readers or non-durable subscriptions]
@@ -59,7 +58,6 @@
 
     - title: Compaction drops a batch in which one key is deleted
       cases: [pulsarconsumer/compacted-batch]
-      formerly: [pulsar/20980]
       impact: loss
       needs: [compaction]
       fixed: 3.1.1
@@ -71,7 +69,6 @@
 
     - title: Deduplication drops the chunks of a message
       cases: [pulsarproducer/chunks-deduplicated]
-      formerly: [pulsar/20948]
       impact: loss
       needs: [deduplication, chunking by any producer]
       since: 3.0.0 # The deduplication of 3.1.0 does not know chunks either.
@@ -188,7 +185,6 @@
 
     - title: Keys stay blocked after a Key_Shared consumer has joined twice
       cases: [pulsarconsumer/key-shared-handover]
-      formerly: [pulsar/24736]
       impact: stall
       needs: [Key_Shared]
       introduced: 4.0.0
@@ -202,7 +198,6 @@
 
     - title: A producer that waits for exclusive access is not admitted when the last shared producer closes
       cases: [pulsarexclusive/waiting-behind-shared]
-      formerly: [pulsar/24516]
       impact: stall
       needs: ["`ProducerAccessModeWaitForExclusive`"]
       since: 3.0.0

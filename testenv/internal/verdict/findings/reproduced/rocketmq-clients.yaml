@@ -24,10 +24,6 @@
 
     - title: GracefulStop waits 5 s for each pending request while the proxy is unreachable
       cases: [rocketmqproxy/stop-during-outage]
-      formerly:
-        - rocketmqtest/close-during-outage/rocketmq-clients
-        - rocketmqtest/close-during-outage/rocketmq-clients-fifo
-        - rocketmqtest/close-during-outage/rocketmq-clients-simple
       impact: delay
       description: >-
         While the proxy is unreachable, concurrent sends or acknowledgements dial it one after another, for 5 s each.

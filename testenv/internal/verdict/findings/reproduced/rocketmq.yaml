@@ -93,7 +93,6 @@
 
     - title: An unacknowledged message is never redelivered if it was stored during its receive
       cases: [rocketmqbroker/stored-during-receive]
-      formerly: [rocketmq/7915]
       impact: loss
       needs: [pop consumption]
       introduced: 5.0.0
@@ -108,7 +107,6 @@
 
     - title: A message with a delay level is skipped if its write fails once
       cases: [rocketmqbroker/delay-level-write-fails]
-      formerly: [rocketmq/9252]
       impact: loss
       needs: [*delayLevels]
       introduced: 5.0.0
@@ -152,7 +150,6 @@
 
     - title: A group stalls after it has exceeded the limit of unacknowledged messages
       cases: [rocketmqbroker/in-flight-limit]
-      formerly: [rocketmq/8602]
       impact: delay
       needs: [pop consumption, "`enablePopMessageThreshold`"]
       introduced: 5.2.0
@@ -266,7 +263,6 @@
 
     - title: After its offset is reset backwards, a FIFO group receives the same messages repeatedly
       cases: [rocketmqpop/reset-repeats]
-      formerly: [rocketmq/9370]
       impact: duplicates
       conditions: {faults: [offset-reset], clients: [consumer], symptom: stall}
       needs: [pop consumption, "`popConsumerKVServiceEnable`", FIFO groups, an offset reset]

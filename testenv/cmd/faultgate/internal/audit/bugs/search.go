@@ -12,7 +12,7 @@ import (
 
 const maxCandidates = 10
 
-// Matches reports whether a text names one of the finding's reports, or is part of its present or former IDs, its cases,
+// Matches reports whether a text names one of the finding's reports, or is part of its ID, its cases,
 // title, impact, product or needs. It ignores case, and a number matches only a whole number.
 func Matches(f *findings.Finding, text string) bool {
 	return mentions(names(f), text) || f.HasNeed(text) || f.HasReport(text)
@@ -20,7 +20,7 @@ func Matches(f *findings.Finding, text string) bool {
 
 func names(f *findings.Finding) string {
 	names := []string{f.ID(), f.Title, f.Impact, DescribeNeeds(f), f.Brokers.Other, f.Product().Name, f.Product().Module}
-	return strings.Join(slices.Concat(names, f.Formerly, f.ShownBy()), "\n")
+	return strings.Join(slices.Concat(names, f.ShownBy()), "\n")
 }
 
 // mentions reports whether text occurs in all. It ignores case, and does not match a part of a longer number.

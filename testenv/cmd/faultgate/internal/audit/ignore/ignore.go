@@ -113,11 +113,10 @@ func (l List) Accepts(bug *findings.Finding, name, version string) string {
 	return cmp.Or(l.Bug(bug), l.Product(bug.Product(), name, version))
 }
 
-// Bug returns the value that names a bug by a present or former ID, by the ID of the bug that replaces it, or by a need.
+// Bug returns the value that names a bug by its ID, by the ID of the bug that replaces it, or by a need.
 func (l List) Bug(bug *findings.Finding) string {
-	replacement := seq.Find(bug.Product().Findings, func(f *findings.Finding) bool { return f.ID() == bug.ReplacedBy })
 	return l.find(func(value string) bool {
-		return bug.HasID(value) || replacement != nil && replacement.HasID(value) || bug.HasNeed(value)
+		return value == bug.ID() || value == bug.ReplacedBy || bug.HasNeed(value)
 	})
 }
 
@@ -128,7 +127,7 @@ func (l List) Validate(db findings.Database) error {
 		name, version, hasVersion := strings.Cut(v.Text, "@")
 		isBroker := db.Broker(name) != nil
 		isModule := gomodule.CheckPath(name) == nil
-		namesBug := func(bug *findings.Finding) bool { return bug.HasID(v.Text) || bug.HasNeed(v.Text) }
+		namesBug := func(bug *findings.Finding) bool { return bug.ID() == v.Text || bug.HasNeed(v.Text) }
 		switch {
 		case slices.ContainsFunc(db.Findings(), namesBug):
 		case !hasVersion && (isBroker || isModule || isPattern(name)):

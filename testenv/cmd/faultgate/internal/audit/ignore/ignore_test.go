@@ -48,10 +48,9 @@ func TestBugIsNamedByItsIDsAndNeeds(t *testing.T) {
 	db, err := findings.Load()
 	require.NoError(t, err)
 	for value, id := range map[string]string{
-		"pulsarconsumer/resubscribe-lost":       "pulsarconsumer/resubscribe-lost",
-		"pulsar-client-go/cancel-in-full-queue": "pulsar-client-go/canceled-while-full",
-		"kafkaclients/leaderless-group":         "sarama/leaderless-partition-late",
-		"Transactions":                          "kafkatxn/commit-killed-after",
+		"pulsarconsumer/resubscribe-lost": "pulsarconsumer/resubscribe-lost",
+		"kafkaclients/leaderless-group":   "sarama/leaderless-partition-late",
+		"Transactions":                    "kafkatxn/commit-killed-after",
 	} {
 		assert.Equal(t, value, New("other", value).Bug(db.Finding(id)))
 		assert.Empty(t, New(value).Bug(db.Finding("pulsarquota/self-heal")))
@@ -83,6 +82,8 @@ func TestAuditAcceptsEachValueThatTheGateSuggests(t *testing.T) {
 	for _, value := range []string{"pulsarquota/typo", "kafka@", "example.com/bus@latest", "example.com/*@v1.2.0", "example.com/["} {
 		require.ErrorContains(t, New(value).Validate(db), value)
 	}
+	const merged = "pulsar-client-go/cancel-in-full-queue" // It has become a part of another finding.
+	require.ErrorContains(t, New(merged).Validate(db), "is not a bug ID")
 }
 
 func FuzzValue(f *testing.F) {
