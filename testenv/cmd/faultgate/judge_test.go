@@ -24,7 +24,7 @@ func savedHistory(t *testing.T, verdict evidence.Verdict, stored ...history.Stor
 	h.Append(history.Event{Kind: history.Injected, Name: "the leader\x1b[2J is killed"})
 	h.Append(history.Event{Kind: history.Acknowledged, Span: h.Send(0, 2)})
 	for _, failed := range check.Record(h, h.Now(), [][]history.Stored{stored}).Judge(check.Stored) {
-		h.Append(failed.Event(h.Promises()))
+		h.Append(failed.Event())
 	}
 	h.Append(history.Event{Kind: history.Concluded, Name: string(verdict), Text: "the broker exited"})
 	var file bytes.Buffer
