@@ -18,6 +18,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/sweep"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/scope"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
@@ -79,7 +80,8 @@ func newEnv(t testing.TB, c Case) *Env {
 		e.t = suite.TB
 		e.c.OfSuite = true
 	}
-	e.table = table{test: e.t, goroutine: goroutineID()}
+	e.table = table{test: e.t, goroutine: goroutine.ID()}
+	e.t.Cleanup(goroutine.Foreground())
 	owners := new(hooks.Owners)
 	labelled := panicking.LabelRun(e.t.Name(), e.t.Context())
 	noteCleanup := func(step string, took time.Duration, err error) {

@@ -117,6 +117,6 @@ func (s *Service) Pause() Fault {
 	}
 	f.Name = "the program " + s.program.Name + " is paused"
 	paused := seq.Count(s.env.programs.All(), (*program.Runner).IsPaused)
-	f.avoidable = s.env.judge.CountServices()-paused > 1
+	f.avoidable = s.env.services.Count()-paused > 1
 	return f.with(s.program.Pause())
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/judge"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
@@ -40,7 +41,8 @@ func (e *Env) Run(name string, row func(t *testing.T)) bool {
 	isRunning := false
 	passed := parent.Run(name, func(t *testing.T) {
 		isRunning = true
-		e.table = table{test: e.t, row: t, goroutine: goroutineID()}
+		t.Cleanup(goroutine.Foreground())
+		e.table = table{test: e.t, row: t, goroutine: goroutine.ID()}
 		endRow := e.judge.BeginRow(t, name)
 		t.Cleanup(func() {
 			endRow()
@@ -108,13 +110,7 @@ func (tb table) end(message string, fails bool) {
 
 // isInOtherSubtest reports whether the caller is a subtest that the Env has not started.
 func (tb table) isInOtherSubtest() bool {
-	return goroutineID() != tb.goroutine && strings.Contains(string(debug.Stack()), "\ntesting.tRunner(")
-}
-
-// goroutineID returns the number in the first line of the caller's stack trace, such as "goroutine 7 [running]:".
-func goroutineID() string {
-	var start [64]byte
-	return strings.Fields(string(start[:runtime.Stack(start[:], false)]))[1]
+	return goroutine.ID() != tb.goroutine && strings.Contains(string(debug.Stack()), "\ntesting.tRunner(")
 }
 
 // callerOutsideHarness returns the prefix that package testing gives a message, such as "orders_test.go:34: ".

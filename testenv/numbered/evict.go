@@ -32,7 +32,7 @@ func (e *eviction) evictDead() {
 		return
 	}
 	counted := e.owners.Leases.Tally()
-	isAlone := e.owners.Judge.CountServices() == 1
+	isAlone := e.owners.Services.Count() == 1
 	areGone := poll.That("a member is connected", func() bool { return len(counted.MembersOf(e.groupName).Connected) == 0 })
 	_, _ = poll.Until(ctx, poll.Options{Budget: disconnectLimit}, areGone) // The members of other instances stay connected.
 	members := counted.MembersOf(e.groupName)

@@ -1,10 +1,10 @@
 package numbered
 
 import (
-	"bytes"
-	"runtime"
 	"strconv"
 	"sync/atomic"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 )
 
 const (
@@ -27,13 +27,6 @@ type limit struct {
 	excess atomic.Int64
 }
 
-// currentGoroutine identifies the calling goroutine, as in "goroutine 17".
-func currentGoroutine() string {
-	trace := make([]byte, 40)
-	name, _, _ := bytes.Cut(trace[:runtime.Stack(trace, false)], []byte(" ["))
-	return string(name)
-}
-
 func (l *limit) isExceeded() bool { return l.excess.Load() > 0 }
 
 // findExcess returns the number of a message beyond the limit, or zero if the text is no such number.
@@ -51,7 +44,7 @@ func (l *limit) findExcess(number string) int {
 // issueExcess returns the value of a message beyond the limit. On the test's goroutine, it ends the case.
 func (l *limit) issueExcess() []byte {
 	n := excessBase + l.excess.Add(1)
-	if currentGoroutine() == l.tester {
+	if goroutine.ID() == l.tester {
 		l.rejectExcess()
 	}
 	return l.form.Stored(strconv.FormatInt(n, 10))

@@ -3,6 +3,7 @@ package numbered
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 )
 
 // parts are the owners of a topic's state and checks. Each uses only those before it, and only [Topic] joins them.
@@ -38,7 +39,7 @@ type parts struct {
 
 func newParts(b *base) (p parts) {
 	p.pace = new(pace)
-	p.limit = &limit{base: b, messages: maxMessages, tester: currentGoroutine()}
+	p.limit = &limit{base: b, messages: maxMessages, tester: goroutine.ID()}
 	p.phase = &phase{base: b}
 	p.values = &values{base: b, pace: p.pace, limit: p.limit}
 	p.brokerView = &brokerView{base: b}

@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
@@ -28,7 +27,7 @@ const loopSends = 3
 
 const finiteAdvice = "if the producer is a finite batch, or the case has stopped it, set Finite in the topic's Spec"
 
-// maxWarmUps is how many of the case's own sends may precede a loop. Telling them apart takes a stack trace for each.
+// maxWarmUps is how many of the case's own sends may precede a loop. Telling them apart takes the goroutine's ID for each, which is slow.
 const maxWarmUps = 1000
 
 // sends is what the producer under test has done so far. Messages are numbered in the order of the calls of Send and Next.
@@ -122,7 +121,7 @@ func (l *sendLog) begin() sendCall {
 		s.activeAt = time.Now()
 		switch {
 		case s.inBackground == loopSends || s.warmUps > maxWarmUps:
-		case isInBackground():
+		case !goroutine.IsInForeground():
 			s.inBackground++
 		default:
 			s.warmUps++
@@ -156,12 +155,6 @@ func (l *sendLog) noteFault(isInCall, isDue bool) {
 		isAtWork := isInCall || poll.Since(s.activeAt) <= 2*s.longestPause
 		s.wasSteady = s.wasSteady && isDue || s.inBackground == loopSends && isAtWork
 	})
-}
-
-// isInBackground reports whether the case will not see the result of a call on this goroutine.
-func isInBackground() bool {
-	stack, _, _ := strings.Cut(string(debug.Stack()), "\ncreated by ")
-	return !strings.Contains(stack, "testing.tRunner") && !strings.Contains(stack, "testenv/internal/support/poll.")
 }
 
 // producer follows the calls of Send and Next, and checks that they resume after a fault.

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/order"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
 )
@@ -68,6 +69,7 @@ func TestOnlyALoopThatIsAtWorkInTheBackgroundIsSteady(t *testing.T) {
 		log.noteFault(false, false)
 		return log.read().wasSteady
 	}
+	defer goroutine.Foreground()()
 	assert.False(t, isSteady(50*time.Millisecond, 0), "the test's goroutine")
 	synctest.Test(t, func(t *testing.T) {
 		_, _ = poll.Until(t.Context(), poll.Options{Budget: time.Minute}, func(context.Context) error {

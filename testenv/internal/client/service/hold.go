@@ -46,7 +46,8 @@ type hold struct {
 //
 // The outputs in front of a store come first. Behind a store, a call of Handled may only report what is stored already.
 func (s *Set) holdWork(ctx context.Context, i *Instance, d time.Duration) (*hold, error) {
-	h := &hold{instance: i, hasOthers: s.hasOthers(i.Runner)}
+	isOfOther := func(other *Instance) bool { return other.Runner != i.Runner }
+	h := &hold{instance: i, hasOthers: slices.ContainsFunc(s.Running(), isOfOther)}
 	h.topics = seq.Filter(s.Topics(), func(t Topic) bool { return t.Supplies(i) })
 	if len(h.topics) == 0 {
 		return h, nil

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"unsafe"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
@@ -77,11 +78,11 @@ func (s *Set) add(i *Instance) {
 	s.instances = append(s.instances, i)
 }
 
-// hasOthers reports whether an instance of another service is running.
-func (s *Set) hasOthers(r *Runner) bool {
+// Count returns how many services the case has started, whether or not they are running.
+func (s *Set) Count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.ContainsFunc(s.instances, func(i *Instance) bool { return i.Runner != r && !i.hasReturned() })
+	return len(seq.Distinct(seq.Map(s.instances, func(i *Instance) *Runner { return i.Runner })))
 }
 
 // runAs assigns the calling goroutine to an instance while f runs, and all goroutines that f starts.

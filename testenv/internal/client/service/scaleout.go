@@ -43,7 +43,6 @@ func (r *Runner) anotherBody() (Body, error) {
 	if r.body.Another != nil {
 		return r.body.Another()
 	}
-	r.judge.NoteService()
 	return r.body, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/brokerfault/brokerfault/testenv/internal/support/goroutine"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/panicking"
 )
 
@@ -99,6 +100,7 @@ func (w *wait) lateness(out outcome) time.Duration {
 }
 
 func run(ctx context.Context, p Probe, done chan<- outcome) {
+	defer goroutine.Foreground()()
 	returned := false
 	var err error
 	defer func() {

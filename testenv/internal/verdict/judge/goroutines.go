@@ -33,9 +33,9 @@ type goroutines struct {
 	callers atomic.Int64
 	// handled counts the calls of [Judge.NoteWork].
 	handled atomic.Int64
-	// functions and wantsQuiet belong to [Judge.NoteService] and [Judge.WantsQuiet].
-	functions  atomic.Int64
-	wantsQuiet atomic.Bool
+	// hasFunction and wantsQuiet belong to [Judge.NoteService] and [Judge.WantsQuiet].
+	hasFunction atomic.Bool
+	wantsQuiet  atomic.Bool
 }
 
 // WatchGoroutines begins to take a goroutine profile each second, if the case has a broker and a client in this process.
@@ -135,13 +135,13 @@ func (j *Judge) NoteWork() {
 		return
 	}
 	caller := suspect.NameOf(ownFrames())
-	j.noteWork(func(name string) bool { return name == caller }, j.goroutines.functions.Load() > 0)
+	j.noteWork(func(name string) bool { return name == caller }, j.goroutines.hasFunction.Load())
 }
 
 // NoteResult is [Judge.NoteWork] for a message that was found among the service's results, so any goroutine may have handled it.
 func (j *Judge) NoteResult() {
 	j.goroutines.handled.Add(1)
-	j.noteWork(func(string) bool { return true }, j.goroutines.functions.Load() > 0)
+	j.noteWork(func(string) bool { return true }, j.goroutines.hasFunction.Load())
 }
 
 func (j *Judge) noteWork(hasWorked func(name string) bool, keepsWatching bool) {
@@ -155,7 +155,7 @@ func (j *Judge) Handled() int64 { return j.goroutines.handled.Load() }
 
 // NoteService records that the case runs a service. Its clients stay open during the final checks, so its handlers can be
 // watched until they are idle. In other cases, a deferred Close may make a correct loop spin by then.
-func (j *Judge) NoteService() { j.goroutines.functions.Add(1) }
+func (j *Judge) NoteService() { j.goroutines.hasFunction.Store(true) }
 
 // WantsQuiet reports whether a feed has to pause. Only a lack of messages tells a handler that computes from one that
 // spins between its messages. Any goroutine may call it.

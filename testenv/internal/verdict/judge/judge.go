@@ -89,8 +89,6 @@ type Judge struct {
 	serviceExit atomic.Pointer[error]
 	// programs has those of Env.RunProgram.
 	programs []*program.Runner
-	// programCount is its length, for other goroutines.
-	programCount atomic.Int64
 }
 
 // New returns a judge that reads the leases and faults of a test, and writes to its record.

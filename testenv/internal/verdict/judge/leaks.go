@@ -19,7 +19,7 @@ type censuses struct {
 
 // runsService reports whether the case has a function or a program as its service. Other cases open and close clients as they
 // like, so only those are judged that are left at the end.
-func (j *Judge) runsService() bool { return j.goroutines.functions.Load() > 0 || len(j.programs) > 0 }
+func (j *Judge) runsService() bool { return j.goroutines.hasFunction.Load() || len(j.programs) > 0 }
 
 // takeCensus samples the goroutines of the clients in this process, and the connections of a service.
 func (j *Judge) takeCensus(isClosed bool) {

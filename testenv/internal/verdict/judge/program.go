@@ -24,16 +24,11 @@ const (
 // NoteProgram records that the case runs a program.
 func (j *Judge) NoteProgram(p *program.Runner) {
 	j.programs = append(j.programs, p)
-	if j.programCount.Add(1) > 1 {
+	if len(j.programs) > 1 {
 		return
 	}
 	j.AtEnd(j.awaitSettledPrograms)
 	j.AtEnd(j.noteUnseenGoroutines)
-}
-
-// CountServices returns how many functions and programs the case has started as services. Any goroutine may call it.
-func (j *Judge) CountServices() int {
-	return int(j.goroutines.functions.Load() + j.programCount.Load())
 }
 
 // NoteProgramExit records an exit that fails the case. Any goroutine may call it.
