@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
@@ -517,5 +518,34 @@ func TestFailureQuotesTheEarliestErrorsAboutItsTopic(t *testing.T) {
 			quoted = append(quoted, line[1]+" "+line[2])
 		}
 		require.Equal(t, tt.want, quoted, "%s: %s", name, d.Text())
+	}
+}
+
+func TestStillActiveFollowsTheFaultThatIsActive(t *testing.T) {
+	named := func(name string) Fault {
+		f := harmless
+		f.Name = name
+		return f.Lasting()
+	}
+	// A name that ends in an exclamation mark is that of a fault which stays active.
+	for faults, want := range map[string]string{
+		"cut! cut-off":           "cut (still active); then cut-off, the first began at 0.0s",
+		"cut stop!":              "cut; then stop (still active since 1.0s), the first began at 0.0s",
+		"cut cut cut!":           "cut (2 times); then cut (still active since 2.0s)",
+		"cut! cut":               "cut (still active); then cut,",
+		"a! b c d e f g h i j k": "then j; then k; a is still active,",
+	} {
+		d := timedScenario(t, func(tb testing.TB) {
+			e := New(tb, Case{})
+			for word := range strings.FieldsSeq(faults) {
+				name, stays := strings.CutSuffix(word, "!")
+				if injected := e.Inject(named(name)); !stays {
+					injected.Heal()
+				}
+				time.Sleep(time.Second)
+			}
+			e.Check("it works", times)
+		})
+		assert.Contains(t, strings.Join(strings.Fields(d.Text()), " "), want)
 	}
 }

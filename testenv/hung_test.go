@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/assert"
+	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/brokerfault/brokerfault/internal/testdouble"
@@ -153,5 +154,38 @@ func TestStallLeavesOutAWaitForAContext(t *testing.T) {
 		})
 		d.RequireVerdict(t, "not recovered")
 		assert.NotContains(t, d.Text(), "  call: ", name)
+	}
+}
+
+func TestStallNamesAGoroutineThatIsBlockedInTheLibrary(t *testing.T) {
+	const blocked = `call: a goroutine is blocked in the library, in a send on a channel at errgroup\.go:\d+ \(errgroup\.\(\*Group\)\.Go\)`
+	library := Client{Module: "golang.org/x/sync", Symbol: errgroup.WithContext}
+	for name, tt := range map[string]struct {
+		client  Client
+		run     func(full *errgroup.Group)
+		isNamed bool
+	}{
+		"it runs only the library":    {library, func(g *errgroup.Group) { go g.Go(func() error { return nil }) }, true},
+		"it is idle":                  {library, func(g *errgroup.Group) { go g.Wait() }, false}, //nolint:errcheck // It has no error.
+		"the library is not a client": {testify, func(g *errgroup.Group) { go g.Go(func() error { return nil }) }, false},
+	} {
+		d := timedScenario(t, func(tb testing.TB) {
+			e := New(tb, Case{Client: tt.client})
+			var full errgroup.Group
+			full.SetLimit(1)
+			full.Go(func() error {
+				<-e.Context().Done()
+				return nil
+			})
+			tt.run(&full)
+			e.Inject(harmless.Lasting())
+			e.Within("it works", time.Minute, times)
+		})
+		text := strings.Join(strings.Fields(d.Text()), " ")
+		if tt.isNamed {
+			assert.Regexp(t, blocked, text, name)
+		} else {
+			assert.NotContains(t, text, "blocked in the library", name)
+		}
 	}
 }

@@ -28,6 +28,19 @@ func (l *Lease) LogFrom(n runtime.Node) int64 { return l.logFrom[n.Name()] }
 // LogReady returns the length of a node's log when the cluster was ready for the lease's holder.
 func (l *Lease) LogReady(n runtime.Node) int64 { return l.logReady[n.Name()] }
 
+// LogRestart returns the length of a node's log when the lease's holder last restarted it, or zero.
+func (l *Lease) LogRestart(n runtime.Node) int64 {
+	if at := l.state.logAtStart(n.Name()); at >= l.LogReady(n) {
+		return at
+	}
+	return 0
+}
+
+// HasBeenDown reports whether the lease's holder has restarted a node, or keeps it down now.
+func (l *Lease) HasBeenDown(n runtime.Node) bool {
+	return l.LogRestart(n) > 0 || l.Down(n.Name()) && !l.IsAbsent(n.Name())
+}
+
 func (l *Lease) logSizes() map[string]int64 {
 	sizes := map[string]int64{}
 	for _, n := range l.members {

@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"io"
 	"regexp"
 	"slices"
@@ -22,9 +23,12 @@ var (
 	// topics and readers, and those of Pulsar's admin API, which it polls.
 	ofHarness = regexp.MustCompile(`client_?[iI]d=brokerfault\b|brokerfault-(reader-|ready|is-it-ready|settled)|/healthcheck\b` +
 		`|\b(BrokersBase|PersistentTopics|PersistentTopicsBase|AdminResource|PulsarWebResource) - `)
-	// routine matches the errors of a healthy broker. A RocketMQ proxy keeps looking for other proxies, and a KRaft broker
-	// misses each new partition once.
-	routine = regexp.MustCompile(`DefaultHeartBeatSyncerTopic|to exist, but it was missing\. Creating`)
+	// routine matches the errors and warnings of a healthy broker. A RocketMQ proxy keeps looking for other proxies, its broker
+	// looks for transactions, and a KRaft broker misses each new partition once.
+	routine = regexp.MustCompile(`DefaultHeartBeatSyncerTopic|topic=RMQ_SYS_TRANS_|create mappedFile spent time` +
+		`|to exist, but it was missing\. Creating`)
+	// ofFailedDial matches what a node logs about a peer that is down.
+	ofFailedDial = regexp.MustCompile(`ConnectException|Connection refused|connect to \S+ failed|could not be established`)
 	// partitionSuffix matches what may follow a whole name: its partition, and then no further part of a name.
 	partitionSuffix = regexp.MustCompile(`^(-partition)?(-\d+)?($|[^\w.-]|\.($|\W))`)
 	endsInName      = regexp.MustCompile(`[\w.-]$`)
@@ -34,13 +38,13 @@ var (
 const deletedSubscription = "Successfully deleted subscription"
 
 // NewExceptions returns the exceptions in a log's errors and warnings that did not occur before the fault. Each Text is
-// the innermost cause, without the package of its class. before is as in [ErrorSummary].
+// the innermost cause with its message, without the package of its class. before is as in [ErrorSummary].
 func NewExceptions(log io.Reader, before int64) ([]Complaint, error) {
 	return newRecords(log, before, func(level, text string, _ bool) string {
 		if !isWarningOrError(level) || !isTelling(text) {
 			return ""
 		}
-		return innermostCause(text)
+		return describeException(text)
 	})
 }
 
@@ -55,13 +59,38 @@ func NewErrorsAbout(log io.Reader, before int64, names []string) ([]Complaint, e
 		if !slices.ContainsFunc(names, func(name string) bool { return hasName(text, name) }) || !isTelling(text) {
 			return ""
 		}
-		if cause := innermostCause(text); cause != "" || level == "WARN" {
-			return cause
+		if exception := describeException(text); exception != "" || level == "WARN" {
+			return exception
 		}
-		_, message, _ := strings.Cut(text, " - ")
-		return OneLine(message)
+		return messageOf(text)
 	})
 }
+
+// NewErrorsAndWarnings is like [NewExceptions], and also returns the records without an exception. Plain warnings come last.
+func NewErrorsAndWarnings(log io.Reader, before int64) ([]Complaint, error) {
+	isSevere := map[string]bool{}
+	all, err := newRecords(log, before, func(level, text string, _ bool) string {
+		if !isWarningOrError(level) || !isTelling(text) {
+			return ""
+		}
+		exception := describeException(text)
+		c := Complaint{Text: cmp.Or(exception, messageOf(text))}
+		if exception != "" || level != "WARN" {
+			isSevere[c.Kind()] = true
+		}
+		return c.Text
+	})
+	severe := seq.Filter(all, func(c Complaint) bool { return isSevere[c.Kind()] })
+	return append(severe, seq.Filter(all, func(c Complaint) bool { return !isSevere[c.Kind()] })...), err
+}
+
+// NewWarnings returns the warnings that [ErrorSummary] leaves out, if they did not occur before the fault.
+func NewWarnings(log io.Reader, before int64) ([]Complaint, error) {
+	return newRecords(log, before, func(level, text string, throws bool) string { return seq.When(level == "WARN" && !throws, text) })
+}
+
+// IsFailedDial reports whether a node has complained that it could not connect to another.
+func (c Complaint) IsFailedDial() bool { return ofFailedDial.MatchString(c.Text) }
 
 func newRecords(log io.Reader, before int64, part extract) ([]Complaint, error) {
 	all, err := summarize(log, before, part)
@@ -77,15 +106,53 @@ func isTelling(record string) bool {
 	return !ofHarness.MatchString(record) && !routine.MatchString(record) && !ofClosedConnection.MatchString(innermostCause(record))
 }
 
+// exceptionsOf returns the exceptions of a record, each with the rest of its line. The innermost cause comes last.
+func exceptionsOf(record string) (all []string) {
+	for _, found := range exceptionClass.FindAllStringSubmatchIndex(record, -1) {
+		classStart := found[2] // The pattern's first group is the class name without its package.
+		exception, _, _ := strings.Cut(record[classStart:], "\n")
+		all = append(all, OneLine(exception))
+	}
+	return all
+}
+
 // innermostCause returns the last exception of a record, or "".
 func innermostCause(record string) string {
-	found := exceptionClass.FindAllStringSubmatchIndex(record, -1)
-	if found == nil {
+	all := exceptionsOf(record)
+	if all == nil {
 		return ""
 	}
-	classStart := found[len(found)-1][2] // The pattern's first group is the class name without its package.
-	cause, _, _ := strings.Cut(record[classStart:], "\n")
-	return OneLine(cause)
+	return all[len(all)-1]
+}
+
+// describeException returns the innermost cause of a record, or "". If that has no message, it adds the nearest exception that
+// has one, or else the record's own message.
+func describeException(record string) string {
+	cause := innermostCause(record)
+	if cause == "" || hasMessage(cause) {
+		return cause
+	}
+	class, _, _ := strings.Cut(cause, ":")
+	for _, outer := range slices.Backward(exceptionsOf(record)) {
+		if hasMessage(outer) {
+			return outer + ", caused by " + class
+		}
+	}
+	return class + " (" + messageOf(record) + ")"
+}
+
+// hasMessage reports whether an exception says more than its class and that of its cause.
+func hasMessage(exception string) bool {
+	_, message, _ := strings.Cut(exception, ":")
+	message = strings.TrimSpace(exceptionClass.ReplaceAllString(message, ""))
+	return message != "" && message != "null"
+}
+
+// messageOf returns the first line of a record without its time, level, thread and logger.
+func messageOf(record string) string {
+	line, _, _ := strings.Cut(record, "\n")
+	_, message, _ := strings.Cut(line, " - ")
+	return OneLine(cmp.Or(message, line))
 }
 
 // hasName reports whether a text has a name or one of its partitions, and not just a longer name that contains it.

@@ -27,7 +27,24 @@ func TestNewExceptionsBeganWithTheFault(t *testing.T) {
 		"an old one in another record": {logged(1, "WARN", reset), logged(3, "ERROR", resetAgain), ""},
 		"one exception in two records": {"", logged(1, "WARN", reset) + logged(1, "ERROR", resetAgain), "2x IOException: reset by 1;"},
 		"the innermost cause": {
-			"", logged(1, "ERROR", "A - x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError"), "1x InnerError;",
+			"", logged(1, "ERROR", "A - x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError: c"), "1x InnerError: c;",
+		},
+		"only the outer one has a message": {
+			"", logged(1, "ERROR", "A - x\na.OuterException: b\nCaused by: a.InnerError: null"), "1x OuterException: b, caused by InnerError;",
+		},
+		"none has a message": {
+			"", logged(1, "ERROR", "A - load the cursor\na.OuterException: a.InnerError\nCaused by: a.InnerError"),
+			"1x InnerError (load the cursor);",
+		},
+		"its message is on the next line": {
+			"", logged(1, "ERROR", "A - x\na.BException: \n--- b ---\n\tat a.B.c(B.java:1)"), "1x BException: --- b ---;",
+		},
+		"a long chain": {
+			"", logged(1, "ERROR", "A - x"+strings.Repeat("\nCaused by: a.BException: b", 9)+"\nCaused by: a.CException: c"),
+			"1x CException: c;",
+		},
+		"at the end of a long line": {
+			"", logged(1, "WARN", "A - "+strings.Repeat("x", 999)+": a.BException: b"), "1x BException: b;",
 		},
 		"inside the line": {
 			"", logged(1, "WARN", "A - failed: a.OuterException: a.B$BusyException: \x1b busy"), `1x B$BusyException: \x1b busy;`,

@@ -41,9 +41,11 @@ var (
 )
 
 const (
-	// recordLines and lineLimit bound the part of a record that is kept.
+	// recordLines and lineLimit bound the part of a record that is kept. lineTail is the part of that limit for the end of a
+	// line, which may name an exception.
 	recordLines = 6
-	lineLimit   = 400
+	lineLimit   = 600
+	lineTail    = 200
 )
 
 // ErrorSummary reads a log and returns its errors, and its warnings with an exception, in the
@@ -87,6 +89,8 @@ type complaints struct {
 }
 
 func (c *complaints) line(line string) {
+	// The message of an exception may begin with a line break.
+	lacksMessage := len(c.record) > 1 && strings.HasSuffix(c.record[len(c.record)-1], ": ")
 	switch {
 	case strings.HasPrefix(line, "\tat "):
 	case recordStart.MatchString(line):
@@ -101,16 +105,18 @@ func (c *complaints) line(line string) {
 		c.begin("FATAL", line)
 	case thrown.MatchString(line):
 		c.throws = true
-		if len(c.record) > 0 && len(c.record) < recordLines {
-			c.record = append(c.record, Shorten(line, lineLimit, 0))
+		if len(c.record) > 0 { // The innermost cause comes last, so it replaces its predecessor in a full record.
+			c.record = append(c.record[:min(len(c.record), recordLines-1)], Shorten(line, lineLimit, lineTail))
 		}
+	case lacksMessage:
+		c.record[len(c.record)-1] += Shorten(line, lineLimit, 0)
 	}
 }
 
 func (c *complaints) begin(level, line string) {
 	c.flush()
 	c.level = level
-	c.record = []string{Shorten(line, lineLimit, 0)}
+	c.record = []string{Shorten(line, lineLimit, lineTail)}
 	c.throws = false
 	c.early = c.at < c.before
 }

@@ -73,6 +73,8 @@ func (d Details) FaultTimes(isActive bool) string {
 	last := slices.MaxFunc(d.Faults, func(a, b Span) int { return cmp.Compare(a.ToMS, b.ToMS) })
 	from, to := Seconds(d.Faults[0].FromMS), Seconds(last.ToMS)
 	switch {
+	case isActive && len(d.Faults) > 1:
+		return "the first began at " + from
 	case isActive:
 		return "since " + from
 	case from == to:

@@ -48,20 +48,32 @@ func (j *Judge) rejectRestartInSilence(next lifecycle.Fault) (end error) {
 		"its effect: give it a duration with For, or heal it first", next.Name, active.Name)
 }
 
-// markActive marks the active faults in a list of the faults' names.
-func (j *Judge) markActive(names string) string {
-	const mark = " (still active)"
-	marked := map[string]bool{}
-	for _, i := range slices.Backward(j.faults.All()) {
-		if !i.IsActive() || marked[i.Name] {
+// describeFaults returns the names of the faults, with a mark after each active one, and their times.
+func (j *Judge) describeFaults() (names, times string) {
+	details := j.record.Timeline().Details()
+	times = details.FaultTimes(j.faults.AnyActive())
+	spans := details.Faults
+	var active []evidence.Span
+	var marked []string
+	next := 0
+	for _, i := range j.faults.All() { // The spans are in the same order, and also have the faults of a workload.
+		skipped := slices.IndexFunc(spans[next:], func(s evidence.Span) bool { return s.Name == i.Name })
+		if skipped < 0 {
 			continue
 		}
-		marked[i.Name] = true
-		if before, after, isNamed := strings.CutLast(names, i.Name); isNamed && i != j.faults.Latest() {
-			names = before + i.Name + mark + after
-		} else if !strings.HasSuffix(names, mark) {
-			names += mark
+		n := next + skipped
+		next = n + 1
+		if i.IsActive() {
+			active = append(active, spans[n])
+			spans[n].Name += " (still active" + seq.When(n > 0, " since "+evidence.Seconds(spans[n].FromMS)) + ")"
+			marked = append(marked, spans[n].Name)
 		}
 	}
-	return names
+	names = details.FaultNames()
+	for n, s := range active {
+		if !strings.Contains(names, marked[n]) { // A long list has lost its beginning.
+			names += "; " + s.Name + " is still active"
+		}
+	}
+	return names, times
 }

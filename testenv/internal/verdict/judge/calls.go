@@ -208,15 +208,21 @@ func callsOf(stacks [][]runtime.Frame) (calls []call) {
 	return calls
 }
 
-// sampleCalls returns what the goroutines of the case are doing.
-func (j *Judge) sampleCalls() []activity {
-	sampled := [][]call{callsOf(j.record.OwnStacks())}
-	for len(sampled) < samples && len(sampled[0]) > 0 {
-		time.Sleep(samplePause)
-		sampled = append(sampled, callsOf(j.record.OwnStacks()))
+// sampleStacks returns the stacks of the case's goroutines at several moments, or at one if there is nothing to compare.
+func (j *Judge) sampleStacks() [][][]runtime.Frame {
+	sampled := [][][]runtime.Frame{j.record.OwnStacks()}
+	if len(callsOf(sampled[0])) == 0 && len(describeBlockages(sampled, j.clientModules())) == 0 {
+		return sampled
 	}
-	return activities(sampled)
+	for len(sampled) < samples {
+		time.Sleep(samplePause)
+		sampled = append(sampled, j.record.OwnStacks())
+	}
+	return sampled
 }
+
+// sampleCalls returns what the goroutines of the case are doing.
+func (j *Judge) sampleCalls() []activity { return activities(seq.Map(j.sampleStacks(), callsOf)) }
 
 // watchProbe captures the stacks just before a probe's deadline, unless stop is called first.
 func (j *Judge) watchProbe(ctx context.Context) (stop func() bool) {
@@ -245,7 +251,8 @@ func (j *Judge) takeSnapshot(wait Check, err error) snapshot {
 		s.lines = j.describeReturns()
 		return s
 	}
-	s.activities = j.sampleCalls()
+	sampled := j.sampleStacks()
+	s.activities = activities(seq.Map(sampled, callsOf))
 	stacks := j.atDeadline.Swap(nil)
 	if stacks != nil && wait.probe != nil && errors.As(err, new(*poll.NotWithin)) {
 		for _, c := range callsOf(*stacks) {
@@ -260,7 +267,7 @@ func (j *Judge) takeSnapshot(wait Check, err error) snapshot {
 	if more := len(s.lines) - maxCalls; more > 1 {
 		s.lines = append(s.lines[:maxCalls], fmt.Sprintf("and %d other calls", more))
 	}
-	s.lines = append(j.describeReturns(), s.lines...)
+	s.lines = slices.Concat(j.describeReturns(), s.lines, describeBlockages(sampled, j.clientModules()))
 	return s
 }
 

@@ -49,9 +49,9 @@ func (j *Judge) explainable() evidence.Result {
 }
 
 func (j *Judge) describe(f *evidence.FailedCheck, c Check, err error) {
-	details := j.record.Timeline().Details()
-	f.Fault = j.markActive(details.FaultNames())
-	if times := details.FaultTimes(j.faults.AnyActive()); times != "" {
+	names, times := j.describeFaults()
+	f.Fault = names
+	if times != "" {
 		f.When = times + "; the check failed at " + j.now()
 	}
 	f.Expected = f.Claim

@@ -198,6 +198,13 @@ func writeErrors(w io.Writer, log string, from, faultAt int64) error {
 	if err != nil {
 		return err
 	}
+	if faultAt > from {
+		warnings, err := evidence.NewWarnings(io.NewSectionReader(f, from, math.MaxInt64-from), faultAt-from)
+		if err != nil {
+			return err
+		}
+		all = append(all, warnings...)
+	}
 	if len(all) == 0 {
 		_, err := fmt.Fprintln(w, "none: no errors, and no warnings with an exception")
 		return err
