@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
@@ -57,6 +58,9 @@ func (b backend) partitionOf(m tally.Move) (partition int, isKnown bool) {
 func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys func(string) string) (b backend, err error) {
 	if _, is := broker.(*testenv.RocketMQ); spec.FIFO && !is {
 		return b, errors.New("only RocketMQ takes Spec.FIFO: on other brokers, order is checked unless Spec.AnyOrder is set")
+	}
+	if strings.HasPrefix(spec.Name, "non-persistent://") {
+		return b, fmt.Errorf("%q is not persistent, and the checks have to read its messages back: use a persistent topic", spec.Name)
 	}
 	s := store.Spec{Name: spec.Name, Group: spec.Group, Partitions: spec.Partitions, FIFO: spec.FIFO,
 		Form: form, Headers: sortedHeaders(spec.Headers)}

@@ -15,21 +15,35 @@ const earlyCommitFix = "commit or mark the offset of a message only after it has
 // withEarlyCommit adds the cause to the error of a loss on Kafka, if the client has committed past a message that it
 // had received but not yet handled.
 func (bl *blame) withEarlyCommit(f facts, p overtaking, err error) error {
-	if f.kind != onKafka || f.hides || !p.isCommitted {
-		return err
-	}
 	for _, messages := range seq.Group(p.messages, partitionOf) {
 		m := messages[0]
-		position := p.topic.Query(func(v *check.View) int64 { return earlyCommit(v, m) })
-		if position > 0 && f.partitions[m.Partition].demand.Highest >= position && f.trail(m).IsHeld {
-			const format = "%w; the client has committed offset %d of partition %d while message #%d, at offset %d, was not handled"
-			return &evidence.CausedError{
-				Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
-				Cause: evidence.EarlyCommit, Fix: earlyCommitFix,
-			}
+		position := f.findEarlyCommit(p, m)
+		if position == 0 {
+			continue
+		}
+		if len(bl.readRetries()[m.ID]) > 0 { // A consumer commits a message that it has put into its retry topic.
+			return err
+		}
+		const format = "%w; the client has committed offset %d of partition %d while message #%d, at offset %d, was not handled"
+		return &evidence.CausedError{
+			Err:   fmt.Errorf(format, err, position, m.Partition, m.ID, m.Offset),
+			Cause: evidence.EarlyCommit, Fix: earlyCommitFix,
 		}
 	}
 	return err
+}
+
+// findEarlyCommit returns the result of [earlyCommit] if the links have seen a Kafka client receive the message and send that
+// commit, and otherwise zero.
+func (f facts) findEarlyCommit(p overtaking, m check.Placed) int64 {
+	if f.kind != onKafka || f.hides || !p.isCommitted || !f.trail(m).IsHeld {
+		return 0
+	}
+	position := p.topic.Query(func(v *check.View) int64 { return earlyCommit(v, m) })
+	if f.partitions[m.Partition].demand.Highest < position {
+		return 0
+	}
+	return position
 }
 
 // earlyCommit returns the first committed position beyond an unhandled message. It returns zero if the consumer had handled

@@ -3,6 +3,7 @@ package numbered
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -253,6 +254,9 @@ func (cm *commits) debtOf(topic *check.Topic, when string) *debt {
 	owed := placedWhere(topic, (*check.View).IsOwed)
 	if len(result.Violations) == 0 || len(owed) == 0 {
 		return &debt{result: topic.Evaluate(result.Check)}
+	}
+	if i := slices.IndexFunc(owed, func(p check.Placed) bool { return p.ID == result.Violations[0].ID }); i > 0 {
+		owed = slices.Concat(owed[i:], owed[:i]) // All lines of the failure cite the same message.
 	}
 	err := fmt.Errorf("%s; %w", when, cm.report.Describe(result))
 	inBatch := seq.Count(owed, func(p check.Placed) bool { return p.Offset == owed[0].Offset })

@@ -69,6 +69,7 @@ func (cs *consumer) awaitHandled(topic *check.Topic, a allowance) (took time.Dur
 		if isInVain() {
 			cs.env.Note("the wait ends early: the handler and the group have passed a message, and order is required")
 			limit = min(limit, poll.Since(began).Round(time.Second))
+			a.isCutShort = true
 			break
 		}
 	}
@@ -83,7 +84,8 @@ func (cs *consumer) awaitHandled(topic *check.Topic, a allowance) (took time.Dur
 	if !cs.history.Query(hasDeliveries) {
 		cs.phantoms.rejectUnknownHandled(topic)
 	}
-	return took, cs.shortfall.reportUnhandled(topic, result, allowance{limit, a.precedesRestart})
+	a.limit = limit
+	return took, cs.shortfall.reportUnhandled(topic, result, a)
 }
 
 // allowance is the budget of a wait for the consumer.
@@ -91,6 +93,8 @@ type allowance struct {
 	limit time.Duration
 	// precedesRestart says that the case has not chosen the limit, which therefore begins again with each handled message.
 	precedesRestart bool
+	// isCutShort says that the wait has ended early, at this limit, because a message was overtaken.
+	isCutShort bool
 }
 
 // watchProgress returns a function that reports whether the budget of a wait for the messages of topic begins again.

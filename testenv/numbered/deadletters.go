@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -128,10 +130,9 @@ func (ps *poison) requireDeadLetters(topic *check.Topic, limit time.Duration, ca
 	}
 	ps.env.RecordCount("dead letters", ps.countDeadLetters())
 	result := topic.Evaluate(c)
-	err := ps.report.Describe(result)
-	if err != nil {
-		err = ps.considerUnknownDeadLetters(result, fmt.Errorf("after %v, %w", limit, err))
-		c, err = ps.explainMissingDeadLetters(c, topic, result, err)
+	var err error
+	if len(result.Violations) > 0 {
+		c, err = ps.explainMissingDeadLetters(c, topic, &result, limit)
 	}
 	if ps.report.ConcludeWithResult(c, &result, err) && ps.judgeFalseDeadLetters(topic) && ps.spec.ExactlyOnce {
 		ps.blame.judgeWith(topic, check.ConsumerDeadLetterOnce, ps.signsOfDeadLetter)
@@ -180,21 +181,53 @@ func (ps *poison) countIfAllUnknown() int {
 	return len(all)
 }
 
-// considerUnknownDeadLetters ends the case if the dead-letter topic has records, and none of them is a numbered message. If
-// one value stands for several missing messages, no Spec.Decode can help, so it adds that to the error instead.
-func (ps *poison) considerUnknownDeadLetters(result check.Result, err error) error {
+// describeMissingDeadLetters lists the poison messages without a dead letter, and the records that may stand for them. It ends the
+// case if the dead-letter topic has records, and none of them is a numbered message, unless one value stands for several
+// missing messages. No Spec.Decode can help then.
+func (ps *poison) describeMissingDeadLetters(result check.Result) error {
 	ps.report.T.Helper()
-	n := ps.countIfAllUnknown()
+	d := &ps.deadLetters
+	isUnknown := func(e history.Event) bool { return e.N == 0 }
+	n := seq.Count(slices.Collect(ps.history.EventsOf(history.DeadLettered)), isUnknown)
 	if n == 0 {
+		return ps.report.Describe(result)
+	}
+	result.Check.Heading = "poison, and without a readable dead letter"
+	err := ps.report.Describe(result)
+	value := *d.unknown.Load()
+	switch {
+	case n < ps.countDeadLetters():
+		err = fmt.Errorf("%w; %q has %s that could not be read, the first: %s",
+			err, ps.deadLetterTopic, evidence.Plural(n, "dead letter"), ps.describeUnreadable(value))
+	case d.unknownVaries.Load() || min(n, len(result.Violations)) == 1:
+		ps.owners.Reject("the dead-letter topic %q has the value %s, and no message of %q: if such a value contains its message, "+
+			"let Spec.Decode return the number in it too", ps.deadLetterTopic, quoteValue(value), ps.name)
+	default:
+		err = fmt.Errorf("%w; all %d dead letters have the same value, %s, in place of their message's", err, n, quoteValue(value))
+	}
+	if 2*n < len(result.Violations) && !isMalformed(value) { // One malformed entry may be a whole batch.
 		return err
 	}
-	d := &ps.deadLetters
-	value := check.Unknown(*d.unknown.Load())
-	if d.unknownVaries.Load() || min(n, len(result.Violations)) == 1 {
-		ps.owners.Reject("the dead-letter topic %q has the value %s, and no message of %q: if such a value contains its message, "+
-			"let Spec.Decode return the number in it too", ps.deadLetterTopic, value, ps.name)
+	return &evidence.CausedError{Err: err, Cause: evidence.UnreadableDeadLetters, Fix: unreadableFix}
+}
+
+const unreadableFix = "find out what changes the value on its way to the dead-letter topic; " +
+	"if that is on purpose, let Spec.Decode return the number in it"
+
+// isMalformed reports whether a value is the error that the reference client returns in place of an invalid Pulsar entry.
+func isMalformed(value string) bool { return strings.HasPrefix(value, wire.ErrMalformed.Error()) }
+
+func quoteValue(value string) string { return fmt.Sprintf("%.100q", value) }
+
+// describeUnreadable quotes a stored value that is no message, with the reason if there is one.
+func (ps *poison) describeUnreadable(value string) string {
+	if isMalformed(value) {
+		return value
 	}
-	return fmt.Errorf("%w; all %d dead letters have the same value, %s, in place of their message's", err, n, value)
+	if _, err := ps.form.Decode([]byte(value)); err != nil {
+		return fmt.Sprintf("%s (Spec.Decode: %.200s)", quoteValue(value), err)
+	}
+	return quoteValue(value)
 }
 
 // keepingUnknown returns an encoding that leaves a value as it is stored, unless it is one of the topic's messages.
@@ -211,17 +244,20 @@ func (ps *poison) keepingUnknown(e store.Encoding) store.Encoding {
 }
 
 // explainMissingDeadLetters classifies poison messages that have not arrived: as a loss if the consumer has committed or
-// acknowledged one of them, and otherwise as a stall.
-func (ps *poison) explainMissingDeadLetters(c check.Check, topic *check.Topic, result check.Result, err error) (check.Check, error) {
+// acknowledged one of them, and otherwise as a stall. It puts the message first that the failure cites.
+func (ps *poison) explainMissingDeadLetters(
+	c check.Check, topic *check.Topic, result *check.Result, limit time.Duration,
+) (check.Check, error) {
 	ps.report.T.Helper()
-	first := result.Violations[0].ID
 	c.Symptom = evidence.Stall
+	var proof string
 	lost := ps.findLostPoison(topic)
 	if len(lost) > 0 {
-		first = lost[0].ID
+		result.Violations = startingWith(result.Violations, lost[0].ID)
 		c.Symptom = evidence.Loss
-		err = fmt.Errorf("%w; the consumer has committed or acknowledged #%d", err, first)
+		proof = fmt.Sprintf("; the consumer has committed or acknowledged #%d", lost[0].ID)
 	}
+	err := fmt.Errorf("after %v, %w%s", limit, ps.describeMissingDeadLetters(*result), proof)
 	switch {
 	case ps.backend.kind == onRocketMQ && len(lost) == 0:
 		c.Hint = "if the consumer's retries take longer, raise the budget, or limit them: a remoting consumer has a setting of its own"
@@ -231,7 +267,7 @@ func (ps *poison) explainMissingDeadLetters(c check.Check, topic *check.Topic, r
 	case len(lost) == 0:
 		c.Hint = "if the consumer's retries take longer, raise the budget"
 	}
-	return c, judge.WithSigns(ps.signsOfDeadLetter(topic, first), err)
+	return c, judge.WithSigns(ps.signsOfDeadLetter(topic, result.Violations[0].ID), err)
 }
 
 // findLostPoison returns the poison messages without a dead letter that the broker will not deliver again.

@@ -71,15 +71,20 @@ func (bl *blame) signsOfRepeat(topic *check.Topic, id history.ID) (s verdict.Sig
 	return bl.withHandled(bl.aboutMessage(s, topic, id))
 }
 
-func (bl *blame) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
+// findOvertaken returns a message that was handled too early, and the earlier ones of its partition that were handled after it.
+func findOvertaken(topic *check.Topic, id history.ID) (early check.Placed, overtaken []check.Placed) {
 	later := placedWhere(topic, func(v *check.View, p check.Placed) bool {
 		return len(p.Deliveries) > 0 && p.Deliveries[0].At >= v.Record(id).Deliveries[0].At
 	})
 	i := slices.IndexFunc(later, func(p check.Placed) bool { return p.ID == id })
-	overtaken := seq.Filter(later[:i], func(p check.Placed) bool { return p.Partition == later[i].Partition })
-	s := bl.aboutMessage(bl.facts(topic).ofOrder(later[i], overtaken), topic, id)
+	return later[i], seq.Filter(later[:i], func(p check.Placed) bool { return p.Partition == later[i].Partition })
+}
+
+func (bl *blame) signsOfOrder(topic *check.Topic, id history.ID) verdict.Signs {
+	early, overtaken := findOvertaken(topic, id)
+	s := bl.aboutMessage(bl.facts(topic).ofOrder(early, overtaken), topic, id)
 	handled := placedWhere(topic, func(_ *check.View, p check.Placed) bool {
-		return p.Partition == later[i].Partition && p.Handled > 0
+		return p.Partition == early.Partition && p.Handled > 0
 	})
 	s.Handled = describeArrivals(handled, id)
 	return s
@@ -94,6 +99,7 @@ func (bl *blame) judgeWith(topic *check.Topic, c check.Check, signs func(*check.
 		seen := signs(topic, result.Violations[0].ID)
 		seen.CaseOmission = seen.ClientAct // Without a client under test, such an act still clears the broker.
 		err = judge.WithSigns(seen, err)
+		c.Hint = bl.adviseOnRepeats(c)
 	}
 	return bl.report.ConcludeWithResult(c, &result, err)
 }

@@ -42,6 +42,7 @@ func (gr *group) watchGroup() {
 	counted := gr.owners.Leases.Tally()
 	if gr.backend.kind == onRocketMQ { // The number as text means the same message as its value.
 		counted.Shorten(gr.linkView.sourceOf(0), func(body []byte) []byte { return []byte(history.Clip(gr.form.Value(body))) })
+		counted.FollowPulls(gr.groupName)
 	}
 	if gr.backend.kind != onPulsar {
 		counted.Watch(tally.Source{Group: gr.groupName, Topic: gr.name}, gr.noteMove)

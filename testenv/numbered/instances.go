@@ -30,6 +30,7 @@ type instances struct {
 	supply     *supply
 	group      *group
 	results    *results
+	blame      *blame
 
 	// away has the instances that a fault has hit, until they are seen to have returned.
 	away []absence

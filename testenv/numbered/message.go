@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
@@ -27,20 +29,20 @@ const sentStep = "sent"
 const maxSteps = 7
 
 // aboutMessage adds the line "message", the history of a failure's first message, and its partition. It does
-// nothing unless the read has that message once.
+// nothing unless the read has that message.
 func (bl *blame) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID) verdict.Signs {
 	if topic == nil {
 		return s
 	}
 	copies := placedWhere(topic, func(_ *check.View, p check.Placed) bool { return p.ID == id })
-	if len(copies) != 1 {
+	if len(copies) == 0 {
 		return s
 	}
 	m := copies[0]
 	s.Topic = bl.name
 	s.Partition = strconv.Itoa(m.Partition)
 	f := bl.facts(topic)
-	steps := f.stepsOf(m)
+	steps := append(f.stepsOf(m), bl.stepsOfPulls(m)...)
 	for e := range bl.history.EventsOf(history.Sent, history.Handled) {
 		switch {
 		case id < e.First || int(id-e.First) >= e.N:
@@ -54,6 +56,9 @@ func (bl *blame) aboutMessage(s verdict.Signs, topic *check.Topic, id history.ID
 	s.Message = report.NumberOf(id) + " " + describeSteps(steps, bl.owners.Record.Timeline().Started())
 	if f.isUndelivered(m) {
 		s.Message += "; the links have seen no delivery of it"
+	}
+	for _, clause := range bl.describeCopies(copies[1:], bl.readRetries()[id]) {
+		s.Message += "; " + clause
 	}
 	return s
 }
@@ -80,16 +85,27 @@ func (f facts) stepsOf(m check.Placed) (steps []step) {
 	if f.kind == onRocketMQ {
 		got = f.dispatched[int64(m.ID)]
 	}
-	what := "delivered"
-	if got.Deliveries > 1 {
-		what = fmt.Sprintf("delivered %d times, once", got.Deliveries)
-	}
-	steps = append(steps, step{got.Delivered, what})
+	steps = stepsOfDeliveries(got)
 	switch {
 	case !got.Acknowledged.IsZero():
 		steps = append(steps, step{got.Acknowledged, "acknowledged"})
 	case f.kind == onPulsar && f.requests.Resumed.After(got.Delivered) && len(f.requests.Groups) == 1:
 		steps = append(steps, step{f.requests.Resumed, "a SUBSCRIBE or a request for redelivery"})
+	}
+	return steps
+}
+
+// stepsOfDeliveries returns a step for each delivery of a message, or one for all if their times are not known.
+func stepsOfDeliveries(m tally.Message) []step {
+	switch {
+	case m.Deliveries == 1:
+		return []step{{m.Delivered, "delivered"}}
+	case m.Deliveries != len(m.Times):
+		return []step{{m.Delivered, fmt.Sprintf("delivered %d times, once", m.Deliveries)}}
+	}
+	steps := []step{{m.Times[0], "delivered"}}
+	for _, at := range m.Times[1:] {
+		steps = append(steps, step{at, "delivered again"})
 	}
 	return steps
 }
@@ -143,4 +159,32 @@ func describeSteps(steps []step, origin time.Time) string {
 		parts = slices.Replace(parts, maxSteps-1, len(parts)-1, fmt.Sprintf("%d more events", omitted))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// citedFirst orders missing messages so that the first is the one which the evidence cites. It moves whole partitions: the
+// first one that meets the earliest condition, and then the others by their oldest message.
+func citedFirst(missing []check.Placed, conditions ...func(partition []check.Placed) bool) []check.Placed {
+	partitions := seq.Group(missing, partitionOf)
+	slices.SortFunc(partitions, func(a, b []check.Placed) int { return cmp.Compare(a[0].ID, b[0].ID) })
+	for _, isCited := range conditions {
+		if i := slices.IndexFunc(partitions, isCited); i >= 0 {
+			return slices.Concat(slices.Concat(partitions[i:i+1], partitions[:i], partitions[i+1:])...)
+		}
+	}
+	return slices.Concat(partitions...)
+}
+
+// decides returns a condition for [citedFirst]: that a rule cites a partition. An act outweighs an unhandled message.
+func decides(rule func([]check.Placed) verdict.Signs, missing []check.Placed) func([]check.Placed) bool {
+	hasAct := rule(missing).ClientAct != ""
+	return func(partition []check.Placed) bool {
+		s := rule(partition)
+		return s.ClientAct != "" || !hasAct && s == unhandled(partition[0])
+	}
+}
+
+// startingWith returns a copy of violations in which that of a message comes first.
+func startingWith(violations []check.Violation, id history.ID) []check.Violation {
+	isFirst := func(v check.Violation) bool { return v.ID == id }
+	return append(seq.Filter(violations, isFirst), slices.DeleteFunc(slices.Clone(violations), isFirst)...)
 }

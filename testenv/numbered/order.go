@@ -1,9 +1,13 @@
 package numbered
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 )
 
 // withoutFIFO is why neither the producer nor the consumer of an ordinary RocketMQ topic has to keep the order.
@@ -73,7 +77,7 @@ func (sq *sequence) skipOrder(c check.Check, why string) {
 
 // judgeOrder checks the order. relax says how to turn the check off. It becomes the hint only if the order was already
 // violated before the first fault, because otherwise the fault has revealed a bug. Several queues are an exception: they
-// may stay in order until a fault lets them fill.
+// may stay in order until a fault lets them fill. So is a message that the consumer has chosen to retry.
 func (sq *sequence) judgeOrder(topic *check.Topic, c check.Check, relax string) {
 	sq.report.T.Helper()
 	c.Hint = ""
@@ -82,12 +86,21 @@ func (sq *sequence) judgeOrder(topic *check.Topic, c check.Check, relax string) 
 	}
 	precedesFault := func(v check.Violation) bool { return sq.phase.issuedAtFault == 0 || v.ID < sq.phase.issuedAtFault }
 	mayHaveQueues := c.ID == check.TopicOrder.ID && sq.spec.OnlyQueues
-	if mayHaveQueues || slices.ContainsFunc(topic.Evaluate(c).Violations, precedesFault) {
+	violations := topic.Evaluate(c).Violations
+	if mayHaveQueues || slices.ContainsFunc(violations, precedesFault) {
 		c.Hint = relax
 	}
-	if c.ID == check.ConsumerOrder.ID {
-		sq.blame.judgeWith(topic, c, sq.blame.signsOfOrder)
-	} else {
+	if c.ID != check.ConsumerOrder.ID || len(violations) == 0 {
 		sq.report.Judge(topic, c)
+		return
 	}
+	_, overtaken := findOvertaken(topic, violations[0].ID)
+	slices.Reverse(overtaken) // The failure names the nearest one.
+	retried, hint := sq.blame.findRetried(sq.blame.facts(topic), overtaken)
+	c.Hint = cmp.Or(hint, c.Hint)
+	sq.blame.judgeWith(topic, c, func(topic *check.Topic, id history.ID) verdict.Signs {
+		s := sq.blame.signsOfOrder(topic, id)
+		s.Message = seq.Join("\n", s.Message, sq.blame.aboutMessage(verdict.Signs{}, topic, retried).Message)
+		return s
+	})
 }

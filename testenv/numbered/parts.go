@@ -85,7 +85,7 @@ func newParts(b *base) (p parts) {
 	p.shortfall = &shortfall{
 		base: b, phase: p.phase, brokerView: p.brokerView, linkView: p.linkView, waiter: p.waiter, reader: p.reader, supply: p.supply,
 		group: p.group, stops: p.stops, results: p.results, blame: p.blame, removals: p.removals, compaction: p.compaction,
-		poison: p.poison,
+		poison: p.poison, phantoms: p.phantoms,
 	}
 	p.consumer = &consumer{
 		base: b, pace: p.pace, brokerView: p.brokerView, linkView: p.linkView, waiter: p.waiter, reader: p.reader, supply: p.supply,
@@ -94,7 +94,7 @@ func newParts(b *base) (p parts) {
 	}
 	p.instances = &instances{
 		base: b, phase: p.phase, brokerView: p.brokerView, waiter: p.waiter, reader: p.reader, supply: p.supply, group: p.group,
-		results: p.results,
+		results: p.results, blame: p.blame,
 	}
 	return p
 }

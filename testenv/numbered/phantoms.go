@@ -1,9 +1,12 @@
 package numbered
 
 import (
+	"fmt"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // phantoms checks the values that are no message of the topic.
@@ -51,6 +54,25 @@ func (ph *phantoms) rejectUnknownStored(topic *check.Topic) {
 		ph.owners.Reject("%q has the value %s, and none that Send or Next gave to the producer: send values unchanged, or %s",
 			ph.name, unknown[0], ph.values.decodingAdvice())
 	}
+}
+
+// considerUnreadableHandled adds to the error about unhandled messages that the handler has reported other values, which may be
+// those messages.
+func (ph *phantoms) considerUnreadableHandled(topic *check.Topic, err error) error {
+	return ph.withUnreadable(err, ph.results.reporter(), topic.Evaluate(check.ConsumerNoPhantoms).Violations)
+}
+
+// considerUnreadableStored is the same for messages that are missing from the topic.
+func (ph *phantoms) considerUnreadableStored(topic *check.Topic, err error) error {
+	return ph.withUnreadable(err, "the topic has", topic.Query(check.NeverSent))
+}
+
+func (ph *phantoms) withUnreadable(err error, subject string, unknown []check.Violation) error {
+	unknown = ph.withoutTombstones(unknown)
+	if len(unknown) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; %s %s that could not be read, the first: %v", err, subject, evidence.Plural(len(unknown), "value"), unknown[0])
 }
 
 func hasUnknownValues(s *history.State) bool { return len(s.Foreign) > 0 }

@@ -131,13 +131,12 @@ func (ps *poison) rejectUnusedPoison() {
 	}
 }
 
-// considerPoison adds to the error about unhandled messages how poison may explain them. unhandled begins with the oldest.
+// considerPoison adds to the error about unhandled messages how poison may explain them. It cites the first of them.
 func (ps *poison) considerPoison(topic *check.Topic, unhandled []check.Violation, err error) error {
 	ps.report.T.Helper()
 	if ps.spec.Poison == nil {
 		return err
 	}
-	ps.rejectPoisonMistakes()
 	first := unhandled[0].ID
 	if id := topic.Query(func(v *check.View) history.ID { return poisonBefore(v, first) }); id != 0 {
 		err = fmt.Errorf("%w; #%d directly follows the poison message #%d", err, first, id)
@@ -196,14 +195,26 @@ func findBlockingPoison(v *check.View) history.ID {
 	return 0
 }
 
-// poisonBefore returns the message that precedes another in its partition if it is poison, and otherwise zero.
-func poisonBefore(v *check.View, id history.ID) history.ID {
+// poisonBefore returns the message that precedes another in its partition if it is poison, and otherwise zero. It also returns
+// zero if that says nothing, because at least half of the healthy messages follow a poison one.
+func poisonBefore(v *check.View, id history.ID) (found history.ID) {
 	var previous check.Placed
+	var healthy, following int
 	for p := range v.Deliverable() {
-		if p.ID == id && previous.ID != 0 && previous.Partition == p.Partition && previous.Poisoned {
-			return previous.ID
+		followsPoison := previous.ID != 0 && previous.Partition == p.Partition && previous.Poisoned
+		if p.ID == id && followsPoison {
+			found = previous.ID
+		}
+		if !p.Poisoned {
+			healthy++
+		}
+		if !p.Poisoned && followsPoison {
+			following++
 		}
 		previous = p
 	}
-	return 0
+	if 2*following >= healthy {
+		return 0
+	}
+	return found
 }

@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -142,8 +143,8 @@ func (in *instances) hasShortSessions(g groupState, size int) bool {
 func (in *instances) failForJoins(joins int64, since time.Time) {
 	in.report.T.Helper()
 	c := check.ConsumerSettles
-	c.Hint = "keep the client open when its partitions are revoked; " +
-		"if the consumer connects anew for each batch on purpose, set ShortSessions in the topic's Spec"
+	c.Hint = cmp.Or(in.blame.adviseOnFencing(), "keep the client open when its partitions are revoked; "+
+		"if the consumer connects anew for each batch on purpose, set ShortSessions in the topic's Spec")
 	signs := verdict.Signs{ClientAct: "it keeps joining the group again, although the broker works"}
 	for _, e := range in.owners.Leases.Tally().Read().Errors {
 		if e.Since(since).Count() > 1 && !slices.Contains(ofMembership, e.Code.Name) {

@@ -139,7 +139,7 @@ func (st *storage) judgeLoss(topic *check.Topic) {
 			return v.WhereSent(func(id history.ID) bool { return v.Record(id).Compacted })
 		})))
 	} else {
-		err = st.compaction.considerCompaction(result.Violations, err)
+		err = st.phantoms.considerUnreadableStored(topic, st.compaction.considerCompaction(result.Violations, err))
 		if gone := st.removals.onceStored(topic, result.Violations); len(gone) > 0 {
 			err = judge.Unexplained(st.removals.causeOfRemoval(), st.removals.explainRemoved(topic, len(result.Violations), gone, err))
 		}

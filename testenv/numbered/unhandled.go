@@ -2,6 +2,7 @@ package numbered
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,7 +13,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
-	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -35,44 +36,115 @@ type shortfall struct {
 	removals   *removals
 	compaction *compaction
 	poison     *poison
+	phantoms   *phantoms
+}
+
+// shortage is the result of a wait with unhandled messages, and what is known about them before the look ahead.
+type shortage struct {
+	result check.Result
+	allowance
+	// latest is the read after the wait, and gone has the messages that it lacks.
+	latest *check.Topic
+	gone   []check.Violation
+	// remarks follow the list of the messages.
+	remarks string
+}
+
+// describe lists the messages of a shortage, followed by a clause about them and by what may explain them.
+func (sf *shortfall) describe(s shortage, clause string) error {
+	sf.report.T.Helper()
+	named := s.result.Violations
+	err := fmt.Errorf("after %v, %w%s%s", s.limit, sf.report.Describe(s.result), clause, s.remarks)
+	if s.isCutShort {
+		err = fmt.Errorf("%w; the wait ended early, because order is required unless the Spec has AnyOrder", err)
+	}
+	err = sf.removals.explainRemoved(s.latest, len(named), s.gone, err)
+	return sf.poison.considerPoison(s.latest, named, sf.phantoms.considerUnreadableHandled(s.latest, err))
 }
 
 // explainUnhandled classifies messages that were not handled in time: as a loss if the consumer has moved past them,
-// and otherwise as a stall. Unless the messages are handled in order, a message may still be waiting for another worker
-// or member, so it counts as lost only if it is acknowledged. The error also says what each side was seen to do.
-func (sf *shortfall) explainUnhandled(c check.Check, result check.Result, err error) (_ check.Check, explained error) {
+// and otherwise as a stall. It reduces the shortage to the messages to which that applies, and puts the one first that all lines
+// of the failure cite. The error also says what each side was seen to do.
+func (sf *shortfall) explainUnhandled(c check.Check, s *shortage) (check.Check, error) {
 	sf.report.T.Helper()
-	missing := map[history.ID]bool{}
-	for _, v := range result.Violations {
-		missing[v.ID] = true
-	}
-	passed := sf.lookAhead(missing)
-	defer func() { // This runs last, because more messages may be handled during the requests to the broker.
-		required := slices.Sorted(maps.Keys(missing))
-		signs := sf.blame.aboutMessage(verdict.Signs{Handled: sf.blame.describeHandled(required)}, passed.topic, required[0])
-		explained = judge.WithSigns(signs, explained)
-	}()
-	err = sf.considerSubscription(sf.considerHandler(passed, missing, err))
-	keepsOrder := sf.spec.Keys == 0 && !sf.spec.AnyOrder && sf.group.unordered() == ""
-	c.Symptom = evidence.Loss
-	switch hides := sf.backend.store.HidesDelivered(); {
-	case hides && sf.backend.kind == onKafka && passed.isCommitted:
-		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
-	case hides && sf.backend.kind == onRocketMQ && sf.hasAcknowledged(passed):
-		err = fmt.Errorf("%w, although the consumer has sent an acknowledgement for at least one of them", err)
-	case !hides && passed.isSkipped && (keepsOrder || passed.isCommitted || sf.hasAcknowledgedEntry(passed)):
-		err = fmt.Errorf("%w, although later messages were handled", err)
-	case !hides && passed.isCommitted && passed.late == 0 && sf.group.readGroup(sf.began).size > 1: // One member may handle nothing.
-		err = fmt.Errorf("%w, although the group's position has passed at least one of them", err)
-	default:
+	missing := setOf(idsOf(s.result.Violations))
+	all := sf.lookAhead(missing)
+	f := sf.blame.facts(all.topic)
+	passed := all
+	var waiting []check.Placed
+	proof, isLost := sf.findProofOfLoss(all)
+	if isLost != nil {
+		c.Symptom = evidence.Loss
+		waiting = seq.Filter(all.messages, func(m check.Placed) bool { return !isLost(m) })
+		lost := seq.Filter(all.messages, isLost)
+		isEarly := func(partition []check.Placed) bool { return f.findEarlyCommit(all, partition[0]) > 0 }
+		passed.messages = citedFirst(lost, isEarly, decides(f.ofLoss, lost))
+	} else {
 		c.Symptom = evidence.Stall
-		if passed.late > 0 {
-			err = fmt.Errorf("%w; the consumer has since handled %d of them, so it may only need a longer budget", err, passed.late)
-		}
-		return c, sf.explainStall(passed, err)
+		passed.messages = citedFirst(all.messages, decides(f.ofStall, all.messages))
 	}
-	f := sf.blame.facts(passed.topic)
-	return c, judge.WithSigns(f.ofLoss(passed.messages), sf.blame.withEarlyCommit(f, passed, err))
+	clause := proof + s.reduce(passed, waiting, c.Symptom)
+	err := sf.considerSubscription(sf.considerHandler(all, missing, sf.describe(*s, clause)))
+	if isLost != nil {
+		c.Hint = cmp.Or(c.Hint, sf.blame.adviseOnSkipped(f, passed.messages, s.allowance))
+		err = judge.WithSigns(f.ofLoss(passed.messages), sf.blame.withEarlyCommit(f, passed, err))
+	} else {
+		c.Hint = cmp.Or(c.Hint, sf.blame.adviseOnFencing(), seq.When(s.precedesRestart, restartAdvice))
+		err = sf.explainStall(passed, err)
+	}
+	// This comes last, because more messages may be handled during the requests to the broker.
+	named := slices.SortedFunc(slices.Values(s.result.Violations), byNumber)
+	signs := verdict.Signs{Handled: sf.blame.describeHandled(idsOf(named))}
+	err = judge.WithSigns(sf.blame.aboutMessage(signs, all.topic, s.result.Violations[0].ID), err)
+	return c, sf.stops.considerUnfinished(named, err)
+}
+
+func byNumber(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) }
+
+// findProofOfLoss returns the clause that shows a loss, and a function that reports whether it applies to a message. That
+// function is nil for a stall. Unless the messages are handled in order, a message may still be waiting for another worker or
+// member, so it counts as lost only if it is acknowledged.
+func (sf *shortfall) findProofOfLoss(p overtaking) (proof string, isLost func(check.Placed) bool) {
+	sf.report.T.Helper()
+	const ofPosition = ", although the group's position has passed at least one of them"
+	keepsOrder := sf.spec.Keys == 0 && !sf.spec.AnyOrder && sf.group.unordered() == ""
+	isCommitted := func(m check.Placed) bool { return m.Below(p.committed) }
+	isAcknowledged := sf.watchAcknowledged()
+	isPassed := func(m check.Placed) bool { return keepsOrder && p.skipped[m.ID] || isCommitted(m) || isAcknowledged(m) }
+	switch hides := sf.backend.store.HidesDelivered(); {
+	case hides && sf.backend.kind == onKafka && p.isCommitted:
+		return ofPosition, isCommitted
+	case hides && sf.backend.kind == onRocketMQ && slices.ContainsFunc(p.messages, isAcknowledged):
+		return ", although the consumer has sent an acknowledgement for at least one of them", isAcknowledged
+	case !hides && len(p.skipped) > 0 && slices.ContainsFunc(p.messages, isPassed):
+		return ", although later messages were handled", isPassed
+	case !hides && p.isCommitted && len(p.late) == 0 && sf.group.readGroup(sf.began).size > 1: // One member may handle nothing.
+		return ofPosition, isCommitted
+	}
+	return "", nil
+}
+
+// reduce drops the late and the waiting messages from a shortage unless none would remain, and puts the first of p's messages
+// first. It returns the clauses about the dropped ones.
+func (s *shortage) reduce(p overtaking, waiting []check.Placed, symptom evidence.Symptom) (clauses string) {
+	const mayBeSlow = ", so it may only need a longer budget"
+	isWaiting := setOf(seq.Map(waiting, func(m check.Placed) history.ID { return m.ID }))
+	named := seq.Filter(s.result.Violations, func(v check.Violation) bool { return !p.late[v.ID] && !isWaiting[v.ID] })
+	if len(named) == 0 {
+		return fmt.Sprintf("; the consumer has since handled %d of them%s", len(p.late), mayBeSlow)
+	}
+	if len(p.messages) > 0 {
+		named = startingWith(named, p.messages[0].ID)
+	}
+	s.result.Violations = named
+	if len(p.late) > 0 {
+		clauses = "; the consumer has handled " + evidence.Plural(len(p.late), "other") + " late"
+		clauses += seq.When(symptom == evidence.Stall, mayBeSlow)
+	}
+	if len(isWaiting) > 0 {
+		clauses += "; " + evidence.Plural(len(isWaiting), "other") + " may still be handled"
+	}
+	return clauses
 }
 
 // considerHandler clears the broker in a case without a client under test, if the case's consumer has got all missing
@@ -141,12 +213,15 @@ type overtaking struct {
 	// topic is the latest read, and messages are the missing ones.
 	topic    *check.Topic
 	messages []check.Placed
-	// isSkipped says that a later message of the same partition was handled, and isCaughtUp that the newest one was.
-	isSkipped, isCaughtUp bool
-	// isCommitted says that the group's position is beyond a missing message.
+	// skipped has those of them after which a later message of the same partition was handled. isCaughtUp says that the newest
+	// one of such a partition was.
+	skipped    map[history.ID]bool
+	isCaughtUp bool
+	// committed is the group's position, and isCommitted says that it is beyond a missing message.
+	committed   []int64
 	isCommitted bool
-	// late counts the messages that were missing at the end of the budget, and have been handled since.
-	late int
+	// late has the messages that were missing at the end of the budget, and have been handled since.
+	late map[history.ID]bool
 }
 
 // lookAhead appends a further message to each partition, since a consumer may have skipped all earlier ones, and gives
@@ -169,21 +244,26 @@ func (sf *shortfall) lookAhead(missing map[history.ID]bool) (p overtaking) {
 		return p
 	}
 	look := func(v *check.View) (p overtaking) {
-		hasGap, handlesNewest := map[int]bool{}, map[int]bool{}
-		p.topic = topic
+		p = overtaking{topic: topic, committed: v.Committed(), skipped: map[history.ID]bool{}, late: map[history.ID]bool{}}
+		// gaps has an entry for each partition with a missing message, which lists those since its latest handled one.
+		gaps := map[int][]history.ID{}
+		handlesNewest := map[int]bool{}
 		for m := range v.Deliverable() {
 			if missing[m.ID] && m.Handled == 0 {
-				hasGap[m.Partition] = true
+				gaps[m.Partition] = append(gaps[m.Partition], m.ID)
 				p.messages = append(p.messages, m)
-				p.isCommitted = p.isCommitted || m.Below(v.Committed())
+				p.isCommitted = p.isCommitted || m.Below(p.committed)
 			}
 			if missing[m.ID] && m.Handled > 0 {
-				p.late++
+				p.late[m.ID] = true
 			}
 			handlesNewest[m.Partition] = m.Handled > 0
-			p.isSkipped = p.isSkipped || hasGap[m.Partition] && m.Handled > 0
+			if m.Handled > 0 && len(gaps[m.Partition]) > 0 {
+				maps.Copy(p.skipped, setOf(gaps[m.Partition]))
+				gaps[m.Partition] = nil
+			}
 		}
-		for partition := range hasGap {
+		for partition := range gaps {
 			p.isCaughtUp = p.isCaughtUp || handlesNewest[partition]
 		}
 		return p
@@ -193,24 +273,25 @@ func (sf *shortfall) lookAhead(missing map[history.ID]bool) (p overtaking) {
 	return topic.Query(look)
 }
 
-// hasAcknowledged reports whether a RocketMQ consumer has acknowledged a missing message. Only the links show that.
-func (sf *shortfall) hasAcknowledged(p overtaking) bool {
-	return slices.ContainsFunc(sf.owners.Leases.Tally().Messages(sf.groupName), func(m tally.Message) bool {
-		id := sf.find(sf.form.Value(m.Body))
-		isSettled := !m.Acknowledged.IsZero() && time.Since(m.Acknowledged) > settleFor
-		if m.IsInDoubt && time.Since(m.Due) > redeliveryDelay/2 { // Otherwise it would have been redelivered.
-			isSettled = true
+// watchAcknowledged returns a function that reports whether the consumer had acknowledged a message by the time of this call.
+// Behind RocketMQ's proxy, only the links show that. A Pulsar subscription's position does not while an earlier message waits.
+func (sf *shortfall) watchAcknowledged() func(check.Placed) bool {
+	switch {
+	case sf.backend.kind == onPulsar:
+		dispatched := sf.linkView.dispatched()
+		return func(m check.Placed) bool { return !dispatched[m.Offset].Acknowledged.IsZero() }
+	case !sf.hidesAcknowledgements():
+		return func(check.Placed) bool { return false }
+	}
+	isSettled := map[history.ID]bool{}
+	for _, m := range sf.owners.Leases.Tally().Messages(sf.groupName) {
+		isConfirmed := !m.Acknowledged.IsZero() && time.Since(m.Acknowledged) > settleFor
+		isApplied := m.IsInDoubt && time.Since(m.Due) > redeliveryDelay/2 // Otherwise it would have been redelivered.
+		if isConfirmed || isApplied {
+			isSettled[sf.find(sf.form.Value(m.Body))] = true
 		}
-		return isSettled && slices.ContainsFunc(p.messages, func(missing check.Placed) bool { return missing.ID == id })
-	})
-}
-
-// hasAcknowledgedEntry reports whether a Pulsar consumer has acknowledged a missing message. The subscription's position
-// does not show that while an earlier message waits.
-func (sf *shortfall) hasAcknowledgedEntry(p overtaking) bool {
-	dispatched := sf.linkView.dispatched()
-	isAcknowledged := func(m check.Placed) bool { return !dispatched[m.Offset].Acknowledged.IsZero() }
-	return sf.backend.kind == onPulsar && slices.ContainsFunc(p.messages, isAcknowledged)
+	}
+	return func(m check.Placed) bool { return isSettled[m.ID] }
 }
 
 // reportUnhandled fails the case, and reports whether the check has passed nevertheless.
@@ -218,7 +299,7 @@ func (sf *shortfall) reportUnhandled(topic *check.Topic, result check.Result, a 
 	sf.report.T.Helper()
 	c := check.ConsumerComplete
 	unhandled := result.Violations
-	slices.SortFunc(unhandled, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(unhandled, byNumber)
 	sf.stops.rejectOutsideCaller()
 	sf.compaction.rejectUnseenMode(topic, unhandled)
 	if sf.linkView.readsCompacted() && sf.spec.Keys == 0 {
@@ -227,23 +308,19 @@ func (sf *shortfall) reportUnhandled(topic *check.Topic, result check.Result, a 
 	}
 	latest := sf.reader.reread(topic)
 	gone := findGone(latest, unhandled)
-	err := sf.compaction.considerCompaction(unhandled, fmt.Errorf("after %v, %w", a.limit, sf.report.Describe(result)))
-	err = sf.results.considerResults(unhandled, err)
-	err = sf.removals.explainRemoved(latest, len(unhandled), gone, err)
-	err = sf.poison.considerPoison(latest, unhandled, err)
+	remarks := sf.results.considerResults(unhandled, sf.compaction.considerCompaction(unhandled, errors.New("")))
+	sf.poison.rejectPoisonMistakes()
+	s := shortage{result: result, allowance: a, latest: latest, gone: gone, remarks: remarks.Error()}
+	var err error
 	if len(gone) < len(unhandled) || sf.compaction.awaitsReplacement(latest, gone) {
-		c, err = sf.explainUnhandled(c, result, err)
-		err = sf.stops.considerUnfinished(unhandled, err)
-		if a.precedesRestart && c.Symptom == evidence.Stall {
-			c.Hint = cmp.Or(c.Hint, restartAdvice)
-		}
+		c, err = sf.explainUnhandled(c, &s)
 		defer sf.reader.takeWitness()()
 	} else {
 		c.Symptom = evidence.Loss
-		err = judge.WithSigns(sf.removals.signsOfRemoval(gone), err)
+		err = judge.WithSigns(sf.removals.signsOfRemoval(gone), sf.describe(s, ""))
 		defer sf.owners.Judge.WithWitness("", nil)()
 	}
-	return sf.report.ConcludeWithResult(sf.considerFormat(c, latest, unhandled, err), &result, err)
+	return sf.report.ConcludeWithResult(sf.considerFormat(c, latest, unhandled, err), &s.result, err)
 }
 
 const restartAdvice = "this is the wait for the recovery that precedes Redeploy and Kill, which lasts while the consumer makes " +

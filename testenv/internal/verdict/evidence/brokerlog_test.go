@@ -30,7 +30,8 @@ func TestNewExceptionsBeganWithTheFault(t *testing.T) {
 			"", logged(1, "ERROR", "A - x\na.OuterException: b\n\tat a.B.c(B.java:1)\nCaused by: a.InnerError: c"), "1x InnerError: c;",
 		},
 		"only the outer one has a message": {
-			"", logged(1, "ERROR", "A - x\na.OuterException: b\nCaused by: a.InnerError: null"), "1x OuterException: b, caused by InnerError;",
+			"", logged(1, "ERROR", "A - x\na.OuterException: b\nCaused by: a.InnerError: null"),
+			"1x OuterException: b, caused by InnerError;",
 		},
 		"none has a message": {
 			"", logged(1, "ERROR", "A - load the cursor\na.OuterException: a.InnerError\nCaused by: a.InnerError"),

@@ -189,7 +189,7 @@ func (r Result) explainCheck(f FailedCheck) Explanation {
 	}
 	x.Add("fault", seq.Join(", ", f.Fault, f.When))
 	x.Add("observed", cmp.Or(f.Observed, strings.TrimPrefix(f.Reason, f.Claim+": ")))
-	x.Add("message", f.Message)
+	x.AddEach("message", f.Message)
 	if f.headline().meaning != "" { // Any other headline has the claim and its limit.
 		x.Add("expected", cmp.Or(f.Expected, f.Claim))
 	}

@@ -57,7 +57,8 @@ type FailedCheck struct {
 	Observed    string `json:"observed,omitempty"`
 	Responsible string `json:"responsible,omitempty"`
 	Hint        string `json:"hint,omitempty"`
-	// Message is the history of the first message that fails the check.
+	// Message is the history of the first message that fails the check. A second line has that of a retried message which
+	// the first has overtaken.
 	Message string `json:"message,omitempty"`
 	// Handled says what the handler has got since the fault.
 	Handled string `json:"handled,omitempty"`

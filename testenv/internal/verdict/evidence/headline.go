@@ -17,6 +17,9 @@ type headline struct {
 // EarlyCommit is the [FailedCheck.Cause] of messages that are lost because they were committed before they were handled.
 const EarlyCommit = "early commit"
 
+// UnreadableDeadLetters is the [FailedCheck.Cause] of dead letters that are stored, and cannot be recognized.
+const UnreadableDeadLetters = "unreadable dead letters"
+
 var earlyCommit = headline{"", "*/no-early-commit", EarlyCommit, "messages were skipped, or committed before they were handled"}
 
 // The first match counts.
@@ -66,6 +69,9 @@ func (f FailedCheck) headline() headline {
 	}
 	if f.Check == "consumer/complete" && f.Cause == EarlyCommit {
 		return earlyCommit
+	}
+	if f.Symptom == Loss && f.Cause == UnreadableDeadLetters {
+		return headline{word: "lost", meaning: "dead letters are stored, but cannot be read"}
 	}
 	for _, h := range headlines {
 		matchesPattern, _ := path.Match(h.checks, f.Check)

@@ -21,17 +21,18 @@ func stackOf(functions string) (stack []runtime.Frame) {
 }
 
 func TestOnlyWaitsThatAnIdleLibraryLacksAreNamed(t *testing.T) {
+	const send, receive = "in a send on a channel at conn.go:7 ", "in a receive from a channel at conn.go:7 "
 	for functions, want := range map[string]string{
-		"runtime.chansend runtime.chansend1 lib.ack lib.run":        "in a send on a channel at conn.go:7 (lib.ack), under lib.run",
-		"runtime.chansend1 lib.ack lib.a lib.b lib.run":             "in a send on a channel at conn.go:7 (lib.ack), under lib.a < ... < lib.run",
-		"internal/sync.(*Mutex).Lock sync.(*Mutex).Lock lib.a":      "in the locking of a mutex at conn.go:7 (lib.a)",
-		"sync.(*RWMutex).RLock lib.Poll handle lib.run":             "in the read lock of a mutex at conn.go:7 (lib.Poll)",
-		"sync.(*WaitGroup).Wait lib.(*conn).Close lib.run":          "in sync.(*WaitGroup).Wait at conn.go:7 (lib.(*conn).Close), under lib.run",
-		"runtime.chanrecv1 lib.drain lib.release":                   "in a receive from a channel at conn.go:7 (lib.drain), under lib.release",
-		"runtime.selectgo lib.run":                                  "",
-		"runtime.chanrecv1 lib.waitForClose":                        "",
-		"runtime.chansend1 handle lib.run":                          "",
-		"runtime.chansend1 example.com/other.flush example.com/b.a": "",
+		"runtime.chansend runtime.chansend1 lib.ack lib.run":   send + "(lib.ack), under lib.run",
+		"runtime.chansend1 lib.ack lib.a lib.b lib.run":        send + "(lib.ack), under lib.a < ... < lib.run",
+		"internal/sync.(*Mutex).Lock sync.(*Mutex).Lock lib.a": "in the locking of a mutex at conn.go:7 (lib.a)",
+		"sync.(*RWMutex).RLock lib.Poll handle lib.run":        "in the read lock of a mutex at conn.go:7 (lib.Poll)",
+		"sync.(*WaitGroup).Wait lib.(*conn).Close":             "in sync.(*WaitGroup).Wait at conn.go:7 (lib.(*conn).Close)",
+		"runtime.chanrecv1 lib.drain lib.release":              receive + "(lib.drain), under lib.release",
+		"runtime.selectgo lib.run":                             "",
+		"runtime.chanrecv1 lib.waitForClose":                   "",
+		"runtime.chansend1 handle lib.run":                     "",
+		"runtime.chansend1 example.com/other.flush":            "",
 	} {
 		assert.Equal(t, want, blockageOf(stackOf(functions), []string{"example.com/lib"}), functions)
 	}

@@ -173,7 +173,7 @@ func (c *counter) noteEffect(name string, command wire.Command) (confirm func())
 			c.NoteMode(source, mode)
 		}
 	case "REDELIVER_UNACKNOWLEDGED_MESSAGES":
-		c.Resume()
+		c.AskAgain()
 	case "ACK":
 		confirm = c.acknowledgement(command)
 	}

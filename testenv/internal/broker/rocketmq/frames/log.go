@@ -62,7 +62,7 @@ func offsetIn(fields map[string]string, names ...string) requestlog.Position {
 // describe returns what a client's request is about, and the position that it names.
 func describe(name string, fields map[string]string) (requestlog.Subject, requestlog.Position) {
 	s := subjectOf(name, fields)
-	if name == "CONSUMER_SEND_MSG_BACK" { // Its offset refers to the broker's commit log, not to a queue.
+	if name == sendBack { // Its offset refers to the broker's commit log, not to a queue.
 		s.Topic = fields["originTopic"]
 		return s, requestlog.Position{}
 	}

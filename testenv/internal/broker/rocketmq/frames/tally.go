@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/framing"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/requestlog"
@@ -99,11 +100,13 @@ func noteRequest(c *tally.Conn, frame []byte) {
 		return
 	}
 	q := c.Await(tally.ID{Number: uint64(h.Opaque)}, kind, func(q *tally.Request, response []byte) {
+		fields := h.ExtFields
 		h := commandOf(response)
 		switch {
 		case h.Code == 0:
 			c.Succeed(kind)
 			confirm()
+			noteRetries(c, name, fields, response)
 			if offset, err := strconv.ParseInt(h.ExtFields["offset"], 10, 64); err == nil && hasQueue && name == queryOffset {
 				position.Kind = tally.Position
 				position.Offset = offset
@@ -154,6 +157,9 @@ func noteProgress(c *tally.Conn, request string, fields map[string]string) (conf
 	case commits:
 		master := cmp.Or(commit.Broker, c.Node()) // rocketmq-client-go v2.1.0 and v2.1.1 do not name the broker.
 		steps = append(steps, c.Commit(commit.Source, master+"/"+fields["queueId"], offset))
+		if strings.HasPrefix(commit.Topic, retryPrefix) {
+			steps = append(steps, func() { c.CommitRetries(commit) })
+		}
 	}
 	return func() {
 		for _, step := range steps {

@@ -47,6 +47,8 @@ type Message struct {
 	IsInDoubt    bool
 	// Deliveries is how often the client has received it.
 	Deliveries int
+	// Times has the time of each delivery. It is nil if there was only one, or if there were many.
+	Times []time.Time
 	// IsOwed says that the client has not tried to acknowledge it since its latest delivery.
 	IsOwed bool
 	// IsRepeatedUnasked says that the broker has delivered it again although it was acknowledged, or was not due.
@@ -196,6 +198,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 		if earlier, again := s.acknowledged[id]; again {
 			s.Repeated.add(now, 1)
 			t.noteReplay(earlier, now)
+			earlier.Times = earlier.timesWith(now)
 			earlier.Deliveries++
 			earlier.IsRepeatedUnasked = true
 			s.acknowledged[id] = earlier
@@ -216,7 +219,7 @@ func (c *Conn) Deliver(source Source, id int64, body []byte, hidden time.Duratio
 			t.summary.Forgets = true
 			return
 		}
-		m := Message{ID: id, Body: slices.Clone(body), Delivered: now, Deliveries: earlier.Deliveries + 1}
+		m := Message{ID: id, Body: slices.Clone(body), Delivered: now, Deliveries: earlier.Deliveries + 1, Times: earlier.timesWith(now)}
 		isDue := t.summary.Resumed.After(earlier.Delivered)
 		if hidden > 0 {
 			m.Due = now.Add(hidden)

@@ -120,6 +120,8 @@ type Reading struct {
 	MiscountsSends bool
 	// Resumed is when a client last subscribed or asked for redeliveries.
 	Resumed time.Time
+	// AskedAgain is when a client last asked for redeliveries.
+	AskedAgain time.Time
 	// Throttle is the pause that ends last.
 	Throttle Throttle
 	// Consumers has the number of open consumers for each Pulsar subscription that has had one.
@@ -170,6 +172,8 @@ type Tally struct {
 	modes     map[Source][]Mode
 	arrivals  map[Source]*arrivals
 	watchers  map[Source]Watcher
+	// pulled has the results of [Tally.Pulls], with an entry for each followed group.
+	pulled map[string][]Pulled
 	// shorteners has the functions of [Tally.Shorten], by their [Source].
 	shorteners sync.Map
 	kafka      partitions

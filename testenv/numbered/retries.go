@@ -1,0 +1,179 @@
+package numbered
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
+)
+
+// This file follows a message through its retries, for the text of a failure.
+
+// maxRetryCopies bounds the copies that the line "message" lists.
+const maxRetryCopies = 3
+
+// retryCopy is a copy of a message in a topic that the clients write and read.
+type retryCopy struct {
+	tally.Relay
+	offset int64
+}
+
+// readRetries returns the copies of the topic's messages in other topics that the clients write and read. It leaves out a
+// topic that it cannot read, because the failure has to be reported in any case.
+func (bl *blame) readRetries() map[history.ID][]retryCopy {
+	copies := map[history.ID][]retryCopy{}
+	ctx, cancel := bl.limited(bestEffortLimit)
+	defer cancel()
+	for _, partitions := range seq.Group(bl.findRelays(), func(r tally.Relay) string { return r.Topic }) {
+		name := partitions[0].Topic
+		bl.owners.Record.Timeline().Add("note", "the reference client reads %q, to see which messages were retried there", name)
+		var tail store.Tail
+		_ = tail.Read(ctx, bl.storeOf(name), partitions[len(partitions)-1].Partition+1, func(partition int, r store.Record) {
+			i := slices.IndexFunc(partitions, func(relay tally.Relay) bool { return relay.Partition == partition })
+			if id := bl.find(r.Value); id != 0 && i >= 0 && len(copies[id]) < maxRetryCopies {
+				copies[id] = append(copies[id], retryCopy{Relay: partitions[i], offset: r.Offset})
+			}
+		})
+		tail.Close()
+	}
+	return copies
+}
+
+// findRelays returns the partitions that may have retries of this topic's messages. There are none if the messages of another
+// topic may be there too, because they have the same numbers.
+func (bl *blame) findRelays() []tally.Relay {
+	if bl.backend.kind == onRocketMQ || len(bl.owners.Leases.All()) > 1 {
+		return nil
+	}
+	counted := bl.owners.Leases.Tally()
+	names := []string{bl.name}
+	for _, t := range allTopics(bl.owners) {
+		if t.base != bl.base && len(counted.GroupsOf(t.linkView.topicOnTheWire())) > 0 {
+			return nil
+		}
+		names = append(names, t.name, t.DeadLetters)
+	}
+	return slices.DeleteFunc(counted.Relays(), func(r tally.Relay) bool {
+		topic, _, _ := strings.Cut(r.Topic, "-partition-")
+		return slices.ContainsFunc(names, func(name string) bool { return topic == name || strings.HasSuffix(topic, "/"+name) })
+	})
+}
+
+// storeOf returns another topic of the same broker, with the same format.
+func (bl *blame) storeOf(topic string) store.Topic {
+	if bl.backend.kind == onKafka {
+		s := bl.backend.kafka
+		s.Topic = topic
+		return s
+	}
+	s := bl.backend.pulsar
+	s.Topic = topic
+	s.Partitioned = false
+	return s
+}
+
+// describeCopy returns a clause of the line "message". stored says where the copy is.
+func (bl *blame) describeCopy(stored string, c retryCopy) string {
+	counted := bl.owners.Leases.Tally()
+	var delivered time.Time
+	var isCommitted bool
+	if bl.backend.kind == onKafka {
+		d := counted.Demand(c.Group, tally.Partition{Topic: c.Topic, Number: int64(c.Partition)})
+		delivered = seq.Find(d.Batches, func(r tally.Run) bool { return r.From <= c.offset && c.offset < r.To }).Began
+		isCommitted = d.HasGroup && d.Confirmed > c.offset
+	} else {
+		m := seq.Find(counted.MessagesOf(c.Source), func(m tally.Message) bool { return m.ID == c.offset && m.Body == nil })
+		delivered = m.Delivered
+		isCommitted = !m.Acknowledged.IsZero()
+	}
+	at := evidence.Seconds(delivered.Sub(bl.owners.Record.Timeline().Started()).Milliseconds())
+	return stored + seq.When(!delivered.IsZero(), ", and delivered from there at "+at) + seq.When(isCommitted, ", and committed there")
+}
+
+// describeCopies returns the clauses about a message's later copies in its own topic, and about those in retry topics.
+func (bl *blame) describeCopies(again []check.Placed, retries []retryCopy) (clauses []string) {
+	for _, m := range again[:min(len(again), maxRetryCopies)] {
+		own := tally.Relay{Source: bl.linkView.sourceOf(m.Partition), Partition: m.Partition}
+		if bl.backend.kind == onKafka {
+			own.Topic = bl.name
+		}
+		stored := fmt.Sprintf("stored again at %s of partition %d", bl.history.Promises().Position(m.Offset), m.Partition)
+		clauses = append(clauses, bl.describeCopy(stored, retryCopy{own, m.Offset}))
+	}
+	for _, c := range retries {
+		clauses = append(clauses, bl.describeCopy(fmt.Sprintf("stored in %q too", c.Topic), c))
+	}
+	return clauses
+}
+
+// stepsOfPulls returns what a remoting consumer of RocketMQ has done with a message, and with its copies in the retry topic.
+func (bl *blame) stepsOfPulls(m check.Placed) (steps []step) {
+	pulls := bl.owners.Leases.Tally().Pulls(bl.groupName)
+	isOriginal := func(p tally.Pulled) bool {
+		partition, isKnown := bl.backend.partitionOf(p.Move)
+		return p.Topic == bl.name && isKnown && partition == m.Partition && p.Offset == m.Offset
+	}
+	first := seq.Find(pulls, isOriginal)
+	for _, p := range pulls {
+		switch {
+		case isOriginal(p):
+			steps = append(steps, step{p.Delivered, "delivered"})
+		case p.Topic == "%RETRY%"+bl.groupName && p.Identity == first.Identity:
+			steps = append(steps, step{p.Delivered, "delivered from the retry topic"})
+		default:
+			continue
+		}
+		switch {
+		case !p.SentBack.IsZero():
+			steps = append(steps, step{p.SentBack, "sent back for a retry"})
+		case !p.Committed.IsZero():
+			steps = append(steps, step{p.Committed, "committed in the retry topic"})
+		}
+	}
+	return steps
+}
+
+// findRetried returns the first of some messages that the consumer has chosen to retry, and the hint about that. Without one,
+// the hint is empty. A message that the broker has delivered again on its own does not count, because a client has to keep the
+// order then.
+func (bl *blame) findRetried(f facts, messages []check.Placed) (_ history.ID, hint string) {
+	if bl.spec.Ordered {
+		return 0, ""
+	}
+	const advice = ": if a retry may come after later messages, set AnyOrder in the topic's Spec"
+	retries := bl.readRetries()
+	for _, m := range messages {
+		if copies := retries[m.ID]; len(copies) > 0 {
+			return m.ID, fmt.Sprintf("#%d has been sent on to %q, which the client reads too%s", m.ID, copies[0].Topic, advice)
+		}
+		if times := f.dispatched[m.Offset].Times; f.kind == onPulsar && len(times) > 0 && f.requests.AskedAgain.After(times[0]) {
+			return m.ID, fmt.Sprintf("#%d has come again after a request for redelivery, as a Nack causes%s", m.ID, advice)
+		}
+	}
+	return 0, ""
+}
+
+// adviseOnSkipped returns the hint for skipped messages that may only be waiting for their retry, or "". The hint cannot hide a
+// loss, because each message has to be handled in any order too.
+func (bl *blame) adviseOnSkipped(f facts, skipped []check.Placed, a allowance) string {
+	if bl.spec.AnyOrder || bl.spec.Ordered {
+		return ""
+	}
+	if a.isCutShort {
+		_, hint := bl.findRetried(f, skipped[:1])
+		return hint
+	}
+	mayBeNacked := func(m check.Placed) bool { return f.dispatched[m.Offset].IsOwed && !m.Below(bl.position()) }
+	if f.kind != onPulsar || !seq.All(skipped, mayBeNacked) {
+		return ""
+	}
+	return fmt.Sprintf("#%d is not acknowledged, so it can still come again: if the consumer retries it with Nack, "+
+		"set AnyOrder in the topic's Spec, and a budget above the delay of that retry", skipped[0].ID)
+}
