@@ -122,6 +122,7 @@ func TestRequestAfterTheFailureDoesNotChangeTheSide(t *testing.T) {
 			t := tb.(*testdouble.T).TB.(*testing.T) // Its clean-up runs on the virtual clock.
 			e := New(tb, Case{})
 			e.Witness("a fresh client works", succeeds)
+			e.Go(func(ctx context.Context) { <-ctx.Done() }) // The failure takes its time to sample the stack of this goroutine.
 			var conn *tally.Conn
 			keep := func(c *tally.Conn) (requests, responses tally.Reader) { conn = c; return nil, nil }
 			framingtest.Through(t, e.leases.Tally().Tap(keep, link.Unchanged))

@@ -81,7 +81,8 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "close-during-outage", Name: "never-closes", Client: neverCloses, Fails: ids("client/closes")},
 		{Full: true, Claim: "reset-during-close", Name: "never-closes", Client: neverCloses, Fails: ids("client/closes")},
 		{Full: true, Claim: "repeated-restarts", Name: "leaks", Client: leaks, Fails: ids("connections/released")},
-		{Full: true, Claim: "topic-created-late", Name: "deaf", Client: deaf, Fails: ids("metadata/discovers")},
+		// The broker has rejected the client's last request, which no fresh client repeats.
+		{Full: true, Claim: "topic-created-late", Name: "deaf", Client: deaf, Fails: ids("metadata/discovers"), AtFault: "unknown"},
 		{Full: true, Claim: "partitions-added", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Fails: ids("metadata/discovers")},
 	}
 	for _, faulty := range []struct {

@@ -40,7 +40,8 @@ func warnedFormerly(id string, p history.Promises) bool {
 	if id == ConsumerNoStaleCommit.ID {
 		return !p.AtLeastOnce // Claims had this ID for ConsumerNoEvictedCommit.
 	}
-	return p.Lenient && slices.Contains([]string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}, id)
+	lenient := []string{ConsumerDeliversOnce.ID, ConsumerNoRewind.ID, ConsumerRetryOrder.ID, TopicKeyAffinity.ID}
+	return p.Lenient && slices.Contains(lenient, id)
 }
 
 // Verdict returns the verdict of a saved history: the test's own, unless the judgments change a rule's result. reason

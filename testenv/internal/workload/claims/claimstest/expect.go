@@ -24,6 +24,8 @@ type Expectation[T any] struct {
 	Name, Claim  string
 	Client       T
 	Fails, Warns []string
+	// AtFault is the side of the failures. Empty means the client.
+	AtFault evidence.Blame
 	// Known are further entries of KnownBad, whose failures must not hide the others.
 	Known []testenv.Combination
 	// Says is text that the verdict's reason must contain.
@@ -104,6 +106,6 @@ func (e Expectation[T]) compare(t *testing.T, reported map[string]string) {
 	} else if len(e.Fails) == 0 {
 		require.Equal(t, "recovered", reported["verdict"], reported["reason"])
 	} else {
-		require.Equal(t, "client", reported["at_fault"], reported["reason"])
+		require.Equal(t, string(cmp.Or(e.AtFault, evidence.Client)), reported["at_fault"], reported["reason"])
 	}
 }
