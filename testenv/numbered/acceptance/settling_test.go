@@ -162,15 +162,21 @@ func TestMembersThatKeepLeavingAndJoiningFail(t *testing.T) {
 		"they leave once, and wait":    {replica: replica{endsSession: atLoss, reopensAfter: 20 * time.Second}},
 	} {
 		tt.runOnTopic(t, name, numbered.Spec{Partitions: 3}, func(c compactedCase) {
-			for _, later := range []time.Duration{0, 700 * time.Millisecond, 1400 * time.Millisecond} {
+			start := func(later time.Duration) {
 				r := tt.replica
-				r.reopensAfter += later
+				r.reopensAfter += later // The last member to leave has to miss the rebalance, or the group would settle.
 				r.start(c)
 			}
+			start(400 * time.Millisecond)
+			start(900 * time.Millisecond)
 			c.orders.Feed()
 			if tt.expectation == endless {
 				c.env.Inject(c.kafka.Rebalance(c.orders.Group).For(2 * time.Second))
+				// The fault's member may have kept a rebalance open until all members were back. A new one starts the next.
+				poll.Sleep(c.env.Context(), 8*time.Second)
+				start(1400 * time.Millisecond)
 			} else {
+				start(1400 * time.Millisecond)
 				c.env.Inject(evictMembers(c, nil))
 			}
 			c.orders.RequireHandled(30 * time.Second)
