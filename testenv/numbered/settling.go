@@ -142,6 +142,9 @@ func (in *instances) hasShortSessions(g groupState, size int) bool {
 
 func (in *instances) failForJoins(joins int64, since time.Time) {
 	in.report.T.Helper()
+	if in.owners.Leases.Tally().Read().Stale.IsPersistent() {
+		return // Each rejection makes the member join again. The checks of commits and of generations fail for that cause.
+	}
 	c := check.ConsumerSettles
 	c.Hint = cmp.Or(in.blame.adviseOnFencing(), "keep the client open when its partitions are revoked; "+
 		"if the consumer connects anew for each batch on purpose, set ShortSessions in the topic's Spec")
