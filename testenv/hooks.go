@@ -48,6 +48,11 @@ func (p privateEnv) EndIf(reason error) {
 	p.e.endIf(reason)
 }
 
+func (p privateEnv) RunProgram(d program.Deployment) any {
+	p.e.t.Helper()
+	return p.e.deploy(d)
+}
+
 func (p privateEnv) ProgramOf(service any) *program.Runner {
 	if s, _ := service.(*Service); s != nil && s.env == p.e {
 		return s.program
@@ -72,6 +77,10 @@ func (r privateRocketMQ) Requested() (topics, groups []string) {
 
 func (r privateRocketMQ) HoldWrites(topic string, v *valve.Valve) {
 	r.wire.AddGate(frames.Gate(topic, v))
+	if r.intercepted != nil && !r.readsTLS { // Only the relay can read the calls.
+		r.intercepted.relay.Add(rocketmq.GateInRelay(topic, v))
+		return
+	}
 	r.grpcWire.AddGate(rocketmq.Gate(topic, v))
 }
 

@@ -109,11 +109,11 @@ func (e *Env) applyAndProve(f Fault) *Injected {
 	return i
 }
 
-// stepsOf converts a fault for package lifecycle. If the fault must be seen to affect the client, it adds Read, which
+// stepsOf converts a fault for package lifecycle. If the fault's effect on the client is checked, it adds Read, which
 // samples the client's traffic and calls.
 func (e *Env) stepsOf(f Fault) lifecycle.Fault {
 	steps := e.holder.stepsOf(f)
-	if e.judge.JudgesClient() {
+	if e.judge.WatchesClient() {
 		readLinks := e.holder.watch(f)
 		steps.Read = func() lifecycle.Reading {
 			r := readLinks()

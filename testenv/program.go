@@ -1,11 +1,11 @@
 package testenv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
@@ -60,24 +60,29 @@ func (e *Env) RunProgram(spec ProgramSpec) *Service {
 	e.endIfNotStarted(err)
 	e.faults.Clock.Postpone(poll.Since(began))
 	e.endIfNotStarted(e.record.ReportProgram(command.Args[0]))
-	p, body, err := e.addProgram(command)
+	return e.deploy(program.Deployment{Command: command})
+}
+
+func (e *Env) deploy(d program.Deployment) *Service {
+	e.t.Helper()
+	p, body, err := e.addProgram(d)
 	e.endIfNotStarted(err)
 	runner := e.services.Start(e.scope, e.leases, e.record, e.judge, body)
 	e.endIfNotStarted(p.AwaitStart(e.Context()))
 	return &Service{runner: runner, program: p, env: e}
 }
 
-// addProgram returns a new instance of a command, with its own log, and the body that runs it.
-func (e *Env) addProgram(command supervisor.Command) (*program.Runner, service.Body, error) {
+// addProgram returns a new instance of a program, with its own log, and the body that runs it.
+func (e *Env) addProgram(d program.Deployment) (*program.Runner, service.Body, error) {
 	note := func(format string, args ...any) { e.record.Timeline().Add("service", format, args...) }
-	p, err := e.programs.Add(command, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
+	p, err := e.programs.Add(d, program.Events{Note: note, Fail: e.judge.NoteProgramExit})
 	if err != nil {
 		return nil, service.Body{}, err
 	}
-	e.Log(p.Name).follow(p.Log)
+	e.Log(cmp.Or(d.LogName, p.Name)).follow(p.Log)
 	e.judge.NoteProgram(p)
 	another := func() (service.Body, error) {
-		_, body, err := e.addProgram(command)
+		_, body, err := e.addProgram(d)
 		return body, err
 	}
 	return p, service.Body{Run: p.Run, Kill: p.Kill, Another: another}, nil

@@ -92,6 +92,24 @@ func create(env *testenv.Env, broker any, spec Spec, form clientcall.Form, keys 
 	return b, err
 }
 
+// backendOf returns the backend of a store that exists, with one RocketMQ master. Its kind is zero if the store is no broker's.
+func backendOf(s store.Log, partitions int) backend {
+	b := backend{store: s, promises: s.Promises(), partitions: partitions}
+	switch s := s.(type) {
+	case store.Kafka:
+		b.kind = onKafka
+		b.kafka = s
+		b.hasReplicas = len(s.Broker.IDs()) > 1
+	case store.Pulsar:
+		b.kind = onPulsar
+		b.pulsar = s
+	case store.RocketMQ:
+		b.kind = onRocketMQ
+		b.queues = partitions
+	}
+	return b
+}
+
 // sortedHeaders returns a function that lists the headers of [Spec.Headers] in the order of their names.
 func sortedHeaders(headers func(number string) map[string]string) func(number string) [][2]string {
 	if headers == nil {

@@ -56,10 +56,9 @@ func (d *deployments) Burst(ctx context.Context, everywhere bool) error {
 		b.isBacklog = false // A further burst follows only once the backlog is handled.
 		return nil
 	}
-	speed, _ := t.pace.load()
-	each := min(max(minBurst, speed/t.backend.partitions), maxBurst)
+	each, partitions := t.pace.burstSize()
 	b.before = history.ID(t.history.Len())
-	err := t.supply.appendBurst(ctx, each, speed/each, everywhere)
+	err := t.supply.appendBurst(ctx, each, partitions, everywhere)
 	b.last = history.ID(t.history.Len())
 	return err
 }

@@ -18,6 +18,7 @@ const (
 	byDiscard     reason = "DeleteTopic or ElectUnclean may have removed them"
 	byExpiry      reason = "ExpireRecords may have removed them"
 	bySetUp       reason = "they had left the topic before the first fault"
+	byInput       reason = "the input topic has lost them"
 	beforeStart   reason = "the consumer has begun after them"
 	withoutResult reason = "a fault may have kept the producer from reporting their result"
 )

@@ -40,6 +40,8 @@ type pace struct {
 	mu         sync.Mutex
 	places     places
 	partitions []progress
+	// minInterval lengthens the time between two messages of a partition, unless it is zero.
+	minInterval time.Duration
 	// began is the time of the first call of wants.
 	began time.Time
 
@@ -51,6 +53,8 @@ type pace struct {
 	origin time.Time
 	// topSpeed is the greatest length that recent has had. It is zero until a message is handled.
 	topSpeed int
+	// maxSpeed bounds topSpeed, unless it is zero.
+	maxSpeed int
 
 	// round is the number of rounds that have ended.
 	round int
@@ -85,7 +89,7 @@ func (p progress) backlog() int { return max(0, p.appended-p.handled-p.failed) }
 
 // interval returns the shortest time between two messages of a partition.
 func (p *pace) interval() time.Duration {
-	return max(feedInterval, time.Duration(len(p.partitions))*time.Second/maxFeedRate)
+	return max(feedInterval, p.minInterval, time.Duration(len(p.partitions))*time.Second/maxFeedRate)
 }
 
 // wants reports whether a partition needs a message.
@@ -170,6 +174,13 @@ func (p *pace) load() (speed, backlog int) {
 	return p.topSpeed, p.backlog()
 }
 
+// burstSize returns how many messages a burst has in each partition that it uses, and how many partitions it needs.
+func (p *pace) burstSize() (each, partitions int) {
+	speed, _ := p.load()
+	each = min(max(minBurst, speed/len(p.partitions)), maxBurst)
+	return each, speed / each
+}
+
 // noteAppended records an append. Call it before the broker gets the message, because the consumer may be faster than
 // the broker's response.
 func (p *pace) noteAppended(id history.ID, partition int, now time.Time) {
@@ -213,7 +224,16 @@ func (p *pace) noteHandled(id history.ID, now time.Time) {
 	for latest-p.recent[0] >= paceSpan {
 		p.recent = p.recent[1:]
 	}
-	p.topSpeed = max(p.topSpeed, len(p.recent))
+	p.topSpeed = min(max(p.topSpeed, len(p.recent)), cmp.Or(p.maxSpeed, math.MaxInt))
+}
+
+// limitSpeed records that the consumer has needed some time for a number of messages. The speed overrates a slow consumer
+// whose results arrive in batches.
+func (p *pace) limitSpeed(messages int, took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.maxSpeed = max(len(p.partitions), int(float64(messages)*paceSpan.Seconds()/took.Seconds()))
+	p.topSpeed = min(p.topSpeed, p.maxSpeed)
 }
 
 // endRound lowers the estimate of the batch size to the backlog of the round, and begins the next round.

@@ -28,11 +28,17 @@ func (sq *sequence) judgeRepeats(topic *check.Topic) {
 		return
 	}
 	if sq.spec.ExactlyOnce {
-		once := check.ConsumerNoReplay.Saying("no message is handled twice")
-		once.Heading = "handled twice"
+		once := handledOnce()
 		sq.awaitRedeliveries(func() bool { return len(topic.Glance(once).Violations) > 0 })
 		sq.blame.judgeWith(topic, once, sq.blame.signsOfRepeat)
 	}
+}
+
+// handledOnce returns the check of [Spec.ExactlyOnce].
+func handledOnce() check.Check {
+	once := check.ConsumerNoReplay.Saying("no message is handled twice")
+	once.Heading = "handled twice"
+	return once
 }
 
 func (sq *sequence) judgeSetbacks(topic *check.Topic) bool {

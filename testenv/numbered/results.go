@@ -1,6 +1,7 @@
 package numbered
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ type source struct {
 	// follow calls found for each value that was stored before the call, and that no earlier call has passed on. Order is
 	// required only among the values of one partition.
 	follow func(ctx context.Context, found func(partition int, value string)) error
+	// limit and minPause replace resultsReadLimit and minReadPause, unless they are zero.
+	limit, minPause time.Duration
 	// valve holds the service's writes before they are stored. It is nil if the source cannot do that.
 	valve service.Valve
 	// advice says how to get a message's number out of a value. If it is empty, the topic's Spec.Decode has to do that.
@@ -135,7 +138,8 @@ func (r *results) start() {
 
 // run reads the results until ctx ends. Only this goroutine reads them, which keeps the reads in order.
 func (r *results) run(ctx context.Context) {
-	for pause := minReadPause; ; {
+	minPause := cmp.Or(r.source.minPause, minReadPause)
+	for pause := minPause; ; {
 		done := make(chan error, 1)
 		select {
 		case <-ctx.Done():
@@ -145,7 +149,7 @@ func (r *results) run(ctx context.Context) {
 		}
 		began := time.Now()
 		done <- r.read(ctx, func() bool { return false })
-		pause = min(max(minReadPause, readPauseFactor*poll.Since(began)), maxReadPause)
+		pause = min(max(minPause, readPauseFactor*poll.Since(began)), maxReadPause)
 	}
 }
 
@@ -167,8 +171,12 @@ func (r *results) read(ctx context.Context, isUnread func() bool) error {
 	return err
 }
 
+func (r *results) readLimit() time.Duration {
+	return r.scaled(cmp.Or(r.source.limit, resultsReadLimit))
+}
+
 func (r *results) readStream(ctx context.Context) error {
-	ctx, cancel := poll.WithTimeout(ctx, r.scaled(resultsReadLimit))
+	ctx, cancel := poll.WithTimeout(ctx, r.readLimit())
 	defer cancel()
 	began := r.history.Now()
 	err := r.source.follow(ctx, func(partition int, value string) {

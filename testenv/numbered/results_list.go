@@ -82,7 +82,7 @@ func (r *results) fetchList(ctx context.Context) ([]string, error) {
 		err    error
 	}
 	returned := make(chan outcome, 1)
-	wait := poll.Options{Budget: r.scaled(resultsReadLimit)}
+	wait := poll.Options{Budget: r.readLimit()}
 	_, err := poll.Until(r.dialed.watch(ctx), wait, func(ctx context.Context) error {
 		values, err := r.source.list(ctx)
 		returned <- outcome{values, err}

@@ -124,15 +124,10 @@ type Topic struct {
 // started, a share group begins with the topic's first record.
 func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	owners := hooks.Of(env)
-	test := owners.Test
-	test.Helper()
+	owners.Test.Helper()
 	spec.Name = cmp.Or(spec.Name, env.UniqueName("orders"))
 	spec.Group = cmp.Or(spec.Group, env.UniqueName("billing"))
-	b := &base{name: spec.Name, groupName: spec.Group, env: env, owners: owners, spec: spec, broker: broker}
-	b.form = clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}
-	b.nodes = hooks.OfBroker(any(broker).(hooks.PublicBroker))
-	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, parts: newParts(b)}
-	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
+	t := newTopic(env, any(broker).(hooks.PublicBroker), spec)
 	healthy := t.poison.findHealthyNumber()
 	switch {
 	case spec.Partitions < 0 || spec.Partitions > maxPartitions:
@@ -159,18 +154,10 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	if t.backend, err = create(env, broker, spec, t.form, t.values.keyOf); err != nil {
 		owners.Reject("create the numbered topic: %v", err)
 	}
-	t.history = history.New(history.Promises{
-		Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
-		SharedOrder: true, AtLeastOnce: true,
-	})
-	t.began = time.Now()
+	t.begin(healthy)
 	if k, is := any(broker).(*testenv.Kafka); is {
 		hooks.OnRemoval(k, t.Name, t.removals.noteRemoval)
 	}
-	t.pace.partitions = make([]progress, t.backend.partitions)
-	t.reader.messages = newReferenceTopic(pacedStore{t.backend.store, b, t.pace, &t.waiter.appends}, t.values, t.brokerView, healthy)
-	t.report = report.Reporter{T: test, Env: env, History: t.history, RecordName: report.NumberOf}
-	owners.Record.KeepHistory(t.history)
 	owners.Record.NoteTopic(t.Name, t.Group)
 	owners.Services.Add(t.deployments)
 	owners.Programs.AtExit(t.eviction.evictDead)
@@ -180,6 +167,30 @@ func NewTopic[B Broker](env *testenv.Env, broker B, spec Spec) *Topic {
 	t.DeadLetters = t.poison.deadLetterTopic
 	t.group.watchGroup()
 	return t
+}
+
+// newTopic returns a topic that lacks its backend and its history.
+func newTopic(env *testenv.Env, broker hooks.PublicBroker, spec Spec) *Topic {
+	b := &base{name: spec.Name, groupName: spec.Group, env: env, owners: hooks.Of(env), spec: spec, broker: broker}
+	b.form = clientcall.Form{Encode: spec.Encode, Decode: spec.Decode}
+	b.nodes = hooks.OfBroker(broker)
+	t := &Topic{Name: spec.Name, Group: spec.Group, base: b, parts: newParts(b)}
+	t.deployments = &deployments{topic: t, consumers: map[*service.Runner]bool{}, producers: map[*service.Runner]bool{}}
+	return t
+}
+
+// begin starts the history of a topic that has its backend. healthy is the number of a message that is not poison.
+func (t *Topic) begin(healthy string) {
+	spec := t.spec
+	t.history = history.New(history.Promises{
+		Repeats: spec.Repeats, Once: spec.ExactlyOnce, Keyed: spec.Keys > 0, Ledgers: t.backend.promises.Ledgers,
+		SharedOrder: true, AtLeastOnce: true,
+	})
+	t.began = time.Now()
+	t.pace.partitions = make([]progress, t.backend.partitions)
+	t.reader.messages = newReferenceTopic(pacedStore{t.backend.store, t.base, t.pace, &t.waiter.appends}, t.values, t.brokerView, healthy)
+	t.report = report.Reporter{T: t.owners.Test, Env: t.env, History: t.history, RecordName: report.NumberOf}
+	t.owners.Record.KeepHistory(t.history)
 }
 
 // Append makes the reference client append n messages to each partition now, up to 100,000. It ends the case if

@@ -147,6 +147,20 @@ func (s *shortage) reduce(p overtaking, waiting []check.Placed, symptom evidence
 	return clauses
 }
 
+// describeLoss returns the error of messages that a restart of the service has not brought back.
+func (sf *shortfall) describeLoss(result check.Result) error {
+	sf.report.T.Helper()
+	slices.SortFunc(result.Violations, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
+	lost := idsOf(result.Violations)
+	passed := sf.lookAhead(setOf(lost))
+	f := sf.blame.facts(passed.topic)
+	err := sf.results.considerResults(result.Violations, sf.report.Describe(result))
+	err = sf.stops.considerUnfinished(result.Violations, sf.blame.withEarlyCommit(f, passed, err))
+	signs := f.ofLoss(passed.messages)
+	signs.Handled = sf.blame.describeHandled(lost)
+	return judge.WithSigns(sf.blame.aboutMessage(signs, passed.topic, lost[0]), err)
+}
+
 // considerHandler clears the broker in a case without a client under test, if the case's consumer has got all missing
 // messages and its handler has not reported them. It ends the case if the handler has never reported any message.
 func (sf *shortfall) considerHandler(p overtaking, missing map[history.ID]bool, err error) error {

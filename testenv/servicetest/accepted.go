@@ -1,19 +1,22 @@
 package servicetest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // Accepted is a known failure of the service. It is reported, but does not fail the test. Any other failure still does.
 type Accepted struct {
 	// Claim is the fault scenario that fails, such as "sigkill". Empty matches any claim.
 	Claim string
-	// Check is the ID of the check that fails, such as "output/no-loss".
+	// Check is the ID of the check that fails, such as "consumer/complete". "output/no-loss" accepts only its losses, and
+	// "output/timely" only its messages that arrive after a restart.
 	Check string
 	// Reason says why the failure is accepted. It is required.
 	Reason string
@@ -21,14 +24,24 @@ type Accepted struct {
 
 // acceptable lists the checks whose failure a user may accept: those that can fail after a fault.
 var acceptable = []string{
-	check.OutputNoLoss.ID, check.OutputTimely.ID, check.OutputNoDuplicates.ID, check.OutputOrder.ID, check.ServiceResumes.ID,
-	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.ServiceBacksOff.ID, check.ServiceConnections.ID, check.ServiceState.ID,
+	check.ConsumerComplete.ID, check.ConsumerNoReplay.ID, check.ConsumerOrder.ID, check.ServiceResumes.ID,
+	check.ServiceExits.ID, check.ServiceStaysUp.ID, check.RetriesBackOff.ID, check.ResourcesBounded.ID, check.ServiceState.ID,
+}
+
+// aliases has the further names that an entry may use, with the failures that they accept.
+var aliases = map[string]testenv.Combination{
+	"output/no-loss":       {Check: check.ConsumerComplete.ID, Symptom: evidence.Loss},
+	"output/timely":        {Check: check.ConsumerComplete.ID, Symptom: evidence.Stall},
+	"output/no-duplicates": {Check: check.ConsumerNoReplay.ID},
+	"service/backs-off":    {Check: check.RetriesBackOff.ID},
+	"service/connections":  {Check: check.ResourcesBounded.ID},
+	"output/order":         {Check: check.ConsumerOrder.ID},
 }
 
 func (s *spec) checkAccepted() error {
 	for i, a := range s.Accepted {
 		switch {
-		case !slices.Contains(acceptable, a.Check):
+		case !slices.Contains(acceptable, a.Check) && aliases[a.Check].Check == "":
 			return fmt.Errorf("accepted failure %d has the unknown check %q: the checks are %s",
 				i+1, a.Check, strings.Join(acceptable, ", "))
 		case a.Claim != "" && !slices.Contains(namesOf(claims), a.Claim):
@@ -45,7 +58,10 @@ func (s *spec) checkAccepted() error {
 func (s *spec) knownBad(c claim) (listed []testenv.Combination) {
 	for _, a := range s.Accepted {
 		if a.Claim == "" || a.Claim == c.name {
-			listed = append(listed, testenv.Combination{Check: a.Check, Evidence: a.Reason, Open: "accepted", Sometimes: true})
+			alias := aliases[a.Check]
+			listed = append(listed, testenv.Combination{
+				Check: cmp.Or(alias.Check, a.Check), Symptom: alias.Symptom, Evidence: a.Reason, Open: "accepted", Sometimes: true,
+			})
 		}
 	}
 	return listed

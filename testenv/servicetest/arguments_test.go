@@ -97,7 +97,7 @@ func TestErrorsOfRequestsHaveNoURL(t *testing.T) {
 		s := &startup{run: &run{spec: &spec{Ready: url}, instances: []*instance{{}}}}
 		for mask, err := range map[string]error{
 			"${READY}": s.ready(t.Context()),
-			"${INPUT}": postTo(url, newHTTPClient(), nil)(t.Context(), 0, []message{{}}),
+			"${INPUT}": post(t.Context(), newHTTPClient(), url, message{}, nil),
 		} {
 			require.ErrorContains(t, err, name)
 			assert.Contains(t, err.Error(), mask)

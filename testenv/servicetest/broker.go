@@ -3,12 +3,11 @@ package servicetest
 import (
 	"context"
 	"errors"
-	"strconv"
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/clientcall"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
@@ -22,8 +21,8 @@ type broker interface {
 	// prepare creates the topics and the group, as they are for a service that has been deployed for a while.
 	prepare(ctx context.Context, n names) error
 	// open returns a topic that exists. Only Pulsar needs its number of partitions.
-	open(store.Spec) store.Topic
-	// partitions returns the number that [following] needs for a topic that the service has created.
+	open(store.Spec) store.Log
+	// partitions returns the number that [run.follow] needs for a topic that the service has created.
 	partitions(ctx context.Context, topic string) int
 	// witness stores and reads a message as a new client would.
 	witness(ctx context.Context) error
@@ -34,13 +33,13 @@ type broker interface {
 
 	// showsMembers reports whether the broker lists the members of the group.
 	showsMembers(n names) bool
-	// showsCommits reports whether the group's position is the offset of the next message that the service needs.
-	showsCommits() bool
 	// evict removes the members that were killed, which saves waiting for their session timeout.
 	evict(ctx context.Context, n names) error
 
 	// writes returns how many requests with messages the service has sent.
 	writes() int
+	// holdWrites makes the links hold the writes to an output topic while a valve is closed.
+	holdWrites(ctx context.Context, topic string, v *valve.Valve) error
 	// frames returns a fault of the service's requests.
 	frames(frameFault) testenv.Fault
 	// kill returns the fault of a crash of the node that stores the messages.
@@ -54,42 +53,10 @@ type frameFault int
 
 const (
 	rejectWrites frameFault = iota
-	dropWrites
 	loseWriteResponses
 	// catchCommit takes effect when a commit is in flight, and withholds the response, if any.
 	catchCommit
 )
-
-// appendTo appends messages to the partition of a key.
-func appendTo(ctx context.Context, b broker, topic string, key int, messages []message) error {
-	// Messages may have equal contents, so each is named by its index.
-	names := make([]string, len(messages))
-	named := map[string]message{}
-	for i, m := range messages {
-		names[i] = strconv.Itoa(i)
-		named[names[i]] = m
-	}
-	encoding := store.Encoding{
-		Form:    clientcall.Form{Encode: func(name string) []byte { return named[name].value }},
-		Keys:    func(string) string { return keyName(key) },
-		Headers: func(name string) [][2]string { return named[name].headers },
-	}
-	return b.open(store.Spec{Name: topic, Partitions: keys, Encoding: encoding}).Append(ctx, key, names)
-}
-
-// following returns a reader of a topic, which scans each record as the given scanner would.
-func following(env *testenv.Env, b broker, name string, partitions int, s scanner) reader {
-	topic := b.open(store.Spec{Name: name, Partitions: partitions})
-	var cursors store.Tail
-	env.CloseAtEnd("the reader of "+name, cursors.Close)
-	s.into = &sightings{}
-	return func(ctx context.Context) (*sightings, error) {
-		if err := cursors.Read(ctx, topic, max(1, partitions), s.record); err != nil {
-			return nil, err
-		}
-		return s.into, nil
-	}
-}
 
 // membersOf returns an ID for each member of the group, or errors.ErrUnsupported.
 func membersOf(ctx context.Context, b broker, n names) ([]string, error) {

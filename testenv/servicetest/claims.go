@@ -25,6 +25,8 @@ type claim struct {
 	// when describes the fault in reports. {outage} in it stands for the duration of the long outage, and {outages}
 	// for the durations that the claim "outage" uses.
 	name, when string
+	// withDatabase replaces when for a service with a database, unless it is empty.
+	withDatabase string
 	// broker limits the claim to one kind of broker. Empty means all.
 	broker  string
 	cluster cluster
@@ -49,8 +51,15 @@ const (
 
 // claims are in start order. The first also detects configuration mistakes, and the slow claims come next.
 var claims = []claim{
-	{name: "outage", when: "all connections are reset and refused for {outages}", steps: outage},
-	{name: "writes-rejected", when: "the output rejects all writes for {outage}", applies: writesCanFail, steps: rejectOutput},
+	{
+		name: "outage", when: "all connections are reset and refused for {outages}", steps: outage,
+		withDatabase: "its connections to the broker are reset and refused for {outages}, and then briefly those to its database",
+	},
+	{
+		name: "writes-rejected", when: "the output rejects all writes for {outage}", steps: failWrites,
+		withDatabase: "all of its writes fail for {outage}, also those to its database",
+		applies:      func(s *spec) bool { return writesCanFail(s) || hasDatabase(s) },
+	},
 	{name: "broker-killed", when: "the only broker is killed, and restarted after {outage}", cluster: exclusive, steps: killBroker},
 	{
 		name: "leader-killed", when: "a partition leader is killed, also while its successor lags",
@@ -64,7 +73,8 @@ var claims = []claim{
 	{name: "short-outages", when: "its connections are reset ten times", steps: shortOutages},
 	{
 		name: "responses-lost", when: "the responses to its writes are lost with their connections for 2 s",
-		applies: func(s *spec) bool { return s.out.shape == viaTopic }, steps: loseResponses,
+		withDatabase: "the responses to its writes are lost with their connections, and so are the requests to its database",
+		applies:      func(s *spec) bool { return s.out.shape == viaTopic || hasDatabase(s) }, steps: loseResponses,
 	},
 	{
 		name: "sigkill", when: "the service gets SIGKILL while its writes hang, as it commits, and under load",
@@ -191,6 +201,9 @@ func (s *spec) test(t testing.TB, c claim, concurrent bool, worked func()) {
 	t.Attr("subject", s.Name)
 	if dir := artifactDir(t); dir != "" { // It runs after the Env has written the evidence.
 		t.Cleanup(func() { hideInBrokerLogs(t, s.secrets, dir) })
+	}
+	if hasDatabase(s) {
+		c.when = cmp.Or(c.withDatabase, c.when)
 	}
 	outages := seq.Map(s.outageLengths(), time.Duration.String)
 	when := values{"outage": s.Outage.String(), "outages": strings.Join(outages, " and then for ")}.expand(c.when)

@@ -59,12 +59,13 @@ type expectation struct {
 	broker, in, out  string
 	flags            []string
 	adjust           func(*Service)
-	fails, cause     string // fails is the first failed check, as "loss in output/no-loss"
+	fails, cause     string // fails is the first failed check, as "loss in consumer/complete"
 	mistake, setting string // mistake is in the reason for "environment"; setting is in the details of "recovered"
 	says             string // a part of the reason for a failure
 	reports          string // a pattern of the attributes of a claim that holds
 	logs             string // a part of the log of a claim that holds
 	green            bool   // the test passes although a check fails
+	database         bool   // the service writes to a server, whose rows the output command prints
 	full             bool
 }
 
@@ -85,6 +86,12 @@ func merging(command string) func(*Service) {
 	}
 }
 
+// onlyVerified replaces the output command by a verify command that looks for each ID in what it prints.
+func onlyVerified(s *Service) {
+	s.Verify = `! cut -d'"' -f4 | grep -vxF "$(` + strings.TrimPrefix(s.Out, "command:") + ` | grep -o '[0-9]\{15\}'; echo none)"`
+	s.Out = ""
+}
+
 func secured(auth string, tls bool, flags ...string) func(*Service) {
 	return func(s *Service) { s.Auth, s.TLS, s.Command = auth, tls, append(s.Command, flags...) }
 }
@@ -97,7 +104,7 @@ func accept(check string) func(*Service) {
 
 const (
 	endpointURL = "http://127.0.0.1:{port}/orders"
-	lost        = "loss in output/no-loss"
+	lost        = "loss in consumer/complete"
 )
 
 var expectations = []expectation{
@@ -116,6 +123,12 @@ var expectations = []expectation{
 	}},
 	{name: "dead letters", claim: "sigterm", flags: []string{"-sevens={dead_letter}"}, adjust: func(s *Service) { s.DeadLetter = "failed" }},
 	{name: "filter", claim: "sigkill-during-outage", flags: []string{"-sevens=drop"}, adjust: filters},
+	{name: "full batches", claim: "sigkill", flags: []string{"-batch=100"}, full: true},
+	{name: "slow", claim: "sigkill", flags: []string{"-each=500ms"}, full: true},
+	{name: "ID in a header", claim: "sigterm", flags: []string{"-header"}, adjust: func(s *Service) {
+		s.Message = "order"
+		s.Headers = []string{"id={id}"}
+	}},
 	{name: "quiet start", claim: "responses-lost", flags: []string{"-delay=12s"}},
 	{name: "readiness URL", claim: "responses-lost", in: endpointURL, flags: []string{"-delay=2s"}, adjust: func(s *Service) { s.Ready = endpointURL + "/ready" }},
 	{
@@ -155,7 +168,8 @@ var expectations = []expectation{
 	{name: "filter that commits first", claim: "sigkill", flags: append(bug("commits-first"), "-sevens=drop"), adjust: filters, fails: lost, cause: "early commit"},
 	{name: "hang after an outage", claim: "sigterm-during-outage", flags: bug("ignores-sigterm"), fails: "stall in service/exits", adjust: func(s *Service) { s.Grace = 2 * time.Second },
 		says: "after the healing; its process does not exit, which no fault excuses: the client is at fault"},
-	{name: "commit before write", claim: "sigkill", flags: bug("commits-first"), fails: lost, cause: "early commit", says: "was committed before its output was written"},
+	{name: "commit before write", claim: "sigkill", flags: bug("commits-first"),
+		fails: lost, cause: "early commit", says: "had not handled them when it was killed"},
 	{name: "commit before write to a file", claim: "sigkill", out: "file:{dir}/out", flags: bug("commits-first"), fails: lost, cause: "early commit"},
 	{name: "commit on a slow timer", claim: "sigkill", flags: bug("timer-commits"), fails: lost, cause: "early commit", full: true},
 	{name: "no flush at SIGTERM", claim: "sigterm", flags: bug("no-flush"), fails: lost, cause: "early commit"},
@@ -165,13 +179,38 @@ var expectations = []expectation{
 	{name: "consumer ends silently", claim: "outage", flags: bug("ends-silently"), fails: "stall in service/resumes"},
 	{name: "SIGTERM ignored", claim: "sigterm", flags: bug("ignores-sigterm"), fails: "stall in service/exits", adjust: func(s *Service) { s.Grace = 2 * time.Second }},
 	{name: "stale lock", claim: "sigkill-during-outage", flags: bug("stale-lock"), fails: "violation in service/stays-up", adjust: func(s *Service) { s.Recovery = 0 }},
-	{name: "connection leak", claim: "short-outages", flags: bug("leaks"), fails: "violation in service/connections"},
-	{name: "duplicates", claim: "sigkill", flags: bug("no-commit"), fails: "duplicates in output/no-duplicates", adjust: func(s *Service) { s.ExactlyOnce = true }},
-	{name: "reordering", claim: "responses-lost", flags: bug("reorders"), fails: "order in output/order", adjust: func(s *Service) { s.Ordered = true }},
-	{name: "retry storm", claim: "start-during-outage", flags: bug("storms"), fails: "violation in service/backs-off", full: true},
+	{name: "connection leak", claim: "short-outages", flags: bug("leaks"), fails: "violation in resources/bounded"},
+	{name: "duplicates", claim: "sigkill", flags: bug("no-commit"),
+		fails: "duplicates in consumer/no-replay", adjust: func(s *Service) { s.ExactlyOnce = true }},
+	{name: "reordering", claim: "responses-lost", flags: bug("reorders"),
+		fails: "order in consumer/order", adjust: func(s *Service) { s.Ordered = true }},
+	{name: "retry storm", claim: "start-during-outage", flags: bug("storms"), fails: "violation in retries/back-off", full: true},
 	{name: "acks=1", claim: "leader-killed", flags: bug("acks-1"), fails: lost, cause: "acks=1", full: true},
+	{name: "kept until a restart", claim: "writes-rejected", out: "http", flags: bug("keeps-failed"), fails: "stall in consumer/complete",
+		says: "only after a restart", adjust: accept("output/no-loss")},
+	{name: "accepted loss", claim: "sigterm", flags: bug("no-flush"), fails: lost, cause: "early commit",
+		adjust: accept("output/no-loss"), green: true},
+	{name: "commit before write to stdout", claim: "sigkill", out: "stdout", flags: bug("commits-first"),
+		fails: lost, cause: "early commit"},
+	{name: "nothing to hold", claim: "sigkill", out: "file:{dir}/out", reports: evidence.NothingHeld},
 
-	{name: "exit", claim: "outage", flags: []string{"-region=eu"}, mistake: `exited on a healthy broker (exit status 2); its log begins with "flag provided but not defined`},
+	{name: "database, kill", claim: "sigkill", database: true},
+	{name: "database, outage", claim: "outage", database: true, logs: "the link to the database is cut"},
+	{name: "database, lost responses", claim: "responses-lost", database: true, logs: "requests to the database are lost"},
+	{name: "database, commit before write", claim: "sigkill", database: true, flags: bug("commits-first"), fails: lost,
+		cause: "early commit", says: "had not handled them when it was killed"},
+	{name: "database, failed write dropped", claim: "writes-rejected", database: true, flags: bug("drops-failed"), fails: lost,
+		cause: "dropped write"},
+	{name: "database, failed COMMIT ignored", claim: "responses-lost", database: true, flags: bug("ignores-commit"), fails: lost,
+		cause: "dropped write"},
+	{name: "database and verify", claim: "responses-lost", database: true, adjust: onlyVerified},
+	{name: "database and verify, commit before write", claim: "sigkill", database: true, flags: bug("commits-first"),
+		adjust: onlyVerified, fails: "violation in service/state"},
+	{name: "database that is bypassed", claim: "sigkill", database: true, mistake: "has not connected to {database}",
+		adjust: func(s *Service) { s.Command = append(s.Command, "-out=db://"+s.Database) }},
+
+	{name: "exit", claim: "outage", flags: []string{"-region=eu"},
+		mistake: `exited by itself (exit status 2); its log begins with "flag provided but not defined`},
 	{name: "no connection", claim: "outage", flags: bug("waits"), mistake: "the service has not connected to 127.0.0.1:", adjust: func(s *Service) { s.Startup = 3 * time.Second }},
 	{
 		name: "output without the broker", claim: "outage", in: endpointURL, out: "file:{dir}/out",
@@ -193,7 +232,8 @@ var expectations = []expectation{
 
 	{name: "Pulsar", broker: "pulsar", claim: "sigkill", setting: `"subscription type":"Shared"`, full: true},
 	{name: "Pulsar, schema", broker: "pulsar", claim: "sigkill-during-outage", out: "stdout", flags: []string{"-schema", "-delay=4s"}, full: true},
-	{name: "Pulsar, acknowledgement before write", broker: "pulsar", claim: "sigkill", flags: bug("commits-first"), fails: lost, cause: "early acknowledgement", full: true},
+	{name: "Pulsar, acknowledgement before write", broker: "pulsar", claim: "sigkill", flags: bug("commits-first"),
+		fails: lost, cause: "early commit", full: true},
 	{name: "Pulsar, failed record dropped", broker: "pulsar", claim: "outage", flags: bug("drops-failed"), fails: lost, cause: "dropped write", full: true},
 	{name: "RocketMQ", broker: "rocketmq", claim: "sigkill", full: true},
 	{name: "RocketMQ, commit before write", broker: "rocketmq", claim: "sigkill", flags: bug("commits-first"), fails: lost, full: true},
@@ -214,6 +254,11 @@ func TestEachServiceGetsItsVerdict(t *testing.T) {
 
 func (e expectation) test(t *testing.T) {
 	service := forward(t, cmp.Or(e.broker, "kafka"), e.in, e.out, e.flags...)
+	if e.database {
+		address, rows := startDatabase(t)
+		service = forward(t, "kafka", "", "command:cat "+rows, append(e.flags, "-out=db://{database}")...)
+		service.Database = address
+	}
 	if e.fails != "" && !full() && e.fails != "stall in service/exits" { // A failure waits for the whole limit.
 		service.Recovery = 30 * time.Second
 	}
@@ -237,6 +282,7 @@ func (e expectation) test(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(attrs["failed_checks"]), &failed), attrs["reason"])
 		assert.Equal(t, e.fails, failed[0].String(), attrs["reason"])
 		assert.Equal(t, e.cause, failed[0].Cause)
+		assert.Equal(t, "client", attrs["at_fault"], attrs["reason"])
 		assert.Contains(t, attrs["reason"], e.says)
 		assert.Equal(t, !e.green, test.Failed())
 	default:
@@ -244,6 +290,7 @@ func (e expectation) test(t *testing.T) {
 		assert.Contains(t, attrs["details"], e.setting)
 		assert.Regexp(t, e.reports, fmt.Sprint(attrs))
 		assert.Contains(t, test.Text(), e.logs)
+		assert.Equal(t, e.reports == evidence.NothingHeld, attrs["evidence."+evidence.NothingHeld] != "")
 		if e.setting != "" {
 			assert.NotEmpty(t, attrs[evidence.TraitsAttr], "the fields of the requests are reported")
 		}

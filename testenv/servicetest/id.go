@@ -6,16 +6,16 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// An ID is a random prefix and the number of the message. It has 15 digits, so that it survives a change of case or of
-// quoting, and a conversion to a float64 or a 64-bit column. The prefix distinguishes a claim's messages from those of
-// other claims and earlier runs.
+// An ID is a random prefix and a number, whose first digit is the index of the message's input. It has 15 digits, so that it
+// survives a change of case or of quoting, and a conversion to a float64 or a 64-bit column. The prefix distinguishes a claim's
+// messages from those of other claims and earlier runs.
 const (
-	prefixDigits, numberDigits = 9, 6
+	prefixDigits, numberDigits = 8, 7
 	idDigits                   = prefixDigits + numberDigits
+	// maxNumber bounds the messages of one input.
+	maxNumber = 1_000_000
 	// keys is the number of keys, and of input partitions.
 	keys = 3
 	// maxCopies bounds the memory for a service that repeats a message forever.
@@ -25,7 +25,7 @@ const (
 // idPrefix begins the IDs of one claim.
 type idPrefix string
 
-func newIDPrefix() idPrefix { return idPrefix(strconv.Itoa(700_000_000 + rand.N(200_000_000))) }
+func newIDPrefix() idPrefix { return idPrefix(strconv.Itoa(70_000_000 + rand.N(20_000_000))) }
 
 func (p idPrefix) id(n int) string { return fmt.Sprintf("%s%0*d", p, numberDigits, n) }
 
@@ -37,8 +37,6 @@ type sighting struct {
 	n int
 	// stream is the partition or file. Only the sightings of one stream have an order.
 	stream int
-	// offset is that of the record in its partition.
-	offset int64
 }
 
 // sightings are the IDs in an input or output, in its order.
@@ -66,9 +64,6 @@ type scanner struct {
 	prefix idPrefix
 	into   *sightings
 	stream int
-	offset int64
-	// keep gets each record of a topic, unless it is nil.
-	keep func(key, value []byte)
 
 	// carry has the last bytes scanned, which may be the start of an ID that continues in the next part. head has the
 	// first bytes of the record.
@@ -102,7 +97,7 @@ func (s *scanner) scan(part []byte) {
 				s.found = map[int]bool{}
 			}
 			s.found[int(n)] = true
-			s.into.add(sighting{int(n), s.stream, s.offset})
+			s.into.add(sighting{int(n), s.stream})
 		}
 		rest = rest[at+1:]
 	}
@@ -117,18 +112,4 @@ func (s *scanner) endRecord() {
 	s.carry = nil
 	s.head = s.head[:0]
 	s.found = nil
-}
-
-func (s *scanner) record(partition int, r store.Record) {
-	s.stream = partition
-	s.offset = r.Offset
-	key, value := []byte(r.Key), []byte(r.Value)
-	if r.IsNull {
-		value = nil
-	}
-	if s.keep != nil {
-		s.keep(key, value)
-	}
-	s.scan(slices.Concat(value, []byte(" "), key))
-	s.endRecord()
 }

@@ -1,7 +1,6 @@
 package servicetest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,9 +62,9 @@ func (s *spec) getImage() (*container.Image, error) {
 	return engine.Image(ctx, s.Image)
 }
 
-// inContainer makes an instance run in containers of the service's image. The instance's files and {dir} are mounted at
-// their host paths, so placeholders need no translation.
-func (r *run) inContainer(i *instance) {
+// inContainer returns the function that starts an instance in a container of the service's image. The instance's files and {dir}
+// are mounted at their host paths, so placeholders need no translation.
+func (r *run) inContainer(i *instance) func(c supervisor.Command, log, stdout io.Writer) (*program.Process, error) {
 	r.t.Helper()
 	image, err := r.image()
 	r.must(err)
@@ -73,14 +72,14 @@ func (r *run) inContainer(i *instance) {
 	if r.uses["dir"] || r.out.shape == viaFile { // The host user could not read or remove another user's files.
 		user = image.HostUser()
 	}
-	i.Execute = func(c supervisor.Command, log, stdout io.Writer) (*program.Process, error) {
+	return func(c supervisor.Command, log, stdout io.Writer) (*program.Process, error) {
 		if err := errors.Join(shareFiles(i.dir), os.Chmod(data, 0o777)); err != nil {
 			return nil, err
 		}
 		p := program.NewProcess()
 		running, err := image.Start(container.Program{
 			Args: c.Args, Env: append([]string{p.Marker}, c.Env...), Dirs: []string{i.dir, data}, User: user,
-			Stdout: cmp.Or(stdout, log), Stderr: log,
+			Stdout: stdout, Stderr: log,
 		})
 		if err != nil {
 			return nil, err

@@ -73,7 +73,7 @@ func TestFaultsAndCleanUpReachAContainer(t *testing.T) {
 			inImage(s)
 			scramOverTLS(s)
 		}},
-		{name: "exit", claim: "outage", flags: []string{"-region=eu"}, mistake: "exited on a healthy broker (exit status 2)", adjust: inImage},
+		{name: "exit", claim: "outage", flags: []string{"-region=eu"}, mistake: "exited by itself (exit status 2)", adjust: inImage},
 	} {
 		running.Go(func() { t.Run(e.name, e.test) })
 	}

@@ -15,7 +15,9 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/kafka/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
@@ -85,7 +87,7 @@ func (k *kafkaBroker) prepare(ctx context.Context, n names) error {
 	return nil
 }
 
-func (k *kafkaBroker) open(s store.Spec) store.Topic {
+func (k *kafkaBroker) open(s store.Spec) store.Log {
 	return store.Kafka{Broker: k.Kafka, Client: k.reference, Topic: s.Name, Group: s.Group, Encoding: s.Encoding}
 }
 
@@ -102,7 +104,7 @@ func (k *kafkaBroker) writes() int { return k.Requests(kmsg.Produce.Int16()) }
 func (k *kafkaBroker) fetches() int { return k.Requests(kmsg.Fetch.Int16()) }
 
 func (k *kafkaBroker) witness(ctx context.Context) error {
-	return roundTrip(ctx, k.env, k, k.witnessTopic)
+	return roundTrip(ctx, k, k.witnessTopic)
 }
 
 func (k *kafkaBroker) requested() (topics, groups []string) {
@@ -113,8 +115,6 @@ func (k *kafkaBroker) requested() (topics, groups []string) {
 func (*kafkaBroker) canonical(topic string) string { return topic }
 
 func (*kafkaBroker) showsMembers(n names) bool { return n.group != "" }
-
-func (*kafkaBroker) showsCommits() bool { return true }
 
 func (k *kafkaBroker) evict(ctx context.Context, n names) error {
 	if n.group == "" {
@@ -127,13 +127,15 @@ func (k *kafkaBroker) evict(ctx context.Context, n names) error {
 	return err
 }
 
+func (k *kafkaBroker) holdWrites(ctx context.Context, topic string, v *valve.Valve) error {
+	return hooks.OfKafka(k).HoldWrites(ctx, topic, v)
+}
+
 func (k *kafkaBroker) frames(f frameFault) testenv.Fault {
 	produce := kmsg.Produce.Int16()
 	switch f {
 	case rejectWrites:
 		return k.Fail(testenv.KafkaRequests(produce), kerr.NotLeaderForPartition.Code)
-	case dropWrites:
-		return k.Drop(testenv.KafkaRequests(produce))
 	case loseWriteResponses:
 		if k.Answers(produce) == 0 {
 			k.env.Unsupported("the service asks for no acknowledgements (acks=0), so it gets no responses")
@@ -230,11 +232,12 @@ func killLeader(r *run) {
 	k, victim := r.broker.(*kafkaBroker), firstLeader
 	if len(r.names.outputs) > 0 {
 		// The feed stops first, so that the successor's pending fetch returns no records and the successor really lags.
-		r.feed.hold()
-		_ = r.awaitOptional(3*time.Second, r.hasAll(r.history.Now()))
+		r.pauseFeed()
+		r.awaitAll(3 * time.Second)
 		lag := r.inject(k.Node(nextLeader).Pause())
-		hasWritten := k.hasWritten(r.names, r.history.Len())
-		r.feed.burst()
+		hasWritten := k.hasWritten(r.names, r.countSent())
+		r.burst()
+		r.resumeFeed()
 		_ = r.awaitOptional(commitInterval+time.Second, hasWritten) // With acks=all it cannot commit.
 		lag.Last(time.Second)
 		killed := r.inject(k.Node(firstLeader).Kill())

@@ -2,20 +2,161 @@ package servicetest
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
 	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/placeholders"
 )
+
+// instance is a copy of the service, with the values of its placeholders.
+type instance struct {
+	// Runner and service are nil until it is launched.
+	*program.Runner
+	service *testenv.Service
+	values  values
+	// dir has the pipe, the configuration and the credentials.
+	dir string
+	// stdin is nil unless it is the input.
+	stdin *program.Stdin
+}
+
+func (r *run) first() *instance { return r.instances[0] }
+
+// newInstance prepares the next instance.
+func (r *run) newInstance() *instance {
+	r.t.Helper()
+	number := strconv.Itoa(len(r.instances) + 1)
+	i := &instance{dir: filepath.Join(r.dir, "instance-"+number)}
+	r.must(os.Mkdir(i.dir, 0o700))
+	v := values{"instance": number, "config": filepath.Join(i.dir, "config", filepath.Base(r.Config))}
+	maps.Copy(v, r.shared)
+	maps.Copy(v, r.broker.addresses())
+	for _, name := range ports {
+		if r.uses[name] || slices.Contains(placeholdersIn(r.in.target, r.out.target, r.Verify), name) {
+			port, err := freePort(r.env.Context())
+			r.must(err)
+			v[name] = port
+		}
+	}
+	switch r.in.shape {
+	case viaHTTP:
+		v["in"] = v.expand(r.in.target)
+	case viaStdio:
+		var err error
+		i.stdin, err = program.NewStdin(i.dir)
+		r.must(err)
+		r.env.CloseAtEnd("the service's stdin", i.stdin.Close)
+	}
+	if r.out.shape == viaFile {
+		v["out"] = r.inDir(v.expand(r.out.target))
+	}
+	i.values = v
+	r.instances = append(r.instances, i)
+	return i
+}
+
+// render writes the files of an instance and returns its command, with the current credentials. The instance must not be running.
+func (r *run) render(i *instance) supervisor.Command {
+	r.t.Helper()
+	v, credentials := i.values, r.broker.credentials()
+	for _, name := range r.securityPlaceholders() {
+		v[name] = credentials[name]
+		if slices.Contains(placeholders.InFiles, name) {
+			v[name] = filepath.Join(i.dir, name+".pem")
+			r.must(os.WriteFile(v[name], []byte(credentials[name]), 0o600))
+		}
+	}
+	if r.Config != "" {
+		mkdirErr := os.MkdirAll(filepath.Dir(v["config"]), 0o700)
+		writeErr := os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)
+		r.must(errors.Join(mkdirErr, writeErr))
+	}
+	c := supervisor.Command{Args: slices.Concat(r.program, v.expandAll(r.args)), Env: v.expandVariables(r.Env), Dir: r.Dir}
+	if i.stdin != nil {
+		c.Stdin = i.stdin.Path
+	}
+	return c
+}
+
+// These ports are below the ephemeral range, where an outgoing connection could take a port while the service restarts.
+const firstPort, portCount = 20000, 12000
+
+// portOffset makes concurrent test processes begin at different ports.
+var portOffset = rand.Int64N(portCount)
+
+var portsTried atomic.Int64
+
+func freePort(ctx context.Context) (port string, err error) {
+	for range 100 {
+		port = strconv.FormatInt(firstPort+(portOffset+portsTried.Add(1))%portCount, 10)
+		var l net.Listener
+		if l, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+port); err == nil {
+			return port, l.Close()
+		}
+	}
+	return "", fmt.Errorf("find a free port: %w", err)
+}
+
+// launch runs an instance as a program of the case. The test's end kills it, because only some claims check its exit.
+func (r *run) launch(i *instance, log *program.Log) {
+	r.t.Helper()
+	d := program.Deployment{
+		Command: r.render(i), Name: r.Name, LogName: strings.TrimSuffix("service-"+i.values["instance"], "-1"),
+		Log: log, Stdin: i.stdin, Advice: r.adviseOnExit,
+	}
+	if r.Image != "" {
+		d.InContainer = r.inContainer(i)
+	}
+	if dir := artifactDir(r.t); dir != "" {
+		r.env.Go(func(ctx context.Context) { log.Mirror(ctx, filepath.Join(dir, d.LogName+".log")) })
+	}
+	r.takeTurn(i, func() {
+		i.service = r.owners.RunProgram(d).(*testenv.Service)
+		i.Runner = r.owners.ProgramOf(i.service)
+	})
+	r.env.Go(func(ctx context.Context) {
+		<-ctx.Done()
+		i.Kill()
+	})
+	if r.out.shape == viaStdio {
+		r.followStdout(i)
+	}
+}
+
+// adviseOnExit says what to try if the service exits before any fault.
+func (r *run) adviseOnExit() string {
+	switch err := r.unexpectedSASL(); {
+	case err != nil:
+		return err.Error()
+	case r.runsConcurrently.Load():
+		return "if its copies share a port, a file or a transactional ID, use -parallel 1"
+	}
+	return "if it needs a variable of your shell, pass that with -env NAME"
+}
 
 // starting has a slot for each copy of a service that is starting. A start takes far more CPU time than the work
 // that follows, so many concurrent ones would starve each other and the running copies.
 var starting = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-// launch starts an instance when a slot is free. hasStarted succeeds once the process has connected to the broker or
-// exited, or Startup has elapsed.
-func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
+// takeTurn calls start when a slot is free. hasStarted succeeds once the new process has connected to the broker or exited, or
+// Startup has elapsed.
+func (r *run) takeTurn(i *instance, start func()) (hasStarted testenv.Probe) {
 	r.t.Helper()
 	ctx := r.env.Context()
 	select {
@@ -23,49 +164,24 @@ func (r *run) launch(i *instance) (hasStarted testenv.Probe) {
 	case <-ctx.Done():
 		r.must(context.Cause(ctx))
 	}
+	release := sync.OnceFunc(func() { <-starting })
+	r.t.Cleanup(release) // start may end the test.
 	dials := r.dials()
-	if err := i.Start(); err != nil {
-		<-starting
-		r.must(err)
-	}
-	p := i.Process()
+	began := time.Now()
+	start()
 	hasStarted = poll.That("the service has not connected", func() bool {
-		return r.dials() != dials || p.HasEnded() || poll.Since(p.Began) >= r.scaled(r.Startup)
+		p := i.Process()
+		return r.dials() != dials || p.Began.After(began) && p.HasEnded() || poll.Since(began) >= r.scaled(r.Startup)
 	})
 	r.env.Go(func(ctx context.Context) {
-		defer func() { <-starting }()
+		defer release()
 		// The slot is also released after three idle samples in a row, because a service that only waits uses no CPU.
 		for idle := 0; idle < 3 && hasStarted(ctx) != nil && ctx.Err() == nil; poll.Sleep(ctx, pollInterval) {
 			idle++
-			if p.IsBusy() {
+			if i.Process().IsBusy() {
 				idle = 0
 			}
 		}
 	})
 	return hasStarted
-}
-
-// awaitExit waits up to the grace period for an instance to exit. A timeout is not a failure.
-func (r *run) awaitExit(i *instance) {
-	select {
-	case <-i.Process().Ended():
-	case <-time.After(r.scaled(r.Grace)):
-	}
-}
-
-// restart replaces the process of the first instance. The time to recover begins when the new one has started.
-func (r *run) restart() {
-	r.t.Helper()
-	first := r.instances[0]
-	first.Kill()
-	r.require("the service is evicted", func(ctx context.Context) error { return r.broker.evict(ctx, r.names) })
-	hasStarted := r.launch(first)
-	r.inject(testenv.Fault{Name: "the service is restarted", Apply: nothing, Bites: hasStarted, BitesWithin: 2 * r.Startup})
-}
-
-// revive restarts the service after a fault has ended it.
-func (r *run) revive() {
-	r.t.Helper()
-	r.noteEnd()
-	r.restart()
 }

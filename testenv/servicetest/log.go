@@ -12,7 +12,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -20,18 +19,18 @@ import (
 // marks has the size of a log at the time at which each message was first sent.
 type marks struct {
 	mu     sync.Mutex
-	sentAt map[history.ID]int
+	sentAt map[int]int
 }
 
 // mark records that a message is being sent.
-func (m *marks) mark(log *program.Log, id history.ID) {
+func (m *marks) mark(log *program.Log, n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.sentAt == nil {
-		m.sentAt = map[history.ID]int{}
+		m.sentAt = map[int]int{}
 	}
-	if _, isRepeated := m.sentAt[id]; !isRepeated {
-		m.sentAt[id] = log.Size()
+	if _, isRepeated := m.sentAt[n]; !isRepeated {
+		m.sentAt[n] = log.Size()
 	}
 }
 
@@ -39,11 +38,11 @@ var trouble = regexp.MustCompile(`(?i)error|fail|exception|warn|timed? ?out|refu
 
 // around returns an excerpt about a missing message, from the lines between its send and the byte offset end. The
 // excerpt begins at the last line with the message's ID, or else at the first line that looks like an error.
-func (m *marks) around(log *program.Log, id history.ID, prefix idPrefix, end int) string {
+func (m *marks) around(log *program.Log, n int, prefix idPrefix, end int) string {
 	m.mu.Lock()
-	from := m.sentAt[id]
+	from := m.sentAt[n]
 	m.mu.Unlock()
-	name := prefix.id(int(id))
+	name := prefix.id(n)
 	lines := strings.Split(log.Between(from, end), "\n")
 	first := max(0, slices.IndexFunc(lines, trouble.MatchString))
 	for i, line := range lines {
@@ -63,14 +62,12 @@ func (m *marks) around(log *program.Log, id history.ID, prefix idPrefix, end int
 	return "the service's log after " + name + " was sent:\n" + strings.Join(shown, "\n")
 }
 
-// reportLog adds a part of the service's log to a failure. It is separate from the failure's reason, which has one
-// line.
+// reportLog adds the part of the service's log that explains a loss, or its end if no failed check has shown that.
 func (r *run) reportLog() {
-	log := r.instances[0].Log
-	if log.Size() == 0 {
+	if r.log.Size() == 0 || r.excerpt == "" && r.owners.Judge.HasFailures() {
 		return
 	}
-	excerpt := cmp.Or(r.excerpt, "the service's log ends with:\n"+log.LastLines())
+	excerpt := cmp.Or(r.excerpt, "the service's log ends with:\n"+r.log.LastLines())
 	if os.Getenv(evidence.ServiceCommand) != "" {
 		r.t.Attr(evidence.ServiceLogAttr, strconv.Quote(excerpt))
 	} else if r.t.Failed() {

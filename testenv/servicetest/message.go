@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
-
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 )
 
 type message struct {
@@ -49,19 +47,18 @@ func (s *spec) checkHeaders() error {
 	return nil
 }
 
-func (r *run) messageValues(id history.ID, caller int) values {
+// messageValues returns the placeholders of the message whose ID ends with n.
+func (r *run) messageValues(n, key int) values {
 	v := maps.Clone(r.shared)
-	v["id"] = r.prefix.id(int(id))
-	v["key"] = keyName(caller % keys)
+	v["id"] = r.prefix.id(n)
+	v["key"] = keyName(key)
 	return v
 }
 
-func (r *run) newMessage(id history.ID, caller int) message {
-	v := r.messageValues(id, caller)
-	m := message{value: r.encode(v.expand(r.Message))}
-	for _, header := range r.Headers {
+func (s *spec) headersWith(v values) (headers [][2]string) {
+	for _, header := range s.Headers {
 		name, value, _ := strings.Cut(header, "=")
-		m.headers = append(m.headers, [2]string{name, v.expand(value)})
+		headers = append(headers, [2]string{name, v.expand(value)})
 	}
-	return m
+	return headers
 }

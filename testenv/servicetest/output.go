@@ -1,13 +1,11 @@
 package servicetest
 
 import (
-	"compress/gzip"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"maps"
-	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,43 +13,178 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
 )
 
-// reader returns all IDs that an input or output has now. A file or a database may have fewer than before.
+// reader returns all IDs that an output has now. A file or a database may have fewer than before.
 // The result is valid until the next call.
 type reader func(ctx context.Context) (*sightings, error)
 
-// collector gathers output that is pushed to the test.
-type collector struct {
-	prefix idPrefix
-	mu     sync.Mutex
-	seen   sightings
+// output is where the service writes. It gives the results to the numbered topics, and is safe for concurrent use.
+type output struct {
+	mu                sync.Mutex
+	read, deadLetters reader
+	// stdout has a function for each instance, which returns its new lines.
+	stdout []func() []string
+	// copyErr is the first error in writing the file {output}.
+	copyErr error
+
+	state atomic.Pointer[outputState]
+	// isResting says that a long fault is active, during which nothing waits for the output.
+	isResting atomic.Bool
 }
 
-func (c *collector) read(context.Context) (*sightings, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := c.seen
-	now.list = slices.Clone(now.list)
-	now.copies = maps.Clone(now.copies)
-	return &now, nil
+// outputState is what the latest read has shown, apart from the results.
+type outputState struct {
+	// anonymous and example are those of [sightings].
+	anonymous int
+	example   string
+	// deadLetters counts the messages that are only in the dead-letter topic.
+	deadLetters int
+	err         error
 }
 
-type writerFunc func(p []byte) (int, error)
+func (o *output) latest() outputState { return *cmp.Or(o.state.Load(), &outputState{}) }
 
-func (w writerFunc) Write(p []byte) (int, error) { return w(p) }
+// openOutput prepares the reads of the output, and lets a kill hold the writes to it. The service must not have connected yet.
+func (r *run) openOutput() {
+	r.t.Helper()
+	o := &r.output
+	o.deadLetters = r.follow(r.deadLetterTopics(), r.names.outPartitions, nil)
+	switch r.out.shape {
+	case viaTopic:
+		o.read = r.follow(r.names.outputs, r.names.outPartitions, r.keepOutput())
+		r.holdTopics()
+	case viaHTTP:
+		o.read = r.callback.read
+		r.owners.Services.AddOutput("the output's server", &r.callback.valve)
+	case viaStdio, nowhere:
+		o.read = o.readStdout(r.prefix)
+	case viaFile:
+		var patterns []string
+		for _, number := range []string{"1", "2"} {
+			v := maps.Clone(r.first().values)
+			v["instance"] = number
+			patterns = append(patterns, r.inDir(v.expand(r.out.target)))
+		}
+		o.read = readFiles(r.prefix, patterns)
+	case viaCommand:
+		o.read = readCommand(r.prefix, r.shellCommand(r.out.target, nil), r.dir, r.secrets)
+	}
+}
 
-func (c *collector) lines(stream int) io.Writer {
-	s := &scanner{prefix: c.prefix, into: &c.seen, stream: stream}
-	return writerFunc(func(p []byte) (int, error) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		return s.Write(p)
-	})
+func (r *run) holdTopics() {
+	r.t.Helper()
+	if hooks.OfBroker(r.broker.links()).Frames() == nil {
+		return
+	}
+	v := new(valve.Valve)
+	for _, name := range r.names.outputs {
+		r.require("the writes to the output can be held", func(ctx context.Context) error { return r.broker.holdWrites(ctx, name, v) })
+	}
+	r.owners.Services.AddOutput("the output topic", v)
+}
+
+func (r *run) followStdout(i *instance) {
+	r.t.Helper()
+	if r.Image == "" {
+		r.owners.Services.AddOutput("the standard output", &i.Stdout)
+	}
+	if r.onlyState() {
+		return
+	}
+	take, err := i.Stdout.Follow()
+	r.must(err)
+	r.output.mu.Lock()
+	defer r.output.mu.Unlock()
+	r.output.stdout = append(r.output.stdout, take)
+}
+
+func (o *output) readStdout(prefix idPrefix) reader {
+	seen := &sightings{}
+	return func(context.Context) (*sightings, error) {
+		for stream, take := range o.stdout {
+			s := scanner{prefix: prefix, into: seen, stream: stream}
+			for _, line := range take() {
+				s.scan([]byte(line))
+				s.endRecord()
+			}
+		}
+		return seen, nil
+	}
+}
+
+// read passes the IDs in the output to use. It excuses the dead letters, which are neither lost nor a sign of recovery.
+func (r *run) read(ctx context.Context, use func(*sightings)) error {
+	o := &r.output
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	state := o.latest()
+	defer o.state.Store(&state)
+	dead, err := o.deadLetters(ctx)
+	if err != nil {
+		state.err = fmt.Errorf("read the dead-letter topic: %w", err)
+		return state.err
+	}
+	seen, err := o.read(ctx)
+	if err != nil {
+		state.err = fmt.Errorf("read the output: %w", err)
+		return err
+	}
+	state = outputState{anonymous: seen.anonymous, example: r.secrets.HideInExcerpt(seen.example)}
+	use(seen)
+	for n := range dead.copies {
+		for _, in := range r.inputs {
+			id := in.resultOf(n)
+			if id == 0 || seen.copies[n] > 0 {
+				continue
+			}
+			state.deadLetters++
+			if !in.History().IsHandled(id) {
+				in.excuse(check.ConsumerDeadLetter, history.One(id))
+			}
+		}
+	}
+	return o.copyErr
+}
+
+// resultsOf returns the IDs of an input in the output. Only a file and a command may have fewer than before.
+func (r *run) resultsOf(in *input) deployed.Results {
+	pass := func(seen []sighting, found func(stream int, number string)) {
+		for _, s := range seen {
+			if id := in.resultOf(s.n); id != 0 {
+				found(s.stream, id.String())
+			}
+		}
+	}
+	if r.out.shape == viaFile || r.out.shape == viaCommand {
+		var all []string
+		var readAt time.Time
+		return deployed.Results{Limit: commandLimit, List: func(ctx context.Context) ([]string, error) {
+			if r.output.isResting.Load() && time.Since(readAt) < briefOutage { // The command would keep a CPU busy.
+				return all, nil
+			}
+			readAt = time.Now()
+			err := r.read(ctx, func(seen *sightings) {
+				all = nil
+				pass(seen.list, func(_ int, number string) { all = append(all, number) })
+			})
+			return all, err
+		}}
+	}
+	passed := 0
+	return deployed.Results{Limit: commandLimit, Follow: func(ctx context.Context, found func(int, string)) error {
+		return r.read(ctx, func(seen *sightings) {
+			pass(seen.list[passed:], found)
+			passed = len(seen.list)
+		})
+	}}
 }
 
 func readFiles(prefix idPrefix, patterns []string) reader {
@@ -112,82 +245,5 @@ func readCommand(prefix idPrefix, c supervisor.Command, pipes string, hidden *pr
 		}
 		s.endRecord()
 		return s.into, nil
-	}
-}
-
-// callback is the HTTP server to which a service sends its output.
-type callback struct {
-	collector
-	url      string
-	server   *http.Server
-	requests atomic.Int64
-	// failure replaces the handler while a fault is active.
-	failure atomic.Pointer[http.HandlerFunc]
-}
-
-func listenForCallbacks(ctx context.Context, prefix idPrefix) (*callback, error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, fmt.Errorf("listen for the output: %w", err)
-	}
-	c := &callback{prefix: prefix, url: "http://" + l.Addr().String()}
-	c.server = &http.Server{Handler: c, ReadHeaderTimeout: time.Minute}
-	go func() { _ = c.server.Serve(l) }()
-	return c, nil
-}
-
-// ServeHTTP treats URL and body as one record, which counts if it arrives whole.
-func (c *callback) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c.requests.Add(1)
-	if fail := c.failure.Load(); fail != nil {
-		(*fail)(w, r)
-		return
-	}
-	s := &scanner{prefix: c.prefix, into: &sightings{}}
-	s.scan([]byte(r.URL.RequestURI() + " "))
-	var body io.Reader = r.Body
-	var err error
-	if r.Header.Get("Content-Encoding") == "gzip" {
-		body, err = gzip.NewReader(r.Body)
-	}
-	if err == nil {
-		_, err = io.Copy(writerFunc(func(p []byte) (int, error) { s.scan(p); return len(p), nil }), body)
-	}
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadRequest)
-		return
-	}
-	s.endRecord()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, one := range s.into.list {
-		c.seen.add(one)
-	}
-	if s.into.anonymous > 0 {
-		c.seen.anonymous++
-		c.seen.example = s.into.example
-	}
-}
-
-// reject returns a fault that responds with 503, either immediately or when the fault is healed.
-func (c *callback) reject(name string, immediately bool) testenv.Fault {
-	var hit atomic.Bool
-	healed := make(chan struct{})
-	fail := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		hit.Store(true)
-		if !immediately {
-			<-healed
-		}
-		w.WriteHeader(http.StatusServiceUnavailable)
-	})
-	return testenv.Fault{
-		Name:  name,
-		Apply: func(context.Context) error { c.failure.Store(&fail); return nil },
-		Bites: poll.That("the service has sent no request", hit.Load),
-		Heal: func(context.Context) error {
-			c.failure.Store(nil)
-			close(healed)
-			return nil
-		},
 	}
 }

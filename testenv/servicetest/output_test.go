@@ -15,7 +15,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 )
 
-const testPrefix idPrefix = "777777777"
+const testPrefix idPrefix = "77777777"
 
 func FuzzScannerFindsEachIDOfALineOnceInAnyPieces(f *testing.F) {
 	f.Add([]byte(`{"id":777777777000001,"ref":"777777777000001"}`+"\n\x0f27777777770000021\nnone\n777777777+00003 77777777700000"), 4)
@@ -70,7 +70,7 @@ func TestCallbackCountsOnlyWhatItHasAccepted(t *testing.T) {
 		defer response.Body.Close()
 		return response.StatusCode
 	}
-	rejection := c.reject("rejected", true)
+	rejection := c.reject()
 	require.NoError(t, rejection.Apply(t.Context()))
 	require.Error(t, rejection.Bites(t.Context()))
 	assert.Equal(t, http.StatusServiceUnavailable, post(1))
@@ -79,4 +79,12 @@ func TestCallbackCountsOnlyWhatItHasAccepted(t *testing.T) {
 	assert.Equal(t, http.StatusOK, post(2))
 	seen, _ := c.read(t.Context())
 	assert.Equal(t, []sighting{{n: 2}}, seen.list)
+}
+
+func TestMessageInTwoOutputsIsAMistake(t *testing.T) {
+	s := &spec{outTopics: []topic{{name: "billed"}, {name: "audit"}}}
+	output := &sightings{list: []sighting{{n: 1}, {n: 1, stream: 1}, {n: 2, stream: keys}}}
+	require.NoError(t, s.fansOut(output))
+	output.add(sighting{n: 1, stream: keys + 1})
+	assert.ErrorContains(t, s.fansOut(output), "billed and audit")
 }

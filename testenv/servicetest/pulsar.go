@@ -9,9 +9,12 @@ import (
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/frames"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/reference"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/pulsar/wire"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
+	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
@@ -90,7 +93,7 @@ func partitionOf(topic string, partition int) string {
 	return fmt.Sprintf("%s-partition-%d", wire.FullName(topic), partition)
 }
 
-func (p *pulsarBroker) open(s store.Spec) store.Topic {
+func (p *pulsarBroker) open(s store.Spec) store.Log {
 	return store.Pulsar{
 		Broker: p.Pulsar, Client: p.reference, Topic: wire.FullName(s.Name), Subscription: s.Group,
 		Partitioned: s.Partitions > 0, Encoding: s.Encoding,
@@ -111,7 +114,7 @@ func (p *pulsarBroker) witness(ctx context.Context) error {
 	if err := p.createTopic(ctx, topic, 1); err != nil {
 		return err
 	}
-	return roundTrip(ctx, p.env, p, topic)
+	return roundTrip(ctx, p, topic)
 }
 
 func (p *pulsarBroker) requested() (topics, groups []string) {
@@ -122,25 +125,18 @@ func (*pulsarBroker) canonical(topic string) string { return wire.FullName(topic
 
 func (*pulsarBroker) showsMembers(n names) bool { return len(n.inputs) > 0 }
 
-// showsCommits is false, since Pulsar acknowledges single messages.
-func (*pulsarBroker) showsCommits() bool { return false }
-
-// redelivers reports whether the subscription has outlasted the service, and so keeps what it has not acknowledged.
-func (p *pulsarBroker) redelivers(ctx context.Context, n names) bool {
-	stats, err := p.TopicStats(ctx, partitionOf(n.inputs[0], 0))
-	_, exists := stats.Subscriptions[n.group]
-	return err == nil && exists && p.Count(testenv.PulsarFromClients("ACK")) > 0
-}
-
 // evict has nothing to do: a consumer has no session beyond its connection.
 func (*pulsarBroker) evict(context.Context, names) error { return nil }
+
+func (p *pulsarBroker) holdWrites(_ context.Context, topic string, v *valve.Valve) error {
+	hooks.OfBroker(p).Frames().AddGate(frames.Gate([]string{partitionOf(topic, 0), partitionOf(topic, 1), partitionOf(topic, 2)}, v))
+	return nil
+}
 
 func (p *pulsarBroker) frames(f frameFault) testenv.Fault {
 	switch f {
 	case rejectWrites:
 		return p.Fail(testenv.PulsarFromClients("SEND"), "PersistenceError")
-	case dropWrites:
-		return p.Drop(testenv.PulsarFromClients("SEND"))
 	case loseWriteResponses:
 		return p.Lose(testenv.PulsarFromBroker("SEND_RECEIPT"))
 	}
@@ -153,7 +149,7 @@ func (p *pulsarBroker) kill() testenv.Fault { return p.Kill() }
 func unloadTopics(r *run) {
 	for topic, partitions := range r.names.topics() {
 		for partition := range partitions {
-			r.feed.burst()
+			r.burst()
 			r.inject(r.broker.(*pulsarBroker).Unload(partitionOf(topic, partition)))
 		}
 	}

@@ -30,7 +30,7 @@ func (r *run) watchRetries(writes func() int) (isRetrying func() bool) {
 
 // noteUntestedRetries records that the service was still retrying, so it might lose messages in a longer outage.
 func (r *run) noteUntestedRetries() {
-	if !r.signs.retrying || len(r.instances[0].ExitsSince(time.Time{})) > 0 {
+	if !r.signs.retrying || len(r.first().Exits()) > 0 {
 		return
 	}
 	r.env.Note("the service was still retrying when the fault ended, so what it does with a write that it gives up was not tested")

@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/rocketmq"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
@@ -94,7 +95,7 @@ func (r *rocketMQBroker) prepare(ctx context.Context, n names) error {
 
 func deadLetterQueue(group string) string { return "%DLQ%" + group }
 
-func (r *rocketMQBroker) open(s store.Spec) store.Topic {
+func (r *rocketMQBroker) open(s store.Spec) store.Log {
 	return store.RocketMQ{
 		Master: r.master, Topic: s.Name, Group: s.Group, FIFO: r.fifo, Encoding: s.Encoding,
 		UsesProxy: func() bool { return !r.remoting },
@@ -117,7 +118,7 @@ func (r *rocketMQBroker) witness(ctx context.Context) error {
 		return err
 	}
 	if r.remoting {
-		return roundTrip(ctx, r.env, r, to.Topic)
+		return roundTrip(ctx, r, to.Topic)
 	}
 	proxy, err := r.Bypass(r.Endpoint())
 	if err != nil {
@@ -138,9 +139,6 @@ func (*rocketMQBroker) canonical(topic string) string { return topic }
 
 func (r *rocketMQBroker) showsMembers(names) bool { return r.remoting }
 
-// showsCommits is false for the proxy, whose offsets advance when a message is delivered.
-func (r *rocketMQBroker) showsCommits() bool { return r.remoting }
-
 // sendsOneWay reports whether the service has sent messages, and none has got a response.
 func (r *rocketMQBroker) sendsOneWay() bool {
 	return r.remoting && r.writes() > 0 && r.seen(testenv.RocketMQResponses("SEND_MESSAGE")) == 0
@@ -149,12 +147,15 @@ func (r *rocketMQBroker) sendsOneWay() bool {
 // evict has nothing to do: a member leaves with its connection.
 func (*rocketMQBroker) evict(context.Context, names) error { return nil }
 
+func (r *rocketMQBroker) holdWrites(_ context.Context, topic string, v *valve.Valve) error {
+	hooks.OfRocketMQ(r).HoldWrites(topic, v)
+	return nil
+}
+
 func (r *rocketMQBroker) frames(f frameFault) testenv.Fault {
 	switch {
 	case f == rejectWrites:
 		return r.Fail(testenv.RocketMQRequests(r.send), r.busy)
-	case f == dropWrites:
-		return r.Drop(testenv.RocketMQRequests(r.send))
 	case f == loseWriteResponses:
 		if r.sendsOneWay() {
 			r.env.Unsupported("the service's sends are one-way, so it gets no responses")

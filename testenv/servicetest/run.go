@@ -1,21 +1,12 @@
 package servicetest
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"maps"
-	"math/rand/v2"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,28 +14,25 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv"
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
-	"github.com/brokerfault/brokerfault/testenv/internal/check"
-	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
-	"github.com/brokerfault/brokerfault/testenv/internal/support/settings"
-	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
-	"github.com/brokerfault/brokerfault/testenv/internal/workload/placeholders"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/report"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// run is one test of a claim. Its steps run on the test's goroutine.
+// run is the case of one claim: a program, a numbered topic for each input, and the output as their results. Its steps run on
+// the test's goroutine.
 type run struct {
 	*spec
-	t       testing.TB
-	env     *testenv.Env
-	scale   float64
-	broker  broker
-	names   names
-	prefix  idPrefix
-	history *history.History
-	report  report.Reporter
+	t      testing.TB
+	env    *testenv.Env
+	owners *hooks.Owners
+	report report.Reporter
+	broker broker
+	// database is nil unless the service has one.
+	database *testenv.Link
+	names    names
+	prefix   idPrefix
 	// shared has the values of the placeholders that are the same for all instances and messages.
 	shared values
 	// dir holds the service's directory and the test's files.
@@ -52,53 +40,42 @@ type run struct {
 
 	// instances has the first instance, and the second one once it has started.
 	instances []*instance
-	feed      *feed
-	// output and deadLetters read what the service has written, and stored reads the input topics.
-	output, deadLetters, stored reader
-	// reading serializes reads of the output, since a probe may outlast its wait.
-	reading sync.Mutex
-	// outputErr is the first error in writing the file {output}. reading guards it.
-	outputErr error
-	// onlyState says that the output does not have the ID of each message, so that the verify command decides.
-	onlyState bool
+	inputs    []*input
+	output    output
+	// log is that of the first instance, and marks relates it to the messages.
+	log   *program.Log
+	marks marks
 	// verifiesLoss says that the verify command fails for messages that the service has never got.
 	verifiesLoss bool
-	stdout       *collector
 	callback     *callback
 	// wirePrefix begins each message that has a schema. It is nil unless the service gets the registry's URL.
 	wirePrefix []byte
 
 	// limit is how long the service may take to resume in this claim.
 	limit time.Duration
-	// healed is when the latest fault was injected or healed. resumed says that the service has worked since then.
-	healed  time.Time
+	// resumed says that the service has worked since the latest fault was injected or healed.
 	resumed bool
-	// connections is how many were open after the warm-up.
-	connections int
-	signs       signs
-	// excerpt is the part of the log that a failure shows. Empty means the log's end.
+	// filtered counts the messages that the service has dropped on purpose.
+	filtered int
+	signs    signs
+	// excerpt is the part of the log that a loss shows.
 	excerpt string
-	// listed has the accepted failures of the claim.
-	listed []testenv.Combination
 }
 
 func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	t.Helper()
-	set, _ := settings.FromEnvironment() // testenv.New has already validated the settings.
 	r := &run{
-		spec: s, t: t, env: env, scale: set.Scale, prefix: newIDPrefix(), limit: s.Recovery,
-		listed: s.knownBad(c), signs: signs{written: map[history.ID]bool{}},
-		history: history.New(history.Promises{Repeats: !s.ExactlyOnce, AnyOrder: !s.Ordered}),
+		spec: s, t: t, env: env, owners: hooks.Of(env), report: report.Reporter{T: t, Env: env},
+		prefix: newIDPrefix(), log: &program.Log{Secrets: s.secrets}, limit: s.Recovery, resumed: true,
 	}
-	// Reports name a message by its full ID, so that the user can search for it in the logs and in the output.
-	r.report = report.Reporter{T: t, Env: env, History: r.history, RecordName: func(id history.ID) string { return r.prefix.id(int(id)) }}
-	hooks.Of(env).Record.KeepHistory(r.history)
+	if s.Database != "" {
+		r.database = env.Link("the database", s.Database)
+	}
 	r.chooseNames()
 	r.startBroker(c)
 	r.require("the topics are created", func(ctx context.Context) error { return r.broker.prepare(ctx, r.names) })
 	// Only faults of the links can be active when a check fails, and the reference client bypasses the links.
 	env.WitnessUnderFault("the reference client writes and reads", testenv.Independent(r.broker.witness))
-	env.Note("message 1 has the ID %s", r.prefix.id(1))
 
 	dir, remove, err := supervisor.TempDir("", "faultgate-service-")
 	r.must(err)
@@ -123,39 +100,34 @@ func newRun(t testing.TB, env *testenv.Env, s *spec, c claim) *run {
 	if s.uses["registry"] {
 		r.startRegistry()
 	}
-	r.stdout = &collector{prefix: r.prefix}
+	if r.database != nil {
+		maps.Copy(r.shared, databaseAt(r.database.Address()))
+	}
 	for at, t := range r.topics() {
 		r.shared[t.placeholder] = r.names.all()[at]
 	}
 	if r.callback != nil {
 		r.shared["out"] = r.callback.url
 	}
-	first := r.newInstance()
-	r.output = r.newOutput(first)
-	r.stored = r.follow(r.names.inputs, keys, nil)
-	r.deadLetters = r.follow(r.deadLetterTopics(), r.names.outPartitions, nil)
-	r.feed = r.newFeed(first)
+	r.newInstance()
+	r.openInputs()
 	// Cleanups run in reverse order, so this one records its counts before the Env writes its report.
 	t.Cleanup(func() {
 		restarts := 0
 		for _, i := range r.instances {
-			restarts += len(i.ExitsSince(time.Time{}))
+			if i.Runner != nil {
+				restarts += len(i.Exits())
+			}
 		}
 		env.RecordCount("restarts", restarts)
-		env.RecordCount("messages", r.history.Len())
+		env.RecordCount("messages", r.countSent())
 		r.reportLog()
 	})
 	return r
 }
 
-// must ends the test after an error that is not the service's.
-func (r *run) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.report.Conclude(check.ReferenceWorks.Saying("the test does its part"), evidence.OfHarness(err))
-		r.t.FailNow()
-	}
-}
+// onlyState reports whether the output may lack the ID of a message, so that the verify command decides.
+func (s *spec) onlyState() bool { return s.Verify != "" && (s.out.shape == nowhere || s.Filters) }
 
 func (r *run) startBroker(c claim) {
 	switch {
@@ -174,160 +146,26 @@ func (r *run) startBroker(c claim) {
 	}
 }
 
-// newInstance prepares the next instance. The test's end kills it.
-func (r *run) newInstance() *instance {
-	r.t.Helper()
-	number := len(r.instances) + 1
-	i := &instance{dir: filepath.Join(r.dir, "instance-"+strconv.Itoa(number)), Log: &program.Log{Secrets: r.secrets}}
-	r.must(os.Mkdir(i.dir, 0o700))
-	v := values{"instance": strconv.Itoa(number), "config": filepath.Join(i.dir, "config", filepath.Base(r.Config))}
-	maps.Copy(v, r.shared)
-	maps.Copy(v, r.broker.addresses())
-	for _, name := range ports {
-		if r.uses[name] || slices.Contains(placeholdersIn(r.in.target, r.out.target, r.Verify), name) {
-			port, err := freePort(r.env.Context())
-			r.must(err)
-			v[name] = port
-		}
-	}
-	i.Command = supervisor.Command{Dir: r.Dir}
-	switch r.in.shape {
-	case viaHTTP:
-		v["in"] = v.expand(r.in.target)
-	case viaStdio:
-		var err error
-		i.Stdin, err = program.NewStdin(i.dir)
-		r.must(err)
-		i.Command.Stdin = i.Stdin.Path
-	}
-	switch r.out.shape {
-	case viaFile:
-		v["out"] = r.inDir(v.expand(r.out.target))
-	case viaStdio:
-		i.Stdout = func() io.Writer { return io.MultiWriter(r.stdout.lines(number-1), i.Log) }
-	}
-	i.values = v
-	i.Execute = program.AsProcess(i.dir)
-	if r.Image != "" {
-		r.inContainer(i)
-	}
-	r.render(i)
-	r.instances = append(r.instances, i)
-	logName := strings.TrimSuffix("service-"+v["instance"], "-1")
-	if dir := artifactDir(r.t); dir != "" {
-		r.env.Go(func(ctx context.Context) { i.Log.Mirror(ctx, filepath.Join(dir, logName+".log")) })
-	}
-	r.env.CloseAtEnd("the service", func() {
-		i.Kill()
-		if i.Stdin != nil {
-			i.Stdin.Close()
-		}
-		_, _ = io.WriteString(r.env.Log(logName), i.Log.String())
-	})
-	return i
-}
-
-// render fills in the command and writes the files of an instance, with the current credentials. The instance must not
-// be running.
-func (r *run) render(i *instance) {
-	r.t.Helper()
-	v, credentials := i.values, r.broker.credentials()
-	for _, name := range r.securityPlaceholders() {
-		v[name] = credentials[name]
-		if slices.Contains(placeholders.InFiles, name) {
-			v[name] = filepath.Join(i.dir, name+".pem")
-			r.must(os.WriteFile(v[name], []byte(credentials[name]), 0o600))
-		}
-	}
-	if r.Config != "" {
-		mkdirErr := os.MkdirAll(filepath.Dir(v["config"]), 0o700)
-		writeErr := os.WriteFile(v["config"], []byte(v.expand(r.config)), 0o600)
-		r.must(errors.Join(mkdirErr, writeErr))
-	}
-	i.Command.Env = v.expandVariables(r.Env)
-	i.Command.Args = slices.Concat(r.program, v.expandAll(r.args))
-}
-
-// These ports are below the ephemeral range, where an outgoing connection could take a port while the service restarts.
-const firstPort, portCount = 20000, 12000
-
-// portOffset makes concurrent test processes begin at different ports.
-var portOffset = rand.Int64N(portCount)
-
-var portsTried atomic.Int64
-
-func freePort(ctx context.Context) (port string, err error) {
-	for range 100 {
-		port = strconv.FormatInt(firstPort+(portOffset+portsTried.Add(1))%portCount, 10)
-		var l net.Listener
-		if l, err = new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:"+port); err == nil {
-			return port, l.Close()
-		}
-	}
-	return "", fmt.Errorf("find a free port: %w", err)
-}
-
-func (r *run) newOutput(first *instance) reader {
-	switch r.out.shape {
-	case viaTopic:
-		return r.follow(r.names.outputs, r.names.outPartitions, r.keepOutput())
-	case nowhere:
-		return new(collector).read
-	case viaHTTP:
-		return r.callback.read
-	case viaStdio:
-		return r.stdout.read
-	case viaFile:
-		var patterns []string
-		for _, number := range []string{"1", "2"} {
-			v := maps.Clone(first.values)
-			v["instance"] = number
-			patterns = append(patterns, r.inDir(v.expand(r.out.target)))
-		}
-		return readFiles(r.prefix, patterns)
-	}
-	return readCommand(r.prefix, r.shellCommand(r.out.target, first.values), r.dir, r.secrets)
-}
-
-// shellCommand returns a script of the user, which runs in the directory and with the variables of the service.
-func (r *run) shellCommand(template string, v values) supervisor.Command {
+// shellCommand returns a script of the user, which runs in the directory and with the variables of the service. It reaches the
+// database directly, because the faults of the link are meant for the service.
+func (r *run) shellCommand(template string, files values) supervisor.Command {
+	v := maps.Clone(r.first().values)
+	maps.Copy(v, databaseAt(r.Database))
+	maps.Copy(v, files)
 	script := expand(template, func(name string) string { return shellescape.Quote(v[name]) })
-	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: r.instances[0].Command.Env}
-}
-
-func (r *run) newFeed(first *instance) *feed {
-	f := &feed{callers: r.callers(), batch: 1, history: r.history}
-	f.message = func(id history.ID, caller int) message {
-		first.marks.mark(first.Log, id)
-		return r.newMessage(id, caller)
-	}
-	switch r.in.shape {
-	case viaTopic:
-		f.batch = maxBurst
-		f.input = func(ctx context.Context, caller int, messages []message) error {
-			return appendTo(ctx, r.broker, r.names.inputs[caller/keys], caller%keys, messages)
-		}
-	case viaHTTP:
-		client := newHTTPClient()
-		r.env.CloseAtEnd("the HTTP client", client.CloseIdleConnections)
-		f.input = postTo(first.values["in"], client, r.secrets)
-	default:
-		f.input = func(_ context.Context, _ int, messages []message) error {
-			return first.Stdin.WriteLine(messages[0].value)
-		}
-	}
-	return f
+	return supervisor.Command{Args: []string{"/bin/sh", "-c", script}, Dir: r.Dir, Env: v.expandVariables(r.Env)}
 }
 
 // roundTrip stores a message in a topic of one partition, and reads it.
-func roundTrip(ctx context.Context, env *testenv.Env, b broker, topic string) error {
-	prefix := newIDPrefix()
-	if err := appendTo(ctx, b, topic, 0, []message{{value: []byte(prefix.id(1))}}); err != nil {
+func roundTrip(ctx context.Context, b broker, name string) error {
+	topic := b.open(store.Spec{Name: name, Partitions: 1})
+	value := newIDPrefix().id(1)
+	if err := topic.Append(ctx, 0, []string{value}); err != nil {
 		return err
 	}
-	for read := following(env, b, topic, 1, scanner{prefix: prefix}); ; poll.Sleep(ctx, pollInterval) {
-		if seen, err := read(ctx); err != nil || len(seen.list) > 0 {
-			return cmp.Or(err, ctx.Err())
-		}
+	records, err := store.Read(ctx, topic, 0, value)
+	if err == nil && !slices.ContainsFunc(records, func(r store.Record) bool { return r.Value == value }) {
+		return errors.New("the stored message is not readable")
 	}
+	return err
 }

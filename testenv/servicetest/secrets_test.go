@@ -70,3 +70,10 @@ func TestArtifactsHaveTheLogBeforeTheTestEndsAndNoValue(t *testing.T) {
 	hideInBrokerLogs(t, log.Secrets, dir)
 	assert.Equal(t, "rejected ${USER}", read("broker-kafka-1.log"))
 }
+
+func TestValueOfAnEarlierClaimStaysOutOfTheHistory(t *testing.T) {
+	r := &run{spec: &spec{}, prefix: testPrefix}
+	form := hidingOthers(r.encodingOf(&input{base: maxNumber})).Form
+	assert.Equal(t, "7", form.Value([]byte("hunter "+testPrefix.id(maxNumber+7))))
+	assert.NotContains(t, form.Value([]byte("hunter "+testPrefix.id(7))), "hunter")
+}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -51,9 +50,7 @@ func hasSecret(s *spec) bool {
 func (r *run) reconnect() {
 	r.t.Helper()
 	r.loadAndWait()
-	cut := r.inject(r.broker.links().Cut())
-	cut.Last(200 * time.Millisecond)
-	r.heal(cut)
+	r.injectFor(shortOutage, r.broker.links().Cut())
 }
 
 func renewCertificate(r *run) {
@@ -67,13 +64,8 @@ func renewCertificate(r *run) {
 
 // rotateSecret changes the broker's secret, and gives it to the service only after a while, as a late deployment does.
 func rotateSecret(r *run) {
-	first := r.instances[0]
 	rotated := r.inject(r.broker.changeSecret())
 	r.reconnect()
-	rotated.Last(fullLoadFor)
-	r.inject(r.sigterm())
-	r.awaitExit(first)
-	first.Kill()
-	r.render(first)
-	r.revive()
+	rotated.Last(briefOutage)
+	r.redeploy("the service is restarted with the new credentials")
 }

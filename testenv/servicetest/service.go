@@ -30,6 +30,7 @@
 //	{client_cert}        with Auth, a PEM file with the client's certificate
 //	{client_key}         with Auth, a PEM file with the client's key and then its certificate
 //	{registry}           the URL of a schema registry with Confluent's API
+//	{database}           with Database, the HOST:PORT of the link to it; {database_host} and {database_port} are its parts
 //	{config}             the rendered Config file
 //
 // Any other {word} is an error; write \{word} to keep it. ${word} and {{word}} stay as they are.
@@ -105,6 +106,10 @@ type Service struct {
 	// {uncertain} has the messages that an input URL did not accept, and {output} has the records of the output topics.
 	// The IDs in Out are checked too. If the output lacks IDs on purpose, as a counter's does, set Filters.
 	Verify string
+	// Database is the HOST:PORT of a running TCP server to which the service writes, or empty. The service gets {database}, the
+	// address of a link in front of that server. The claim sigkill then holds those writes, and the claims outage, short-outages,
+	// writes-rejected and responses-lost apply to them. In Out and Verify, and in their variables, {database} is the server itself.
+	Database string
 	// MoreIn and MoreOut each name up to eight more topics, if In or Out is a topic. Every input gets messages, and
 	// each message must reach one of the outputs.
 	MoreIn, MoreOut []string
@@ -261,7 +266,8 @@ func (s Service) parse() (*spec, error) {
 	p.image = sync.OnceValues(p.getImage)
 	for _, step := range []func() error{
 		p.findProgram, p.readConfig, p.parseInput, p.parseOutput, p.checkPromises, p.checkImage, p.parseTopics, p.parseSecurity,
-		p.checkHeaders, p.checkVariables, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims, p.checkAccepted,
+		p.checkDatabase, p.checkHeaders, p.checkVariables, p.checkTemplates, p.checkCredentials, p.readSchema, p.checkClaims,
+		p.checkAccepted,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -465,6 +471,9 @@ func (s *spec) placeholders() []string {
 	}
 	for _, t := range s.topics() {
 		names = append(names, t.placeholder)
+	}
+	if hasDatabase(s) {
+		names = append(names, databasePlaceholders...)
 	}
 	return slices.Concat(names, s.securityPlaceholders(), []string{"group", "dir", "instance", "registry"}, ports)
 }

@@ -1,7 +1,6 @@
 package servicetest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv"
@@ -18,81 +16,109 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/hooks"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
 )
 
 // warmUp starts the service and the feed, and returns when messages flow at a rate that the service handles.
 func (r *run) warmUp() {
 	r.t.Helper()
-	first := r.instances[0]
 	s := &startup{run: r, bytes: bytesFromClients(r.broker), suspicions: map[string]*suspicion{}, staleRecords: -1}
-	r.launch(first)
+	r.render(r.first()) // The output command may need its files.
+	r.openOutput()
+	r.launch(r.first(), r.log)
 	s.began = time.Now()
+	if !r.onlyState() {
+		for _, in := range r.inputs {
+			in.ReadResults(r.resultsOf(in))
+		}
+	}
 	if r.Verify == "" {
 		s.awaitIDs()
 	} else {
 		s.awaitState()
 	}
+	r.owners.EndIf(r.owners.Judge.RequireRunningService())
+	r.report.Conclude(check.ServiceStarts, r.bypassesLink())
 	if rocket, isRocketMQ := r.broker.(*rocketMQBroker); isRocketMQ {
 		r.signs.oneWay = rocket.sendsOneWay()
 	}
-	r.reading.Lock()
-	r.signs.early = slices.Collect(maps.Keys(r.signs.written))
-	r.reading.Unlock()
-	_, r.connections = r.broker.links().ConnectionCounts()
 }
 
-func (r *run) startFeed() {
-	var feeding sync.WaitGroup
-	r.feed.start(r.env.Context(), &feeding)
-	r.env.CloseAtEnd("the feed", func() {
-		if stdin := r.instances[0].Stdin; stdin != nil {
-			stdin.End()
-		}
-		feeding.Wait()
-	})
-}
-
-func (r *run) holdFeed() {
-	r.feed.hold()
-	_ = r.awaitOptional(r.scaled(r.limit), r.feed.drained)
-}
+// sampleSize is how many messages of each key the service gets together before the first fault.
+const sampleSize = 8
 
 // awaitIDs is the warm-up of a service whose output has the ID of each message.
 func (s *startup) awaitIDs() {
 	s.t.Helper()
-	s.startFeed()
+	s.supply(1)
+	// The feed fills ever larger batches until it sees a result, so it would pile up a backlog during a slow start.
+	if s.in.shape == viaTopic {
+		s.awaitSoon(s.Startup, poll.That("the service has not connected", func() bool {
+			return s.hasConnected() || s.owners.Judge.HasProgramFailed()
+		}))
+	}
+	s.eachInput(deployed.Topic.Feed)
 	s.await(check.ServiceStarts.Within(s.Startup+max(s.Recovery, check.ServiceStarts.Limit)), s.probe)
 	// The messages sent so far are excused, because a consumer may start at the end of its topic and never see them.
-	s.history.Append(history.Event{Kind: history.Excused, Name: check.ServiceStarts.ID, First: 1, N: s.history.Len()})
-	s.adoptGroup()
-	s.feed.fitTo(s.measureThroughput())
-	s.report.Conclude(check.ServiceStarts, s.exited())
-	s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), cmp.Or(s.passesAll(), s.exited()))
+	for _, in := range s.inputs {
+		in.excuse(check.ServiceStarts, in.History().Query((*history.State).All))
+	}
+	s.watchGroup()
+	s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), s.passesAll())
 }
 
-// passesAll returns an error unless every message of a burst reaches the output. Without this check, a message that the
+// passesAll returns an error unless every message of a sample reaches the output. Without this check, a message that the
 // service drops on a healthy broker would be blamed on a fault.
 func (s *startup) passesAll() error {
 	s.t.Helper()
-	s.feed.burst()
-	_ = s.awaitOptional(s.scaled(10*time.Second), s.feed.drained)
-	asOf := s.history.Now()
-	if !s.Filters {
-		s.awaitOutput(asOf)
+	began := time.Now()
+	s.supply(sampleSize)
+	s.pauseFeed() // The sample has to be stored before the wait begins.
+	s.resumeFeed()
+	patience := s.limit
+	if s.Filters {
+		_ = s.awaitNew() // Later messages show that the service has worked off the sample.
+		patience = 0
 	}
-	if s.merges(asOf) {
+	incomplete := s.awaitAll(patience)
+	s.fitFeed(began)
+	if len(incomplete) > 0 && s.merges(incomplete[0]) {
 		return errMerges
 	}
-	output := s.mustRead()
-	gaps := s.report.Describe(s.gaps(output, asOf))
+	gaps := s.describeMissing(s.inputs)
 	if gaps == nil || s.Filters {
-		return s.fansOut(output)
+		return s.checkFanOut()
 	}
 	advice := "name each topic that the service writes to with -out or -dead-letter"
 	if others := s.otherTopics(); len(others) > 0 {
 		advice += fmt.Sprintf(" (it also uses %s)", s.secrets.Hide(fmt.Sprintf("%q", others)))
 	}
 	return fmt.Errorf("%w; %s, or use -filters if it drops messages on purpose", gaps, advice)
+}
+
+// fitFeed adapts the feed to the time that the service has needed for a sample.
+func (s *startup) fitFeed(began time.Time) {
+	took := poll.Since(began)
+	s.eachInput(func(t deployed.Topic) { t.Fit(sampleSize, took) })
+}
+
+func (s *startup) checkFanOut() (err error) {
+	s.t.Helper()
+	if len(s.outTopics) > 1 {
+		s.require("the output is read", func(ctx context.Context) error {
+			return s.read(ctx, func(seen *sightings) { err = s.fansOut(seen) })
+		})
+	}
+	return err
+}
+
+// watchGroup makes the numbered topics follow the service's group, if its requests show one.
+func (r *run) watchGroup() {
+	r.t.Helper()
+	r.adoptGroup()
+	_, groups := r.broker.requested()
+	r.eachInput(func(t deployed.Topic) { t.Watch(seq.When(len(groups) > 0, r.names.group)) })
 }
 
 // groupsLikeOurs returns the service's groups whose names contain the test's group name, which may be empty. Frameworks
@@ -126,32 +152,6 @@ func (r *run) adoptGroup() {
 	}
 }
 
-// measureThroughput returns how many messages of each key the service handles in a second.
-func (r *run) measureThroughput() float64 {
-	const sample, patience = 8, 3 * time.Second
-	r.feed.setRate(0)
-	mark, began := r.history.Len(), time.Now()
-	r.feed.sendNow(sample)
-	seen := 0
-	total := 0
-	progressed := began
-	for seen < sample*r.callers() && poll.Since(progressed) < patience && r.env.Context().Err() == nil {
-		r.pause(pollInterval)
-		output, _ := r.read(r.env.Context())
-		all := slices.Concat(output.all()...)
-		if len(all) > total && poll.Since(began) < r.Recovery {
-			total = len(all)
-			progressed = time.Now()
-			seen = len(slices.DeleteFunc(all, func(s history.Stored) bool { return int(s.ID) <= mark }))
-		}
-	}
-	// If a part of the sample is still missing, the service writes in batches, which a low rate would never fill.
-	if seen < sample*r.callers() && !r.Filters {
-		return maxBurst
-	}
-	return sample / max(progressed.Sub(began), pollInterval).Seconds()
-}
-
 // A configuration mistake is reported when its symptom has lasted for idleFor of idle time, or for signFor in total. Idle
 // time does not depend on the machine's speed, because a service that is still starting keeps a CPU busy.
 const idleFor, signFor = 8 * time.Second, 60 * time.Second
@@ -179,21 +179,8 @@ type startup struct {
 
 func (s *startup) hasConnected() bool { return bytesFromClients(s.broker) > s.bytes }
 
-func (s *startup) exited() error {
-	if exits := s.instances[0].ExitsSince(time.Time{}); len(exits) > 0 {
-		// The error quotes the first line, because a program often prints the cause first and then a long usage text.
-		firstLine, _, _ := strings.Cut(s.instances[0].Log.String(), "\n")
-		err := fmt.Errorf("the program exited on a healthy broker (%s); its log begins with %.200q", exits[0].Status, firstLine)
-		if s.runsConcurrently.Load() {
-			return fmt.Errorf("%w; if its copies share a port, a file or a transactional ID, use -parallel 1", err)
-		}
-		return fmt.Errorf("%w; if it needs a variable of your shell, pass that with -env NAME", err)
-	}
-	return nil
-}
-
 func (s *startup) probe(ctx context.Context) error {
-	if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
+	if err := s.unexpectedSASL(); err != nil {
 		return testenv.Permanent(err)
 	}
 	if s.connected.IsZero() && s.hasConnected() {
@@ -202,8 +189,8 @@ func (s *startup) probe(ctx context.Context) error {
 	if err := s.ready(ctx); err != nil {
 		return s.starting(err)
 	}
-	output, err := s.read(ctx)
-	workingKeys := s.keysAfter(0, output.streams)
+	workingKeys, allKeys := 0, keys*len(s.inputs)
+	s.eachInput(func(t deployed.Topic) { workingKeys += t.CountReached(0) })
 	if wrong := s.wrongGroup(); wrong != nil {
 		if workingKeys > 0 {
 			return testenv.Permanent(wrong)
@@ -211,30 +198,24 @@ func (s *startup) probe(ctx context.Context) error {
 		return s.suspect("group", idleFor, wrong)
 	}
 	switch {
-	case workingKeys == s.callers() && !s.hasConnected(): // The service may have connected during the read.
+	case workingKeys == allKeys && !s.hasConnected(): // The service may have connected during the read.
 		return testenv.Permanent(errors.New("messages reach the output, but not through the broker of the test"))
-	case workingKeys == s.callers():
+	case workingKeys == allKeys:
 		return nil
 	case workingKeys > 0:
 		// The keys are sent together, so a service that writes one result for a batch may never show one of them.
 		return s.suspect("keys", s.Recovery/2,
 			fmt.Errorf("only %d of %d keys reach the output: the service has to read all partitions of each input; "+
-				"if the service merges messages, check its state with -verify and -filters", workingKeys, s.callers()))
+				"if the service merges messages, check its state with -verify and -filters", workingKeys, allKeys))
 	}
-	// The feed starts at a low rate, so that a slow service gets no backlog. But a service that writes nothing may be
-	// waiting for a full batch, so the rate is raised.
-	staysSilent := !s.connected.IsZero() && poll.Since(s.connected) > 4*time.Second
-	if staysSilent || s.in.shape != viaTopic && s.feed.rejection() == nil {
-		s.feed.setRate(fullRate)
-	}
-	return s.diagnose(output, err)
+	return s.diagnose(s.output.latest())
 }
 
 func (s *startup) ready(ctx context.Context) error {
 	if s.Ready == "" || s.isReady {
 		return nil
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.instances[0].values.expand(s.Ready), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.first().values.expand(s.Ready), nil)
 	if err != nil {
 		return withoutURL(err)
 	}
@@ -268,9 +249,9 @@ func (s *startup) unstarted(sign string, err error) error {
 	return s.starting(err)
 }
 
-// diagnose returns the likeliest reason for an empty output. readErr is the error from reading the output.
-func (s *startup) diagnose(output snapshot, readErr error) error {
-	if rejection := s.feed.rejection(); rejection != nil && s.in.shape == viaHTTP {
+// diagnose returns the likeliest reason for an empty output.
+func (s *startup) diagnose(output outputState) error {
+	if rejection := s.rejection(); rejection != nil && s.in.shape == viaHTTP {
 		return s.unstarted("input", fmt.Errorf("the input is not accepted: %w", rejection))
 	}
 	if s.connected.IsZero() {
@@ -279,11 +260,10 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 	if err := s.wrongTopic(); err != nil {
 		return s.suspect("topic", idleFor, err)
 	}
-	if readErr != nil {
-		// The user's output command may be wrong, so the error loses its mark as an error of the harness.
-		return s.suspect("reader", idleFor, errors.New(readErr.Error()))
+	if output.err != nil {
+		return s.suspect("reader", idleFor, output.err)
 	}
-	if len(output.deadLetters) > 0 {
+	if output.deadLetters > 0 {
 		return s.suspect("dead letters", idleFor,
 			fmt.Errorf("all messages go to the dead-letter topic: check whether the service accepts the message %s",
 				s.firstMessage()))
@@ -292,7 +272,7 @@ func (s *startup) diagnose(output snapshot, readErr error) error {
 		s.staleRecords = output.anonymous
 	}
 	// Startup log lines prove nothing, so require about one record per message.
-	if n := output.anonymous - s.staleRecords; n >= 50 && n >= s.history.Len()/2 {
+	if n := output.anonymous - s.staleRecords; n >= 50 && n >= s.countSent()/2 {
 		return s.suspect("id", idleFor/2,
 			fmt.Errorf("no output has an ID such as %s; the latest is %q: put {id} into a field that the service keeps, "+
 				"or check its state with -verify and -filters", s.prefix.id(1), output.example))
@@ -313,7 +293,7 @@ func (s *startup) suspect(sign string, patience time.Duration, err error) error 
 		one = &suspicion{since: now, sampled: now}
 		s.suspicions[sign] = one
 	}
-	if !s.instances[0].Process().IsBusy() {
+	if !s.first().Process().IsBusy() {
 		one.idle += min(now.Sub(one.sampled), 4*pollInterval)
 	}
 	one.sampled = now
@@ -371,40 +351,33 @@ var errMerges = errors.New("the service merges messages: some that were missing 
 // merges reports whether the service omits IDs when messages arrive together, like a counter that writes one total per
 // batch. To find out, it resends one missing message per key. A merging service then writes only these, whereas a
 // filter drops them again and a slow service also writes the earlier ones.
-func (s *startup) merges(asOf int) bool {
+func (s *startup) merges(in *input) bool {
 	s.t.Helper()
-	if len(s.missing(s.mustRead(), asOf)) == 0 {
-		return false
-	}
 	began := time.Now()
-	_ = s.awaitOptional(s.scaled(s.limit), s.newCatchUp().done)
+	_ = in.AwaitNew(s.limit)
 	lag := poll.Since(began)
-	s.holdFeed()
-	defer s.feed.sendNow(1)
+	s.pauseFeed()
+	defer s.resumeFeed()
 
-	missing := s.missing(s.mustRead(), asOf)
+	missing := in.Missing()
 	latest := map[int]history.ID{}
 	for _, id := range missing {
-		latest[s.feed.callerOf(id)] = max(latest[s.feed.callerOf(id)], id)
+		latest[in.PartitionOf(id)] = id
 	}
 	// If every missing message were resent, no earlier one would be left to tell a slow service from a merging one.
 	if len(missing) == len(latest) {
 		return false
 	}
-	repeated := slices.Collect(maps.Values(latest))
-	s.feed.repeat(repeated)
+	s.resend(in, slices.Collect(maps.Values(latest)))
 	// An aggregation may write only once per interval. The lag was a random fraction of that interval, so wait longer.
-	_ = s.awaitOptional(min(s.scaled(redeliveryTime)+4*lag, s.scaled(s.limit)), func(ctx context.Context) error {
-		output, err := s.read(ctx)
-		if err == nil && len(s.missing(output, asOf)) == len(missing) {
-			return errors.New("none has arrived")
-		}
-		return err
-	})
-	still := s.missing(s.mustRead(), asOf)
-	arrived := slices.DeleteFunc(missing, func(id history.ID) bool { return slices.Contains(still, id) })
-	wasNotResent := func(id history.ID) bool { return !slices.Contains(repeated, id) }
-	return len(arrived) > 0 && !slices.ContainsFunc(arrived, wasNotResent)
+	_ = s.awaitOptional(min(s.scaled(redeliveryTime)+4*lag, s.scaled(s.limit)), poll.That("none has arrived", func() bool {
+		return len(in.arrivals()) > 0 || len(in.Missing()) < len(missing)
+	}))
+	merges := len(in.arrivals()) > 0 && len(in.Missing()) == len(missing)
+	for _, id := range latest { // Their results do not reach the history any more.
+		in.excuse(check.ServiceStarts, history.One(id))
+	}
+	return merges
 }
 
 // tapRequests decodes the service's requests until report is called, which records their fields for a comparison.
@@ -415,7 +388,7 @@ func (r *run) tapRequests() (report func()) {
 	return func() {
 		stop()
 		for _, t := range wire.Traits() {
-			hooks.Of(r.env).Record.ReportTrait(t)
+			r.owners.Record.ReportTrait(t)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +18,10 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
 const verifyInterval = time.Second
@@ -52,7 +54,7 @@ type outputLine struct {
 }
 
 // keepOutput returns the function that appends a record of the output to {output}, or nil if nothing reads that file.
-func (r *run) keepOutput() func(topic string, key, value []byte) {
+func (r *run) keepOutput() func(topic string, record store.Record) {
 	r.t.Helper()
 	if !slices.Contains(placeholdersIn(r.Verify), "output") {
 		return nil
@@ -61,49 +63,41 @@ func (r *run) keepOutput() func(topic string, key, value []byte) {
 	r.must(err)
 	r.env.CloseAtEnd("the copy of the output", func() { _ = file.Close() })
 	lines := json.NewEncoder(file)
-	return func(topic string, key, value []byte) {
-		r.outputErr = cmp.Or(r.outputErr, lines.Encode(outputLine{topic, string(key), string(value), value}))
+	return func(topic string, record store.Record) {
+		line := outputLine{Topic: topic, Key: record.Key, Value: record.Value}
+		if !record.IsNull {
+			line.Base64 = []byte(record.Value)
+		}
+		r.output.copyErr = cmp.Or(r.output.copyErr, lines.Encode(line))
 	}
 }
 
-func (r *run) sentLine(id history.ID, caller int) sentLine {
-	v := r.messageValues(id, caller)
-	line := sentLine{ID: v["id"], Key: v["key"], Value: v.expand(r.Message)}
-	if r.in.shape == viaTopic {
-		line.Topic = r.names.inputs[caller/keys]
-	}
-	return line
+func (r *run) sentLine(in *input, id history.ID, key int) sentLine {
+	v := r.messageValues(in.base+int(id), key)
+	return sentLine{ID: v["id"], Key: v["key"], Topic: in.name, Value: v.expand(r.Message)}
 }
 
 // sent returns the messages that the service must have handled, and those that it may have. With an input topic nothing
 // is uncertain: the service gets what is stored, whatever the send returned.
 func (r *run) sent(ctx context.Context) (accepted, uncertain []sentLine, err error) {
-	if r.in.shape == viaTopic {
-		stored, err := r.stored(ctx)
+	for _, in := range r.inputs {
+		stored, err := in.Read(ctx)
 		if err != nil {
 			return nil, nil, fmt.Errorf("read the input: %w", err)
 		}
-		for _, s := range stored.list {
-			accepted = append(accepted, r.sentLine(history.ID(s.n), s.stream))
+		copies := map[string]int{}
+		for _, number := range slices.Concat(stored...) {
+			copies[number]++
 		}
-		return accepted, nil, nil
-	}
-	for id := range r.history.Query((*history.State).All).IDs() {
-		line := r.sentLine(id, r.feed.callerOf(id))
-		if r.isAccepted(id) {
-			accepted = append(accepted, line)
-		} else {
-			uncertain = append(uncertain, line)
+		for id := range in.History().Query((*history.State).All).IDs() {
+			line := r.sentLine(in, id, in.PartitionOf(id))
+			accepted = append(accepted, slices.Repeat([]sentLine{line}, copies[id.String()])...)
+			if copies[id.String()] == 0 && in.journal != nil {
+				uncertain = append(uncertain, line)
+			}
 		}
 	}
 	return accepted, uncertain, nil
-}
-
-func (r *run) isAccepted(id history.ID) bool {
-	return r.history.Query(func(s *history.State) bool {
-		outcome, _ := s.Outcome(id)
-		return outcome == history.Acknowledged
-	})
 }
 
 func writeLines(path string, lines []sentLine) error {
@@ -125,15 +119,12 @@ func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
 			writeLines(r.verifyFile("uncertain"), uncertain))
 	}
 	if err == nil && r.out.shape == viaTopic { // Reading extends {output}.
-		_, err = r.read(ctx)
-		r.reading.Lock()
-		err = cmp.Or(err, r.outputErr)
-		r.reading.Unlock()
+		err = r.read(ctx, func(*sightings) {})
 	}
 	if err != nil {
 		return evidence.OfHarness(err)
 	}
-	v := maps.Clone(r.instances[0].values)
+	v := values{}
 	for _, name := range r.verifyPlaceholders() {
 		v[name] = r.verifyFile(name)
 	}
@@ -158,19 +149,21 @@ func (r *run) runVerify(ctx context.Context, invented ...sentLine) error {
 	}
 }
 
-// handledInput returns the sum of the group's committed offsets, or zero if that is not known.
-func (r *run) handledInput(ctx context.Context) (sum int64) {
-	offsets, _ := r.committedOffsets(ctx)
-	for _, offset := range offsets {
-		sum += max(offset, 0)
+// handledInput returns the sum of the group's positions, or zero if they are not known.
+func (r *run) handledInput() (sum int64) {
+	for _, in := range r.inputs {
+		for _, offset := range in.History().Query((*history.State).Committed) {
+			sum += max(offset, 0)
+		}
 	}
 	return sum
 }
 
 // settles pauses the feed, and returns nil once the verify command has passed passes times in a row. It returns the
-// command's error if the group's offsets have not advanced for r.limit, and any error of abort immediately.
-func (r *run) settles(passes int, abort func() error) error {
-	r.holdFeed()
+// command's error if the group's position has not advanced for r.limit, or if the service keeps exiting.
+func (r *run) settles(passes int) error {
+	r.t.Helper()
+	r.pauseFeed()
 	ctx := r.env.Context()
 	handled := int64(0)
 	progressed := time.Now()
@@ -178,34 +171,41 @@ func (r *run) settles(passes int, abort func() error) error {
 		err := r.runVerify(ctx)
 		if err == nil {
 			passed++
-			if passed == passes {
-				return nil
+			if passed < passes {
+				continue
 			}
-			continue
+			if r.onlyState() {
+				r.eachInput(deployed.Topic.MarkHandled)
+			}
+			return nil
 		}
 		passed = 0
-		if now := r.handledInput(ctx); now > handled {
+		if now := r.handledInput(); now > handled {
 			handled = now
 			progressed = time.Now()
 		}
-		if ctx.Err() != nil || errors.Is(err, errNoCommand) || abort() != nil || poll.Since(progressed) > r.scaled(r.limit) {
-			return cmp.Or(abort(), err)
+		isHopeless := ctx.Err() != nil || errors.Is(err, errNoCommand) || r.owners.Judge.HasProgramFailed()
+		if isHopeless || poll.Since(progressed) > r.scaled(r.limit) {
+			return err
 		}
 	}
 }
 
-// accepts returns a probe that succeeds once a new message of each key is accepted.
+// accepts sends a message of each key, and returns a probe that succeeds once each input has accepted such a new one.
 func (r *run) accepts() testenv.Probe {
-	mark := r.history.Len()
+	marks := seq.Map(r.inputs, (*input).latest)
+	r.supply(1)
 	return func(context.Context) error {
-		callers := map[int]bool{}
-		for id := history.ID(mark + 1); int(id) <= r.history.Len(); id++ {
-			if r.isAccepted(id) {
-				callers[r.feed.callerOf(id)] = true
+		for i, in := range r.inputs {
+			accepting := map[int]bool{}
+			for e := range in.History().EventsOf(history.Acknowledged) {
+				if e.First > marks[i] {
+					accepting[in.PartitionOf(e.First)] = true
+				}
 			}
-		}
-		if len(callers) < r.callers() {
-			return fmt.Errorf("the input is not accepted: %w", cmp.Or(r.feed.rejection(), errors.New("it has not responded")))
+			if len(accepting) < keys {
+				return fmt.Errorf("the input is not accepted: %w", cmp.Or(r.rejection(), errors.New("it has not responded")))
+			}
 		}
 		return nil
 	}
@@ -215,24 +215,15 @@ func (r *run) accepts() testenv.Probe {
 // It has to pass twice, because a count that duplicates push too high passes through the right value on its way.
 func (r *run) checkState() {
 	r.t.Helper()
-	accepts := r.accepts()
-	r.feed.sendNow(1)
-	if !r.await(check.ServiceResumes.Within(r.limit), accepts) {
-		r.giveUp(check.ServiceResumes)
-	}
-	err := r.settles(2, r.crashLoop)
-	r.feed.sendNow(1)
-	r.concludeOrGiveUp(check.ServiceStaysUp, r.crashLoop())
-	r.concludeOrGiveUp(check.ServiceState, err)
+	r.stopUnless(r.await(check.ServiceResumes.Within(r.limit), r.accepts()))
+	defer r.resumeFeed()
+	r.stopUnless(r.report.Conclude(check.ServiceState, r.settles(2)))
 }
 
 // isStateRight reports whether a verify command that notices loss passes now.
 func (r *run) isStateRight() bool {
-	if !r.verifiesLoss {
-		return false
-	}
-	defer r.feed.sendNow(1)
-	return r.settles(1, r.crashLoop) == nil
+	defer r.resumeFeed()
+	return r.verifiesLoss && r.settles(1) == nil
 }
 
 // awaitState is the warm-up of a service with a verify command.
@@ -244,27 +235,24 @@ func (s *startup) awaitState() {
 		s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(s.consumes))
 		s.pause(s.scaled(2 * time.Second)) // It subscribes to one partition after the other.
 	}
-	accepts := s.accepts()
-	s.startFeed()
-	s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(accepts))
+	s.eachInput(deployed.Topic.Feed)
+	s.await(check.ServiceStarts.Within(s.Startup+s.Recovery), s.afterStart(s.accepts()))
 	passes := check.ServiceStarts.Saying("the verify command passes before the fault")
-	s.report.Conclude(passes, s.settlesAfter(minBurst))
-	s.adoptGroup()
-
-	const sample = 30
+	s.report.Conclude(passes, s.settlesAfter(1))
+	s.watchGroup()
 	began := time.Now()
-	s.report.Conclude(passes, s.settlesAfter(sample))
-	s.feed.fitTo(sample / poll.Since(began).Seconds())
+	s.report.Conclude(passes, s.settlesAfter(sampleSize))
+	s.fitFeed(began)
 	if !s.hasConnected() {
 		s.report.Conclude(check.ServiceStarts,
 			errors.New("the verify command passes, but the service has not connected to the broker of the test"))
 	}
 
-	s.onlyState = s.out.shape == nowhere || s.Filters
 	ignoresLoss := s.noticesLoss()
+	s.resumeFeed()
 	s.verifiesLoss = ignoresLoss == nil
 	switch {
-	case !s.onlyState:
+	case !s.onlyState():
 		s.report.Conclude(check.ServiceStarts.Saying("every message reaches the output before the fault"), s.hasEachID())
 		if !s.verifiesLoss { // It may still check something else, such as that the balances add up to zero.
 			s.env.RecordCount(evidence.VerifyIgnoresLoss, 1)
@@ -276,27 +264,23 @@ func (s *startup) awaitState() {
 	default:
 		s.report.Conclude(check.ServiceStarts.Saying("the verify command can fail"), ignoresLoss)
 	}
-	s.feed.sendNow(1)
 }
 
 // hasEachID returns an error unless every message so far reaches the output. A missing ID may be merged or lost, and only
 // the user knows which.
 func (s *startup) hasEachID() error {
 	s.t.Helper()
-	asOf := s.history.Now()
-	s.feed.sendNow(1)
-	output := s.awaitOutput(asOf)
-	if gaps := s.report.Describe(s.gaps(output, asOf)); gaps != nil {
+	if gaps := s.describeMissing(s.awaitAll(s.limit)); gaps != nil {
 		return fmt.Errorf("%w; name each topic that the service writes to with -out or -dead-letter, or, if it merges or drops "+
 			"messages on purpose, add -filters, so that only the verify command decides", gaps)
 	}
-	return s.fansOut(output)
+	return s.checkFanOut()
 }
 
 // afterStart wraps a probe so that it also detects configuration mistakes.
 func (s *startup) afterStart(probe testenv.Probe) testenv.Probe {
 	return func(ctx context.Context) error {
-		if err := cmp.Or(s.unexpectedSASL(), s.exited()); err != nil {
+		if err := s.unexpectedSASL(); err != nil {
 			return testenv.Permanent(err)
 		}
 		if err := cmp.Or(s.ready(ctx), probe(ctx)); err != nil {
@@ -323,9 +307,8 @@ func (s *startup) consumes(ctx context.Context) error {
 
 // settlesAfter sends the given number of messages per key, and waits for the verify command.
 func (s *startup) settlesAfter(messages int) error {
-	s.feed.sendNow(messages)
-	_ = s.awaitOptional(s.scaled(s.limit), s.feed.drained)
-	err := s.settles(1, s.exited)
+	s.supply(messages)
+	err := s.settles(1)
 	if wrong := s.wrongTopic(); err != nil && wrong != nil {
 		return fmt.Errorf("%w; %w", err, wrong)
 	}
@@ -336,8 +319,10 @@ func (s *startup) settlesAfter(messages int) error {
 // check, it would pass a service that has stopped.
 func (s *startup) noticesLoss() error {
 	var invented []sentLine
-	for i := range 10 * s.callers() {
-		invented = append(invented, s.sentLine(history.ID(s.history.Len()+1+i), i%s.callers()))
+	for _, in := range s.inputs {
+		for i := range 10 * keys {
+			invented = append(invented, s.sentLine(in, in.latest()+history.ID(1+i), i%keys))
+		}
 	}
 	if s.runVerify(s.env.Context(), invented...) == nil {
 		return errors.New("it also passes for messages that were never sent, so it would not notice a loss: " +

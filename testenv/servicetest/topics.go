@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
 // maxTopics is how many inputs, and how many outputs, have a placeholder.
@@ -81,9 +83,6 @@ func (s *spec) isFixed(topics []topic) bool {
 	})
 }
 
-// callers is the number of senders. Each has one key of one input.
-func (s *spec) callers() int { return keys * max(1, len(s.inTopics)) }
-
 // names has the topics and the group of one claim. A field is empty if the service does not use it.
 type names struct {
 	inputs, outputs, deadLetters []string
@@ -140,44 +139,40 @@ func (r *run) deadLetterTopics() []string {
 
 // follow reads several topics as one. Partition p of topic i is the stream i*keys+p.
 // keep gets each record once, unless it is nil.
-func (r *run) follow(topics []string, partitions int, keep func(topic string, key, value []byte)) reader {
-	var readers []reader
-	for _, topic := range topics {
-		like := scanner{prefix: r.prefix}
-		if keep != nil {
-			like.keep = func(key, value []byte) { keep(topic, key, value) }
-		}
-		readers = append(readers, following(r.env, r.broker, topic, partitions, like))
+func (r *run) follow(topics []string, partitions int, keep func(topic string, record store.Record)) reader {
+	seen := &sightings{}
+	tails := make([]store.Tail, len(topics))
+	for i, name := range topics {
+		r.env.CloseAtEnd("the reader of "+name, tails[i].Close)
 	}
 	return func(ctx context.Context) (*sightings, error) {
-		all := &sightings{}
-		for i, read := range readers {
-			seen, err := read(ctx)
+		for i, name := range topics {
+			topic := r.broker.open(store.Spec{Name: name, Partitions: partitions})
+			err := tails[i].Read(ctx, topic, max(1, partitions), func(partition int, record store.Record) {
+				if keep != nil {
+					keep(name, record)
+				}
+				s := scanner{prefix: r.prefix, into: seen, stream: i*keys + partition}
+				s.scan([]byte(record.Value + " " + record.Key))
+				s.endRecord()
+			})
 			if err != nil {
 				return nil, err
 			}
-			for _, s := range seen.list {
-				s.stream += i * keys
-				all.add(s)
-			}
-			all.anonymous += seen.anonymous
-			all.example = cmp.Or(seen.example, all.example)
 		}
-		return all, nil
+		return seen, nil
 	}
 }
 
 // fansOut returns an error if a message is in two outputs, where one copy would hide the loss of the other.
-func (r *run) fansOut(output snapshot) error {
+func (s *spec) fansOut(output *sightings) error {
 	topicOf := map[int]int{}
-	for stream, stored := range output.streams {
-		for _, s := range stored {
-			if other, seen := topicOf[int(s.ID)]; seen && other != stream/keys && len(r.outTopics) > 1 {
-				return fmt.Errorf("the service copies a message to %s and %s, but several outputs are alternatives: "+
-					"test each of these in a separate run", r.outTopics[other].name, r.outTopics[stream/keys].name)
-			}
-			topicOf[int(s.ID)] = stream / keys
+	for _, seen := range output.list {
+		if other, isSeen := topicOf[seen.n]; isSeen && other != seen.stream/keys && len(s.outTopics) > 1 {
+			return fmt.Errorf("the service copies a message to %s and %s, but several outputs are alternatives: "+
+				"test each of these in a separate run", s.outTopics[other].name, s.outTopics[seen.stream/keys].name)
 		}
+		topicOf[seen.n] = seen.stream / keys
 	}
 	return nil
 }

@@ -48,6 +48,7 @@ func newService() *cobra.Command {
 			"It needs --broker, --in, --out or --verify, and the program or --image. faultgate new writes a file for them.\n\n" +
 			"Arguments, --env, --config, --in and --out may have placeholders: {brokers}, {in}, {out}, {group},\n" +
 			"{in2}, {out2}, {dead_letter}, {port} to {port9}, {dir}, {instance}, {config}, {registry}, and RocketMQ's {nameserver}.\n" +
+			"--database adds {database}, {database_host} and {database_port}.\n" +
 			"--tls and --auth add {ca}, {user}, {password}, {token}, {client_cert} and {client_key}.\n" +
 			"If the program gets no {in}, {out} or {group}, that name is fixed and the claims run one at a time.\n\n" +
 			"It exits with 0 if all claims hold, 1 if one fails, and 3 if the service does not work before any fault.\n" +
@@ -75,6 +76,8 @@ func (s *serviceCommand) addFlags(c *cobra.Command) {
 	f.StringVar(&v.Verify, "verify", "",
 		"a shell command that checks the service's state after each recovery; it reads the accepted messages as lines of JSON, "+
 			"and fails the claim by its exit code")
+	f.StringVar(&v.Database, "database", "",
+		"the HOST:PORT of a server to which the service writes; the service reaches it as {database}, through a link with faults")
 	f.BoolVar(&s.onlyCheck, "check", false, "only validate the flags and the file, and print how they are read; no broker is started")
 	f.StringVar(&v.Image, "image", "", "run this container image in place of a program; words after -- replace its command")
 	f.StringVar(&v.DeadLetter, "dead-letter", "", "a dead-letter topic; a message that reaches it does not count as lost")

@@ -42,6 +42,7 @@ func (s *serviceCommand) printReading(c *cobra.Command, v servicetest.Service) e
 		{"env", variables},
 		{"in", hide(s.in...)},
 		{"out", hide(s.out...)},
+		{"database", hide(v.Database)},
 		{"dead-letter", hide(v.DeadLetter)},
 		{"group", hide(v.Group)},
 		{"message", hide(v.Message)},

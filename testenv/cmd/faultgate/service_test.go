@@ -111,6 +111,7 @@ func TestServiceOfTheManualPasses(t *testing.T) {
 	stdout, _ := says(t, results.ExitOK, args...)
 	assert.Contains(t, stdout, "settings of store.py: isolation level read_uncommitted")
 	assert.Contains(t, stdout, "2 recovered")
+	assert.Contains(t, stdout, "not tested: an early commit")
 }
 
 func TestServiceGateBlocksABuildThatCommitsFirst(t *testing.T) {

@@ -20,7 +20,8 @@ func TestEveryIDInTheSourceIsRegistered(t *testing.T) {
 	literal := regexp.MustCompile(`"((?:` + strings.Join(components, "|") + `)/[a-z-]+)"`)
 	source := os.DirFS("../..")
 	require.NoError(t, fs.WalkDir(source, ".", func(file string, _ fs.DirEntry, err error) error {
-		if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
+		hasAliases := file == "servicetest/accepted.go"
+		if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") || hasAliases {
 			return err
 		}
 		text, err := fs.ReadFile(source, file)

@@ -59,6 +59,8 @@ type Env interface {
 	Reject(format string, args ...any)
 	// EndIf ends the test if reason is not nil.
 	EndIf(reason error)
+	// RunProgram is testenv.Env.RunProgram for a program that is ready to start. It returns a *testenv.Service.
+	RunProgram(program.Deployment) any
 	// ProgramOf returns the program of a *testenv.Service, or nil unless this case runs it as a program.
 	ProgramOf(service any) *program.Runner
 }

@@ -1,7 +1,6 @@
 package program
 
 import (
-	"io"
 	"sync"
 	"syscall"
 	"time"
@@ -16,20 +15,16 @@ const (
 	MaxBackoff   = 8 * time.Second
 )
 
-// Instance is a copy of the service. Like an orchestrator, it restarts a program that exits.
-type Instance struct {
-	Command supervisor.Command
-	// Execute starts the command. A nil stdout is the log.
-	Execute func(c supervisor.Command, log, stdout io.Writer) (*Process, error)
-	Log     *Log
-	// Stdout returns the writer for a new process. It is nil unless stdout is the output.
-	Stdout func() io.Writer
-	// Stdin is nil unless it is the input.
-	Stdin *Stdin
-	// Exited is called after each unexpected exit, unless it is nil.
-	Exited func(Exit)
+// instance is a copy of the service. Like an orchestrator, it restarts a program that exits.
+type instance struct {
+	execute func(supervisor.Command) (*Process, error)
+	// stdin is nil unless it is the input.
+	stdin *Stdin
+	// exited is called after each unexpected exit.
+	exited func(Exit)
 
 	mu      sync.Mutex
+	command supervisor.Command
 	current *Process
 	// wanted says that the process should be running, so an exit is unexpected.
 	wanted  bool
@@ -43,15 +38,8 @@ type Exit struct {
 	Status string
 }
 
-// AsProcess returns the usual [Instance.Execute], which calls [Launch] with dir.
-func AsProcess(dir string) func(c supervisor.Command, log, stdout io.Writer) (*Process, error) {
-	return func(c supervisor.Command, log, stdout io.Writer) (*Process, error) {
-		return Launch(c, dir, log, stdout)
-	}
-}
-
 // Start starts a process, and enables restarts.
-func (i *Instance) Start() error {
+func (i *instance) Start() error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.wanted = true
@@ -60,17 +48,13 @@ func (i *Instance) Start() error {
 }
 
 // launch starts a process. The caller holds mu.
-func (i *Instance) launch() error {
-	var stdout io.Writer
-	if i.Stdout != nil {
-		stdout = i.Stdout()
-	}
-	if i.Stdin != nil {
-		if err := i.Stdin.open(); err != nil {
+func (i *instance) launch() error {
+	if i.stdin != nil {
+		if err := i.stdin.open(); err != nil {
 			return err
 		}
 	}
-	p, err := i.Execute(i.Command, i.Log, stdout)
+	p, err := i.execute(i.command)
 	if err != nil {
 		return err
 	}
@@ -87,7 +71,7 @@ func (i *Instance) launch() error {
 }
 
 // scheduleRestart records an exit. The caller holds mu.
-func (i *Instance) scheduleRestart(e Exit) {
+func (i *instance) scheduleRestart(e Exit) {
 	i.exits = append(i.exits, e)
 	ended := i.current
 	time.AfterFunc(i.backoff, func() {
@@ -101,34 +85,32 @@ func (i *Instance) scheduleRestart(e Exit) {
 		}
 	})
 	i.backoff = min(2*i.backoff, MaxBackoff)
-	if i.Exited != nil {
-		go i.Exited(e)
-	}
+	go i.exited(e)
 }
 
 // ResetBackoff resets the back-off, since the exits so far may have been due to a fault.
-func (i *Instance) ResetBackoff() {
+func (i *instance) ResetBackoff() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.backoff = firstBackoff
 }
 
 // ExitsSince returns the unexpected exits of the processes that were started after a time.
-func (i *Instance) ExitsSince(t time.Time) []Exit {
+func (i *instance) ExitsSince(t time.Time) []Exit {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return seq.Filter(i.exits, func(e Exit) bool { return e.Began.After(t) })
 }
 
 // Process returns the latest process, or nil.
-func (i *Instance) Process() *Process {
+func (i *instance) Process() *Process {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.current
 }
 
 // release disables restarts, and returns the latest process, or nil if none was started.
-func (i *Instance) release() *Process {
+func (i *instance) release() *Process {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.wanted = false
@@ -137,24 +119,24 @@ func (i *Instance) release() *Process {
 
 // Terminate asks the service to exit. A program that reads stdin gets EOF instead of SIGTERM, since it could not know
 // about lines that are still in the pipe.
-func (i *Instance) Terminate() error {
+func (i *instance) Terminate() error {
 	p := i.release()
-	if i.Stdin != nil {
-		i.Stdin.End()
+	if i.stdin != nil {
+		i.stdin.End()
 		return nil
 	}
 	return p.Signal(syscall.SIGTERM)
 }
 
 // IsStopping reports whether restarts are disabled.
-func (i *Instance) IsStopping() bool {
+func (i *instance) IsStopping() bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return !i.wanted
 }
 
 // Kill disables restarts, and kills the process.
-func (i *Instance) Kill() {
+func (i *instance) Kill() {
 	if p := i.release(); p != nil {
 		p.Kill()
 	}

@@ -1,7 +1,6 @@
 package program
 
 import (
-	"io"
 	"testing"
 	"time"
 
@@ -34,15 +33,14 @@ func TestChildInAnotherSessionEndsWithTheService(t *testing.T) {
 func TestRestartedServiceGetsTheUnreadLinesOfStdin(t *testing.T) {
 	out := &Log{}
 	dir := t.TempDir()
-	i := &Instance{Command: shell(`read line && echo $line && exit 3`), Execute: AsProcess(dir), Log: &Log{}}
-	i.Stdout = func() io.Writer { return out }
-	var err error
-	i.Stdin, err = NewStdin(dir)
+	stdin, err := NewStdin(dir)
 	require.NoError(t, err)
-	defer i.Stdin.Close()
+	defer stdin.Close()
+	i := &instance{command: shell(`read line && echo $line && exit 3`), stdin: stdin, exited: func(Exit) {}}
+	i.command.Stdin = stdin.Path
+	i.execute = func(c supervisor.Command) (*Process, error) { return Launch(c, dir, &Log{}, out) }
 	defer i.Kill()
-	i.Command.Stdin = i.Stdin.Path
-	require.NoError(t, i.Stdin.WriteLine([]byte("one\ntwo")))
+	require.NoError(t, stdin.WriteLine([]byte("one\ntwo")))
 	require.NoError(t, i.Start())
 	eventually(t, func() bool { return len(i.ExitsSince(time.Time{})) == 2 })
 	assert.Equal(t, "one\ntwo\n", out.String())

@@ -47,7 +47,8 @@ type Runner struct {
 
 	set       *Set
 	events    Events
-	instance  Instance
+	deployed  Deployment
+	instance  instance
 	dir       string
 	removeDir func()
 	// started receives the result of the first start.
@@ -61,18 +62,24 @@ type Runner struct {
 	paused atomic.Pointer[Process]
 }
 
-// Add returns the runner of a command from [Spec.Prepare].
-func (s *Set) Add(c supervisor.Command, events Events) (*Runner, error) {
+// Add returns the runner of a program.
+func (s *Set) Add(d Deployment, events Events) (*Runner, error) {
 	dir, remove, err := supervisor.TempDir("", "brokerfault-pipes-")
 	if err != nil {
 		return nil, err
 	}
-	r := &Runner{set: s, events: events, dir: dir, removeDir: remove, started: make(chan error, 1)}
-	r.Log = &Log{Secrets: Inputs{Command: c.Args, Env: c.Env, Dir: c.Dir}.Secrets()}
-	r.instance = Instance{Command: c, Execute: r.execute, Log: r.Log, Exited: r.noteExit}
+	c := d.Command
+	r := &Runner{Log: d.Log, set: s, events: events, deployed: d, dir: dir, removeDir: remove, started: make(chan error, 1)}
+	if r.Log == nil {
+		r.Log = &Log{Secrets: Inputs{Command: c.Args, Env: c.Env, Dir: c.Dir}.Secrets()}
+	}
+	r.instance = instance{command: c, execute: r.execute, stdin: d.Stdin, exited: r.noteExit}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	name := NameOf(c.Args)
+	name := d.Name
+	if name == "" {
+		name = NameOf(c.Args)
+	}
 	r.Name = name
 	for n := 2; slices.ContainsFunc(s.runners, func(other *Runner) bool { return other.Name == r.Name }); n++ {
 		r.Name = name + "-" + strconv.Itoa(n)
@@ -121,13 +128,30 @@ func (r *Runner) IgnoresStop() bool {
 	return p != nil && !p.HasEnded() && r.instance.IsStopping()
 }
 
-// execute is the [Instance.Execute] of the runner.
-func (r *Runner) execute(c supervisor.Command, log, _ io.Writer) (*Process, error) {
+// Process returns the latest process, or nil.
+func (r *Runner) Process() *Process { return r.instance.Process() }
+
+// Exits returns the unexpected exits so far.
+func (r *Runner) Exits() []Exit { return r.instance.ExitsSince(time.Time{}) }
+
+// SetCommand replaces the command of the later processes.
+func (r *Runner) SetCommand(c supervisor.Command) {
+	r.instance.mu.Lock()
+	defer r.instance.mu.Unlock()
+	r.instance.command = c
+}
+
+// execute starts a process, once the previous one has ended.
+func (r *Runner) execute(c supervisor.Command) (p *Process, err error) {
 	if r.ended != nil {
 		<-r.ended
 	}
 	r.logStart.Store(int64(r.Log.Size()))
-	p, err := r.Stdout.launch(c, r.dir, log)
+	if start := r.deployed.InContainer; start != nil {
+		p, err = start(c, r.Log, io.MultiWriter(r.Log, r.Stdout.writer()))
+	} else {
+		p, err = r.Stdout.launch(c, r.dir, r.Log)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -141,11 +165,15 @@ func (r *Runner) execute(c supervisor.Command, log, _ io.Writer) (*Process, erro
 	return p, nil
 }
 
-// noteExit is the [Instance.Exited] of the runner.
+// noteExit is called after each unexpected exit.
 func (r *Runner) noteExit(e Exit) {
 	if hasFault, _ := r.set.faults(); !hasFault {
 		r.instance.release()
-		r.events.Fail(&ExitError{text: fmt.Sprintf("the program %s exited by itself (%s); %s", r.Name, e.Status, r.quoteLog())})
+		text := fmt.Sprintf("the program %s exited by itself (%s); %s", r.Name, e.Status, r.quoteLog())
+		if r.deployed.Advice != nil {
+			text += "; " + r.deployed.Advice()
+		}
+		r.events.Fail(&ExitError{text: text})
 		return
 	}
 	r.events.Note("the program %s has exited (%s), and is started again", r.Name, e.Status)

@@ -201,6 +201,15 @@ func (s *Stdout) publish(line []byte) {
 	}
 }
 
+// writer returns the standard output of a process that has no pipe.
+func (s *Stdout) writer() io.Writer {
+	return &lines{emit: func(line []byte) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.publish(line)
+	}}
+}
+
 // Follow returns a function that returns the lines which were written before its call, and which it has not returned yet.
 func (s *Stdout) Follow() (take func() []string, err error) {
 	s.mu.Lock()

@@ -24,7 +24,8 @@ const (
 )
 
 var (
-	errNoOutput = errors.New("the consumer has no output that can be held, so it cannot be stopped with messages in hand: " +
+	// ErrNoOutput is the error of a fault that has found nothing to hold. The service is then still running.
+	ErrNoOutput = errors.New("the consumer has no output that can be held, so it cannot be stopped with messages in hand: " +
 		"put env.Link in front of its store and give it the link's Address, or let its handler call a Dependency")
 	errNoWork = errors.New("the service handles no new message, so it cannot be stopped at work; if it waits for a full batch, call Feed")
 )
@@ -75,7 +76,7 @@ func (s *Set) holdWork(ctx context.Context, i *Instance, d time.Duration) (*hold
 	if h.isAtHandler && h.hasOthers {
 		return &hold{instance: i, topics: h.topics}, nil
 	}
-	return nil, errNoOutput
+	return nil, ErrNoOutput
 }
 
 func (h *hold) each(act func(Valve)) {
@@ -189,6 +190,9 @@ func (h *hold) stepIntoBurst(ctx context.Context) error {
 // stepToResult lets up to limit requests pass one after another, until a further message is handled. It returns their number.
 func (h *hold) stepToResult(ctx context.Context, limit int) (steps int, p Progress, err error) {
 	first, err := h.awaitRequest(ctx)
+	if first.IsBlind {
+		return 0, first, err
+	}
 	for p = first; steps < limit && p.Handled == first.Handled && !p.IsDrained && err == nil; steps++ {
 		if p, err = h.step(ctx, p); p.Handled == first.Handled && err == nil {
 			p, err = h.awaitRequest(ctx)
@@ -248,6 +252,7 @@ func (h *hold) progress(ctx context.Context) (Progress, error) {
 	}
 	sum.HasBegunBurst = slices.ContainsFunc(all, func(p Progress) bool { return p.HasBegunBurst })
 	sum.IsInBurst = sum.HasBegunBurst || seq.All(all, func(p Progress) bool { return p.IsInBurst })
+	sum.IsBlind = slices.ContainsFunc(all, func(p Progress) bool { return p.IsBlind })
 	sum.IsCurrent = seq.All(all, func(p Progress) bool { return p.IsCurrent })
 	sum.IsDrained = seq.All(all, func(p Progress) bool { return p.IsDrained })
 	return sum, nil

@@ -42,6 +42,8 @@ type Progress struct {
 	IsDrained bool
 	// IsCurrent says that the results were read just now, so that no report can lag behind them.
 	IsCurrent bool
+	// IsBlind says that the topic cannot tell when a message is handled.
+	IsBlind bool
 }
 
 // Add registers a topic.

@@ -180,6 +180,8 @@ const (
 	// OutageNeeded accompanies StillRetrying. It is an outage in seconds that outlasts the default retries of the
 	// service's library, if those are known.
 	OutageNeeded = "outage_needed_s"
+	// NothingHeld is 1 if no write of the service could be held when it was killed.
+	NothingHeld = "nothing_held"
 	// OnlyVerified is 1 if the service's output may omit message IDs, so that only the verify command has judged it.
 	OnlyVerified = "only_verified"
 	// VerifyIgnoresLoss is 1 if the verify command also passes for messages that were never sent.

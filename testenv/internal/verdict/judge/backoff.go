@@ -24,11 +24,11 @@ func (j *Judge) judgeBackOff() (end error) {
 			all = append(all, j.retriesDuring(i))
 		}
 	}
-	if j.JudgesClient() {
+	if j.WatchesClient() {
 		all = append(all, j.redials()...)
 	}
 	for _, r := range all {
-		if end := j.requireBackOff(r); end != nil {
+		if end := j.RequireBackOff(r); end != nil {
 			return end
 		}
 	}
@@ -76,7 +76,7 @@ func (j *Judge) RequireBackOffOfCalls(fault string, o retries.Outage) (end error
 	}
 	r := j.retriesOf(fault, o)
 	r.DependencyCalls = o.Retries
-	return j.requireBackOff(r)
+	return j.RequireBackOff(r)
 }
 
 // retriesOf returns the circumstances of the outage of a dependency.
@@ -102,7 +102,8 @@ func (j *Judge) countSetAside(o retries.Outage) int64 {
 	return notHandled + int64(o.Rests)*max(0, backlog)
 }
 
-func (j *Judge) requireBackOff(r history.Retries) (end error) {
+// RequireBackOff checks the retries during one fault.
+func (j *Judge) RequireBackOff(r history.Retries) (end error) {
 	j.t.Helper()
 	for _, rate := range check.Rates(r) {
 		if rate.Attempts >= minNoted {

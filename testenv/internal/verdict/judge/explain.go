@@ -176,7 +176,9 @@ func (j *Judge) observedCause(f failure) observed.Cause {
 		return i.OfBroker || (!i.OfLinks && !i.OfClient && !j.c.Client.IsProgram)
 	}
 	failover := slices.ContainsFunc(j.leases.All(), hasFollowers) && j.faults.Any(movesLeaders)
-	return j.leases.Observed().Explain(observed.Failure{Check: f.Check, Symptom: f.Symptom, Failover: failover})
+	return j.leases.Observed().Explain(observed.Failure{
+		Check: f.Check, Symptom: f.Symptom, Failover: failover, OfOutput: j.c.OfSuite && j.c.Client.IsProgram,
+	})
 }
 
 // hasFollowers reports whether a cluster is a Kafka with several brokers. With one broker, acks=1 is as good as acks=all.

@@ -28,11 +28,12 @@ func TestAcksOfTheLeaderExplainALossOnlyWithFollowers(t *testing.T) {
 	first, second := namedNode{name: "kafka-1"}, namedNode{name: "kafka-2"}
 	for want, nodes := range map[string][]runtime.Node{"": {first}, "acks=1": {first, second}} {
 		j := &Judge{c: &subject.Case{OfSuite: true}, leases: lease.NewSet(lease.Options{}), faults: new(lifecycle.Faults)}
+		j.c.Client.IsProgram = true
 		j.leases.Adopt("process", lease.Plan{}, nodes...)
 		j.faults.Begin(lifecycle.Fault{OfBroker: true})
 		j.leases.Observed().Add(observed.Acks, "1")
 		f := failure{err: errors.New("lost")}
-		f.Check, f.Symptom = "output/no-loss", evidence.Loss
+		f.Check, f.Symptom = "consumer/complete", evidence.Loss
 		j.attribute(&f)
 		assert.Equal(t, want, f.Cause)
 	}

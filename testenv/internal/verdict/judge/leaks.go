@@ -59,7 +59,7 @@ func (j *Judge) countOutages() int {
 // countBeforeFault takes a census before the first fault, and for a service before each further one.
 func (j *Judge) countBeforeFault() {
 	isFirst := j.faults.Latest() == nil
-	if j.runsService() && j.JudgesClient() || isFirst && j.goroutines.suspect.Load() != nil {
+	if j.runsService() && j.WatchesClient() || isFirst && j.goroutines.suspect.Load() != nil {
 		j.takeCensus(false)
 	}
 }

@@ -16,6 +16,9 @@ func (j *Judge) JudgesClient() bool {
 	return j.hasClient() && len(j.leases.All()) > 0
 }
 
+// WatchesClient reports whether the client's retries and connections are checked. That applies to a program in any test.
+func (j *Judge) WatchesClient() bool { return j.JudgesClient() || j.c.Client.IsProgram }
+
 // hasClient reports whether the case has a client under test, and no suite that checks it.
 func (j *Judge) hasClient() bool { return !j.c.OfSuite && !j.c.Client.IsNone }
 
@@ -36,6 +39,9 @@ const MeetLimit = 10 * time.Second
 // ReportMeetings writes to the timeline what these faults have done to the client.
 func (j *Judge) ReportMeetings(settled []*lifecycle.Injection) {
 	j.t.Helper()
+	if j.c.OfSuite {
+		return
+	}
 	for _, i := range settled {
 		j.record.Say("client", "%s: %v", i.Name, i.Meeting())
 	}
@@ -58,6 +64,9 @@ func (j *Judge) AwaitMeeting() (waited bool) {
 // Call it before those faults are healed for the last time, because healing may reset connections.
 func (j *Judge) requireMeetings() (end error) {
 	j.t.Helper()
+	if j.c.OfSuite {
+		return nil
+	}
 	j.ReportMeetings(j.faults.SettleAll())
 	for _, i := range lifecycle.Unmet(j.faults.Own()) {
 		m := i.Meeting()

@@ -75,6 +75,9 @@ func kafkaSource() source {
 		}
 		records := client.PollFetches(ctx).Records()
 		for _, r := range records {
+			if *header {
+				r.Value = r.Headers[0].Value
+			}
 			messages = append(messages, string(r.Value))
 			if *reply && len(r.Headers) > 0 {
 				*out = string(r.Headers[0].Value)

@@ -21,7 +21,7 @@ var (
 	kind    = flag.String("kind", "kafka", "the broker")
 	brokers = flag.String("brokers", "", "its addresses")
 	in      = flag.String("in", "stdin", "a topic, stdin or a URL")
-	out     = flag.String("out", "stdout", "a topic, stdout, a URL or an absolute path")
+	out     = flag.String("out", "stdout", "a topic, stdout, a URL, db://HOST:PORT or an absolute path")
 	group   = flag.String("group", "", "the consumer group")
 	dir     = flag.String("dir", "", "where the lock file is")
 	bug     = flag.String("bug", "", "the mistake")
@@ -29,6 +29,9 @@ var (
 	retries = flag.String("retries", "", "the Kafka topic for the messages whose write has failed")
 	reply   = flag.Bool("reply", false, "write to the Kafka topic in the first header of the latest message")
 	count   = flag.Bool("count", false, "write only the number of distinct messages so far, with the last message of each batch")
+	header  = flag.Bool("header", false, "write the first header of a Kafka record in place of its value")
+	batch   = flag.Int("batch", 0, "how many messages have to be there before any is written")
+	each    = flag.Duration("each", 0, "how long a message takes")
 	delay   = flag.Duration("delay", 0, "how long the start takes")
 	schema  = flag.Bool("schema", false, "give Pulsar's consumer a schema")
 
@@ -87,8 +90,21 @@ func main() {
 
 func consume(ctx context.Context, poll source, write sink) {
 	timer := time.NewTimer(0)
+	var outbox []string
+	defer func() {
+		if len(outbox) > 0 {
+			_ = write(outbox)
+		}
+	}()
 	for ctx.Err() == nil {
 		messages, commit := poll(ctx)
+		for len(messages) < *batch && ctx.Err() == nil {
+			more, commitMore := poll(ctx)
+			commitEarlier := commit
+			messages = append(messages, more...)
+			commit = func() { commitEarlier(); commitMore() }
+		}
+		time.Sleep(time.Duration(len(messages)) * *each)
 		switch {
 		case len(messages) == 0:
 			continue
@@ -105,6 +121,12 @@ func consume(ctx context.Context, poll source, write sink) {
 			slices.Reverse(messages)
 		case *bug == "drops-id":
 			messages = slices.Repeat([]string{"done"}, len(messages))
+		case *bug == "keeps-failed":
+			if write(messages) != nil {
+				outbox = append(outbox, messages...)
+			}
+			commit()
+			continue
 		case *bug == "no-flush":
 			select {
 			case <-time.After(time.Second):
@@ -161,6 +183,8 @@ func newSink() sink {
 			}
 			return err
 		}
+	case strings.HasPrefix(*out, "db://"):
+		return databaseSink(strings.TrimPrefix(*out, "db://"))
 	case strings.HasPrefix(*out, "/"):
 		mode := os.O_APPEND
 		if *bug == "truncates" {

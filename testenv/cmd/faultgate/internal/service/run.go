@@ -164,6 +164,10 @@ func Untested(report *results.Report) (lines []string) {
 	has := func(count string) bool {
 		return slices.ContainsFunc(report.Cells, func(c results.Cell) bool { return c.Evidence[count] > 0 })
 	}
+	if has(evidence.NothingHeld) {
+		lines = append(lines, "not tested: an early commit, since sigkill could hold no write of the service; if it writes to a server, "+
+			"name that with -database HOST:PORT, and give the service {database}")
+	}
 	if has(evidence.OnlyVerified) {
 		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; "+
 			"only -verify has decided")

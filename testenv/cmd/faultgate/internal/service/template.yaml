@@ -25,6 +25,9 @@ in: orders
 out: billed
 group: billing
 
+# A running server to which the service writes. Pass the service {database} in place of that address, so that the writes get faults.
+# database: 127.0.0.1:5432
+
 # A message that the service accepts. {id} has to reach the output.
 message: '{"id":"{id}"}'
 # header:
@@ -46,5 +49,5 @@ message: '{"id":"{id}"}'
 # Failures that you know of. They are reported, and only others fail the run.
 # accept:
 #   - claim: sigkill
-#     check: output/no-loss
+#     check: consumer/complete
 #     reason: offsets are committed automatically until the next release

@@ -12,5 +12,5 @@ func TestAcksOfASecondProducerAreNoCause(t *testing.T) {
 	var c Clients
 	c.readKafka(produce(0, -1))
 	c.readKafka(produce(-1, 3))
-	assert.Zero(t, c.Explain(Failure{Check: "output/no-loss", Symptom: evidence.Loss}))
+	assert.Zero(t, c.Explain(Failure{Check: "consumer/complete", Symptom: evidence.Loss, OfOutput: true}))
 }

@@ -103,6 +103,8 @@ type Failure struct {
 	Symptom evidence.Symptom
 	// Failover means that a fault may have moved a leader, rather than affecting only the client or its connections.
 	Failover bool
+	// OfOutput means that the check is about what a service has written, so that its producer counts too.
+	OfOutput bool
 }
 
 // Cause is a setting that explains failures. The zero value means no cause.
@@ -120,7 +122,7 @@ func (c *Clients) Explain(f Failure) Cause {
 	component, _, _ := strings.Cut(f.Check, "/")
 	ofProducer := component == "topic" || component == "transaction"
 	// The acks setting cannot cause a loss in a consumer, but can in a service's output.
-	dependsOnAcks := ofProducer || component == "output"
+	dependsOnAcks := ofProducer || f.OfOutput
 	lost := f.Symptom == evidence.Loss && dependsOnAcks || f.Check == "producer/withholds-ack"
 	switch {
 	case lost && acks == "0":

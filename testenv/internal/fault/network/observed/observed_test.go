@@ -44,20 +44,20 @@ func TestRequestsRevealSettings(t *testing.T) {
 }
 
 func TestOnlyAnObservedSettingIsACause(t *testing.T) {
-	lostWithLeader := Failure{"output/no-loss", evidence.Loss, true}
+	lostWithLeader := Failure{"consumer/complete", evidence.Loss, true, true}
 	for _, c := range []struct {
 		request []byte
 		failure Failure
 		want    string
 	}{
 		{produce(1, -1), lostWithLeader, "acks=1"},
-		{produce(1, -1), Failure{"producer/withholds-ack", evidence.Violation, true}, "acks=1"},
-		{produce(1, -1), Failure{"output/no-loss", evidence.Loss, false}, ""},
-		{produce(1, -1), Failure{"consumer/complete", evidence.Loss, true}, ""},
-		{produce(0, -1), Failure{"topic/no-loss", evidence.Loss, false}, "acks=0"},
+		{produce(1, -1), Failure{"producer/withholds-ack", evidence.Violation, true, false}, "acks=1"},
+		{produce(1, -1), Failure{"consumer/complete", evidence.Loss, false, true}, ""},
+		{produce(1, -1), Failure{"consumer/complete", evidence.Loss, true, false}, ""},
+		{produce(0, -1), Failure{"topic/no-loss", evidence.Loss, false, false}, "acks=0"},
 		{produce(-1, -1), lostWithLeader, ""},
-		{produce(-1, -1), Failure{"topic/no-duplicates", evidence.Duplicates, false}, "idempotence off"},
-		{produce(-1, 3), Failure{"topic/no-duplicates", evidence.Duplicates, false}, ""},
+		{produce(-1, -1), Failure{"topic/no-duplicates", evidence.Duplicates, false, false}, "idempotence off"},
+		{produce(-1, 3), Failure{"topic/no-duplicates", evidence.Duplicates, false, false}, ""},
 		{frame(&kmsg.FetchRequest{Version: 11}), lostWithLeader, ""},
 	} {
 		var clients Clients

@@ -1,0 +1,262 @@
+package numbered
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
+	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
+)
+
+const (
+	// Many claims share a machine, and a read may start a process, so their topics are fed and read less often.
+	deployedFeedInterval, deployedReadPause = 100 * time.Millisecond, 250 * time.Millisecond
+	// backlogFactor is how many times its limit a wait may last while the service makes progress.
+	backlogFactor = 10
+)
+
+func init() { deployed.Open = openDeployed }
+
+// deployedTopic implements [deployed.Topic].
+type deployedTopic struct {
+	*Topic
+	input deployed.Spec
+	stop  atomic.Int32
+	// due is the read of the latest AwaitAll, and overdue has the messages that were missing at the end of that wait.
+	due     *check.Topic
+	overdue check.Result
+}
+
+func openDeployed(env *testenv.Env, broker *testenv.Broker, input deployed.Spec) deployed.Topic {
+	t := newTopic(env, broker, Spec{
+		Name: input.Name, Encode: input.Form.Encode, Decode: input.Form.Decode,
+		ExactlyOnce: input.ExactlyOnce, Repeats: !input.ExactlyOnce, Ordered: input.Ordered, AnyOrder: !input.Ordered,
+	})
+	t.form.Decode = t.values.decode
+	t.backend = backendOf(input.Store(""), input.Partitions)
+	const noMessage = "0"
+	t.begin(noMessage)
+	t.report.RecordName = input.NameOf
+	t.pace.minInterval = deployedFeedInterval
+	t.phase.consumerIsDue = true // No rewind is checked, so a fault need not wait for a reading of the commits.
+	d := &deployedTopic{Topic: t, input: input}
+	t.owners.Services.Add(deployedStops{t.deployments, d})
+	t.owners.Judge.BeforeEachFault(func(next lifecycle.Fault) func() { return func() { t.noteStateBefore(next) } })
+	return d
+}
+
+func (d *deployedTopic) History() *history.History { return d.history }
+
+func (d *deployedTopic) PartitionOf(id history.ID) int {
+	at, _ := d.pace.placeOf(id)
+	return at.partition
+}
+
+// Watch changes the topic's base, because only the service's requests show its group. The feed is paused meanwhile.
+func (d *deployedTopic) Watch(group string) {
+	d.report.T.Helper()
+	if d.backend.kind != 0 && group != "" {
+		defer d.supply.pauseFeed()()
+		d.Group = group
+		d.groupName = group
+		d.backend = backendOf(d.input.Store(group), d.input.Partitions)
+		d.owners.Record.NoteTopic(d.name, group)
+		d.owners.Programs.AtExit(d.eviction.evictDead)
+		d.phase.used.Store(true)
+	}
+	d.spec.OwnOffsets = d.groupName == ""
+	d.group.watchGroup()
+}
+
+func (d *deployedTopic) Pause(limit time.Duration) {
+	d.report.T.Helper()
+	d.supply.isFeedPaused.Store(true)
+	d.waiter.await(d.scaled(limit), func() bool { return d.supply.feeders.Load() == 0 })
+}
+
+func (d *deployedTopic) Resume() { d.supply.isFeedPaused.Store(false) }
+
+func (d *deployedTopic) Supply(n int) {
+	if n == 0 {
+		n, _ = d.pace.burstSize()
+	}
+	d.supply.feeders.Add(1)
+	d.env.Go(func(ctx context.Context) {
+		defer d.supply.feeders.Add(-1)
+		_ = d.supply.appendBurst(ctx, n, d.backend.partitions, true) // The checks rely on what is stored.
+	})
+}
+
+func (d *deployedTopic) Fit(n int, took time.Duration) {
+	d.pace.limitSpeed(n*d.backend.partitions, took)
+}
+
+func (d *deployedTopic) SetStop(s deployed.Stop) { d.stop.Store(int32(s)) }
+
+func (d *deployedTopic) ReadResults(from deployed.Results) {
+	d.report.T.Helper()
+	d.Topic.ReadResults(Results{func(*Topic) (source, error) {
+		return source{name: "the output", list: from.List, follow: from.Follow, limit: from.Limit, minPause: deployedReadPause}, nil
+	}})
+}
+
+func (d *deployedTopic) MarkHandled() {
+	for id := range d.history.Query((*history.State).All).IDs() {
+		if !d.history.IsHandled(id) {
+			d.results.recordHandled(0, id.String())
+		}
+	}
+}
+
+func (d *deployedTopic) CountReached(after history.ID) int {
+	reached := map[int]bool{}
+	for e := range d.history.EventsOf(history.Handled) {
+		if e.First > after {
+			reached[d.PartitionOf(e.First)] = true
+		}
+	}
+	return len(reached)
+}
+
+func (d *deployedTopic) AwaitCommit() {
+	d.report.T.Helper()
+	if topic := d.reader.readNow(); topic != nil && !d.spec.OwnOffsets {
+		d.commits.expectFirstCommit(topic)()
+	}
+}
+
+func (d *deployedTopic) AwaitNew(limit time.Duration) error {
+	d.report.T.Helper()
+	latest := history.ID(d.history.Len())
+	countLacking := func() int { return d.backend.partitions - d.CountReached(latest) }
+	d.Supply(1)
+	waited := d.awaitBacklog(latest, limit, func() bool { return countLacking() == 0 })
+	if n := countLacking(); n > 0 {
+		return fmt.Errorf("after %v, %d of %d keys have no new message in the output", waited, n, d.backend.partitions)
+	}
+	return nil
+}
+
+func (d *deployedTopic) AwaitAll(limit time.Duration) {
+	d.report.T.Helper()
+	d.due = d.reader.appendAndRead(d.reader.messages.Read)
+	if d.due == nil {
+		return
+	}
+	d.excuses.release(check.ReferenceWorks, byInput, idsOf(d.due.Query(check.LostByBroker)))
+	d.awaitBacklog(history.ID(d.history.Len()), limit, func() bool { return len(d.due.Glance(check.ConsumerComplete).Violations) == 0 })
+	d.overdue = d.due.Evaluate(check.ConsumerComplete)
+}
+
+// awaitBacklog waits until a condition holds, or until no message up to latest has got a result for the limit.
+func (d *deployedTopic) awaitBacklog(latest history.ID, limit time.Duration, holds func() bool) (waited time.Duration) {
+	d.report.T.Helper()
+	limit = d.scaled(limit)
+	began := time.Now()
+	patience := poll.In(limit)
+	for results := 0; !holds() && !patience.HasPassed() && poll.Since(began) < backlogFactor*limit && d.env.Context().Err() == nil; {
+		d.waiter.await(min(time.Second, limit), holds)
+		former := results
+		results = seq.Count(slices.Collect(d.history.EventsOf(history.Handled)), func(e history.Event) bool { return e.First <= latest })
+		if results > former {
+			patience = poll.In(limit)
+		}
+	}
+	waited = poll.Since(began).Round(time.Second)
+	if !holds() {
+		d.results.requireResults()
+	}
+	return waited
+}
+
+func (d *deployedTopic) Missing() []history.ID {
+	if d.due == nil {
+		return nil
+	}
+	return slices.Compact(slices.Sorted(slices.Values(idsOf(d.due.Evaluate(check.ConsumerComplete).Violations))))
+}
+
+func (d *deployedTopic) Require(explain func(lost []history.ID, err error) error) {
+	d.report.T.Helper()
+	if d.due == nil {
+		return
+	}
+	d.results.requireResults()
+	d.excuses.countReleased()
+	c := check.ConsumerComplete.Saying("every accepted message is in the output")
+	c.Heading = "missing"
+	result := d.due.Evaluate(c)
+	late := d.overdue
+	late.Violations = d.history.Query(func(s *history.State) []check.Violation {
+		return seq.Filter(late.Violations, func(m check.Violation) bool { return len(s.Record(m.ID).Deliveries) > 0 })
+	})
+	switch {
+	case len(result.Violations) > 0:
+		c.Symptom = evidence.Loss
+		d.report.ConcludeWithResult(c, &result, explain(d.Missing(), d.shortfall.describeLoss(result)))
+	case len(late.Violations) > 0:
+		c.Symptom = evidence.Stall
+		d.report.ConcludeWithResult(c, &late, fmt.Errorf("they arrived only after a restart: %w", d.report.Describe(late)))
+	default:
+		d.report.ConcludeWithResult(c, &result, nil)
+	}
+	if d.spec.ExactlyOnce {
+		d.blame.judgeWith(d.due, handledOnce(), d.blame.signsOfRepeat)
+	}
+	if d.spec.Ordered {
+		d.sequence.judgeOrder(d.due, check.ConsumerOrder, "if the service promises no order, leave out -ordered")
+	}
+}
+
+// deployedStops is the [service.Topic] of a [deployedTopic].
+type deployedStops struct {
+	*deployments
+	of *deployedTopic
+}
+
+// isBlind reports whether the results cannot show how far the service has got with a burst.
+func (s deployedStops) isBlind() bool { return s.of.input.Omits || s.of.backend.kind == 0 }
+
+func (s deployedStops) is(stop deployed.Stop) bool { return s.of.stop.Load() == int32(stop) }
+
+func (s deployedStops) Supplies(*service.Instance) bool { return s.is(deployed.AtWork) }
+
+func (deployedStops) Handlers(*service.Instance) []service.Output { return nil }
+
+func (s deployedStops) Prime(ctx context.Context, everywhere bool) error {
+	if s.isBlind() {
+		s.of.Supply(1)
+		return nil
+	}
+	return s.deployments.Prime(ctx, everywhere)
+}
+
+func (s deployedStops) Burst(ctx context.Context, everywhere bool) error {
+	if s.isBlind() {
+		s.of.Supply(0)
+		return nil
+	}
+	return s.deployments.Burst(ctx, everywhere)
+}
+
+func (s deployedStops) Progress(ctx context.Context) (service.Progress, error) {
+	if s.isBlind() {
+		return service.Progress{IsInBurst: true, IsBlind: true}, nil
+	}
+	return s.deployments.Progress(ctx)
+}
+
+func (s deployedStops) Stopped(stop service.Stop) {
+	stop.IsHeld = !s.is(deployed.ToFlush) // A process does nothing after its end.
+	s.deployments.Stopped(stop)
+}

@@ -1,0 +1,39 @@
+package servicetest
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
+)
+
+func TestEntryAcceptsOnlyItsOwnFailure(t *testing.T) {
+	const loss, late = "loss in consumer/complete", "stall in consumer/complete"
+	failures := []evidence.FailedCheck{
+		{Check: "consumer/complete", Symptom: evidence.Loss}, {Check: "consumer/complete", Symptom: evidence.Stall},
+		{Check: "consumer/no-replay", Symptom: evidence.Duplicates}, {Check: "consumer/order", Symptom: evidence.Order},
+		{Check: "service/resumes", Symptom: evidence.Stall}, {Check: "retries/back-off", Symptom: evidence.Violation},
+		{Check: "resources/bounded", Symptom: evidence.Violation},
+	}
+	for name, want := range map[string][]string{
+		"output/no-loss":       {loss},
+		"output/timely":        {late},
+		"consumer/complete":    {loss, late},
+		"output/no-duplicates": {"duplicates in consumer/no-replay"},
+		"output/order":         {"order in consumer/order"},
+		"service/backs-off":    {"violation in retries/back-off"},
+		"service/connections":  {"violation in resources/bounded"},
+		"service/resumes":      {"stall in service/resumes"},
+	} {
+		service := valid()
+		accept(name)(&service)
+		s, err := service.parse()
+		require.NoError(t, err)
+		entry := evidence.Combination(s.knownBad(claims[0])[0])
+		require.NoError(t, entry.Validate())
+		assert.Equal(t, want, seq.Map(seq.Filter(failures, entry.Describes), evidence.FailedCheck.String), name)
+	}
+}
