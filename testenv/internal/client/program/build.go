@@ -11,6 +11,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // build compiles a main package into the empty directory bin.
@@ -37,7 +38,7 @@ func buildVariables(pkg goPackage) ([]string, error) {
 	if work == "" && workspace.Disabled(pkg.testsRoot, os.ReadFile) == "" {
 		work = workspace.Disabled(pkg.root, os.ReadFile)
 	}
-	if strings.Contains(gocmd.Flags(), "-overlay=") { // faultgate has set the flags for the service's module too.
+	if os.Getenv(evidence.FlagsForPrograms) == "1" {
 		return []string{gocmd.InWorkspace(work), flagsWithout("modfile")}, nil
 	}
 	return []string{gocmd.InWorkspace(work), flagsWithout("mod", "modfile")}, nil

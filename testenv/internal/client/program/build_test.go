@@ -53,6 +53,7 @@ func TestPackageIsBuiltWithItsOwnModule(t *testing.T) {
 		"billing/vendor/modules.txt": "# example.com/lib v1.0.0 => ../shipped\n## explicit; go 1.27.0\nexample.com/lib\n" +
 			"# example.com/lib => ../shipped\n",
 	}
+	overlays := map[string]string{"billing/tests/overlay.json": "{}", "billing/cmd/billing/overlay.json": "{}"}
 	for name, test := range map[string]struct {
 		pkg, flags, work, want string
 		files                  map[string]string
@@ -62,6 +63,7 @@ func TestPackageIsBuiltWithItsOwnModule(t *testing.T) {
 		"module that is not listed":  {pkg: importPath, flags: "-mod=mod", want: "shipped"},
 		"-modfile of the tests":      {importPath, "-modfile=a.mod", "", "shipped", map[string]string{"billing/tests/a.mod": requiring}},
 		"-mod=vendor of the tests":   {pkg: importPath, flags: "-mod=vendor", want: "shipped"},
+		"-overlay of the user":       {pkg: "../cmd/billing", flags: "-mod=vendor -overlay=overlay.json", files: overlays, want: "shipped"},
 		"vendor of the service":      {pkg: importPath, flags: "-mod=mod", files: vendored, want: "vendored"},
 		"workspace without the test": {pkg: importPath, work: "off", files: workspace, want: "other"},
 		"workspace that is disabled": {pkg: importPath, work: "off", want: "shipped", files: map[string]string{

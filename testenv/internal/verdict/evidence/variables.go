@@ -23,6 +23,10 @@ const SameVersions = "FAULTGATE_SAME_VERSIONS"
 // claim runs if the value has its name.
 const Selection = "FAULTGATE_SELECTION"
 
+// FlagsForPrograms is the environment variable that faultgate sets to 1 if its GOFLAGS are meant for the modules of a
+// service's programs too, and not only for that of the tests.
+const FlagsForPrograms = "FAULTGATE_FLAGS_FOR_PROGRAMS"
+
 // LockOut is the environment variable in which the command "faultgate controls" passes [LockOuts] to the tests.
 const LockOut = "FAULTGATE_LOCK_OUT"
 

@@ -17,6 +17,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/workspace"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 // A test may build its service's program, with Env.RunProgram or with a go command of its own. That command inherits GOFLAGS,
@@ -73,7 +74,7 @@ func (m Module) ForPrograms(ctx context.Context, env []string, chosen []ModuleVe
 	}
 	env = slices.Clone(env)
 	env[at] = goflags + added
-	return env, []string{"-mod=mod", "-modfile=" + match[1]}, done, nil
+	return append(env, evidence.FlagsForPrograms+"=1"), []string{"-mod=mod", "-modfile=" + match[1]}, done, nil
 }
 
 // writeOverlay writes the overlay and its files into temp, and returns the flags to add to goflags. gomod is the copy of the
