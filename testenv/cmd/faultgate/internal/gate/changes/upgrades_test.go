@@ -59,10 +59,10 @@ func TestChosenClientIsBuiltWithWhatGoGetWouldGiveTheService(t *testing.T) {
 			chosen := []suite.ModuleVersion{{Module: test.module, Version: test.version}}
 			pinned, err = s.Module().RaisePinned(t.Context(), chosen, pinned)
 			require.NoError(t, err)
-			env, done, err := s.Module().WithShipped(t.Context(), append(chosen, pinned...))
+			selected, done, err := s.Module().WithShipped(t.Context(), append(chosen, pinned...))
 			require.NoError(t, err)
 			defer done()
-			built := versionsIn(t, "tests", env)
+			built := versionsIn(t, "tests", selected.Env)
 
 			goGet(t, test.module+"@"+test.version)
 			assert.Equal(t, versionsIn(t, ".", nil), built)

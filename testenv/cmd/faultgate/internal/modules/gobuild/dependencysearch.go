@@ -85,12 +85,12 @@ func (d *dependencySearch) announce() {
 
 // try builds with the versions that are kept so far, and reports whether none had to be added or rejected.
 func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) {
-	env, done, err := d.module.WithClients(ctx, slices.Concat(d.clients, d.kept))
+	selected, done, err := d.module.WithClients(ctx, slices.Concat(d.clients, d.kept))
 	if err != nil {
 		return false, err
 	}
 	defer done()
-	if hasChanged, err := d.load(ctx, env); err != nil || hasChanged {
+	if hasChanged, err := d.load(ctx, selected.Env); err != nil || hasChanged {
 		return false, err
 	}
 	// Another version of a dependency may import further modules, so each round looks again.
@@ -101,7 +101,7 @@ func (d *dependencySearch) try(ctx context.Context) (isSettled bool, err error) 
 		return len(more) == 0, err
 	}
 	d.announce()
-	hasChanged, err := d.load(ctx, env, "-export")
+	hasChanged, err := d.load(ctx, selected.Env, "-export")
 	return err == nil && !hasChanged, err
 }
 

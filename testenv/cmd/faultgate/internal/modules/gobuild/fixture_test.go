@@ -49,10 +49,10 @@ func newModule(t *testing.T, directives string, imports ...string) Module {
 // versionsWith returns the version of each module that m's packages are built from with these clients.
 func versionsWith(t *testing.T, m Module, clients ...ModuleVersion) map[string]string {
 	t.Helper()
-	env, done, err := m.WithShipped(t.Context(), clients)
+	selected, done, err := m.WithShipped(t.Context(), clients)
 	require.NoError(t, err)
 	defer done()
-	build, err := m.loadBuild(t.Context(), env)
+	build, err := m.loadBuild(t.Context(), selected.Env)
 	require.NoError(t, err)
 	require.Empty(t, build.failed())
 	return build.versions()

@@ -55,39 +55,47 @@ func (mod modCopy) list(ctx context.Context, field, query string) (string, error
 	return mod.Run(ctx, "list", "-mod=mod", "-modfile="+mod.file, "-m", "-f", "{{."+field+"}}", query)
 }
 
-// WithClients returns the environment in which the go command uses these client versions. done removes the temporary
-// files.
-func (m Module) WithClients(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
+// Selection is a choice of client versions.
+type Selection struct {
+	// Env is the environment in which the go command uses those versions.
+	Env []string
+	// modfile is the copy of go.mod that Env selects, or empty. goflags is then the user's own value of GOFLAGS.
+	modfile, goflags string
+}
+
+// WithClients selects these client versions. done removes the temporary files.
+func (m Module) WithClients(ctx context.Context, clients []ModuleVersion) (s Selection, done func(), err error) {
 	work, err := m.Workspace()
 	if err != nil {
-		return nil, nil, err
+		return Selection{}, nil, err
 	}
 	if len(clients) == 0 && (!m.Untidy || work != "") {
-		return []string{gocmd.InWorkspace(work)}, func() {}, nil
+		return Selection{Env: []string{gocmd.InWorkspace(work)}}, func() {}, nil
 	}
 	flags, err := m.Run(ctx, "env", "GOFLAGS")
 	if err != nil {
-		return nil, nil, err
+		return Selection{}, nil, err
 	}
 	dir, done, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
-		return nil, nil, err
+		return Selection{}, nil, err
 	}
 	if work != "" {
-		env, err = m.workfile(ctx, dir, work, flags, clients)
+		s.Env, err = m.workfile(ctx, dir, work, flags, clients)
 	} else {
-		env, err = m.modfile(ctx, dir, flags, clients)
+		s = Selection{modfile: filepath.Join(dir, "go.mod"), goflags: flags}
+		s.Env, err = m.modfile(ctx, s.modfile, flags, clients)
 	}
 	if err != nil {
 		done()
-		return nil, nil, err
+		return Selection{}, nil, err
 	}
-	return env, done, nil
+	return s, done, nil
 }
 
-// modfile copies go.mod and go.sum into dir, selects the clients there, and returns the environment that makes the go
+// modfile writes a copy of go.mod, with go.sum beside it, and selects the clients there. It returns the environment that makes the go
 // command use the copy, even if a test runs it. flags is the current GOFLAGS. The checkout is not modified.
-func (m Module) modfile(ctx context.Context, dir, flags string, clients []ModuleVersion) ([]string, error) {
+func (m Module) modfile(ctx context.Context, to, flags string, clients []ModuleVersion) ([]string, error) {
 	gomod, err := m.GoMod(ctx, "another client version needs a go.mod here or above")
 	if err != nil {
 		return nil, err
@@ -103,8 +111,9 @@ func (m Module) modfile(ctx context.Context, dir, flags string, clients []Module
 		return nil, err
 	}
 	ofService.setGodebug(f)
-	copied := modCopy{m.Runner, filepath.Join(dir, "go.mod")}
-	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(root, "go.sum"), filepath.Join(dir, "go.sum"))); err != nil {
+	copied := modCopy{m.Runner, to}
+	sum := filepath.Join(filepath.Dir(to), "go.sum")
+	if err := cmp.Or(write(copied.file, f), copySum(filepath.Join(root, "go.sum"), sum)); err != nil {
 		return nil, err
 	}
 	withoutDependencies := slices.DeleteFunc(slices.Clone(clients), func(c ModuleVersion) bool { return c.isDependency })

@@ -24,9 +24,6 @@ import (
 // where -modfile would give the service the go.mod of the tests. So only go test gets that flag. GOFLAGS has an overlay
 // instead, which replaces each go.mod in its own directory.
 
-// modfileFlags matches the flags that [Module.modfile] adds to GOFLAGS, and captures the path.
-var modfileFlags = regexp.MustCompile(`-mod=mod ['"]?-modfile=(.*go\.mod)['"]?$`)
-
 // overlay is the file that the flag -overlay names.
 type overlay struct{ Replace map[string]string }
 
@@ -52,29 +49,24 @@ func (m Module) IsUsedByService(module string) bool {
 	return slices.ContainsFunc(services, func(s *pins.Module) bool { return s.Source(module) != pins.Source{} })
 }
 
-// ForPrograms converts an environment of [Module.WithShipped] to one for go test, and returns the flags that go test then
-// needs. In that environment, a service's programs are built with its own go.mod, and with the chosen versions. done removes
-// the temporary files.
-func (m Module) ForPrograms(ctx context.Context, env []string, chosen []ModuleVersion) (_, flags []string, done func(), err error) {
-	at := slices.IndexFunc(env, modfileFlags.MatchString)
+// ForPrograms returns the environment and the flags in which go test uses a selection of [Module.WithShipped]. In that
+// environment, a service's programs are built with its own go.mod, and with the chosen versions. done removes the temporary files.
+func (m Module) ForPrograms(ctx context.Context, s Selection, chosen []ModuleVersion) (env, flags []string, done func(), err error) {
 	tests, services, err := m.services()
-	if at < 0 || len(services) == 0 || err != nil {
-		return env, nil, func() {}, err // In the service's own module or workspace, the programs are built like the tests.
+	if s.modfile == "" || len(services) == 0 || err != nil {
+		return s.Env, nil, func() {}, err // In the service's own module or workspace, the programs are built like the tests.
 	}
 	temp, done, err := supervisor.TempDir("", "faultgate-")
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	match := modfileFlags.FindStringSubmatch(env[at])
-	goflags := strings.TrimSuffix(env[at], match[0])
-	added, err := writeOverlay(ctx, temp, goflags, tests.Dir, match[1], services, chosen)
+	added, err := writeOverlay(ctx, temp, s.goflags, tests.Dir, s.modfile, services, chosen)
 	if err != nil {
 		done()
 		return nil, nil, nil, err
 	}
-	env = slices.Clone(env)
-	env[at] = goflags + added
-	return append(env, evidence.FlagsForPrograms+"=1"), []string{"-mod=mod", "-modfile=" + match[1]}, done, nil
+	env = []string{"GOFLAGS=" + strings.TrimSpace(s.goflags+" "+added), gocmd.InWorkspace(""), evidence.FlagsForPrograms + "=1"}
+	return env, []string{"-mod=mod", "-modfile=" + s.modfile}, done, nil
 }
 
 // writeOverlay writes the overlay and its files into temp, and returns the flags to add to goflags. gomod is the copy of the

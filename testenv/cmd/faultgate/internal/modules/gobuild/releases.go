@@ -46,7 +46,7 @@ func (m Module) Latest(ctx context.Context, module string) (string, error) {
 
 // Download gets the modules that the tests need with these clients, and builds the tests.
 func (m Module) Download(ctx context.Context, clients []ModuleVersion) error {
-	env, done, err := m.WithShipped(ctx, clients)
+	selected, done, err := m.WithShipped(ctx, clients)
 	if err != nil {
 		return err
 	}
@@ -56,13 +56,13 @@ func (m Module) Download(ctx context.Context, clients []ModuleVersion) error {
 		return err
 	}
 	defer removeTemp()
-	env = append(env, temp...)
-	if _, err := m.RunWith(ctx, env, "mod", "download"); err != nil {
+	selected.Env = append(selected.Env, temp...)
+	if _, err := m.RunWith(ctx, selected.Env, "mod", "download"); err != nil {
 		return err
 	}
 	// Running none of the tests lets the go command keep the build and not link it again each time.
 	build := append([]string{"test", "-vet=off", "-run=^$"}, m.Packages...)
-	_, err = m.RunWith(ctx, env, build...)
+	_, err = m.RunWith(ctx, selected.Env, build...)
 	return err
 }
 

@@ -46,10 +46,10 @@ func NewShipped(versions ServiceVersions, packages []string, notes io.Writer) *S
 }
 
 // WithShipped is like WithClients, but also selects the service's versions of the clients' dependencies.
-func (m Module) WithShipped(ctx context.Context, clients []ModuleVersion) (env []string, done func(), err error) {
+func (m Module) WithShipped(ctx context.Context, clients []ModuleVersion) (_ Selection, done func(), err error) {
 	dependencies, err := m.shippedDependencies(ctx, clients, false)
 	if err != nil {
-		return nil, nil, err
+		return Selection{}, nil, err
 	}
 	return m.WithClients(ctx, slices.Concat(clients, dependencies))
 }

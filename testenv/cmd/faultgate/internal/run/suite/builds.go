@@ -22,11 +22,11 @@ type buildCache struct {
 	// binaries makes all runs keep their test binaries. Runs of the same [Set] may then be concurrent only after Build.
 	binaries bool
 
-	dir     string
-	mu      sync.Mutex
-	modules map[string]string
-	envs    map[string][]string
-	removes []func()
+	dir        string
+	mu         sync.Mutex
+	modules    map[string]string
+	selections map[string]gobuild.Selection
+	removes    []func()
 }
 
 // WithBuildCache returns the suite that keeps builds between runs, until remove is called. With binaries, it keeps the test
@@ -36,7 +36,10 @@ func (s Suite) WithBuildCache(binaries bool) (cached Suite, remove func(), err e
 	if err != nil {
 		return s, nil, err
 	}
-	b := &buildCache{binaries: binaries, dir: dir, modules: map[string]string{}, envs: map[string][]string{}, removes: []func(){removeDir}}
+	b := &buildCache{
+		binaries: binaries, dir: dir, removes: []func(){removeDir},
+		modules: map[string]string{}, selections: map[string]gobuild.Selection{},
+	}
 	s.cache = b
 	return s, func() {
 		for _, remove := range b.removes {
@@ -70,26 +73,28 @@ func (b *buildCache) module(library string, write func() (string, func(), error)
 	return b.modules[library], func() {}, nil
 }
 
-// env is like [gobuild.Module.WithShipped], but reuses what an earlier call with keep created for the same clients.
-func (b *buildCache) env(ctx context.Context, m gobuild.Module, clients []ModuleVersion, keep bool) (env []string, done func(), err error) {
+// selection is like [gobuild.Module.WithShipped], but reuses what an earlier call with keep created for the same clients.
+func (b *buildCache) selection(
+	ctx context.Context, m gobuild.Module, clients []ModuleVersion, keep bool,
+) (s gobuild.Selection, done func(), err error) {
 	key := m.Key(clients)
 	if b == nil {
 		return m.WithShipped(ctx, clients)
 	}
 	b.mu.Lock()
-	env = b.envs[key]
+	s, isKept := b.selections[key]
 	b.mu.Unlock()
-	if env != nil {
-		return env, func() {}, nil
+	if isKept {
+		return s, func() {}, nil
 	}
-	if env, done, err = m.WithShipped(ctx, clients); err != nil || !keep {
-		return env, done, err
+	if s, done, err = m.WithShipped(ctx, clients); err != nil || !keep {
+		return s, done, err
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.envs[key] = env
+	b.selections[key] = s
 	b.removes = append(b.removes, done)
-	return env, func() {}, nil
+	return s, func() {}, nil
 }
 
 // binaryFlags returns the flags that make go test keep its binaries, so that each is linked only once. It returns nil

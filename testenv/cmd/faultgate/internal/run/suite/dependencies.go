@@ -80,7 +80,7 @@ func (s Suite) Compile(ctx context.Context, client string, cases results.Catalog
 		if err != nil {
 			return err
 		}
-		env, done, err := one.Module().WithShipped(ctx, set.modules())
+		selected, done, err := one.Module().WithShipped(ctx, set.modules())
 		if err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (s Suite) Compile(ctx context.Context, client string, cases results.Catalog
 		tags := extractFlags(s.Flags, "tags")
 		args := slices.Concat([]string{"list", "-test", "-export", "-f={{/* compiling is all */}}"}, tags, one.Packages)
 		var said strings.Builder
-		if _, err = (gocmd.Runner{Dir: one.Dir, Stderr: &said}).RunWith(ctx, env, args...); err != nil {
+		if _, err = (gocmd.Runner{Dir: one.Dir, Stderr: &said}).RunWith(ctx, selected.Env, args...); err != nil {
 			return fmt.Errorf("compile the tests: %s", gocmd.LastLine(said.String()))
 		}
 		return nil

@@ -103,7 +103,7 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 	s := r.Suite
 	set := r.set
 	module := r.Suite.Module()
-	clients, done, err := s.cache.env(ctx, module, set.modules(), r.purpose == toBuild)
+	selected, done, err := s.cache.selection(ctx, module, set.modules(), r.purpose == toBuild)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		return nil, err
 	}
 	defer removeTemp()
-	clients, modfile, removeOverlay, err := module.ForPrograms(ctx, clients, set.modules())
+	clients, modfile, removeOverlay, err := module.ForPrograms(ctx, selected, set.modules())
 	if err != nil {
 		return nil, err
 	}

@@ -58,13 +58,13 @@ var harnessPackage = regexp.MustCompile(`/testenv$|/brokerfault/testenv/(interna
 // only the service's version of a module may have.
 func (s Suite) read(ctx context.Context, search Search, flags ...string) (*source, error) {
 	quiet := s.WithoutMessages().Module() // The run repeats any error.
-	env, done, err := quiet.WithClients(ctx, s.Pinned)
+	selected, done, err := quiet.WithClients(ctx, s.Pinned)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
 	flags = append([]string{"-deps", "-test", "-json=ImportPath,ForTest,Name,Dir,GoFiles,Imports,Module"}, flags...)
-	packages, err := quiet.ListPackages(ctx, env, flags...)
+	packages, err := quiet.ListPackages(ctx, selected.Env, flags...)
 	if err != nil {
 		return nil, err
 	}
