@@ -204,7 +204,9 @@ func TestBrokerUnderTestFailsIfItCannotStartAgain(t *testing.T) {
 				b := adopt(e.holder, "kafka", lease.Plan{}, n, newSlowNode(t, "kafka-2", 0))
 				b.nodes.Plan().Ready = func(context.Context) error { return errors.New("no coordinator") }
 				n.onStart = func() {
-					assert.NoError(t, n.say(tt.logs))
+					if err := n.say(tt.logs); err != nil { // This is not the test's goroutine.
+						t.Error(err)
+					}
 					if tt.exit != nil {
 						b.nodes.NoteExit("kafka-1", tt.exit)
 					}

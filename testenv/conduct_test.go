@@ -275,7 +275,7 @@ func TestRetryStormOfACaseIsJudgedAgainFromItsEvidence(t *testing.T) {
 	all, err := check.Rejudge(h)
 	require.NoError(t, err)
 	require.Len(t, all, 1)
-	assert.ErrorContains(t, all[0].Again.Err(), "the database is down: ")
+	require.ErrorContains(t, all[0].Again.Err(), "the database is down: ")
 	assert.False(t, all[0].Changed())
 }
 

@@ -539,7 +539,8 @@ func TestStillActiveFollowsTheFaultThatIsActive(t *testing.T) {
 			e := New(tb, Case{})
 			for word := range strings.FieldsSeq(faults) {
 				name, stays := strings.CutSuffix(word, "!")
-				if injected := e.Inject(named(name)); !stays {
+				injected := e.Inject(named(name))
+				if !stays {
 					injected.Heal()
 				}
 				time.Sleep(time.Second)

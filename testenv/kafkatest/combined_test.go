@@ -33,11 +33,23 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 			Claim: "commit-unconfirmed", Name: "ignores-abort-errors", Client: client{Transact: transactHastily},
 			Fails: ids("topic/abort-holds"),
 		},
-		{Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit}, Fails: ids("consumer/retry-order")},
-		{Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce}, Warns: ids("consumer/no-evicted-commit")},
+		{
+			Claim: "handler-fails", Name: "retries-last", Client: client{TryConsume: consumeRetryingLast, Key: lastDigit},
+			Fails: ids("consumer/retry-order"),
+		},
+		{
+			Claim: "member-evicted", Name: "commits-lost-partitions", Client: client{Consume: consumeCommittingOnce},
+			Warns: ids("consumer/no-evicted-commit"),
+		},
 		{Claim: "repeated-restarts", Name: "no-final-commit", Client: client{Consume: consumeWithoutFinalCommit}, Warns: ids("consumer/commits-at-close")},
-		{Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())}, Fails: ids("goroutines/released")},
-		{Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())}, Fails: ids("consumer/closes")},
+		{
+			Claim: "responses-lost", Name: "keeps-worker", Client: client{Produce: produceKeepingWorker(t.Context())},
+			Fails: ids("goroutines/released"),
+		},
+		{
+			Full: true, Claim: "reset-during-close", Name: "hangs-at-reset", Client: client{Consume: consumeHangingAtReset(t.Context())},
+			Fails: ids("consumer/closes"),
+		},
 		{Claim: "errors-recur", Name: "leader-acks", Client: client{Produce: produceToLeader, Repeats: true}},
 		{Full: true, Claim: "topic-recreated", Name: "slow-commits", Client: client{Consume: consumeWithSlowCommits}},
 		{
@@ -45,8 +57,15 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 			Fails: ids("consumer/reads-retained"),
 		},
 		{Full: true, Claim: "close-unreachable", Name: "flushes", Client: client{Produce: produceWithoutContext, Strict: true}, Fails: ids("producer/closes")},
-		{Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect", Client: client{Produce: produceLeakingAtDisconnect(t.Context())}, Fails: ids("goroutines/released")},
-		{Full: true, Claim: "buffers-full", Name: "waits-for-room", Client: client{Produce: produceWaitingForRoom}, Fails: ids("send/cancels")},
+		{
+			Full: true, Claim: "buffers-stay-full", Name: "leaks-at-disconnect",
+			Client: client{Produce: produceLeakingAtDisconnect(t.Context())},
+			Fails:  ids("goroutines/released"),
+		},
+		{
+			Full: true, Claim: "buffers-full", Name: "waits-for-room", Client: client{Produce: produceWaitingForRoom},
+			Fails: ids("send/cancels"),
+		},
 		{Full: true, Claim: "leader-isolated", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "leaders-move-again", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-fails-in-move", Name: "ignores-errors", Client: client{TryConsume: consumeIgnoringHandler}, Fails: ids("consumer/no-early-commit")},
@@ -55,14 +74,23 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 		{Full: true, Claim: "moved-in-start", Name: "skips-at-new-leader", Client: client{Consume: consumeSkipping(atNewLeader)}, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "errors-recur", Name: "counts-errors", Client: client{Produce: produceCountingErrors, Repeats: true}, Warns: ids("producer/retries")},
 		{Full: true, Claim: "moved-in-flight", Name: "gives-up", Client: client{Produce: produceUntilError, Repeats: true}, Fails: ids("producer/resumes")},
-		{Full: true, Claim: "grown-in-rebalance", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh}, Fails: ids("metadata/discovers")},
+		{
+			Full: true, Claim: "grown-in-rebalance", Name: "never-refreshes", Client: client{Consume: consumeWithoutRefresh},
+			Fails: ids("metadata/discovers"),
+		},
 		{Full: true, Claim: "retries-rejected", Name: "ignores-errors", Client: client{Produce: produceWithoutErrors, Repeats: true}, Fails: ids("topic/no-loss")},
 		{Full: true, Claim: "idle-disconnects", Name: "misses-wake-up", Client: client{Produce: produceMissingWakeUp}, Fails: ids("producer/returns")},
 		{Full: true, Claim: "large-records", Name: "leaks-bytes", Client: client{Produce: produceLeakingBytes}, Fails: ids("producer/returns")},
 		{Full: true, Claim: "buffers-full", Name: "leaks-permits", Client: client{Produce: produceLeakingPermits}, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "window-redelivered", Name: "ends", Client: client{Consume: consumeSmallUntilDisconnect, Strict: true}, Fails: ids("consumer/keeps-running")},
-		{Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently}, Fails: ids("consumer/commits-advance")},
-		{Full: true, Claim: "endless-rebalance", Name: "waits-for-assignment", Client: client{Consume: consumeUntilAssigned}, Fails: ids("consumer/closes")},
+		{
+			Full: true, Claim: "coordinator-hangs", Name: "waits-forever", Client: client{Consume: consumePatiently},
+			Fails: ids("consumer/commits-advance"),
+		},
+		{
+			Full: true, Claim: "endless-rebalance", Name: "waits-for-assignment", Client: client{Consume: consumeUntilAssigned},
+			Fails: ids("consumer/closes"),
+		},
 	})
 }
 

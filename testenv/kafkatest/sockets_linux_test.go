@@ -17,7 +17,10 @@ import (
 func TestSocketsOfEndedConnectionsAreALeak(t *testing.T) {
 	tier.Harness(t)
 	kafkatest.Expect(t, franzGo, []claimstest.Expectation[kafkatest.Client]{
-		{Claim: "repeated-outages", Name: "keeps-sockets", Client: kafkatest.Client{Produce: produceKeepingSockets}, Fails: []string{"resources/bounded"}},
+		{
+			Claim: "repeated-outages", Name: "keeps-sockets", Client: kafkatest.Client{Produce: produceKeepingSockets},
+			Fails: []string{"resources/bounded"},
+		},
 	})
 }
 

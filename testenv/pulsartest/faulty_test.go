@@ -60,14 +60,30 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Claim: "handler-fails", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Claim: "acks-lost-under-load", Name: "drops-a-call", Client: client{Produce: produceWithGap}, Fails: ids("topic/no-loss")},
 		{Claim: "start-during-outage", Name: "never-closes", Client: neverCloses, Fails: ids("client/closes")},
-		{Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Fails: ids("send/times-out")},
-		{Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe}, Fails: ids("consumer/no-rewind goroutines/released")},
-		{Claim: "start-during-outage", Name: "drops-client", Client: client{Produce: produceDroppingFirstClient(t)}, Fails: ids("goroutines/released")},
+		{
+			Claim: "sends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}),
+			Fails: ids("send/times-out"),
+		},
+		{
+			Claim: "consumer-replaced", Name: "unsubscribes", Client: client{Consume: consumeAndUnsubscribe},
+			Fails: ids("consumer/no-rewind goroutines/released"),
+		},
+		{
+			Claim: "start-during-outage", Name: "drops-client", Client: client{Produce: produceDroppingFirstClient(t)},
+			Fails: ids("goroutines/released"),
+		},
 		{Full: true, Claim: "large-records", Name: "mute", Client: mute, Fails: ids("producer/resumes")},
 		{Full: true, Claim: "handler-fails-at-close", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
 		{Full: true, Claim: "handler-keeps-failing", Name: "ignores-errors", Client: ignoresErrors, Fails: ids("consumer/no-early-commit")},
-		{Full: true, Claim: "refresh-fails", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Fails: ids("metadata/discovers")},
-		{Full: true, Claim: "resends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}), Fails: ids("send/times-out")},
+		{
+			Full: true, Claim: "refresh-fails", Name: "never-refreshes",
+			Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }),
+			Fails:  ids("metadata/discovers"),
+		},
+		{
+			Full: true, Claim: "resends-time-out", Name: "waits-forever", Client: producer(pulsar.ProducerOptions{SendTimeout: -1}),
+			Fails: ids("send/times-out"),
+		},
 		{Full: true, Claim: "receipts-late", Name: "takes-any-receipt", Client: client{Produce: produceTakingAnyReceipt}, Fails: ids("topic/no-loss")},
 		{Full: true, Claim: "reader-idle", Name: "starts-over", Client: client{Read: readAgainAfterDisconnect}, Fails: ids("consumer/no-replay")},
 		{Full: true, Claim: "creation-times-out", Name: "leaks", Client: leaks, Fails: ids("broker/no-producer")},
@@ -83,7 +99,11 @@ func TestSharedClaimsBlameExactlyTheFaultyClients(t *testing.T) {
 		{Full: true, Claim: "repeated-restarts", Name: "leaks", Client: leaks, Fails: ids("connections/released")},
 		// The broker has rejected the client's last request, which no fresh client repeats.
 		{Full: true, Claim: "topic-created-late", Name: "deaf", Client: deaf, Fails: ids("metadata/discovers"), AtFault: "unknown"},
-		{Full: true, Claim: "partitions-added", Name: "never-refreshes", Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }), Fails: ids("metadata/discovers")},
+		{
+			Full: true, Claim: "partitions-added", Name: "never-refreshes",
+			Client: consumer(false, func(o *options) { o.AutoDiscoveryPeriod = time.Hour }),
+			Fails:  ids("metadata/discovers"),
+		},
 	}
 	for _, faulty := range []struct {
 		name          string

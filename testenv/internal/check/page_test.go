@@ -19,14 +19,16 @@ const introduction = `<!-- Generated from testenv/internal/check by go test -upd
 
 Messages, reports and ` + "`Combination.Check`" + ` name a check by its ID.
 
-In a claim, a limit counts from the client's latest progress, so a slow client passes. A limit that a claim's text states replaces it, and counts
-from the fault or its end, for producer and consumer together; a client that is making steady progress by then may finish. While the broker
-takes more than 100 ms to respond to the reference client, the clock runs up to three times slower, except for checks that ` + "`KnownBad`" + ` lists.
+In a claim, a limit counts from the client's latest progress, so a slow client passes. A limit that a claim's text states
+replaces it, and counts from the fault or its end, for producer and consumer together. A client that is making steady progress
+by then may finish. While the broker takes more than 100 ms to respond to the reference client, the clock runs
+up to three times slower, except for checks that ` + "`KnownBad`" + ` lists.
 No wait of a claim takes more than four minutes. A case gives its waits their own budgets.
 
 ` + "`faultgate judge`" + ` decides the checks marked *history* again from a saved history.
 
-A check only *warns* if a correct client may be configured to violate it. ` + "`go test -v`" + ` and the reports show warnings, and ` + "`compare`" + ` treats a new one as a regression.
+A check only *warns* if a correct client may be configured to violate it.
+` + "`go test -v`" + ` and the reports show warnings, and ` + "`compare`" + ` treats a new one as a regression.
 
 | ID | requires | limit | a violation | judged from |
 | --- | --- | --- | --- | --- |
@@ -37,7 +39,9 @@ func TestReferencePageIsCurrent(t *testing.T) {
 	page.WriteString(introduction)
 	for _, c := range All() {
 		require.NotEmpty(t, c.Doc, c.ID)
-		limit, result, source := "", "fails", "observation"
+		limit := ""
+		result := "fails"
+		source := "observation"
 		if c.Limit > 0 {
 			limit = fmt.Sprintf("%.0f s", c.Limit.Seconds())
 		}

@@ -114,7 +114,7 @@ func judgmentsOf(h *history.History) (all []Judgment, due map[int][]int, err err
 	due = map[int][]int{}
 	results := map[application]*Result{}
 	stored := map[int]int{} // It maps the number of a read to its records.
-	work, sent, sampled := 0, 0, 0
+	var work, sent, sampled int
 	for e := range h.EventsOf(history.Sent, history.Read, history.Sampled, history.CheckPassed, history.CheckFailed, history.CheckWarned) {
 		a := application{e.Name, e.Ref, e.AsOf}
 		switch {

@@ -18,7 +18,8 @@ func linger(until <-chan struct{}) { <-until }
 
 func TestGoroutinesAreAttributedToTheirOwnerAndInstance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		twice, once, end := NewOwner(), NewOwner(), make(chan struct{})
+		twice, once := NewOwner(), NewOwner()
+		end := make(chan struct{})
 		for _, o := range []Owner{twice, twice, once} {
 			go func() {
 				o.NewInstance(t.Context())()

@@ -10,7 +10,8 @@ import (
 )
 
 func TestTimeCountsLessOnlyWhileTheBrokerIsSlow(t *testing.T) {
-	for responseTime, limit := range map[time.Duration]float64{time.Millisecond: 30, PromptResponse: 30, 2 * PromptResponse: 60, time.Hour: 90} {
+	limits := map[time.Duration]float64{time.Millisecond: 30, PromptResponse: 30, 2 * PromptResponse: 60, time.Hour: 90}
+	for responseTime, limit := range limits {
 		synctest.Test(t, func(t *testing.T) {
 			s, began := NewStopwatch(func(context.Context) { time.Sleep(min(responseTime, maxSlowdown*PromptResponse)) }), time.Now()
 			for s.Elapsed(t.Context()) < 30*time.Second {

@@ -37,7 +37,8 @@ func TestSuspectIsJudgedOnlyByAConclusiveWindow(t *testing.T) {
 	slow := windowOf(extension, 40, 50*time.Millisecond, true)
 	stormAfter := func(extensions int) func() window {
 		return func() window {
-			if extensions--; extensions == 0 {
+			extensions--
+			if extensions == 0 {
 				return windowOf(extension, 900, 50*time.Millisecond, true)
 			}
 			return slow
