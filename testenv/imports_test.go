@@ -21,6 +21,7 @@ func TestPublicPackagesLinkOnlyHarmlessInitializers(t *testing.T) {
 	t.Parallel()
 	harmless := []string{
 		"internal/broker/cluster/supervisor/child.go", // It returns unless the process is a supervisor.
+		"numbered/deployed.go",                        // It sets an internal variable.
 		"servicetest/hooks.go",                        // It sets an internal variable.
 	}
 	const format = `-f={{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}{{end}}`
