@@ -301,7 +301,8 @@ func TestRepeatsAreNotSuggestedIfTheLinksShowTheirCause(t *testing.T) {
 			c.env.Go(func(ctx context.Context) {
 				for poll.Sleep(ctx, moment) {
 					client, err := c.newMember(kgo.InstanceID("billing"), kgo.AutoCommitInterval(500*time.Millisecond))
-					if !assert.NoError(c.t, err) {
+					if err != nil {
+						c.t.Error(err)
 						return
 					}
 					for err == nil {
