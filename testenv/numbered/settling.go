@@ -52,7 +52,7 @@ func (in *instances) requireSettled(limit time.Duration) (hasWaited bool) {
 	if !in.owners.Judge.JudgesClient() || in.owners.Judge.HasFailures() || !faults.AllowWork() || faults.Any(mayUnsettle) {
 		return false
 	}
-	w := &groupWatch{instances: in, began: time.Now()}
+	w := &groupWatch{instances: in, began: time.Now(), limit: limit}
 	defer w.end()
 	if in.requireMembers(w, limit) {
 		in.awaitNewInstance(w, limit)
@@ -66,6 +66,9 @@ func (in *instances) requireSettled(limit time.Duration) (hasWaited bool) {
 type groupWatch struct {
 	instances *instances
 	began     time.Time
+	// limit is the budget of the case, and hasJudgedRequests says that the watch has outlasted it.
+	limit             time.Duration
+	hasJudgedRequests bool
 	// stopFeed is nil until then.
 	stopFeed func()
 }
@@ -77,6 +80,11 @@ func (w *groupWatch) pause() bool {
 	if w.stopFeed == nil {
 		in.env.Note("the check waits for the group %q to settle, while the reference client feeds %q", in.groupName, in.name)
 		w.stopFeed = in.supply.startFeed()
+	}
+	// A wait for the group may outlast the budget, which must not give a request that keeps failing more time to recover.
+	if !w.hasJudgedRequests && poll.Since(w.began) > w.limit {
+		w.hasJudgedRequests = true
+		in.owners.EndIf(in.owners.Judge.RequireRequests(w.began, 0))
 	}
 	return poll.Sleep(in.env.Context(), groupInterval)
 }
