@@ -77,7 +77,7 @@ func (in *instances) requireMembers(w *groupWatch, limit time.Duration) bool {
 	}
 	var members atomic.Int64
 	count := func(context.Context) error {
-		n, err := in.countReturned(w.began.Add(-settleFor))
+		n, err := in.countReturned(w.since())
 		members.Store(int64(n))
 		return err
 	}
@@ -148,7 +148,7 @@ func (in *instances) startOf(i *service.Instance) time.Time {
 func (in *instances) countAllMembers(w *groupWatch) (n int) {
 	ofGroup := map[string]int{}
 	for _, other := range allTopics(in.owners) {
-		ofGroup[other.Group] = max(ofGroup[other.Group], other.group.readGroup(w.began.Add(-settleFor)).members)
+		ofGroup[other.Group] = max(ofGroup[other.Group], other.group.readGroup(w.since()).members)
 	}
 	for _, members := range ofGroup {
 		n += members

@@ -95,8 +95,11 @@ func (w *groupWatch) end() {
 	}
 }
 
-// read describes the group. The usual watch has preceded this one.
-func (w *groupWatch) read() groupState { return w.instances.group.readGroup(w.began.Add(-settleFor)) }
+// since returns the beginning of the usual watch, which has preceded this one.
+func (w *groupWatch) since() time.Time { return w.began.Add(-settleFor) }
+
+// read describes the group.
+func (w *groupWatch) read() groupState { return w.instances.group.readGroup(w.since()) }
 
 // requireCalm waits until no rebalance is pending, and no member has joined for some time. Each member may join, and take
 // part in both rounds of a cooperative rebalance, however late. The group fails only for further joins after the limit.
@@ -104,7 +107,7 @@ func (in *instances) requireCalm(w *groupWatch, limit time.Duration) {
 	in.report.T.Helper()
 	since := tally.Later(in.owners.Faults.Clock.Start, in.settledAt)
 	began := time.Now()
-	steadyFrom := w.began.Add(-settleFor)
+	steadyFrom := w.since()
 	size := 1
 	for {
 		g := w.read()
