@@ -63,7 +63,7 @@ func (s *Service) Redeploy() Fault {
 
 // Kill returns the fault of a crash, which finds a consumer that commits a message before it has handled it. It is like
 // [Service.Redeploy], except that the output is held for six seconds, in which a client with default settings commits, or
-// for up to 35 seconds if the consumer is seen to commit less often. One request is held, the last one of a message, and the
+// for up to 65 seconds if the consumer is seen to commit less often. One request is held, the last one of a message, and the
 // other workers of a pool continue. A program then gets SIGKILL, and what was held is dropped.
 // The next instance starts 200 ms later.
 //
@@ -73,7 +73,7 @@ func (s *Service) Redeploy() Fault {
 // environment.
 func (s *Service) Kill() Fault {
 	f := restartFault("the service is killed", s.runner.Kill()).For(killDowntime)
-	f.BitesWithin = 90 * time.Second // A slow consumer has to reach the burst first.
+	f.BitesWithin = time.Minute + service.LongestHold // A slow consumer has to reach the burst first.
 	return f
 }
 

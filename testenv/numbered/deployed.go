@@ -128,11 +128,24 @@ func (d *deployedTopic) CountReached(after history.ID) int {
 	return len(reached)
 }
 
-func (d *deployedTopic) AwaitCommit() {
+func (d *deployedTopic) WatchCommits() time.Duration {
 	d.report.T.Helper()
-	if topic := d.reader.readNow(); topic != nil && !d.spec.OwnOffsets {
-		d.commits.expectFirstCommit(topic)()
+	isKnown := func() bool { return d.spec.OwnOffsets || d.rhythm().isKnown() }
+	for deadline := poll.In(service.LongestHold); !isKnown() && !deadline.HasPassed() && d.env.Context().Err() == nil; {
+		if d.input.Omits { // The feed follows the results.
+			d.Supply(1)
+		}
+		d.waiter.await(time.Second, isKnown)
 	}
+	return d.rhythm().within()
+}
+
+// rhythm counts from the storing of a message, because a message need not have a result. It is zero without a group.
+func (d *deployedTopic) rhythm() commitRhythm {
+	if d.spec.OwnOffsets || d.hidesAcknowledgements() {
+		return commitRhythm{}
+	}
+	return rhythmOf(d.history, history.Acknowledged)
 }
 
 func (d *deployedTopic) AwaitNew(limit time.Duration) error {
@@ -167,7 +180,7 @@ func (d *deployedTopic) awaitBacklog(latest history.ID, limit time.Duration, hol
 	for results := 0; !holds() && !patience.HasPassed() && poll.Since(began) < backlogFactor*limit && d.env.Context().Err() == nil; {
 		d.waiter.await(min(time.Second, limit), holds)
 		former := results
-		results = seq.Count(slices.Collect(d.history.EventsOf(history.Handled)), func(e history.Event) bool { return e.First <= latest })
+		results = d.countResults(latest)
 		if results > former {
 			patience = poll.In(limit)
 		}
@@ -177,6 +190,15 @@ func (d *deployedTopic) awaitBacklog(latest history.ID, limit time.Duration, hol
 		d.results.requireResults()
 	}
 	return waited
+}
+
+func (d *deployedTopic) countResults(latest history.ID) (n int) {
+	for e := range d.history.EventsOf(history.Handled) {
+		if e.First <= latest {
+			n++
+		}
+	}
+	return n
 }
 
 func (d *deployedTopic) Missing() []history.ID {
@@ -232,6 +254,8 @@ func (s deployedStops) is(stop deployed.Stop) bool { return s.of.stop.Load() == 
 func (s deployedStops) Supplies(*service.Instance) bool { return s.is(deployed.AtWork) }
 
 func (deployedStops) Handlers(*service.Instance) []service.Output { return nil }
+
+func (s deployedStops) CommitsWithin() time.Duration { return s.of.rhythm().within() }
 
 func (s deployedStops) Prime(ctx context.Context, everywhere bool) error {
 	if s.isBlind() {

@@ -2,7 +2,6 @@ package numbered
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
@@ -58,28 +57,13 @@ func (d *deployments) Handlers(i *service.Instance) []service.Output {
 	return []service.Output{{Name: "Handled", Valve: &d.handler}}
 }
 
-// CommitLag implements [service.Topic]. It looks only at the time before the first fault, which may delay any commit.
-func (d *deployments) CommitLag() (lag time.Duration, hasCommitted bool) {
+// CommitsWithin implements [service.Topic].
+func (d *deployments) CommitsWithin() time.Duration {
 	t := d.topic
 	if t.spec.OwnOffsets || t.spec.CommitsAtClose || t.hidesAcknowledgements() {
-		return 0, false
+		return 0
 	}
-	var handled *history.Event
-	var position []int64
-	for e := range t.history.EventsOf(history.Handled, history.Committed, history.Injected) {
-		isMove := e.Kind == history.Committed && !slices.Equal(e.Offsets, position) && slices.Max(e.Offsets) > 0
-		switch {
-		case e.Kind == history.Injected && handled == nil:
-			return 0, false
-		case handled == nil && e.Kind == history.Handled:
-			handled = &e
-		case handled == nil:
-			position = e.Offsets
-		case isMove || e.Kind == history.Injected:
-			return e.At - handled.At, isMove
-		}
-	}
-	return 0, false
+	return rhythmOf(t.history, history.Handled).within()
 }
 
 // CheckKill implements [service.Topic].

@@ -14,9 +14,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/deployed"
 )
 
-// longestCommitWait is how long a kill waits for a commit of a service that has not committed yet.
-const longestCommitWait = 35 * time.Second
-
 // stopped is the fault that has ended the first instance, or has asked it to exit. [run.restart] heals it.
 type stopped struct {
 	fault
@@ -101,11 +98,11 @@ func (r *run) restart(s stopped) {
 func killService(r *run) {
 	commitsWithin := commitInterval
 	if k, isKafka := r.broker.(*kafkaBroker); isKafka && r.in.shape == viaTopic { // Only Kafka's clients may commit rarely.
-		r.eachInput(deployed.Topic.AwaitCommit)
+		r.eachInput(func(t deployed.Topic) { commitsWithin = max(commitsWithin, t.WatchCommits()) })
 		if _, groups := k.requested(); len(groups) == 0 {
 			r.env.Note("the service uses no group, so no kill can follow a commit")
 		} else if k.commits() == 0 {
-			commitsWithin = longestCommitWait
+			r.env.Note("the service has not committed for %v, so no kill can follow a commit", service.RarestCommit)
 		}
 	}
 	r.killAtWork()
@@ -206,5 +203,5 @@ func startDuringOutage(r *run) {
 	r.exits(r.first(), check.Required, "it was asked to exit")
 	cut := r.inject(r.broker.links().Cut())
 	r.restart(s) // That waits for a first attempt to connect, so a slow start does not outlast the outage.
-	r.healAfter(briefOutage/2, cut)
+	r.backsOff(briefOutage/2, cut, r.dials)
 }

@@ -61,10 +61,34 @@ func (r *run) injectFor(d time.Duration, f testenv.Fault) {
 
 func (r *run) healAfter(d time.Duration, f fault) {
 	r.t.Helper()
-	r.output.isResting.Store(true)
-	f.Last(d)
-	r.output.isResting.Store(false)
+	r.rest(d, f)
 	r.heal(f)
+}
+
+// rest lets a fault last for d, during which the output is not read.
+func (r *run) rest(d time.Duration, f fault) {
+	r.t.Helper()
+	r.output.isResting.Store(true)
+	defer r.output.isResting.Store(false)
+	f.Last(d)
+}
+
+// backsOff is like healAfter, and checks the rate of the attempts meanwhile.
+func (r *run) backsOff(d time.Duration, f fault, attempts func() int) {
+	r.t.Helper()
+	// A service has a consumer and a producer. It receives and sends each message, including those of the backlog at the fault.
+	const clients, backlogOfKey = 2, 50
+	before := attempts()
+	sent := r.countSent()
+	began := time.Now()
+	r.rest(d, f)
+	messages := r.countSent() - sent + len(r.inputs)*keys*backlogOfKey
+	retries := history.Retries{
+		Fault: r.owners.Faults.Latest().Name, Took: poll.Since(began), Clients: clients, Calls: messages, Messages: messages,
+		Requests: attempts() - before,
+	}
+	r.heal(f)
+	r.owners.EndIf(r.owners.Judge.RequireBackOff(retries))
 }
 
 func (r *run) dials() int {
@@ -106,7 +130,7 @@ func (r *run) cutFor(length time.Duration) {
 	r.loadAndWait()
 	cut := r.inject(lasting(length, r.broker.links().Cut()))
 	r.heal(slow)
-	r.healAfter(length, cut)
+	r.backsOff(length, cut, r.dials)
 	if r.out.shape == viaTopic {
 		r.noteFailedWrites()
 	}
@@ -168,15 +192,10 @@ func (r *run) rejectOutput() {
 		reject = r.callback.reject()
 		writes = func() int { return int(r.callback.rejected.Load()) }
 	}
-	began := time.Now()
 	rejected := r.inject(r.underLoad(lasting(r.Outage, reject)))
 	isRetrying := r.watchRetries(writes)
-	r.healAfter(r.Outage, rejected)
+	r.backsOff(r.Outage, rejected, writes)
 	r.signs.retrying = isRetrying()
-	if r.callback != nil { // The links do not see these requests.
-		retries := history.Retries{Fault: reject.Name, Took: poll.Since(began), Clients: keys, Messages: r.countSent(), Requests: writes()}
-		r.owners.EndIf(r.owners.Judge.RequireBackOff(retries))
-	}
 }
 
 func loseResponses(r *run) {

@@ -337,6 +337,18 @@ func TestKillHoldsABatchBesideOtherTraffic(t *testing.T) {
 
 func TestKillOutlastsTheIntervalOfRareCommits(t *testing.T) {
 	t.Parallel()
+	// Its first commit does not wait for the timer, as if it compared the time with that of a previous commit.
+	alsoAtFirst := func(s style) style {
+		consume := s.consume
+		s.consume = func(ctx context.Context, client *kgo.Client, write action) {
+			var once sync.Once
+			consume(ctx, client, func(r *kgo.Record) {
+				write(r)
+				once.Do(func() { instance{client: client}.commit(ctx, r) })
+			})
+		}
+		return s
+	}
 	every := func(d time.Duration, s style, fails string) scriptedCase {
 		s.options = append(slices.Clone(s.options), kgo.AutoCommitInterval(d))
 		return scriptedCase{fails: fails, steps: func(c compactedCase) {
@@ -350,6 +362,11 @@ func TestKillOutlastsTheIntervalOfRareCommits(t *testing.T) {
 		"early, every 8 s":   every(8*time.Second, autocommitsBeforeQueue, lostByKill),
 		"early, every 30 s":  every(30*time.Second, autocommitsBeforeQueue, lostByKill),
 		"correct, every 8 s": every(8*time.Second, marksAfterQueue, ""),
+
+		"early, every minute":              every(time.Minute, autocommitsBeforeQueue, lostByKill),
+		"correct, every minute":            every(time.Minute, marksAfterQueue, ""),
+		"early, at first and every 30 s":   every(30*time.Second, alsoAtFirst(autocommitsBeforeQueue), lostByKill),
+		"correct, at first and every 30 s": every(30*time.Second, alsoAtFirst(marksAfterQueue), ""),
 	})
 }
 

@@ -17,11 +17,12 @@ import (
 const (
 	// holdAfterCancel lets a function return that does not wait for its work. It is shorter than any usual grace period.
 	holdAfterCancel = 500 * time.Millisecond
-	// holdBeforeKill follows receiveFor. Together, they outlast the five seconds at which the clients of Kafka and
-	// RocketMQ commit by default.
-	holdBeforeKill = 6*time.Second - receiveFor
-	// longestHold is for a consumer that is seen to commit less often.
-	longestHold = 35 * time.Second
+	// UsualHold precedes a kill, and follows receiveFor. Together, they outlast the five seconds at which the clients of
+	// Kafka and RocketMQ commit by default.
+	UsualHold = 6*time.Second - receiveFor
+	// LongestHold is for a consumer that is seen to commit less often. It outlasts an interval of RarestCommit.
+	RarestCommit = time.Minute
+	LongestHold  = RarestCommit + 5*time.Second
 )
 
 // Stop is the moment at which a fault ends an instance: its kill, or the return from a graceful stop. The instance's
@@ -158,17 +159,13 @@ func (r *Runner) kill(ctx context.Context, i *Instance) error {
 
 // timeToCommit returns how long an instance has to be held, so that a timer of its client commits meanwhile.
 func (r *Runner) timeToCommit(i *Instance) time.Duration {
-	d := holdBeforeKill
+	d := UsualHold
 	for _, t := range r.set.Topics() {
-		switch lag, hasCommitted := t.CommitLag(); {
-		case lag <= holdBeforeKill || !t.Supplies(i):
-		case hasCommitted: // Its timer has started before its first message.
-			d = max(d, 2*lag)
-		default:
-			d = longestHold
+		if t.Supplies(i) {
+			d = max(d, t.CommitsWithin())
 		}
 	}
-	return min(d, longestHold)
+	return d
 }
 
 // requestHolder returns a function that holds the clients' requests to the brokers, if a producer waits for their responses.

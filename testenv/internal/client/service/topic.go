@@ -21,8 +21,8 @@ type Topic interface {
 	Burst(ctx context.Context, everywhere bool) error
 	// Progress returns how far the consumer has got with them.
 	Progress(context.Context) (Progress, error)
-	// CommitLag returns how long the consumer was seen to keep handled messages uncommitted, and whether it has then committed.
-	CommitLag() (lag time.Duration, hasCommitted bool)
+	// CommitsWithin returns how long the consumer has to be held so that it commits, or zero if [UsualHold] is as good.
+	CommitsWithin() time.Duration
 	// CheckKill returns an error if the run cannot see what the kill of a function would lose.
 	CheckKill(*Instance) error
 

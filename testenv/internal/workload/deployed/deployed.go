@@ -82,8 +82,9 @@ type Topic interface {
 	// CountReached returns how many partitions have a message beyond a given one in the results.
 	CountReached(after history.ID) int
 
-	// AwaitCommit gives the service some seconds to commit, from which Kill learns how long to hold it.
-	AwaitCommit()
+	// WatchCommits waits for two commits, from which Kill learns how long to hold the service. It returns that time, or zero if the
+	// service commits every few seconds, or not within a minute.
+	WatchCommits() time.Duration
 	// AwaitNew returns an error unless a new message of each partition gets a result. AwaitAll waits for the results of all messages
 	// so far, and Missing returns those that still have none. Both waits last while the service works off its backlog.
 	AwaitNew(limit time.Duration) error

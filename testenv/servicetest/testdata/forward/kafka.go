@@ -66,6 +66,10 @@ func kafkaSource() source {
 		go watch(time.Second, func() { ended.Store(true) })
 	case "storms":
 		go watch(0, func() {})
+	case "hurries": // It dials about 1,000 times a second during an outage, although each loop pauses.
+		for range 100 {
+			go watch(100*time.Millisecond, func() {})
+		}
 	case "leaks":
 		go watch(200*time.Millisecond, func() { go watch(200*time.Millisecond, func() {}) })
 	}

@@ -33,6 +33,7 @@ var (
 	batch   = flag.Int("batch", 0, "how many messages have to be there before any is written")
 	each    = flag.Duration("each", 0, "how long a message takes")
 	delay   = flag.Duration("delay", 0, "how long the start takes")
+	timed   = flag.Duration("commit-every", 20*time.Second, "the interval of the bug timer-commits")
 	schema  = flag.Bool("schema", false, "give Pulsar's consumer a schema")
 
 	ca     = flag.String("ca", "", "the file with the CA")
@@ -113,7 +114,7 @@ func consume(ctx context.Context, poll source, write sink) {
 			commit = func() {} // A kill at a second commit, after the write, would lose nothing.
 		case *bug == "timer-commits": // like an automatic commit of all that was polled
 			timer.Stop()
-			timer = time.AfterFunc(time.Until(time.Now().Truncate(20*time.Second).Add(20*time.Second)), commit)
+			timer = time.AfterFunc(time.Until(time.Now().Truncate(*timed).Add(*timed)), commit)
 			commit = func() {}
 		case *bug == "no-commit":
 			commit = func() {}
