@@ -73,7 +73,7 @@ func (r *run) rest(d time.Duration, f fault) {
 	f.Last(d)
 }
 
-// backsOff is like healAfter, and checks the rate of the attempts meanwhile.
+// backsOff is like healAfter, and samples the attempts meanwhile. As in any case, their rate is judged at the end.
 func (r *run) backsOff(d time.Duration, f fault, attempts func() int) {
 	r.t.Helper()
 	// A service has a consumer and a producer. It receives and sends each message, including those of the backlog at the fault.
@@ -88,7 +88,10 @@ func (r *run) backsOff(d time.Duration, f fault, attempts func() int) {
 		Requests: attempts() - before,
 	}
 	r.heal(f)
-	r.owners.EndIf(r.owners.Judge.RequireBackOff(retries))
+	r.owners.Judge.AtEnd(func() {
+		r.t.Helper()
+		r.owners.EndIf(r.owners.Judge.RequireBackOff(retries))
+	})
 }
 
 func (r *run) dials() int {
