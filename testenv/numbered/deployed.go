@@ -225,7 +225,8 @@ func (d *deployedTopic) Require(explain func(lost []history.ID, err error) error
 	switch {
 	case len(result.Violations) > 0:
 		c.Symptom = evidence.Loss
-		d.report.ConcludeWithResult(c, &result, explain(d.Missing(), d.shortfall.describeLoss(result)))
+		err := d.shortfall.describeLoss(&result)
+		d.report.ConcludeWithResult(c, &result, explain(idsOf(result.Violations), err))
 	case len(late.Violations) > 0:
 		c.Symptom = evidence.Stall
 		d.report.ConcludeWithResult(c, &late, fmt.Errorf("they arrived only after a restart: %w", d.report.Describe(late)))

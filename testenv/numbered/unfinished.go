@@ -179,7 +179,9 @@ func (ss *stops) considerUnfinished(missing []check.Violation, err error) error 
 	if s.IsKill {
 		how = "was killed"
 	}
-	n := seq.Count(missing, func(m check.Violation) bool { return s.unfinished[m.ID] })
+	n := seq.Count(missing, func(m check.Violation) bool {
+		return slices.ContainsFunc(all, func(other *stop) bool { return other.IsKill == s.IsKill && other.unfinished[m.ID] })
+	})
 	err = fmt.Errorf("%w; the service had committed %d of them, and had not handled them when it %s", err, n, how)
 	return &evidence.CausedError{Err: err, Cause: evidence.EarlyCommit, Fix: earlyCommitFix}
 }

@@ -77,8 +77,7 @@ func (sf *shortfall) explainUnhandled(c check.Check, s *shortage) (check.Check, 
 		c.Symptom = evidence.Loss
 		waiting = seq.Filter(all.messages, func(m check.Placed) bool { return !isLost(m) })
 		lost := seq.Filter(all.messages, isLost)
-		isEarly := func(partition []check.Placed) bool { return f.findEarlyCommit(all, partition[0]) > 0 }
-		passed.messages = citedFirst(lost, isEarly, decides(f.ofLoss, lost))
+		passed.messages = f.citeLoss(all, lost)
 	} else {
 		c.Symptom = evidence.Stall
 		passed.messages = citedFirst(all.messages, decides(f.ofStall, all.messages))
@@ -97,6 +96,12 @@ func (sf *shortfall) explainUnhandled(c check.Check, s *shortage) (check.Check, 
 	signs := verdict.Signs{Handled: sf.blame.describeHandled(idsOf(named))}
 	err = judge.WithSigns(sf.blame.aboutMessage(signs, all.topic, s.result.Violations[0].ID), err)
 	return c, sf.stops.considerUnfinished(named, err)
+}
+
+// citeLoss puts the lost message first that has the best evidence.
+func (f facts) citeLoss(p overtaking, lost []check.Placed) []check.Placed {
+	isEarly := func(partition []check.Placed) bool { return f.findEarlyCommit(p, partition[0]) > 0 }
+	return citedFirst(lost, isEarly, decides(f.ofLoss, lost))
 }
 
 func byNumber(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) }
@@ -147,18 +152,23 @@ func (s *shortage) reduce(p overtaking, waiting []check.Placed, symptom evidence
 	return clauses
 }
 
-// describeLoss returns the error of messages that a restart of the service has not brought back.
-func (sf *shortfall) describeLoss(result check.Result) error {
+// describeLoss returns the error of messages that a restart of the service has not brought back. It puts the one first in the
+// result that all lines of the failure cite.
+func (sf *shortfall) describeLoss(result *check.Result) error {
 	sf.report.T.Helper()
-	slices.SortFunc(result.Violations, func(a, b check.Violation) int { return cmp.Compare(a.ID, b.ID) })
-	lost := idsOf(result.Violations)
-	passed := sf.lookAhead(setOf(lost))
+	lost := slices.SortedFunc(slices.Values(result.Violations), byNumber)
+	passed := sf.lookAhead(setOf(idsOf(lost)))
 	f := sf.blame.facts(passed.topic)
-	err := sf.results.considerResults(result.Violations, sf.report.Describe(result))
-	err = sf.stops.considerUnfinished(result.Violations, sf.blame.withEarlyCommit(f, passed, err))
+	passed.messages = f.citeLoss(passed, passed.messages)
+	result.Violations = lost
+	if len(passed.messages) > 0 {
+		result.Violations = startingWith(lost, passed.messages[0].ID)
+	}
+	err := sf.results.considerResults(lost, sf.report.Describe(*result))
+	err = sf.stops.considerUnfinished(lost, sf.blame.withEarlyCommit(f, passed, err))
 	signs := f.ofLoss(passed.messages)
-	signs.Handled = sf.blame.describeHandled(lost)
-	return judge.WithSigns(sf.blame.aboutMessage(signs, passed.topic, lost[0]), err)
+	signs.Handled = sf.blame.describeHandled(idsOf(lost))
+	return judge.WithSigns(sf.blame.aboutMessage(signs, passed.topic, result.Violations[0].ID), err)
 }
 
 // considerHandler clears the broker in a case without a client under test, if the case's consumer has got all missing

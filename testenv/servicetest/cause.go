@@ -69,7 +69,7 @@ func (r *run) explainLoss(in *input, lost []history.ID, err error) error {
 			"the service's sends are one-way")
 	case id <= in.rejected && id > in.exited:
 		return because("dropped write", "retry a failed write until it succeeds, or exit without confirming the message",
-			"the write of %s failed during the fault, and the service did not repeat it", r.idOf(in, id))
+			"the write of %s failed during the fault, and the service did not repeat it afterward", r.idOf(in, id))
 	case id <= in.ended && r.in.shape == viaHTTP:
 		return because("early acknowledgement", "respond with 2xx only after the write of the message's output has succeeded",
 			"%s was accepted with a 2xx before its output was written", r.idOf(in, id))

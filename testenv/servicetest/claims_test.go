@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -198,6 +199,7 @@ var expectations = []expectation{
 	{name: "nothing to hold", claim: "sigkill", out: "file:{dir}/out", reports: evidence.NothingHeld},
 
 	{name: "database, kill", claim: "sigkill", database: true},
+	{name: "database, writes fail", claim: "writes-rejected", database: true, reports: evidence.OnlyUnreachable},
 	{name: "database, outage", claim: "outage", database: true, logs: "the link to the database is cut"},
 	{name: "database, lost responses", claim: "responses-lost", database: true, logs: "requests to the database are lost"},
 	{name: "database, commit before write", claim: "sigkill", database: true, flags: bug("commits-first"), fails: lost,
@@ -257,6 +259,8 @@ func TestEachServiceGetsItsVerdict(t *testing.T) {
 	}
 }
 
+var citedMessage = regexp.MustCompile(`message:? +#(\d+)(?: sent|,)`)
+
 func (e expectation) test(t *testing.T) {
 	service := forward(t, cmp.Or(e.broker, "kafka"), e.in, e.out, e.flags...)
 	if e.database {
@@ -290,6 +294,11 @@ func (e expectation) test(t *testing.T) {
 		assert.Equal(t, "client", attrs["at_fault"], attrs["reason"])
 		assert.Contains(t, attrs["reason"], e.says)
 		assert.Equal(t, !e.green, test.Failed())
+		cited := map[string]bool{}
+		for _, m := range citedMessage.FindAllStringSubmatch(test.Text(), -1) {
+			cited[m[1]] = true
+		}
+		assert.LessOrEqual(t, len(cited), 1, "all lines cite the same message: %v", cited)
 	default:
 		assert.Equal(t, "recovered", attrs["verdict"], attrs["reason"])
 		assert.Contains(t, attrs["details"], e.setting)

@@ -14,6 +14,7 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/observed"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
 
 const (
@@ -183,6 +184,9 @@ func failWrites(r *run) {
 		r.rejectOutput()
 	}
 	r.cutDatabase(r.Outage)
+	if r.database != nil {
+		r.env.RecordCount(evidence.OnlyUnreachable, 1)
+	}
 }
 
 func (r *run) rejectOutput() {

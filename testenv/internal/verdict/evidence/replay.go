@@ -182,6 +182,8 @@ const (
 	OutageNeeded = "outage_needed_s"
 	// NothingHeld is 1 if no write of the service could be held when it was killed.
 	NothingHeld = "nothing_held"
+	// OnlyUnreachable is 1 if the service's writes to its database have failed only because they could not reach it.
+	OnlyUnreachable = "only_unreachable"
 	// OnlyVerified is 1 if the service's output may omit message IDs, so that only the verify command has judged it.
 	OnlyVerified = "only_verified"
 	// VerifyIgnoresLoss is 1 if the verify command also passes for messages that were never sent.

@@ -91,6 +91,6 @@ type Topic interface {
 	AwaitAll(limit time.Duration)
 	Missing() []history.ID
 	// Require checks the messages of the latest AwaitAll. Restart the service first if some are missing: those that are
-	// still missing count as lost. explain may add to the error of a loss.
+	// still missing count as lost. explain may add to the error of a loss, which cites the first of the lost messages.
 	Require(explain func(lost []history.ID, err error) error)
 }

@@ -168,6 +168,10 @@ func Untested(report *results.Report) (lines []string) {
 		lines = append(lines, "not tested: an early commit, since sigkill could hold no write of the service; if it writes to a server, "+
 			"name that with -database HOST:PORT, and give the service {database}")
 	}
+	if has(evidence.OnlyUnreachable) {
+		lines = append(lines, "not tested: an error that the database returns on a working connection, such as a deadlock; "+
+			"its link can only break connections")
+	}
 	if has(evidence.OnlyVerified) {
 		lines = append(lines, "not tested: loss, duplicates and order by ID, since the service merges or drops messages; "+
 			"only -verify has decided")
