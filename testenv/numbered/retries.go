@@ -10,11 +10,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/network/tally"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
+	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 	"github.com/brokerfault/brokerfault/testenv/internal/workload/store"
 )
 
-// This file follows a message through its retries, for the text of a failure.
+// This file follows a message through its retries, for the text and the signs of a failure.
 
 // maxRetryCopies bounds the copies that the line "message" lists.
 const maxRetryCopies = 3
@@ -113,23 +114,33 @@ func (bl *blame) describeCopies(again []check.Placed, retries []retryCopy) (clau
 	return clauses
 }
 
-// stepsOfPulls returns what a remoting consumer of RocketMQ has done with a message, and with its copies in the retry topic.
-func (bl *blame) stepsOfPulls(m check.Placed) (steps []step) {
+// pullsOf returns the deliveries of a message to a remoting consumer of RocketMQ, and those of its copies in the retry topic.
+func (bl *blame) pullsOf(m check.Placed) []tally.Pulled {
 	pulls := bl.owners.Leases.Tally().Pulls(bl.groupName)
 	isOriginal := func(p tally.Pulled) bool {
 		partition, isKnown := bl.backend.partitionOf(p.Move)
 		return p.Topic == bl.name && isKnown && partition == m.Partition && p.Offset == m.Offset
 	}
 	first := seq.Find(pulls, isOriginal)
-	for _, p := range pulls {
-		switch {
-		case isOriginal(p):
-			steps = append(steps, step{p.Delivered, "delivered"})
-		case p.Topic == "%RETRY%"+bl.groupName && p.Identity == first.Identity:
-			steps = append(steps, step{p.Delivered, "delivered from the retry topic"})
-		default:
-			continue
-		}
+	return seq.Filter(pulls, func(p tally.Pulled) bool {
+		return isOriginal(p) || p.Topic == "%RETRY%"+bl.groupName && p.Identity == first.Identity
+	})
+}
+
+// signsOfRetries returns the sign of a lost message whose retries have ended: the consumer has committed the latest one, and has
+// not sent it back.
+func (bl *blame) signsOfRetries(m check.Placed) (s verdict.Signs) {
+	pulls := bl.pullsOf(m)
+	if n := len(pulls); n > 0 && !pulls[n-1].Committed.IsZero() && pulls[n-1].SentBack.IsZero() {
+		return unhandled(m)
+	}
+	return s
+}
+
+// stepsOfPulls returns what a remoting consumer of RocketMQ has done with a message.
+func (bl *blame) stepsOfPulls(m check.Placed) (steps []step) {
+	for _, p := range bl.pullsOf(m) {
+		steps = append(steps, step{p.Delivered, "delivered" + seq.When(p.Topic != bl.name, " from the retry topic")})
 		switch {
 		case !p.SentBack.IsZero():
 			steps = append(steps, step{p.SentBack, "sent back for a retry"})

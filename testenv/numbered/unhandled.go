@@ -86,7 +86,11 @@ func (sf *shortfall) explainUnhandled(c check.Check, s *shortage) (check.Check, 
 	err := sf.considerSubscription(sf.considerHandler(all, missing, sf.describe(*s, clause)))
 	if isLost != nil {
 		c.Hint = cmp.Or(c.Hint, sf.blame.adviseOnSkipped(f, passed.messages, s.allowance))
-		err = judge.WithSigns(f.ofLoss(passed.messages), sf.blame.withEarlyCommit(f, passed, err))
+		signs := f.ofLoss(passed.messages)
+		if len(passed.messages) > 0 {
+			signs = signs.Or(sf.blame.signsOfRetries(passed.messages[0]))
+		}
+		err = judge.WithSigns(signs, sf.blame.withEarlyCommit(f, passed, err))
 	} else {
 		c.Hint = cmp.Or(c.Hint, sf.blame.adviseOnFencing(), seq.When(s.precedesRestart, restartAdvice))
 		err = sf.explainStall(passed, err)

@@ -411,5 +411,5 @@ func TestMessageIsFollowedThroughRocketMQsRetryTopic(t *testing.T) {
 		orders.RequireHandled(25 * time.Second)
 	}, testenv.Case{Concurrent: true})
 	const way = `#7 .*delivered at .*sent back for a retry at .*delivered from the retry topic at .*committed in the retry topic at`
-	explainedCase{says: says(way)}.check(t, o)
+	explainedCase{says: says(way, `responsible: +the client`, `received message #7`)}.check(t, o)
 }
