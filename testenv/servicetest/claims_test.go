@@ -61,6 +61,7 @@ type expectation struct {
 	flags            []string
 	adjust           func(*Service)
 	fails, cause     string // fails is the first failed check, as "loss in consumer/complete"
+	then             string // a further failed check
 	mistake, setting string // mistake is in the reason for "environment"; setting is in the details of "recovered"
 	says             string // a part of the reason for a failure
 	reports          string // a pattern of the attributes of a claim that holds
@@ -194,6 +195,16 @@ var expectations = []expectation{
 		says: "only after a restart", adjust: accept("output/no-loss")},
 	{name: "accepted loss", claim: "sigterm", flags: bug("no-flush"), fails: lost, cause: "early commit",
 		adjust: accept("output/no-loss"), green: true},
+	{name: "leak beside an accepted failure", claim: "short-outages", flags: append(bug("reorders"), "-batch=6", "-also=leaks"),
+		fails: "order in consumer/order", then: "violation in resources/bounded", adjust: func(s *Service) {
+			s.Ordered = true
+			accept("output/order")(s)
+		}},
+	{name: "storm beside an accepted failure", claim: "outage", flags: append(bug("reorders"), "-batch=6", "-also=hurries"),
+		fails: "order in consumer/order", then: "violation in retries/back-off", full: true, adjust: func(s *Service) {
+			s.Ordered = true
+			accept("output/order")(s)
+		}},
 	{name: "commit before write to stdout", claim: "sigkill", out: "stdout", flags: bug("commits-first"),
 		fails: lost, cause: "early commit"},
 	{name: "nothing to hold", claim: "sigkill", out: "file:{dir}/out", reports: evidence.NothingHeld},
@@ -291,6 +302,9 @@ func (e expectation) test(t *testing.T) {
 		require.NoError(t, json.Unmarshal([]byte(attrs["failed_checks"]), &failed), attrs["reason"])
 		assert.Equal(t, e.fails, failed[0].String(), attrs["reason"])
 		assert.Equal(t, e.cause, failed[0].Cause)
+		if e.then != "" {
+			assert.Equal(t, e.then, failed[len(failed)-1].String())
+		}
 		assert.Equal(t, "client", attrs["at_fault"], attrs["reason"])
 		assert.Contains(t, attrs["reason"], e.says)
 		assert.Equal(t, !e.green, test.Failed())

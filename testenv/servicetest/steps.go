@@ -84,15 +84,11 @@ func (r *run) backsOff(d time.Duration, f fault, attempts func() int) {
 	began := time.Now()
 	r.rest(d, f)
 	messages := r.countSent() - sent + len(r.inputs)*keys*backlogOfKey
-	retries := history.Retries{
+	r.owners.Judge.NoteRetries(history.Retries{
 		Fault: r.owners.Faults.Latest().Name, Took: poll.Since(began), Clients: clients, Calls: messages, Messages: messages,
 		Requests: attempts() - before,
-	}
-	r.heal(f)
-	r.owners.Judge.AtEnd(func() {
-		r.t.Helper()
-		r.owners.EndIf(r.owners.Judge.RequireBackOff(retries))
 	})
+	r.heal(f)
 }
 
 func (r *run) dials() int {

@@ -1,6 +1,8 @@
 package judge
 
 import (
+	"slices"
+
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/fault/lifecycle"
@@ -18,7 +20,10 @@ const (
 // connections during each cut of a link to a dependency.
 func (j *Judge) judgeBackOff() (end error) {
 	j.t.Helper()
-	var all []history.Retries
+	if !j.judgesSamples(check.RetriesBackOff) {
+		return nil
+	}
+	all := slices.Clone(j.retries)
 	for _, i := range j.faults.All() {
 		if i.Read != nil {
 			all = append(all, j.retriesDuring(i))
@@ -28,12 +33,15 @@ func (j *Judge) judgeBackOff() (end error) {
 		all = append(all, j.redials()...)
 	}
 	for _, r := range all {
-		if end := j.RequireBackOff(r); end != nil {
+		if end := j.requireBackOff(r); end != nil {
 			return end
 		}
 	}
 	return nil
 }
+
+// NoteRetries adds the attempts that a workload has counted to those that are judged at the end.
+func (j *Judge) NoteRetries(r history.Retries) { j.retries = append(j.retries, r) }
 
 // retriesDuring returns the failed connections and the error responses during a fault. The links cannot count the clients,
 // so each connection and each of the service's goroutines stands for one.
@@ -76,7 +84,7 @@ func (j *Judge) RequireBackOffOfCalls(fault string, o retries.Outage) (end error
 	}
 	r := j.retriesOf(fault, o)
 	r.DependencyCalls = o.Retries
-	return j.RequireBackOff(r)
+	return j.requireBackOff(r)
 }
 
 // retriesOf returns the circumstances of the outage of a dependency.
@@ -102,8 +110,8 @@ func (j *Judge) countSetAside(o retries.Outage) int64 {
 	return notHandled + int64(o.Rests)*max(0, backlog)
 }
 
-// RequireBackOff checks the retries during one fault.
-func (j *Judge) RequireBackOff(r history.Retries) (end error) {
+// requireBackOff checks the retries during one fault.
+func (j *Judge) requireBackOff(r history.Retries) (end error) {
 	j.t.Helper()
 	for _, rate := range check.Rates(r) {
 		if rate.Attempts >= minNoted {

@@ -72,6 +72,9 @@ func (j *Judge) awaitClose(c scope.Closing) (end error) {
 		err = ignoresSIGTERM(p, poll.Since(c.Began))
 		closes.Act = "its process does not exit, which no fault excuses"
 	}
+	if !j.IsPassing() {
+		return nil
+	}
 	return j.failByAct(closes, WithSymptom(evidence.Stall, err))
 }
 

@@ -133,11 +133,11 @@ func (j *Judge) Fail(c Check, claim string, budget time.Duration, err error) (en
 	return nil
 }
 
-// failByAct fails a passing case in a check that proves an act of the client, so that no witness is needed. It does
+// failByAct fails a case in a check that proves an act of the client, so that no witness is needed. It does
 // nothing if err is nil.
 func (j *Judge) failByAct(c check.Check, err error) (end error) {
 	j.t.Helper()
-	if err == nil || !j.IsPassing() {
+	if err == nil {
 		return nil
 	}
 	defer j.WithWitness("", nil)()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/lease"
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
+	"github.com/brokerfault/brokerfault/testenv/internal/check/history"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/subject"
@@ -69,6 +70,8 @@ type Judge struct {
 	requests        requests
 	goroutines      goroutines
 	censuses        censuses
+	// retries has the samples of [Judge.NoteRetries].
+	retries []history.Retries
 	// samples is nil until [Judge.sampler] is called.
 	samples atomic.Pointer[monitor.Sampler]
 	// judgedStops counts the forced stops that have been reported.
@@ -135,10 +138,13 @@ func (j *Judge) PrepareFault(next lifecycle.Fault) (end error) {
 // RunFinalChecks runs the checks that end every case, before its faults are healed and its clients closed.
 func (j *Judge) RunFinalChecks() (end error) {
 	j.t.Helper()
-	if _, panics := panicking.Where(); panics || !j.IsPassing() {
+	if _, panics := panicking.Where(); panics {
 		return nil
 	}
 	j.isEnding = true
+	if !j.IsPassing() {
+		return j.judgeResources()
+	}
 	if s := j.samples.Load(); s != nil {
 		s.KeepOnlySuspects() // A deferred Close may make a loop spin from now on.
 	}
@@ -156,21 +162,27 @@ func (j *Judge) RunFinalChecks() (end error) {
 	if end := j.RequireRequests(j.faults.Clock.Start, j.Budget()); end != nil {
 		return end
 	}
-	if end := j.failByAct(check.ConsumerRejoins, j.staleUse()); end != nil {
-		return end
-	}
-	if end := j.judgeBackOff(); end != nil {
-		return end
-	}
-	if j.runsService() {
-		if end := j.judgeLeaks(false); end != nil {
+	if stale := j.staleUse(); stale != nil && j.IsPassing() {
+		if end := j.failByAct(check.ConsumerRejoins, stale); end != nil {
 			return end
 		}
+	}
+	if end := j.judgeResources(); end != nil {
+		return end
 	}
 	if end := j.judgeBusyLoops(); end != nil {
 		return end
 	}
 	return j.requireTraffic()
+}
+
+// judgeResources checks the clients' retries, and what a service holds.
+func (j *Judge) judgeResources() (end error) {
+	j.t.Helper()
+	if end := j.judgeBackOff(); end != nil || !j.runsService() {
+		return end
+	}
+	return j.judgeLeaks(false)
 }
 
 // Finish runs the checks that depend on the final state of the faults, before the clean-up heals them.

@@ -68,10 +68,10 @@ func (j *Judge) countBeforeFault() {
 // only while there seems to be a leak, because a closed client's goroutines and connections may take time to end.
 func (j *Judge) judgeLeaks(isClosed bool) (end error) {
 	j.t.Helper()
-	if j.censuses.first == nil || !j.IsPassing() {
+	c := check.ResourcesBounded
+	if j.censuses.first == nil || !j.judgesSamples(c) {
 		return nil
 	}
-	c := check.ResourcesBounded
 	isBounded := func() bool {
 		j.takeCensus(isClosed)
 		return check.Apply(j.sampler().History, c).Err() == nil

@@ -3,6 +3,7 @@ package judge
 import (
 	"github.com/brokerfault/brokerfault/testenv/internal/check"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/monitor"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
 )
@@ -15,11 +16,22 @@ func (j *Judge) sampler() *monitor.Sampler {
 	return j.samples.Load()
 }
 
-// judgeSamples applies a rule to the samples of a passing case, and appends the result to their history.
+// judgesSamples reports whether a rule of samples still applies. A program's known failure, such as an accepted loss, excuses
+// no other check. That of a library may cause the retries and the goroutines that follow it.
+func (j *Judge) judgesSamples(c check.Check) bool {
+	if j.IsPassing() {
+		return true
+	}
+	hasEnded := j.current().Failed() || j.current().Skipped() || j.ending.Verdict != ""
+	isKnownAndOther := func(f failure) bool { return f.Listed && f.Check != c.ID }
+	return j.c.Client.IsProgram && j.Continues() && !hasEnded && seq.All(j.failures.roots(), isKnownAndOther)
+}
+
+// judgeSamples applies a rule to the samples, and appends the result to their history.
 func (j *Judge) judgeSamples(c check.Check) (end error) {
 	j.t.Helper()
 	s := j.samples.Load()
-	if s == nil || !j.IsPassing() {
+	if s == nil || !j.judgesSamples(c) {
 		return nil
 	}
 	result := check.Apply(s.History, c)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -61,7 +62,7 @@ func kafkaSource() source {
 	}
 	client := newKafka(options...)
 	var ended atomic.Bool
-	switch *bug {
+	switch cmp.Or(*also, *bug) {
 	case "ends-silently":
 		go watch(time.Second, func() { ended.Store(true) })
 	case "storms":

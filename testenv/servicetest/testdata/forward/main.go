@@ -25,6 +25,7 @@ var (
 	group   = flag.String("group", "", "the consumer group")
 	dir     = flag.String("dir", "", "where the lock file is")
 	bug     = flag.String("bug", "", "the mistake")
+	also    = flag.String("also", "", "a further mistake, in the connections to Kafka")
 	sevens  = flag.String("sevens", "", "the Kafka topic for the messages whose ID ends with 7, or drop")
 	retries = flag.String("retries", "", "the Kafka topic for the messages whose write has failed")
 	reply   = flag.Bool("reply", false, "write to the Kafka topic in the first header of the latest message")
