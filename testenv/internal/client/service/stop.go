@@ -20,9 +20,10 @@ const (
 	// UsualHold precedes a kill, and follows receiveFor. Together, they outlast the five seconds at which the clients of
 	// Kafka and RocketMQ commit by default.
 	UsualHold = 6*time.Second - receiveFor
-	// LongestHold is for a consumer that is seen to commit less often. It outlasts an interval of RarestCommit.
+	// RarestCommit is the longest interval of commits that a kill outlasts.
 	RarestCommit = time.Minute
-	LongestHold  = RarestCommit + 5*time.Second
+	// LongestHold is for a consumer that is seen to commit less often than usual.
+	LongestHold = RarestCommit + 5*time.Second
 )
 
 // Stop is the moment at which a fault ends an instance: its kill, or the return from a graceful stop. The instance's
