@@ -82,7 +82,9 @@ func (e *Env) addProgram(d program.Deployment) (*program.Runner, service.Body, e
 	e.Log(cmp.Or(d.LogName, p.Name)).follow(p.Log)
 	e.judge.NoteProgram(p)
 	another := func() (service.Body, error) {
-		_, body, err := e.addProgram(d)
+		further := d
+		further.Origin = p
+		_, body, err := e.addProgram(further)
 		return body, err
 	}
 	return p, service.Body{Run: p.Run, Kill: p.Kill, Another: another}, nil

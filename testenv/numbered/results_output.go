@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/brokerfault/brokerfault/testenv"
+	"github.com/brokerfault/brokerfault/testenv/internal/client/program"
 	"github.com/brokerfault/brokerfault/testenv/internal/client/service"
 )
 
@@ -16,50 +17,72 @@ import (
 // accept both formats. A value cannot contain a line break or a NUL byte.
 //
 // The program has to flush each line before it commits the message, as Python does only with -u. Order is required only among
-// the lines of one program.
+// the lines of one program. The instances that [testenv.Service.ScaleOut] adds to a program are read too.
 func FromOutput(programs ...*testenv.Service) Results {
 	return Results{func(t *Topic) (source, error) {
 		if len(programs) == 0 {
 			return source{}, errors.New("FromOutput needs a service that RunProgram has returned")
 		}
-		var takes []func() []string
+		o := &outputs{topic: t}
 		for i, s := range programs {
 			if slices.Contains(programs[:i], s) {
 				return source{}, errors.New("FromOutput got the same program twice")
 			}
-			take, err := t.followOutput(s)
-			if err != nil {
-				return source{}, err
+			p := t.owners.ProgramOf(s)
+			if p == nil {
+				return source{}, errors.New("FromOutput needs a service that RunProgram has returned in this case; " +
+					"a function calls Handled instead")
 			}
-			takes = append(takes, take)
+			o.origins = append(o.origins, p)
 		}
-		follow := func(_ context.Context, found func(int, string)) error {
-			for i, take := range takes {
-				for _, line := range take() {
-					if t.find(t.values.numberIn(line)) != 0 {
-						found(i, line)
-					}
-				}
-			}
-			return nil
+		if err := o.followAll(); err != nil {
+			return source{}, err
 		}
 		const advice = "the program has to flush each line, as Python does with -u, and a line has to be a message's value or number"
-		return source{name: "the standard output", follow: follow, emptyAdvice: advice}, nil
+		return source{name: "the standard output", follow: o.read, emptyAdvice: advice}, nil
 	}}
 }
 
-// followOutput returns a function that takes the new lines of a program, and lets the faults of services hold that output.
-func (t *Topic) followOutput(s *testenv.Service) (take func() []string, err error) {
-	p := t.owners.ProgramOf(s)
-	if p == nil {
-		return nil, errors.New("FromOutput needs a service that RunProgram has returned in this case; a function calls Handled instead")
+// outputs reads the standard output of some programs, and of their further instances.
+type outputs struct {
+	topic             *Topic
+	origins, followed []*program.Runner
+	// takes has a function for each followed program, which takes its new lines.
+	takes []func() []string
+}
+
+func (o *outputs) read(_ context.Context, found func(stream int, line string)) error {
+	if err := o.followAll(); err != nil {
+		return err
 	}
-	if take, err = p.Stdout.Follow(); err != nil {
-		return nil, fmt.Errorf("FromOutput: %w", err)
+	for i, take := range o.takes {
+		for _, line := range take() {
+			if o.topic.find(o.topic.values.numberIn(line)) != 0 {
+				found(i, line)
+			}
+		}
 	}
-	isAdded := func(o service.Output) bool { return o.Valve == &p.Stdout }
-	if !slices.ContainsFunc(t.owners.Services.Outputs(), isAdded) {
-		t.owners.Services.AddOutput("the standard output of "+p.Name, &p.Stdout)
+	return nil
+}
+
+// followAll follows the instances that are new, and lets the faults of services hold their output.
+func (o *outputs) followAll() error {
+	for _, origin := range o.origins {
+		for _, p := range origin.WithCopies() {
+			if slices.Contains(o.followed, p) {
+				continue
+			}
+			take, err := p.Stdout.Follow()
+			if err != nil {
+				return fmt.Errorf("FromOutput: %w", err)
+			}
+			o.followed = append(o.followed, p)
+			o.takes = append(o.takes, take)
+			services := o.topic.owners.Services
+			if !slices.ContainsFunc(services.Outputs(), func(added service.Output) bool { return added.Valve == &p.Stdout }) {
+				services.AddOutput("the standard output of "+p.Name, &p.Stdout)
+			}
+		}
 	}
-	return take, nil
+	return nil
 }

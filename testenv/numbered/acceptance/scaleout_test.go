@@ -249,20 +249,14 @@ func TestProgramScalesOut(t *testing.T) {
 	tier.Harness(t)
 	t.Parallel()
 	o := runProgramCase(t, func(c *programCase) {
-		billing := c.start("")
+		billing := c.consume("")
 		self, _ := os.Executable() // start has checked it.
 		added := c.env.Log(filepath.Base(self) + "-2")
-		c.env.Go(func(ctx context.Context) {
-			for n := 1; poll.Sleep(ctx, moment); { // The first line says that the program has started.
-				for lines := strings.Split(added.String(), "\n"); n < len(lines)-1; n++ {
-					c.orders.Handled([]byte(lines[n]))
-				}
-			}
-		})
-		c.orders.Feed()
 		c.env.Inject(billing.ScaleOut())
 		c.orders.RequireHandled(budget)
 		assert.Greater(t, strings.Count(added.String(), "\n"), 10, "the new process has had its share")
+		c.env.Inject(billing.Kill())
+		c.orders.RequireHandled(budget)
 	})
 	o.RequireVerdict("recovered", "")
 }

@@ -19,4 +19,6 @@ type Deployment struct {
 	InContainer func(c supervisor.Command, log, stdout io.Writer) (*Process, error)
 	// Advice returns what to try if the program exits before the first fault. Any goroutine may call it.
 	Advice func() string
+	// Origin is the program of which this is a further instance, or nil.
+	Origin *Runner
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokerfault/brokerfault/testenv/internal/broker/cluster/supervisor"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/poll"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 )
 
 // A program is in a crash loop after MaxExits, and has settled once a process has run for SettledAfter.
@@ -60,6 +61,11 @@ type Runner struct {
 	logStart atomic.Int64
 	// paused is the process that is frozen, or nil.
 	paused atomic.Pointer[Process]
+}
+
+// WithCopies returns r, and the further instances of its program that have been added so far.
+func (r *Runner) WithCopies() []*Runner {
+	return seq.Filter(r.set.All(), func(other *Runner) bool { return other == r || other.deployed.Origin == r })
 }
 
 // Add returns the runner of a program.
