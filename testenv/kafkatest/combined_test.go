@@ -94,15 +94,24 @@ func TestCombinedFaultsFindFaultyClients(t *testing.T) {
 	})
 }
 
-// produceWithBreaker rejects calls while eight are pending.
+// produceWithBreaker has at most eight pending calls. Once another has waited for a second, it rejects calls until one returns.
 func produceWithBreaker(at kafkatest.Cluster) (kafkatest.Send, func(), error) {
 	send, stop, err := produce(at)
-	var pending atomic.Int64
+	errOpen := errors.New("too many calls are pending")
+	pending := make(chan struct{}, 8)
+	var isOpen atomic.Bool
 	return func(ctx context.Context, topic string, values ...string) error {
-		defer pending.Add(-1)
-		if pending.Add(1) > 8 {
-			return errors.New("too many calls are pending")
+		if isOpen.Load() && len(pending) == cap(pending) {
+			return errOpen
 		}
+		select {
+		case pending <- struct{}{}:
+		case <-time.After(time.Second):
+			isOpen.Store(true)
+			return errOpen
+		}
+		defer func() { <-pending }()
+		defer isOpen.Store(false)
 		return send(ctx, topic, values...)
 	}, stop, err
 }
