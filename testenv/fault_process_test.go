@@ -1,12 +1,12 @@
 package testenv
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
 
@@ -467,6 +467,10 @@ func TestEveryBrokerMeetsAFullDiskAndHasItsDataAfterIt(t *testing.T) {
 	})
 }
 
+// signOfFullDisk matches what a broker logs when it meets a full disk. BookKeeper checks its disks periodically, and may detect
+// that before it writes. RocketMQ writes to mapped files, so unless it happens to create one, it gets SIGBUS in place of an error.
+var signOfFullDisk = regexp.MustCompile(`No space left on device|is out-of-space|a fault occurred in (a recent|an) unsafe memory access`)
+
 func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) {
 	e := withoutClient(t, Case{Name: "testenv/full-disk", Claim: "a broker has its data after a full disk"})
 	s, b := start(e)
@@ -479,8 +483,7 @@ func outlivesAFullDisk(t *testing.T, start func(*Env) (runningBroker, *Broker)) 
 		err := s.write(ctx)
 		for _, n := range b.nodes.Processes() {
 			log, e := os.ReadFile(n.LogFile())
-			// BookKeeper checks its disks periodically, and may detect the full disk before it writes.
-			if bytes.Contains(log, []byte("No space left on device")) || bytes.Contains(log, []byte("is out-of-space")) {
+			if signOfFullDisk.Match(log) {
 				return nil
 			}
 			err = errors.Join(err, e)
