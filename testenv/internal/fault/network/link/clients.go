@@ -6,7 +6,8 @@ import "sync/atomic"
 type Clients struct {
 	// Connected is the number of connections that the link has accepted.
 	Connected int64
-	// Lost is how many of those connections a fault or the target refused or ended before the client closed them.
+	// Lost is how many of those connections a fault or the target refused or ended before the client closed them, or whose
+	// TLS handshake has failed.
 	Lost int64
 	// Sent is the number of bytes that clients have sent.
 	Sent int64
@@ -89,10 +90,15 @@ func (l *Link) countersFor(own bool) *clientCounters {
 	return &l.clients
 }
 
-// countLoss adds the session to [Clients.Lost] once, unless the client has closed it first or is a broker node.
-func (s *session) countLoss() {
-	if !s.up.ended.Load() && !s.counted.Swap(true) && !s.dialogue.ofNode.Load() {
-		s.isLost.Store(true)
+// countLossIfOpen adds the session to [Clients.Lost] once, unless the client has closed it first or is a broker node.
+func (s *session) countLossIfOpen() {
+	if !s.up.ended.Load() && !s.counted.Swap(true) {
+		s.CountLoss()
+	}
+}
+
+func (s *session) CountLoss() {
+	if !s.dialogue.ofNode.Load() && !s.isLost.Swap(true) {
 		s.clients.harm(&s.clients.lost, 1)
 	}
 }

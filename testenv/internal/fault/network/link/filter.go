@@ -16,6 +16,8 @@ type Conn interface {
 	IsOfClient() bool
 	// CountError adds an error response to the link's Clients. isDenial adds it to [Clients.Denials] too.
 	CountError(isDenial bool)
+	// CountLoss adds the connection to [Clients.Lost], even if the client has closed it first.
+	CountLoss()
 	// CountTransfer adds a request that sends messages, or asks for some, to the link's Clients.
 	CountTransfer()
 	// ExpectNoResponse declares that the client is working even if the target never responds, as with Kafka's acks=0.

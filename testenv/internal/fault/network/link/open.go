@@ -49,7 +49,7 @@ func (s *session) hangUp() bool {
 	if s.ended.Swap(true) {
 		return false
 	}
-	s.countLoss()
+	s.countLossIfOpen()
 	s.end() // drops the delayed bytes
 	_ = s.client.CloseWrite()
 	_ = s.target.CloseWrite()

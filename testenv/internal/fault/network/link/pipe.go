@@ -96,7 +96,7 @@ func (p *pipe) run(source, destination transport.Conn, first Filter, last *outle
 		p.ended.Store(true)
 		isEndDropped := p.drops(0)
 		if !isEndDropped {
-			p.session.countLoss()
+			p.session.countLossIfOpen()
 		}
 		if !isEndDropped && !errors.Is(err, io.EOF) {
 			p.session.abort()

@@ -117,7 +117,7 @@ func (s *session) abort() bool {
 	if s.target != nil && transport.IsClosedByPeer(s.client) {
 		s.counted.Store(true)
 	}
-	s.countLoss()
+	s.countLossIfOpen()
 	s.end()
 	reset(s.client)
 	if s.target != nil {

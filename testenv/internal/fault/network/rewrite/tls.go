@@ -3,6 +3,7 @@ package rewrite
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"sync"
@@ -29,6 +30,9 @@ func TLS(inner link.Inspector, asBroker, asClient *tls.Config) link.Inspector {
 		go func() {
 			// Both streams end with the connection, which bounds the handshakes.
 			if err := client.HandshakeContext(context.Background()); err != nil {
+				if isAlert(err) { // A client that rejects the certificate closes its connection at the same moment.
+					c.CountLoss()
+				}
 				c.Reset()
 				clientSide.finish(up)
 				brokerSide.finish(down)
@@ -39,6 +43,12 @@ func TLS(inner link.Inspector, asBroker, asClient *tls.Config) link.Inspector {
 		}()
 		return clientSide, brokerSide
 	}
+}
+
+// isAlert reports whether either side has ended a handshake with an alert. Package tls shows that only in the error's operation.
+func isAlert(err error) bool {
+	op, is := errors.AsType[*net.OpError](err)
+	return is && (op.Op == "remote error" || op.Op == "local error")
 }
 
 // TLSOfClients applies [TLS] to clients that begin with a TLS handshake. Other connections are not decrypted, and none

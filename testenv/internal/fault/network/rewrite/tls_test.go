@@ -65,6 +65,27 @@ func TestTLSHandshakeNeedsTheBroker(t *testing.T) {
 	require.ErrorIs(t, err, context.DeadlineExceeded)
 }
 
+func TestRejectedCertificateCostsAConnectionWhoeverClosesItFirst(t *testing.T) {
+	const dials = 200
+	l, _ := tlsEcho(t)
+	distrusting := &tls.Dialer{Config: certificates.NewAuthority().ClientConfig()}
+	for range dials {
+		_, err := distrusting.DialContext(t.Context(), "tcp", l.Address())
+		require.ErrorAs(t, err, new(*tls.CertificateVerificationError))
+	}
+	require.Eventually(t, func() bool { return l.Clients().Lost == dials }, 10*time.Second, 10*time.Millisecond)
+}
+
+func TestClientThatLeavesAHandshakeHasLostNoConnection(t *testing.T) {
+	l, _ := tlsEcho(t)
+	conn, err := net.Dial("tcp", l.Address())
+	require.NoError(t, err)
+	defer conn.Close()
+	require.NoError(t, conn.(*net.TCPConn).CloseWrite())
+	_, _ = io.ReadAll(conn) // The link may end the connection with a reset.
+	require.Zero(t, l.Clients().Lost)
+}
+
 func TestPlaintextClientOfATLSLinkIsReset(t *testing.T) {
 	l, _ := tlsEcho(t)
 	conn, err := net.Dial("tcp", l.Address())

@@ -80,6 +80,9 @@ func (*Wire) IsOfClient() bool { return true }
 // CountError implements link.Conn.
 func (*Wire) CountError(bool) {}
 
+// CountLoss implements link.Conn.
+func (*Wire) CountLoss() {}
+
 // CountTransfer implements link.Conn.
 func (*Wire) CountTransfer() {}
 
