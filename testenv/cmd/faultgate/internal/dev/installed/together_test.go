@@ -1,7 +1,6 @@
 package installed_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,8 +15,6 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )
-
-var baseline = flag.String("baseline", "", "the absolute path of a checkout whose library runs the baseline of BenchmarkTwentyCases")
 
 // filledIn replaces the parts of the skeletons that a team writes.
 var filledIn = strings.NewReplacer(
@@ -62,23 +59,21 @@ func newTeam(t testing.TB) team {
 }
 
 // compile writes copies of a case into a new package, and returns the command that runs them.
-func compile(t testing.TB, pkg, source string, copies int, flags string) string {
+func compile(t testing.TB, pkg, source string, copies int) string {
 	t.Helper()
 	require.NoError(t, os.Mkdir(pkg, 0o755))
-	if !strings.Contains(flags, "baseline.mod") { // The baseline's cases run one after another.
-		shell(t, 0, "cp main_test.go "+pkg)
-	}
+	shell(t, 0, "cp main_test.go "+pkg)
 	for i := range copies {
 		renamed := strings.NewReplacer("SomeCase", fmt.Sprint("Case", i), "some-case", fmt.Sprint("case-", i)).Replace(source)
 		require.NoError(t, os.WriteFile(filepath.Join(pkg, fmt.Sprintf("case%d_test.go", i)), []byte(renamed), 0o600))
 	}
-	shell(t, 0, fmt.Sprintf("go test -vet=off -c %s -o %s/cases.test ./%[2]s", flags, pkg))
+	shell(t, 0, fmt.Sprintf("go test -vet=off -c -o %s/cases.test ./%[1]s", pkg))
 	return "cd " + pkg + "; GOMAXPROCS=2 ./cases.test -test.v"
 }
 
 func TestSkeletonsShareABrokerAndRunTogether(t *testing.T) {
 	consumer := newTeam(t)["consumer"]
-	command := compile(t, "together", consumer, 5, "")
+	command := compile(t, "together", consumer, 5)
 	out := shell(t, 0, command)
 	assert.Equal(t, 1, strings.Count(out, " is ready after "), out)
 	assert.Less(t, strings.LastIndex(out, "s  case  "), strings.Index(out, "s  verdict  "), "a case has waited for another:\n%s", out)
@@ -87,11 +82,11 @@ func TestSkeletonsShareABrokerAndRunTogether(t *testing.T) {
 	assert.Greater(t, strings.LastIndex(out, "s  case  "), strings.Index(out, "s  verdict  "), "the flag is ignored:\n%s", out)
 
 	kills := strings.Replace(consumer, "broker.Cut()", "broker.Kill()", 1)
-	out = shell(t, 1, compile(t, "kills", kills, 1, ""))
+	out = shell(t, 1, compile(t, "kills", kills, 1))
 	advice := regexp.MustCompile("replace\\s+`([^`]+)`\\s+with\\s+`([^`]+)`").FindStringSubmatch(out)
 	require.NotEmpty(t, advice)
 	line := func(wrapped string) string { return strings.Join(strings.Fields(wrapped), " ") }
-	command = compile(t, "advised", strings.Replace(kills, line(advice[1]), line(advice[2]), 1), 6, "")
+	command = compile(t, "advised", strings.Replace(kills, line(advice[1]), line(advice[2]), 1), 6)
 	shell(t, 0, command+" -test.run Case0")
 
 	out = shell(t, 1, command+" -test.timeout 3s")
@@ -125,18 +120,12 @@ func TestStepOfCIRunsOrdinaryTestsBesideCases(t *testing.T) {
 var sharing = regexp.MustCompile(`t\.Parallel\(\)|(Shares|Concurrent): +true,`)
 
 // BenchmarkTwentyCases compares twenty cases, as faultgate new writes them, with one, and with a baseline that starts a
-// broker for each test. The baseline's cases run one after another, so the time of twenty follows from that of four.
+// broker for each test. The baseline's cases run sequentially, so the time of twenty follows from that of four.
 func BenchmarkTwentyCases(b *testing.B) {
 	sources := newTeam(b)
-	flags := ""
-	if *baseline != "" {
-		shell(b, 0, "cp go.mod baseline.mod; cp go.sum baseline.sum; "+
-			"go mod edit -replace 'github.com/brokerfault/brokerfault="+*baseline+"' baseline.mod")
-		flags = "-mod=mod -modfile=baseline.mod"
-	}
 	for _, kind := range []string{"consumer", "producer"} {
-		twenty := compile(b, kind, sources[kind], 20, "")
-		four := compile(b, kind+"baseline", sharing.ReplaceAllString(sources[kind], ""), 4, flags)
+		twenty := compile(b, kind, sources[kind], 20)
+		four := compile(b, kind+"baseline", sharing.ReplaceAllString(sources[kind], ""), 4)
 		b.Run(kind, func(b *testing.B) {
 			seconds := func(command string) float64 {
 				began := time.Now()
