@@ -19,6 +19,13 @@ func (b *Broker) Cut() Fault {
 	return b.onLinks("the links to "+b.nodes.Name()+" are cut", b.nodes.Cut())
 }
 
+// AcceptAndClose returns the fault of a restarting broker, or of a load balancer without a backend: the open connections are
+// closed gracefully, and each new one is accepted and closed before its first response. Clients read EOF where [Broker.Cut]
+// gives them a reset, and some take that for a wrong TLS or SASL setting. It heals by letting new connections through.
+func (b *Broker) AcceptAndClose() Fault {
+	return b.onLinks(b.nodes.Name()+" accepts connections and closes them", b.nodes.AcceptAndClose())
+}
+
 // Unreachable returns the fault of a network that drops all packets between clients and the broker:
 // dials time out, and open connections go silent. The other brokers still reach it, so nothing fails
 // over; for that, use [Broker.PowerOff]. Healing resets the connections that lost bytes. TCP

@@ -83,13 +83,14 @@ const long = 200 * time.Millisecond
 
 // linkFaults are the faults that act on a broker's links.
 var linkFaults = map[string]func(b *Broker) Fault{
-	"cut":            (*Broker).Cut,
-	"cut to broker":  (*Broker).CutToBroker,
-	"cut to clients": (*Broker).CutToClients,
-	"latency":        func(b *Broker) Fault { return b.Latency(long) },
-	"throttle":       func(b *Broker) Fault { return b.Throttle(100_000) },
-	"unreachable":    (*Broker).Unreachable,
-	"refusal":        (*Broker).RefuseConnections,
+	"cut":              (*Broker).Cut,
+	"cut to broker":    (*Broker).CutToBroker,
+	"cut to clients":   (*Broker).CutToClients,
+	"latency":          func(b *Broker) Fault { return b.Latency(long) },
+	"throttle":         func(b *Broker) Fault { return b.Throttle(100_000) },
+	"unreachable":      (*Broker).Unreachable,
+	"refusal":          (*Broker).RefuseConnections,
+	"accept and close": (*Broker).AcceptAndClose,
 }
 
 func TestLinkFaultsBiteHealAndMayComeAgain(t *testing.T) {
@@ -180,7 +181,7 @@ func TestLinkFaultsThatCanBeCombined(t *testing.T) {
 	every := slices.Sorted(maps.Keys(all))
 	for first, seconds := range map[string][]string{
 		"latency": every, "throttle": every, "silence": every,
-		"refusal": {"cut"}, "cut to broker": {"cut"}, "cut to clients": {"cut", "cut to broker"},
+		"refusal": {"cut"}, "accept and close": {"cut"}, "cut to broker": {"cut"}, "cut to clients": {"cut", "cut to broker"},
 	} {
 		for _, second := range seconds {
 			if first == second && first != "silence" {
@@ -268,6 +269,37 @@ func TestOneWayCutsLeaveConnectionsOpenAndTheOtherWayAlone(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAcceptAndCloseGivesEOFToOpenAndNewConnections(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := withoutClient(tb, Case{})
+		b := echoBroker(t, e, "one")
+		conn := connected(t, b, "one")
+		i := e.Inject(b.AcceptAndClose())
+		require.NoError(tb, lease.WasClosed(conn))
+		for range 100 { // A request that arrives before the close must not turn it into a reset.
+			conn, err := net.Dial("tcp", conn.RemoteAddr().String())
+			require.NoError(tb, err)
+			require.ErrorIs(tb, echoes(conn), io.EOF)
+			require.NoError(tb, conn.Close())
+		}
+		require.EqualValues(tb, 101, b.nodes.Links()["one/client"].Clients().Lost)
+		i.Heal()
+		e.Recovers("it greets", time.Minute, func(ctx context.Context) error { return linkHandshake(ctx, b, "one") })
+	})
+	d.RequireVerdict(t, "recovered")
+}
+
+func TestResetIsNoProofOfAcceptAndClose(t *testing.T) {
+	d, _ := scenario(t, func(tb testing.TB) {
+		e := withoutClient(tb, Case{})
+		b := echoBroker(t, e, "one")
+		f := b.Cut()
+		f.Bites, f.BitesWithin = b.AcceptAndClose().Bites, short
+		e.Inject(f)
+	})
+	d.RequireVerdict(t, "environment")
 }
 
 func TestRefusalLeavesOpenConnectionsAlone(t *testing.T) {

@@ -60,6 +60,11 @@ func (e *Env) cutLink(d *lease.Dependency, topics func() []service.Topic) Fault 
 	return f.with(service.Cut(d, topics, e.judge.Handled))
 }
 
+// AcceptAndClose is [Broker.AcceptAndClose] for the dependency. It takes effect once the service has lost a connection.
+func (l *Link) AcceptAndClose() Fault {
+	return l.fault("%s accepts connections and closes them", l.dependency.AcceptAndClose())
+}
+
 // ResetConnections returns a one-shot fault: the open connections are reset, and new ones are let through. If none is
 // open, it waits for one.
 func (l *Link) ResetConnections() Fault {

@@ -34,7 +34,7 @@ func TestFaultOfALinkIsProvenOnlyByTraffic(t *testing.T) {
 	server := linktest.Serve(t, linktest.Echo)
 	for name, fault := range map[string]func(*Link) Fault{
 		"cut": (*Link).Cut, "reset": (*Link).ResetConnections, "silence": (*Link).SilenceConnections,
-		"requests": (*Link).LoseRequests, "responses": (*Link).LoseResponses,
+		"requests": (*Link).LoseRequests, "responses": (*Link).LoseResponses, "accept and close": (*Link).AcceptAndClose,
 		"latency": func(l *Link) Fault { return l.Latency(time.Millisecond) },
 	} {
 		t.Run(name, func(t *testing.T) {

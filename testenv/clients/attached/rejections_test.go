@@ -128,7 +128,7 @@ func TestUnusableBrokerGetsOneClearError(t *testing.T) {
 
 // harmless lists the faults that change no broker state except group membership.
 var harmless = strings.Fields(`Cut CutToBroker CutToClients Unreachable Latency Throttle Redirect
-	ResetConnections CloseConnections SilenceConnections RefuseConnections
+	ResetConnections CloseConnections SilenceConnections RefuseConnections AcceptAndClose
 	Hold Delay Drop Lose Truncate Fail FailPartition FailTopic RejectReauthentication OmitLeaderEpochs
 	Rebalance KeepRebalancing EvictMembers`)
 

@@ -86,6 +86,11 @@ func (d *Dependency) Cut(handled func() int64) fault.Steps {
 	return d.untilHealed("cut", lostConnections, cut, restore)
 }
 
+// AcceptAndClose returns a fault that closes all connections gracefully, open and new.
+func (d *Dependency) AcceptAndClose() fault.Steps {
+	return d.untilHealed(acceptAndClose, lostConnections, func() { d.Link.SetEnding(true) }, func() { d.Link.SetEnding(false) })
+}
+
 // Outages returns how the service has retried during each cut.
 func (d *Dependency) Outages() []retries.Outage {
 	d.mu.Lock()

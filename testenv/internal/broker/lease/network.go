@@ -29,6 +29,8 @@ const (
 	// minutes, and a busy machine may not reach a higher rate even without a throttle.
 	MaxLatency = time.Minute
 	maxRate    = 16 << 20
+
+	acceptAndClose = "accept and close"
 )
 
 // Cut returns a fault that resets all connections, open and new.
@@ -39,6 +41,26 @@ func (s *Selection) Cut() fault.Steps {
 		undo:  infallible((*link.Link).Restore),
 		proof: func(ctx context.Context, at LinkPort) error {
 			return at.refuses(ctx, s.Scaled(silentFor))
+		},
+	})
+}
+
+// AcceptAndClose returns a fault that closes all connections gracefully, open and new.
+func (s *Selection) AcceptAndClose() fault.Steps {
+	return s.onLinks(linkFault{
+		kind:  acceptAndClose,
+		apply: infallible(func(l *link.Link) { l.SetEnding(true) }),
+		undo:  infallible(func(l *link.Link) { l.SetEnding(false) }),
+		proof: func(ctx context.Context, at LinkPort) error {
+			conn, err := dial.Within(ctx, at.Link.Address(), s.Scaled(silentFor))
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			if at.Handshake(conn) == nil {
+				return fmt.Errorf("%s still responds on new connections", at.Name)
+			}
+			return WasClosed(conn)
 		},
 	})
 }

@@ -37,15 +37,16 @@ type outage struct {
 // outages maps each fault that leaves new connections without a response to the faults that can still be verified
 // meanwhile. See "Combine faults" in faults.md.
 var outages = map[string]outage{
-	"refuse":         {network: []string{"unreachable", "cut"}, requests: true, responses: true},
-	"cut-to-broker":  {network: []string{"unreachable", "cut"}},
-	"cut-to-clients": {network: []string{"unreachable", "cut", "cut-to-broker"}, requests: true},
-	"cut":            {network: []string{"unreachable"}},
-	"unreachable":    {},
-	"power-off":      {},
-	"pause":          {network: []string{"unreachable", "cut", "cut-to-broker", "throttle"}, requests: true},
-	"kill":           {network: []string{"unreachable", "cut", "throttle"}},
-	"stop":           {network: []string{"unreachable", "cut", "throttle"}},
+	"refuse":           {network: []string{"unreachable", "cut"}, requests: true, responses: true},
+	"cut-to-broker":    {network: []string{"unreachable", "cut"}},
+	"cut-to-clients":   {network: []string{"unreachable", "cut", "cut-to-broker"}, requests: true},
+	"cut":              {network: []string{"unreachable"}},
+	"accept-and-close": {network: []string{"unreachable", "cut"}},
+	"unreachable":      {},
+	"power-off":        {},
+	"pause":            {network: []string{"unreachable", "cut", "cut-to-broker", "throttle"}, requests: true},
+	"kill":             {network: []string{"unreachable", "cut", "throttle"}},
+	"stop":             {network: []string{"unreachable", "cut", "throttle"}},
 }
 
 // hides reports whether an active fault would prevent verifying that the next fault on the same node took effect.

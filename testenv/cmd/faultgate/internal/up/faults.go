@@ -113,6 +113,8 @@ var table = slices.Concat([]row{
 	},
 
 	{name: "cut", scope: ofNetwork, fault: ofNode((*testenv.Broker).Cut), does: "resets all connections, open and new"},
+	{name: "accept-and-close", scope: ofNetwork, fault: ofNode((*testenv.Broker).AcceptAndClose),
+		does: "closes all connections gracefully, open and new"},
 	{name: "cut-to-broker", scope: ofNetwork, fault: ofNode((*testenv.Broker).CutToBroker), does: "drops what clients send"},
 	{name: "cut-to-clients", scope: ofNetwork, fault: ofNode((*testenv.Broker).CutToClients), does: "drops what the broker sends"},
 	{name: "unreachable", scope: ofNetwork, fault: ofNode((*testenv.Broker).Unreachable),

@@ -104,7 +104,7 @@ func (s *session) CountLoss() {
 type Counts struct {
 	// Accepted is the number of connections that the listener accepted, including refused ones.
 	Accepted int64
-	// Refused is how many of them were reset before they reached a target: during a cut or a
+	// Refused is how many of them were ended before they reached a target: during a cut or a
 	// refusal, without a target, because the dial failed, or because a relay in between could not
 	// reach the target.
 	Refused int64

@@ -15,6 +15,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,8 +25,12 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/internal/support/valve"
 )
 
-// dialTimeout bounds the dial of a target that neither accepts nor refuses.
-const dialTimeout = 10 * time.Second
+const (
+	// dialTimeout bounds the dial of a target that neither accepts nor refuses.
+	dialTimeout = 10 * time.Second
+	// lingerFor is how long the peer of a connection that was closed on arrival may still send without a reset.
+	lingerFor = 5 * time.Second
+)
 
 var errNoTarget = errors.New("link has no target yet")
 
@@ -66,6 +71,7 @@ type Link struct {
 	holdFor  func() time.Duration
 	cut      bool
 	refusing bool
+	ending   bool
 	closed   bool
 	relayed  bool
 	sessions map[*session]struct{}
@@ -164,7 +170,7 @@ func (l *Link) Restore() {
 func (l *Link) Blocked() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.cut || l.refusing || l.host.down.Load() || l.Unreachable() || l.Redirected() ||
+	return l.cut || l.refusing || l.ending || l.host.down.Load() || l.Unreachable() || l.Redirected() ||
 		l.dropping[Up].Load() || l.dropping[Down].Load()
 }
 
@@ -207,7 +213,7 @@ func (l *Link) accept(client transport.Conn, own bool) {
 func (l *Link) admit(client transport.Conn, counts *clientCounters, target func() (string, error), inspect Inspector) *session {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.cut || l.refusing || l.closed {
+	if l.cut || l.refusing || l.ending || l.closed {
 		l.counts.refused.Add(1)
 		counts.harm(&counts.lost, 1)
 		l.turnAway(client, counts == &l.clients)
@@ -225,8 +231,12 @@ func (l *Link) admit(client transport.Conn, counts *clientCounters, target func(
 	return s
 }
 
-// turnAway resets a connection that was not admitted. The caller holds mu.
+// turnAway ends a connection that was not admitted. The caller holds mu.
 func (l *Link) turnAway(conn transport.Conn, isOfClient bool) {
+	if resets := l.cut || l.refusing || l.closed; !resets {
+		l.worker.Go(func() { closeGracefully(l.life, conn) })
+		return
+	}
 	var hold time.Duration
 	if isOfClient && l.holdFor != nil && !l.closed {
 		hold = l.holdFor()
@@ -251,6 +261,16 @@ func (l *Link) forget(s *session) {
 func reset(conn transport.Conn) {
 	_ = conn.SetLinger(0)
 	_ = conn.Close()
+}
+
+// closeGracefully closes a connection so that its peer sees EOF. It first discards the peer's requests, because closing a
+// socket with unread bytes sends a reset.
+func closeGracefully(ctx context.Context, conn transport.Conn) {
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	_ = conn.CloseWrite()
+	_ = conn.SetReadDeadline(time.Now().Add(lingerFor))
+	_, _ = io.Copy(io.Discard, conn)
 }
 
 // Refuse resets each new connection as soon as it is accepted, until Admit. Open connections are

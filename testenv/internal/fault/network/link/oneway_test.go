@@ -240,6 +240,7 @@ func TestEchoEndsWhateverTheLinkDoes(t *testing.T) {
 		"down":     func(l *Link) { l.Drop(Down) },
 		"cut":      func(l *Link) { l.Cut() },
 		"refuse":   func(l *Link) { l.Refuse() },
+		"ending":   func(l *Link) { l.SetEnding(true) },
 		"closed":   func(l *Link) { _ = l.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {

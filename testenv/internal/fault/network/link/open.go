@@ -12,6 +12,17 @@ func (l *Link) End() int {
 	return l.eachOpen(func(s *session) bool { return s.hit().hangUp() })
 }
 
+// SetEnding begins or stops closing all connections gracefully: the open ones as End does, and each new one as soon as it is
+// accepted. A Cut or a Refuse takes precedence.
+func (l *Link) SetEnding(ending bool) {
+	l.mu.Lock()
+	l.ending = ending
+	l.mu.Unlock()
+	if ending {
+		l.End()
+	}
+}
+
 // Silence drops everything on the open connections, including EOF, like a firewall that has lost their state, and returns
 // their number. New connections work. The kernel still responds to TCP keep-alive probes.
 func (l *Link) Silence() int {
