@@ -20,7 +20,7 @@
 // client, and a case then fails until that upgrade is committed. In the service's directory, this command creates a
 // tests module that is pinned to the service's versions, with the skeleton of a case:
 //
-//	faultgate new -client franz-go -name broker-killed -issue https://example.com/incidents/17
+//	faultgate new -client franz-go -name delivery -issue https://example.com/incidents/24
 //
 // The [Env] owns what a case starts. However the test ends, it heals the faults, closes the clients, reports the
 // verdict and stops the brokers. Clients connect through links, which are proxies on 127.0.0.1 that inject the
@@ -41,7 +41,7 @@
 //     [Kafka.NewInstance] lets a fault hit one instance.
 //   - To write the steps yourself, use [Env.Inject], the waits [Env.Within], [Env.Holds], [Env.Recovers] and
 //     [Env.Check], and [Env.Witness]. A case that needs no fault sets [Case.NoFault].
-//   - Package numbered checks messages for loss, duplicates and order.
+//   - Package numbered checks messages for loss, duplicates and order, and tests a producer or a consumer in one call.
 //   - Packages kafkatest, pulsartest and rocketmqtest run ready-made tests on a client or a wrapper, and package
 //     servicetest runs them on a program.
 //

@@ -9,5 +9,5 @@ import (
 
 // Plain go test runs only the README's example.
 func TestMain(m *testing.M) {
-	os.Exit(tier.Cases(m, TestBrokerKilled, TestOrderIsStoredOnce, TestPoison, TestRebalance, TestTakeover))
+	os.Exit(tier.Cases(m, TestBrokerKilled, TestDelivery, TestOrderIsStoredOnce, TestPoison, TestRebalance, TestTakeover))
 }

@@ -28,7 +28,7 @@ brokerfault, it writes into the current directory. --package names another direc
 
 With --issue, --claim or --kind, the test is the skeleton of a case. It compiles, and fails at the call that you
 fill in (docs/writing-cases.md). --kind says whose bug the case is about:
-  producer   a producer, or any other client that makes calls, is kept busy during a fault (the default)
+  producer   a producer has to store each acknowledged message through outages and lost responses (the default)
   consumer   a consumer has to handle numbered messages through an outage, a redeployment and a kill
   broker     the client is only a tool, and the broker has to respond correctly
 A consumer's case runs the service's main package as a program, if one uses the library. To choose another main

@@ -116,7 +116,7 @@ func TestSkeletonAndNextStepsEndWithTheCommandThatShowsTheCaseRed(t *testing.T) 
 	module(t, "package orders\n")
 	const library = "-client github.com/IBM/sarama"
 	for kind, want := range map[string]struct{ wait, subject string }{
-		"producer": {"client.Survives(", library},
+		"producer": {"orders.RequireDelivery(", library},
 		"consumer": {"orders.RequireNoLoss(", library},
 		"broker":   {"env.Within(", "-broker kafka"},
 	} {

@@ -84,6 +84,11 @@ var (
 		ID: "producer/retries", Level: Advisory, Text: "no call fails because of one transient error",
 		Doc: "A single transient error reaches no caller (in `errors-recur` and the sweep).",
 	})
+	ProducerAbsorbsBurst = define(Check{
+		ID: "producer/absorbs-burst", Level: Advisory, Text: "no send of a burst fails while the network is only slow",
+		Symptom: evidence.Violation,
+		Doc:     "In `RequireDelivery`, no send fails during the latency. A producer that rejects sends while its buffer is full gets this warning.",
+	})
 	SendCancels = define(Check{
 		ID: "send/cancels", Text: "Send returns when its context ends", Limit: 10 * time.Second,
 		Act: hangs,

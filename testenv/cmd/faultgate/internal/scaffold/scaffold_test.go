@@ -93,7 +93,7 @@ func TestSkeletonsOfEachLibraryCompileAndFailAtTheirCalls(t *testing.T) {
 	require.NoError(t, err, "%s", out)
 
 	for test, toDo := range map[string]string{
-		"TestProducer7": "to do: return the call", "TestConsumer7": "to do: replace this line", "TestBroker7": "to do: make the call",
+		"TestProducer7": "to do: return the send", "TestConsumer7": "to do: replace this line", "TestBroker7": "to do: make the call",
 		"TestProgram7": "to do: give your program", "TestCommand7": "to do: give your program",
 	} {
 		run := exec.CommandContext(t.Context(), filepath.Join(dir, "bin", "skeleton0.test"), "-test.v", "-test.run", test)

@@ -58,6 +58,7 @@ func SettingsSections() []Section {
 // ExampleSections returns the Go code of the manual, which is copied from code that is compiled.
 func ExampleSections(root string) ([]Section, error) {
 	scenario, errScenario := lastFunction(root + "docs/kafkaorders/killed_test.go")
+	delivery, errDelivery := lastFunction(root + "docs/kafkaorders/delivery_test.go")
 	kafka, errKafka := lastFunction(root + "docs/kafkaorders/noloss_test.go")
 	pulsar, errPulsar := lastFunction(root + "docs/pulsarorders/noloss_test.go")
 	rocketmq, errRocketMQ := lastFunction(root + "docs/rocketmqorders/noloss_test.go")
@@ -69,6 +70,7 @@ func ExampleSections(root string) ([]Section, error) {
 	}.Starter()
 	return []Section{
 		Marked("docs/writing-cases.md", "case", "```go\n"+scenario+"```\n"),
+		Marked("docs/writing-cases.md", "delivery", "```go\n"+delivery+"```\n"),
 		Marked("docs/writing-cases.md", "pulsar", "```go\n"+pulsar+"```\n"),
 		Marked("docs/writing-cases.md", "rocketmq", "```go\n"+rocketmq+"```\n"),
 		Marked("docs/writing-cases.md", "database", "```go\n"+database+"```\n"),
@@ -76,7 +78,7 @@ func ExampleSections(root string) ([]Section, error) {
 		Marked("docs/existing-tests.md", "ordinary", "```go\n"+ordinary+"```\n"),
 		Marked("README.md", "case", "```go\n"+kafka+"```\n"),
 		Marked("docs/reference/suites.md", "starter", "```go\n"+string(starter)+"```\n"),
-	}, errors.Join(errScenario, errKafka, errPulsar, errRocketMQ, errOrdinary, errDatabase, errTakeover, errStarter)
+	}, errors.Join(errScenario, errDelivery, errKafka, errPulsar, errRocketMQ, errOrdinary, errDatabase, errTakeover, errStarter)
 }
 
 func lastFunction(file string) (string, error) {

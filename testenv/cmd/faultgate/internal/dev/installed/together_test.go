@@ -28,15 +28,14 @@ var filledIn = strings.NewReplacer(
 		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { orders.Handled(r.Value) })
 	}
 	return nil`,
-	`return testenv.ToDo("return the call that failed in the incident, such as one send"), nil, nil`,
-	`client, err := kgo.NewClient(kgo.SeedBrokers(broker.Addresses()...), kgo.DefaultProduceTopic(topic))
-	send := func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("order")).FirstErr() }
+	`return nil, nil, testenv.ToDo("return the send function of your producer")(env.Context())`,
+	`client, err := kgo.NewClient(kgo.SeedBrokers(broker.Addresses()...), kgo.DefaultProduceTopic(orders.Name))
+	send := func(ctx context.Context, value []byte) error { return client.ProduceSync(ctx, kgo.SliceRecord(value)).FirstErr() }
 	return send, testenv.Closer(client.Close), err`,
 	`"io"`, `"context"; "io"`,
-	"broker.Restart()", "broker.Kill()",
 )
 
-// team is the source of a consumer's case and of a case that kills its broker, by the kind of their skeletons.
+// team is the source of a consumer's case and of a producer's, by the kind of their skeletons.
 type team map[string]string
 
 // newTeam creates a service with a tests module, and enters that module, which then has only its TestMain.
