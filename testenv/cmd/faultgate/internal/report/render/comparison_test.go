@@ -74,6 +74,25 @@ func TestLargeComparisonFitsAScreenWithEachCauseOnce(t *testing.T) {
 	require.True(t, strings.HasSuffix(ComparisonText(c), "\nblock: 30 regressed, 70 unchanged\n"), "the end of a log is read first")
 }
 
+func TestLargeComparisonNamesEachFixedCase(t *testing.T) {
+	base, head := results.NewReport(), results.NewReport()
+	for i := range 2 * maxRows {
+		cell := results.Cell{Case: fmt.Sprintf("orders/case-%03d", i), Test: fmt.Sprint("Test", i), Verdict: evidence.Recovered}
+		head.Cells = append(head.Cells, cell)
+		if i < maxRows {
+			cell.Verdict = evidence.NotRecovered
+			cell.ReasonKind = evidence.WaitFailed
+		}
+		base.Cells = append(base.Cells, cell)
+	}
+	c := gate.Compare("base", "head", base, head)
+	for _, text := range []string{ComparisonText(c), ComparisonMarkdown(c)} {
+		for i, cell := range base.Cells {
+			require.Equal(t, i < maxRows, strings.Contains(text, cell.Case), "%s in:\n%s", cell.Case, text)
+		}
+	}
+}
+
 func TestFailureThatWasSeenOnceIsShownWithItsEvidence(t *testing.T) {
 	require.Regexp(t, `(?s)^undecided: .*p/claim-00/bus: seen once: lost: .*replay: .*head 1 of 5`, ComparisonText(upgrade(1, 1)))
 }

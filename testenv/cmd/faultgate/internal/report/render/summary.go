@@ -23,8 +23,8 @@ type Section struct {
 // ChangesHeading is the heading of the differences that are not regressions.
 const ChangesHeading = "what changes for you"
 
-// Sections returns a comparison's non-empty lists: retractions and known bugs, behavior changes, and what the head's
-// cases did not check.
+// Sections returns a comparison's non-empty lists: retractions and known bugs, fixed cases, behavior changes, and
+// what the head's cases did not check.
 func Sections(c *gate.Comparison) []Section {
 	return slices.Concat(knownSections(c.Known), changeSections(c), headOmissionSections(c))
 }
@@ -60,16 +60,16 @@ func IgnoredMarkdown(l ignore.List) string {
 }
 
 func changeSections(c *gate.Comparison) []Section {
-	if len(c.Differences) == 0 {
-		return nil
-	}
+	changes := seq.Filter(c.Changes, func(ch gate.Change) bool { return ch.Kind == gate.Fixed })
+	fixed := seq.Distinct(seq.Map(changes, gate.Change.ShortName))
 	lines := seq.Map(c.Differences, gate.Difference.String)
 	if slices.ContainsFunc(c.Differences, func(d gate.Difference) bool { return d.Client != c.Differences[0].Client }) {
 		for i, d := range c.Differences {
 			lines[i] = evidence.LibraryName(d.Client) + ": " + lines[i]
 		}
 	}
-	return []Section{{ChangesHeading, lines, 12}}
+	all := []Section{{"cases that this fixes", fixed, len(fixed)}, {ChangesHeading, lines, 12}}
+	return slices.DeleteFunc(all, func(s Section) bool { return len(s.Lines) == 0 })
 }
 
 // KnownText announces what is known about an upgrade before any test runs: each retraction, because it blocks, and
