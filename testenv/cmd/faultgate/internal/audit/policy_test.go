@@ -172,7 +172,7 @@ func TestReportedBugsOfAProtocolAreNotMetByAClientWithoutIt(t *testing.T) {
 
 func TestUpgradeThatFixesNothingIsNotOffered(t *testing.T) {
 	text := unwrapped(audited(t, "kafka-go=v0.4.50", Policy{}), View{})
-	assert.Contains(t, text, "no upgrade fixes any")
+	assert.Contains(t, text, "no release up to v0.4.51 fixes any")
 	assert.NotContains(t, text, "go get")
 }
 

@@ -18,3 +18,12 @@ func TestOnlyAVersionThatTheListOfReleasesShouldHaveIsDoubted(t *testing.T) {
 	}
 	assert.NotContains(t, unwrapped(audited(t, "kafka=3.2.3", Policy{}), View{}), "the tested versions are")
 }
+
+func TestReleaseThatTheDataLacksIsUntested(t *testing.T) {
+	for _, client := range []string{"pulsar-client-go=v0.999.0", "kafka-go=v0.4.999", "franz-go=v1.20.999", "sarama=v1.999.0-rc.1"} {
+		text := unwrapped(audited(t, client, Policy{}), View{})
+		assert.Contains(t, text, "untested", client)
+		assert.NotContains(t, text, "fixes any", client)
+	}
+	assert.NotContains(t, unwrapped(audited(t, "kafka-go=v0.4.51", Policy{}), View{}), "untested")
+}

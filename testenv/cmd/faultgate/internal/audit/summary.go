@@ -96,10 +96,17 @@ func (c *Client) totals() string {
 		totals += fmt.Sprintf("; an upgrade fixes %d", c.count(Finding.fixable))
 	case c.Upgrade != nil:
 		totals += "; an upgrade fixes only " + evidence.Plural(c.Upgrade.Fixes, "possible bug")
+	case c.isUntested():
+		totals += "; this version is untested"
 	default:
-		totals += "; no upgrade fixes any"
+		totals += "; no release up to " + c.NewestTested + " fixes any"
 	}
 	return totals
+}
+
+// isUntested reports whether a client's version is newer than the data, or is a release that the data lacks.
+func (c *Client) isUntested() bool {
+	return c.Coverage == Newer || !c.isBroker() && !module.IsPseudoVersion(c.Version) && c.product.LacksRelease(c.Version)
 }
 
 func (c *Client) notes() (notes []string) {
@@ -107,8 +114,10 @@ func (c *Client) notes() (notes []string) {
 	case c.Coverage == Older:
 		notes = append(notes, fmt.Sprintf("older than the oldest tested version, %s, so more bugs may be missing", c.OldestTested))
 	case c.Coverage == Newer:
-		notes = append(notes,
-			fmt.Sprintf("newer than the newest tested version, %s; a newer faultgate may have data for it", c.NewestTested))
+		notes = append(notes, fmt.Sprintf("untested, so its bugs are inferred from %s, the newest tested version; "+
+			"a newer faultgate may have data for it", c.NewestTested))
+	case c.isUntested():
+		notes = append(notes, "untested, and not known to be a release, so its bugs are inferred from the nearest releases")
 	case c.isBroker() && !slices.Contains(c.product.TestedReleases(), c.Version):
 		note := "not tested"
 		if c.product.LacksRelease(c.Version) {
