@@ -137,6 +137,7 @@ func (f *Finding) On(broker string) *Finding {
 	// This broker version hides the bug in some client versions, so only results on this broker count.
 	elsewhere := func(c evidence.Combination) bool { return c.Broker != broker }
 	on := *f
+	on.LastSeen = ""
 	c := f.cases[0]
 	c.KnownBad = slices.DeleteFunc(slices.Clone(c.KnownBad), elsewhere)
 	c.KnownGood = slices.DeleteFunc(slices.Clone(c.KnownGood), elsewhere)
@@ -176,6 +177,9 @@ func (f *Finding) firstFixed() string {
 func (f *Finding) KnownBad() (all []evidence.Combination) {
 	for _, c := range f.cases {
 		all = append(all, c.KnownBad...)
+	}
+	if f.LastSeen != "" {
+		all = append(all, f.product.At(f.LastSeen))
 	}
 	return slices.DeleteFunc(all, func(c evidence.Combination) bool { return slices.Contains(f.Unaffected, f.product.VersionIn(c)) })
 }
@@ -218,6 +222,14 @@ func (p *Product) VersionIn(c evidence.Combination) string {
 		return c.Broker
 	}
 	return c.Client
+}
+
+// At returns the combination that names only a version of the product.
+func (p *Product) At(version string) evidence.Combination {
+	if p.Module == "" {
+		return evidence.Combination{Broker: version}
+	}
+	return evidence.Combination{Client: version}
 }
 
 // LastTested returns the newest release with which the bug was reproduced, or "" for a reported bug.

@@ -34,6 +34,8 @@ type Product struct {
 	// Recommended is the version to upgrade to. It has every released fix of a reproduced bug, so a broker's may be one that
 	// could not be tested. [Product.MissingFixes] returns the other fixes that it lacks.
 	Recommended string
+	// Retested lists the releases with which the open bugs were run again. Their history may not have been read yet.
+	Retested []string
 	// Compiles is the range of client versions with which all of the client's cases compile. Empty means all versions.
 	Compiles string
 	// Common lists the needs (see [Finding.Needs]) of a broker's bugs that count as usual, because many teams meet
@@ -47,8 +49,9 @@ type Product struct {
 	// Findings are sorted by impact.
 	Findings []*Finding
 
-	tested   []string // the versions that any case lists, sorted
+	tested   []string // the versions that any case lists, and those of Retested, sorted
 	releases []string // the releases that the data covers, sorted
+	reviewed string   // the newest release whose history was read
 	searched string   // the sources that were read for a broker's reported bugs
 }
 
@@ -62,6 +65,8 @@ type Finding struct {
 	Cases []string
 	// Seen is a run in which a conformance case, or the case of another finding, showed the bug.
 	Seen *Sighting
+	// LastSeen is the newest release that showed the bug when it was retested, or empty.
+	LastSeen string `yaml:"last_seen"`
 	// Episode is how the bug shows in episodes, or nil.
 	Episode *Episode
 	// Impact is one of Impacts.
@@ -201,7 +206,7 @@ func (p *Product) BrokerName() string { return strings.ToLower(p.Broker) }
 // key returns a client's module, or a broker's name.
 func (p *Product) key() string { return cmp.Or(p.Module, p.BrokerName()) }
 
-// Tested returns the versions that any case lists, the oldest first.
+// Tested returns the versions that any case lists or that were retested, the oldest first.
 func (p *Product) Tested() []string { return p.tested }
 
 // TestedRecommendation returns the recommended version if it was tested, and otherwise the newest tested one before it.
@@ -233,12 +238,7 @@ func (p *Product) MissingFixes() []*Finding {
 }
 
 // Reviewed returns the newest release whose history the data covers.
-func (p *Product) Reviewed() string {
-	if len(p.releases) == 0 {
-		return ""
-	}
-	return p.releases[len(p.releases)-1]
-}
+func (p *Product) Reviewed() string { return p.reviewed }
 
 // ID returns the name of the finding's first case, or else its own name. Neither changes between releases.
 func (f *Finding) ID() string {

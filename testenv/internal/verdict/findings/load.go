@@ -172,7 +172,10 @@ func (db Database) merge(histories map[string]history) error {
 		h := histories[name]
 		delete(histories, name)
 		p.searched = h.Searched
-		p.releases = slices.SortedFunc(slices.Values(h.Releases), versionrange.Compare)
+		if len(h.Releases) > 0 {
+			p.reviewed = slices.MaxFunc(h.Releases, versionrange.Compare)
+		}
+		p.releases = slices.SortedFunc(slices.Values(seq.Set(h.Releases, p.Retested)), versionrange.Compare)
 		p.Findings = append(p.Findings, h.Findings...)
 		if slices.Contains(p.Findings, nil) {
 			return fmt.Errorf("%s has an empty finding", p.Name)

@@ -39,7 +39,8 @@ func Recorded() (cases []Case, err error) {
 	return cases, nil
 }
 
-func (p *Product) testedVersions(cases []Case) (versions []string) {
+func (p *Product) testedVersions(cases []Case) []string {
+	versions := slices.Clone(p.Retested)
 	for _, c := range cases {
 		// A broker's package names begin with the broker's name.
 		about := c.Client == p.Module

@@ -32,7 +32,7 @@ func (f *Finding) validate() error {
 // validateReleases rejects versions that are not releases. The list of a broker's releases omits the oldest ones.
 func (f *Finding) validateReleases() error {
 	p := f.product
-	for _, v := range slices.Concat([]string{f.Feature, f.Introduced, f.Since}, f.Unaffected, f.Fixes()) {
+	for _, v := range slices.Concat([]string{f.Feature, f.Introduced, f.Since, f.LastSeen}, f.Unaffected, f.Fixes()) {
 		if v == "" || len(p.releases) == 0 || p.Module == "" && Before(v, p.releases[0]) {
 			continue
 		}
