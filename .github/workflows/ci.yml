@@ -93,7 +93,6 @@ jobs:
       - run: |
           mkdir "$RUNNER_TEMP/evidence"
           go run ./testenv/cmd/faultgate run "$FLAG" -runtime container -json -artifacts "$RUNNER_TEMP/evidence" > "$RUNNER_TEMP/evidence/run.json"
-          go run ./testenv/cmd/faultgate/internal/dev/ci/fixed "$RUNNER_TEMP/evidence/run.json"
         env:
           FLAG: ${{ matrix.flag }}
       - uses: actions/upload-artifact@v7

@@ -268,6 +268,26 @@ jobs:
           # setup-go forbids any Go but its own, and a new release may want a newer one.
           GOTOOLCHAIN: auto
 
+  # It fails if a client has a release that the findings lack. The patch records that release; CONTRIBUTING.md has the next steps.
+  retest:
+    runs-on: ubuntu-latest
+    # An estimate of 60 minutes, for a release that fixes many bugs.
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup
+      - run: go run ./testenv/cmd/faultgate/internal/dev/retest
+        env:
+          BROKERFAULT_BACKEND: process
+          GOTOOLCHAIN: auto
+      - if: failure()
+        run: git diff > "$RUNNER_TEMP/retest.patch"
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: retest
+          path: ${{ runner.temp }}/retest.patch
+
   # Random sequences of faults, with a new seed each night. A rerun of the job keeps its seed.
   sweep:
     name: sweep ${{ matrix.client }}

@@ -2,9 +2,7 @@
 #
 # Titles, impacts and first versions are model-labelled, from each fix's commit or changelog entry and from the code of
 # earlier releases. The history is read from late 2023 to the last entry of releases, for loss, duplicates, hangs and
-# panics. To list the releases that are still to be read:
-#
-#   go run ./testenv/cmd/faultgate/internal/dev/uncovered
+# panics. CONTRIBUTING.md says how to record a release.
 
 franz-go:
   releases: [

@@ -76,11 +76,8 @@ func expectingFailures(runner suite.Runner, mustFail func(caseName string) bool)
 // concurrentGroups is how many groups run at a time. A known-bad case mostly waits for its time limit.
 func concurrentGroups() int { return min(runtime.GOMAXPROCS(0)+1, 4) }
 
-// runControls runs and judges the controls of cases and of replays, and returns the combined report of their runs.
-func runControls(
-	ctx context.Context, runner suite.Runner, cases results.Catalogue, replays ...*group,
-) (results.Controls, *results.Report, error) {
-	groups := append(grouped(cases), replays...)
+// runGroups sets the report of each group.
+func runGroups(ctx context.Context, runner suite.Runner, groups []*group) error {
 	running, ctx := errgroup.WithContext(ctx)
 	running.SetLimit(concurrentGroups())
 	for _, g := range groups {
@@ -93,7 +90,15 @@ func runControls(
 			return g.report.Refused()
 		})
 	}
-	if err := running.Wait(); err != nil {
+	return running.Wait()
+}
+
+// runControls runs and judges the controls of cases and of replays, and returns the combined report of their runs.
+func runControls(
+	ctx context.Context, runner suite.Runner, cases results.Catalogue, replays ...*group,
+) (results.Controls, *results.Report, error) {
+	groups := append(grouped(cases), replays...)
+	if err := runGroups(ctx, runner, groups); err != nil {
 		return nil, nil, err
 	}
 	all, reports := results.Controls{}, results.NewReport()

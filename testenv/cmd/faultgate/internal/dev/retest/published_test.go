@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,13 +22,16 @@ func TestNewAndBackportedReleasesAreListed(t *testing.T) {
 		err       error
 		code      int
 		want      string
+		next      string
 	}{
-		{"v0.1.0 v1.20.7 v1.20.99 v1.22.4 v1.99.0-rc.1 v1.99.0", nil, results.ExitFailed, "not covered: v1.20.99 v1.99.0\n"},
-		{"v1.22.4", nil, results.ExitOK, "covered up to v1."},
-		{"", errors.New("offline"), results.ExitEnvironment, "unknown: offline"},
+		{"v0.1.0 v1.20.99 v1.22.4 v1.99.0-rc.1 v1.99.0", nil, results.ExitFailed, "lacks v1.20.99 v1.99.0\n", "[franz-go v1.99.0]"},
+		{"v1.22.4", nil, results.ExitOK, "tested up to v1.", "[]"},
+		{"", errors.New("offline"), results.ExitEnvironment, "unknown: offline", "[]"},
 	} {
 		var out strings.Builder
-		assert.Equal(t, c.code, report(&out, franz, func(string) ([]string, error) { return strings.Fields(c.published), c.err }))
+		next, code := lacking(&out, franz, func(string) ([]string, error) { return strings.Fields(c.published), c.err })
+		assert.Equal(t, c.code, code)
+		assert.Equal(t, c.next, fmt.Sprint(next))
 		assert.Contains(t, out.String(), c.want)
 	}
 }

@@ -1,5 +1,3 @@
-// Uncovered lists the published releases of the supported clients that the data of faultgate audit has not covered.
-// It exits with 1 if there are any, and with 3 if a client's releases could not be listed. See docs/reference/findings.md.
 package main
 
 import (
@@ -12,28 +10,26 @@ import (
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/audit/bugs"
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/gocmd"
+	"github.com/brokerfault/brokerfault/testenv/internal/support/seq"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/findings"
 )
 
-func main() {
-	db, err := findings.Load()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(results.ExitEnvironment)
-	}
-	os.Exit(report(os.Stdout, db, published))
-}
-
-func report(w io.Writer, db findings.Database, versions func(module string) ([]string, error)) (code int) {
+// lacking prints the published releases that the data lacks. It returns the next release to retest of each client, and
+// the exit code.
+func lacking(w io.Writer, db findings.Database, versions func(module string) ([]string, error)) (next []release, code int) {
 	for _, p := range db {
 		if p.Module == "" {
 			continue
 		}
 		all, err := versions(p.Module)
-		result := "covered up to " + p.Reviewed()
-		if missing := bugs.Uncovered(p, all); len(missing) > 0 {
-			result = "not covered: " + strings.Join(missing, " ")
+		result := "tested up to " + p.Recommended + ", read up to " + p.Reviewed()
+		missing := bugs.Uncovered(p, all)
+		if len(missing) > 0 {
+			result = "the data lacks " + strings.Join(missing, " ")
 			code = results.ExitFailed
+		}
+		if version := seq.Find(missing, func(v string) bool { return release{p, v}.isNewest() }); version != "" {
+			next = append(next, release{p, version})
 		}
 		if err != nil {
 			result += "; newer releases unknown: " + err.Error()
@@ -43,7 +39,7 @@ func report(w io.Writer, db findings.Database, versions func(module string) ([]s
 		}
 		_, _ = fmt.Fprintf(w, "%-20s%s\n", p.Name, result)
 	}
-	return code
+	return next, code
 }
 
 // published lists a module's versions from the module proxy. It includes retracted releases, because services still use
