@@ -125,14 +125,23 @@ func Outstanding(v *View) []Violation {
 // only a client under test says that a record was stored, [TopicNoLoss] reports it.
 func removedUnhandled(v *View) []Violation {
 	return v.WhereSent(func(id history.ID) bool {
+		if v.Copies(id) > 0 { // This comes first, because it is cheap and nearly always true.
+			return false
+		}
 		r := v.Record(id)
 		wasStored := r.Caller == history.Reference || r.Compacted
-		return wasStored && r.NeedsHandling() && v.IsDue(id) && v.Copies(id) == 0
+		return wasStored && r.NeedsHandling() && v.IsDue(id)
 	})
 }
 
 // Unhandled returns the stored records that are not handled, apart from the poison ones.
-func Unhandled(v *View) []Violation { return v.Where(Placed.NeedsHandling) }
+func Unhandled(v *View) []Violation {
+	needsHandling := func(id history.ID) bool {
+		_, needs, _ := v.Progress(id)
+		return needs
+	}
+	return v.whereAmong(v.deliverableIf(needsHandling), Placed.NeedsHandling)
+}
 
 // Uncommitted returns the stored records that were not seen to be committed.
 func Uncommitted(v *View) []Violation {

@@ -21,3 +21,37 @@ func TestGlanceFindsAViolationWithoutListingAll(t *testing.T) {
 	assert.Len(t, whole.Glance(ConsumerComplete).Violations, 1)
 	assert.Empty(t, whole.Glance(TopicNoLoss).Violations)
 }
+
+// halfHandled returns a topic whose consumer has handled the first half of its backlog.
+func halfHandled(records int) *Topic {
+	h := history.New(history.Promises{AtLeastOnce: true})
+	h.Append(history.Event{Kind: history.Acknowledged, Span: h.Send(history.Reference, records)})
+	half := history.Span{First: 1, N: records / 2}
+	h.Append(history.Event{Kind: history.Delivered, Span: half})
+	h.Append(history.Event{Kind: history.Handled, Span: half})
+	read := make([]history.Stored, records)
+	for i := range read {
+		read[i] = history.Stored{Offset: int64(i), ID: history.ID(i + 1)}
+	}
+	return Record(h, h.Now(), [][]history.Stored{read})
+}
+
+// attempt evaluates what a wait for a consumer does at each attempt.
+func attempt(topic *Topic) (unhandled, overtaken int) {
+	return len(topic.Glance(ConsumerComplete).Violations), len(topic.Query(Overtaken))
+}
+
+func TestWaitForABacklogAllocatesNothingForEachRecord(t *testing.T) {
+	topic := halfHandled(10_000)
+	unhandled, overtaken := attempt(topic)
+	assert.Equal(t, 1, unhandled)
+	assert.Zero(t, overtaken)
+	assert.Less(t, testing.AllocsPerRun(5, func() { attempt(topic) }), 100.0)
+}
+
+func BenchmarkWaitForABacklog(b *testing.B) {
+	topic := halfHandled(200_000)
+	for b.Loop() {
+		attempt(topic)
+	}
+}

@@ -76,10 +76,15 @@ func (v *View) violation(p Placed, remark string) Violation {
 
 // Deliverable yields the stored records that a consumer must get, in the order of each partition.
 func (v *View) Deliverable() iter.Seq[Placed] {
+	return v.deliverableIf(func(history.ID) bool { return true })
+}
+
+// deliverableIf is like [View.Deliverable], but loads only the records that meet a condition.
+func (v *View) deliverableIf(meets func(history.ID) bool) iter.Seq[Placed] {
 	return func(yield func(Placed) bool) {
 		for partition, records := range v.Read.Partitions {
 			for _, r := range records {
-				if r.ID != 0 && !v.is(r.ID, history.Aborted) && !yield(Placed{r, v.Record(r.ID), partition}) {
+				if r.ID != 0 && meets(r.ID) && !v.is(r.ID, history.Aborted) && !yield(Placed{r, v.Record(r.ID), partition}) {
 					return
 				}
 			}
@@ -88,8 +93,12 @@ func (v *View) Deliverable() iter.Seq[Placed] {
 }
 
 // Where returns the deliverable records for which violates is true.
-func (v *View) Where(violates func(Placed) bool) (found []Violation) {
-	for p := range v.Deliverable() {
+func (v *View) Where(violates func(Placed) bool) []Violation {
+	return v.whereAmong(v.Deliverable(), violates)
+}
+
+func (v *View) whereAmong(records iter.Seq[Placed], violates func(Placed) bool) (found []Violation) {
+	for p := range records {
 		if violates(p) {
 			found = append(found, v.violation(p, ""))
 			if v.stops() {

@@ -144,6 +144,14 @@ func (s *State) Record(id ID) *Record {
 	return &r
 }
 
+// Progress returns whether a record was delivered, whether it still needs handling, and its marks. Unlike [State.Record], it
+// allocates nothing, so a wait can ask for each record of a backlog at each attempt.
+func (s *State) Progress(id ID) (isDelivered, needsHandling bool, marks Marks) {
+	p := s.records.at(id)
+	r := Record{Handled: int(p.handled), Marks: p.marks}
+	return p.delivered > 0 || p.member == inList, r.NeedsHandling(), p.marks
+}
+
 // maxDigits is the length of the longest ID.
 const maxDigits = 19
 
