@@ -3,7 +3,6 @@ package service
 import (
 	"encoding/json"
 	"strconv"
-	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/verdict/evidence"
@@ -59,34 +58,16 @@ func (c *converter) line(line string) {
 	if !isEvent {
 		return
 	}
-	text = strings.TrimSuffix(text, "\n")
-	if m := results.ResultLine.FindStringSubmatch(text); m != nil {
-		c.test = m[2]
-		elapsed, _ := strconv.ParseFloat(m[3], 64)
-		c.emit(results.Event{Action: strings.ToLower(m[1]), Elapsed: elapsed})
+	e, isFrame := results.ParseFrame(text)
+	if !isFrame {
 		return
 	}
-	rest, isStep := strings.CutPrefix(text, "=== ")
-	if !isStep { // PASS or FAIL
-		c.test = ""
-		c.emit(results.Event{Action: "output", Output: text + "\n"})
+	c.test = e.Test
+	if e.Key == evidence.ServiceLogAttr {
+		c.logs[c.test], _ = strconv.Unquote(e.Value)
 		return
 	}
-	action, rest, _ := strings.Cut(rest, " ")
-	c.test, rest, _ = strings.Cut(strings.TrimLeft(rest, " "), " ")
-	switch action {
-	case "RUN":
-		c.emit(results.Event{Action: "run"})
-	case "ATTR":
-		key, value, _ := strings.Cut(rest, " ")
-		if key == evidence.ServiceLogAttr {
-			c.logs[c.test], _ = strconv.Unquote(value)
-			return
-		}
-		c.emit(results.Event{Action: "attr", Key: key, Value: value})
-	case "ARTIFACTS":
-		c.emit(results.Event{Action: "artifacts", Path: rest})
-	}
+	c.emit(e)
 }
 
 func (c *converter) end(err error) {

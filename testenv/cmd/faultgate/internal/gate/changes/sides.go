@@ -54,11 +54,15 @@ func (sc *Scope) Plan(ctx context.Context) (*comparison.Plan, error) {
 	sc.changed = slices.DeleteFunc(testable, func(ch clientChange) bool { return !ch.differs() })
 	plan.Base.Forks = sc.forksOf(ctx, sc.Base, func(ch clientChange) build { return ch.base })
 	plan.Head.Forks = sc.forksOf(ctx, sc.Head, func(ch clientChange) build { return ch.head })
-	selected := sc.selectCases()
+	onHead := sc.listing.Cases
 	onBase, err := sc.casesOnBase(ctx, plan)
 	if err != nil {
 		return nil, err
 	}
+	// A test that fails on one side before it names its cases has those of the other side.
+	onBase = onBase.NamedAs(onHead)
+	sc.cases = sc.cases.NamedAs(onBase).Matching(sc.Pattern)
+	selected := sc.selectCases()
 	plan.GoTest = suite.Runner{Suite: sc.Suite, Listing: sc.listing, Options: sc.Options}
 	plan.Divide(selected, onBase)
 	// The head may have the cases that --case excludes.

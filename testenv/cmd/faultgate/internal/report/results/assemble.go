@@ -28,14 +28,16 @@ func (c *Collector) Report(interrupted bool) *Report {
 		case t.name == "":
 			c.packageEnd(r, t)
 		case c.failedItself(t):
-			r.Failures = append(r.Failures, Failure{t.pkg, t.name, t.tail()})
+			f := Failure{t.pkg, t.name, t.tail()}
+			r.Failures = append(r.Failures, f)
+			r.culprits = append(r.culprits, culprit{f, t.crash})
 		case c.wasCutOffItself(t):
 			r.Environment = append(r.Environment, Failure{t.pkg, t.name, t.tail()})
 		case t.result == skipped:
 			r.SkippedWithoutCase = append(r.SkippedWithoutCase, Failure{t.pkg, t.name, t.tail()})
 		}
 	}
-	r.Failures = append(r.Failures, c.unattributed()...)
+	c.addUnattributed(r)
 	if len(c.stray) > 0 && len(c.order) == 0 {
 		r.Environment = append(r.Environment, Failure{Output: strings.Join(c.stray, "\n")})
 	}
@@ -72,7 +74,10 @@ func (c *Collector) wasCutOffItself(t *test) bool {
 
 // packageEnd adds to the report any failure of a package that none of its tests explains.
 func (c *Collector) packageEnd(r *Report, p *test) {
-	if p.result == failed && p.failedBuild == "" && !p.printedSummary {
+	if p.crash != nil && p.crash.isOutsideTests {
+		r.culprits = append(r.culprits, culprit{Failure{Package: p.pkg, Output: c.finalOutput(p)}, p.crash})
+	}
+	if p.result == failed && p.failedBuild == "" && p.summary == "" {
 		r.CutShort = append(r.CutShort, Failure{Package: p.pkg, Output: c.finalOutput(p)})
 	}
 	explainsFailure := func(t *test) bool { return t.pkg == p.pkg && t != p && (t.result == failed || t.isUnfinished()) }
@@ -80,7 +85,7 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 	lostResult := p.isUnfinished() && !r.Interrupted
 	exitedWithZero := p.result == passed || lostResult
 	// A test binary that rejects its flags prints no summary either, but the environment is not to blame for that.
-	exitedUnexpectedly := !p.printedSummary && p.refused == ""
+	exitedUnexpectedly := p.summary == "" && p.refused == ""
 	wasKilled := strings.HasPrefix(p.exitLine, "signal: ")
 	switch {
 	case p.failedBuild != "":
@@ -88,10 +93,12 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 		f := Failure{Package: p.pkg, Output: cmp.Or(compilerOutput, p.tail())}
 		r.Environment = append(r.Environment, f)
 		r.Uncompiled = append(r.Uncompiled, f)
-	case exitedWithZero && !p.printedSummary:
+	case exitedWithZero && p.summary == "":
 		f := Failure{Package: p.pkg, Output: "its test binary exited before its tests had finished: " + c.finalOutput(p)}
 		r.CutShort = append(r.CutShort, f)
-		r.Environment = append(r.Environment, f)
+		if p.crash == nil || len(p.crash.suspects) == 0 {
+			r.Environment = append(r.Environment, f)
+		}
 	case p.result != failed:
 		// The package passed, was skipped or has no result, so there is no failure to explain.
 	case slices.ContainsFunc(c.order, explainsFailure):
@@ -106,7 +113,7 @@ func (c *Collector) packageEnd(r *Report, p *test) {
 // finalOutput returns the final output of a package's process, which go test may have assigned to the test that ended it.
 func (c *Collector) finalOutput(p *test) string {
 	for _, t := range c.order {
-		if t.pkg == p.pkg && t != p && (t.exitLine != "" || t.isUnfinished()) && t.tail() != "" {
+		if t.pkg == p.pkg && t != p && (t.exitLine != "" || t.crash != nil || t.isUnfinished()) && t.tail() != "" {
 			return t.tail()
 		}
 	}

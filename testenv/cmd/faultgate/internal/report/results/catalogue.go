@@ -28,6 +28,8 @@ type Entry struct {
 	BuiltOn []string `json:"built_on,omitempty"`
 	// AnyClient marks a test whose libraries only its result names, in [Cell.BuiltOn]: an ordinary test, or a program's case.
 	AnyClient bool `json:"-"`
+	// Unnamed marks an ordinary test that may have cases, but did not get to name them when it was listed.
+	Unnamed bool `json:"-"`
 	// Broker is the broker that the case names. If it is empty, the name of the package determines the broker.
 	Broker string `json:"broker,omitempty"`
 	// About says whether the verdict depends only on the client, only on the broker, or on neither. Empty means both.
@@ -86,9 +88,30 @@ func NewCatalogue(r *Report) (Catalogue, error) {
 	return seq.Map(slices.Sorted(maps.Keys(byName)), func(name string) Entry { return *byName[name] }), nil
 }
 
-// Matching returns the cases whose name contains a match of the pattern.
+// Matching returns the cases whose name contains a match of the pattern, and the unnamed tests, which may have such a case.
 func (c Catalogue) Matching(pattern *regexp.Regexp) Catalogue {
-	return seq.Filter(c, func(e Entry) bool { return pattern.MatchString(e.Case) })
+	return seq.Filter(c, func(e Entry) bool { return e.Unnamed || pattern.MatchString(e.Case) })
+}
+
+// NamedAs returns the cases with each unnamed test replaced by what another listing has in that test, if anything.
+func (c Catalogue) NamedAs(other Catalogue) Catalogue {
+	named := seq.Filter(c, func(e Entry) bool { return !e.Unnamed })
+	for _, unnamed := range seq.Filter(c, func(e Entry) bool { return e.Unnamed }) {
+		isInside := func(test string) bool { return IsWithin(test, unnamed.Tests[0]) }
+		inside := seq.Filter(other, func(e Entry) bool { return e.Package == unnamed.Package && slices.ContainsFunc(e.Tests, isInside) })
+		if len(inside) == 0 {
+			inside = Catalogue{unnamed}
+		}
+		for _, e := range inside {
+			e.Tests = seq.Filter(e.Tests, isInside)
+			if i := slices.IndexFunc(named, func(own Entry) bool { return own.Case == e.Case }); i >= 0 {
+				named[i].Tests = seq.Set(named[i].Tests, e.Tests)
+			} else {
+				named = append(named, e)
+			}
+		}
+	}
+	return named
 }
 
 // Beginning returns the cases whose names begin with text.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,23 +34,36 @@ type test struct {
 	errors     []string
 	firstError string
 
-	result         string
-	elapsed        float64
-	attrs          map[string]string
-	traits         []string // the values of the traits attribute, the only one that may repeat
-	artifacts      string
-	output         []string
-	exitLine       string // the first line that says why the process exited early, such as a panic or a signal
-	refused        string // the line before the usage that package flag prints
-	printedSummary bool   // the package's test binary printed its final PASS or FAIL
-	failedBuild    string
-	paused         bool
-	announced      bool // Finished was already called
-	race           firstRace
+	result        string
+	printedResult string // the result in the test's result line, which precedes the event
+	elapsed       float64
+	attrs         map[string]string
+	traits        []string // the values of the traits attribute, the only one that may repeat
+	artifacts     string
+	output        []string
+	exitLine      string // the first line that says why the process exited early, such as a panic or a signal
+	refused       string // the line before the usage that package flag prints
+	failedBuild   string
+	paused        bool
+	announced     bool // Finished was already called
+	race          firstRace
 	// crash is the crash that a test caused. For a package, it holds output that may be a crash report.
 	crash *crash
-	// lastFailed is a package's latest test to fail, not counting its parents.
+	process
+}
+
+// process is what a package's record knows about its test process.
+type process struct {
+	// lastFailed is the latest test to fail, not counting its parents.
 	lastFailed *test
+	// summary is the final PASS or FAIL of the test binary, or empty.
+	summary string
+	// lastLine is the last line of output since the latest event.
+	lastLine string
+	// missedFrame is the beginning of a line that may be an event (see [Collector.recoverFrame]).
+	missedFrame string
+	// hasEnded reports whether [Collector.End] has judged the exit.
+	hasEnded bool
 }
 
 // isUnfinished reports whether go test has not reported a result for the test or package.
@@ -67,6 +79,8 @@ type Collector struct {
 	Echo func(line string)
 	// Ordinary, if set, returns the name of the cell that a test gets if it has no case, or "" if it gets none.
 	Ordinary func(TestID) string
+	// Exists, if set, reports whether a package has a top-level test. The events of other tests are only output.
+	Exists func(TestID) bool
 
 	began  time.Time     // the zero value until the first Begin
 	built  time.Duration // from began to the first test
@@ -138,7 +152,23 @@ func (c *Collector) line(line []byte) {
 		}
 		return
 	}
-	c.event(c.test(key{e.Package, e.Test}), e)
+	c.accept(e)
+}
+
+// accept applies an event of a package or of one of its tests.
+func (c *Collector) accept(e Event) {
+	if c.isImitation(e) {
+		if e.Action != "output" {
+			return
+		}
+		e = Event{Action: "output", Package: e.Package, Output: e.Output}
+	}
+	t := c.test(key{e.Package, e.Test})
+	c.event(t, e)
+	if p := c.tests[key{pkg: e.Package}]; p != nil && e.Action == "output" {
+		p.noteLine(t, strings.TrimRight(e.Output, "\n"), e.OutputType == frameType)
+		c.recoverFrame(p, e)
+	}
 }
 
 func (c *Collector) test(k key) *test {
@@ -195,7 +225,9 @@ func (c *Collector) event(t *test, e Event) {
 		if strings.HasPrefix(e.OutputType, "error") {
 			t.addError(line)
 		}
-		c.finishEarly(t, line)
+		if e.OutputType == frameType {
+			c.readFrame(t, line)
+		}
 	case "pause", "cont":
 		t.paused = e.Action == "pause"
 	case passed, failed, skipped:
@@ -231,16 +263,20 @@ func (t *test) setAttr(key, value string) {
 	}
 }
 
-// ResultLine matches a test's result line, and captures the result, the name and the seconds.
-var ResultLine = regexp.MustCompile(`^\s*--- (PASS|FAIL|SKIP): (\S+) \(([0-9.]+)s\)$`)
-
-// finishEarly reports a case as soon as its result line appears. test2json holds the event back until the package
+// readFrame notes a test's result line, and reports a case immediately. test2json holds the event back until the package
 // prints something else, which can take minutes.
-func (c *Collector) finishEarly(t *test, line string) {
-	if m := ResultLine.FindStringSubmatch(line); m != nil && m[2] == t.name && t.attrs["case"] != "" && t.attrs["verdict"] != "" {
+func (c *Collector) readFrame(t *test, line string) {
+	e, _ := ParseFrame(line)
+	isResult := e.Test == t.name && slices.Contains([]string{passed, failed, skipped}, e.Action)
+	c.dropImitatedCrash(t, isResult)
+	if !isResult {
+		return
+	}
+	t.printedResult = e.Action
+	if t.attrs["case"] != "" && t.attrs["verdict"] != "" {
 		ended := *t
-		ended.result = strings.ToLower(m[1])
-		ended.elapsed, _ = strconv.ParseFloat(m[3], 64)
+		ended.result = e.Action
+		ended.elapsed = e.Elapsed
 		c.finish(&ended)
 		t.announced = true
 	}
@@ -279,11 +315,10 @@ func (t *test) addOutput(line string) {
 	if t.exitLine == "" && (crashLine.MatchString(line) || strings.HasPrefix(line, "signal: ")) {
 		t.exitLine = line
 	}
-	if t.name == "" && (line == "PASS" || line == "FAIL") {
-		t.printedSummary = true
-	}
-	if t.name == "" && strings.HasPrefix(line, "Usage of ") && len(t.output) > 0 {
-		t.refused = t.output[len(t.output)-1]
+	// If a binary rejects the first flag that go test itself passes, an initializer has parsed the flags too early.
+	isOfInitializer := strings.HasSuffix(t.lastLine, ": -test.paniconexit0")
+	if t.name == "" && strings.HasPrefix(line, "Usage of ") && !isOfInitializer {
+		t.refused = t.lastLine
 	}
 	t.output = append(t.output, line)
 	if len(t.output) > tailLines {

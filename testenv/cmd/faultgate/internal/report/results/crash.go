@@ -17,7 +17,7 @@ const maxCrashLines = 300
 // maxHeaderBytes is enough for a goroutine's labels, which can contain a schedule twice.
 const maxHeaderBytes = 16 << 10
 
-// crash is a panic or a fatal error that ended a package's test process.
+// crash is a panic, a fatal error or an exit that ended a package's test process.
 type crash struct {
 	traceback
 	pkg string
@@ -28,6 +28,10 @@ type crash struct {
 	// printedUnder is the test to which go test assigned the report, and before is that test's earlier output.
 	printedUnder *test
 	before       []string
+	// isExit reports whether the runtime has printed no report. The only line then says how the process has ended.
+	isExit bool
+	// isOutsideTests reports whether no test was running, as in an initializer or in TestMain.
+	isOutsideTests bool
 }
 
 // watch collects what may be the report of a crash. go test assigns it to whichever test logged last.
@@ -50,31 +54,55 @@ func (c *Collector) watch(t *test, line string, complete bool) {
 	}
 }
 
-// attribute looks for the test that crashed a package's process, and fails it.
-func (c *Collector) attribute(p *test) {
-	cr := p.crash
-	if cr == nil || p.printedSummary || p.result != failed || outsideCause.MatchString(cr.lines[0]) {
+// dropImitatedCrash forgets what looked like the report of a crash, if the code that printed it has continued. t has just
+// printed an event.
+func (c *Collector) dropImitatedCrash(t *test, isResult bool) {
+	p := c.tests[key{pkg: t.pkg}]
+	if p == nil || p.crash == nil {
 		return
 	}
+	if under := p.crash.printedUnder; under == t && isResult || under == p && t != p {
+		under.exitLine = ""
+		p.crash = nil
+	}
+}
+
+// attribute fails the test that has caused the crash which a package's process has reported.
+func (c *Collector) attribute(p *test) {
+	hasCrashed := p.crash != nil && p.summary == "" && p.result == failed
+	if hasCrashed && !p.wasStoppedByGoTest() && !p.crash.lacksMemory() {
+		c.blame(p)
+	}
+}
+
+// lacksMemory reports whether the process has run out of memory, or was killed as the kernel does it in that case.
+func (cr *crash) lacksMemory() bool { return outOfMemory.MatchString(cr.lines[0]) }
+
+// blame looks for the test that has ended a package's process, and fails it.
+func (c *Collector) blame(p *test) {
+	cr := p.crash
 	cr.traceback = parseTraceback(cr.lines)
 	cr.suspects = c.suspects(p)
 	if len(cr.suspects) == 0 {
 		return
 	}
 	c.crashes = append(c.crashes, cr)
-	if len(cr.suspects) == 1 {
+	if len(cr.suspects) > 1 {
+		return
+	}
+	t := c.episodeOf(cr.suspects[0], cr.schedule)
+	if !cr.isExit {
 		cr.printedUnder.output = cr.before
 		cr.printedUnder.exitLine = ""
-		t := c.episodeOf(cr.suspects[0], cr.schedule)
-		cr.suspects[0] = t
-		reported := t.result == failed
-		t.crash = cr
 		t.exitLine = cr.lines[0]
-		t.result = failed
 		t.output = slices.Concat(t.output, cr.lines)
-		if !reported {
-			c.finish(t)
-		}
+	}
+	cr.suspects[0] = t
+	reported := t.result == failed
+	t.crash = cr
+	t.result = failed
+	if !reported {
+		c.finish(t)
 	}
 }
 
@@ -114,7 +142,18 @@ func (cr *crash) judge(cell *Cell, output string) {
 	cell.AtFault = evidence.Unknown
 	cell.ReasonKind = evidence.Panicked
 	what := strings.TrimSuffix(cr.lines[0]+" at "+cr.site(), " at ")
+	process := "the test process"
+	if cr.isOutsideTests {
+		process = "an initializer or TestMain"
+	}
 	switch {
+	case cr.lacksMemory() && !cell.IsOrdinary(): // A case shares the machine with its brokers.
+		cell.Verdict = evidence.Environment
+		cell.AtFault = ""
+		cell.ReasonKind = evidence.NoVerdict
+		cell.Reason = "the run was cut off: " + strings.TrimPrefix(what, "ended with ")
+	case cr.isExit:
+		cell.Reason = process + " " + what
 	case cr.inHarness():
 		cell.Verdict = evidence.Environment
 		cell.AtFault = ""
@@ -128,7 +167,7 @@ func (cr *crash) judge(cell *Cell, output string) {
 			Responsible: "the client: the stack below shows whether the library or the code around it panicked",
 		})
 	default:
-		cell.Reason = "the test process crashed: " + what
+		cell.Reason = process + " crashed: " + what
 	}
 }
 
@@ -144,19 +183,21 @@ func (c Cell) Excerpt() string {
 	return strings.Join(lines[max(0, slices.IndexFunc(lines, crashLine.MatchString)):], "\n")
 }
 
-// unattributed returns the crashes whose culprit no rerun found, one for each site.
-func (c *Collector) unattributed() []Failure {
-	var found []Failure
+// addUnattributed adds to a report the crashes whose culprit no rerun found, one for each site.
+func (c *Collector) addUnattributed(r *Report) {
 	for i, cr := range c.crashes {
 		same := func(other *crash) bool { return other.pkg == cr.pkg && other.site() == cr.site() }
-		if len(cr.suspects) > 1 && !slices.ContainsFunc(c.crashes[i+1:], same) {
-			found = append(found, Failure{
-				Package: cr.pkg,
-				Output:  strings.Join(cr.lines, "\n") + "\nrunning: " + strings.Join(namesOf(cr.suspects), ", "),
-			})
+		if len(cr.suspects) == 1 || slices.ContainsFunc(c.crashes[i+1:], same) {
+			continue
+		}
+		report := seq.When(cr.isExit, "the test process ") + strings.Join(cr.lines, "\n")
+		f := Failure{Package: cr.pkg, Output: report + "\nrunning: " + strings.Join(namesOf(cr.suspects), ", ")}
+		if cr.lacksMemory() {
+			r.Environment = append(r.Environment, f)
+		} else {
+			r.Failures = append(r.Failures, f)
 		}
 	}
-	return found
 }
 
 func namesOf(tests []*test) []string { return seq.Map(tests, func(t *test) string { return t.name }) }

@@ -17,7 +17,7 @@ func TestCaseIsAnnouncedOnceAndWithoutWaitingForItsEvent(t *testing.T) {
 	send := func(fields string) { _, _ = fmt.Fprintf(&c, `{"Package":"orders","Test":"TestOne",%s}`+"\n", fields) }
 	send(`"Action":"attr","Key":"case","Value":"orders/one"`)
 	send(`"Action":"attr","Key":"verdict","Value":"not recovered"`)
-	send(`"Action":"output","Output":"--- FAIL: TestOne (6.50s)\n"`)
+	send(`"Action":"output","OutputType":"frame","Output":"--- FAIL: TestOne (6.50s)\n"`)
 	require.Equal(t, []string{"fail 6.5"}, results)
 	send(`"Action":"fail","Elapsed":6.5`)
 	require.Len(t, results, 1)

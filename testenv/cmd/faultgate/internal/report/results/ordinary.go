@@ -38,6 +38,11 @@ func (e Entry) IsOrdinary() bool { return e.Kind == evidence.OrdinaryTest }
 // IsOrdinary reports whether the cell is that of a test that names no case.
 func (c Cell) IsOrdinary() bool { return c.Kind == evidence.OrdinaryTest }
 
+// HasCaseIn reports whether a test or one of its subtests has a cell.
+func (r *Report) HasCaseIn(id TestID) bool {
+	return slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Package == id.Package && IsWithin(c.Test, id.Test) })
+}
+
 // withoutCase returns the outermost tests that neither are nor have a case, and are not part of one.
 func (c *Collector) withoutCase() (tests []TestID) {
 	hasCase := map[key]bool{}

@@ -49,7 +49,7 @@ func (r *firstRace) before(last []string) []string {
 
 // raceOf returns the race that has failed a test, or nil. go test assigns a report to whichever test logged last.
 func (c *Collector) raceOf(t *test) *firstRace {
-	if !t.race.failed {
+	if !t.race.failed || t.result == passed || t.result == skipped { // Such a test has only printed the words.
 		return nil
 	}
 	if t.race.complete {

@@ -40,6 +40,7 @@ type Report struct {
 	// Uncompiled are the packages that do not compile, with the compiler's errors. Environment has them too.
 	Uncompiled   []Failure `json:"-"`
 	flagsRefused FlagsRefused
+	culprits     []culprit
 }
 
 // Origin is a command that ran cases, and when and where it did.
@@ -58,6 +59,11 @@ type Origin struct {
 // IsUncompiled reports whether a failure is that of a package that does not compile.
 func (r *Report) IsUncompiled(f Failure) bool {
 	return slices.ContainsFunc(r.Uncompiled, func(u Failure) bool { return u.Package == f.Package })
+}
+
+// IsCutShort reports whether the process of a package has exited before its tests had finished.
+func (r *Report) IsCutShort(pkg string) bool {
+	return slices.ContainsFunc(r.CutShort, func(f Failure) bool { return f.Package == pkg })
 }
 
 // NewReport returns an empty report whose lists encode as [] in JSON.

@@ -14,10 +14,13 @@ import (
 
 var (
 	// crashLine starts the runtime's report of a panic, a fatal error or a crash in C code.
-	crashLine = regexp.MustCompile(`^(panic|fatal error|SIG(SEGV|ABRT|BUS|FPE|ILL)): `)
-	// outsideCause matches the process exits that no test causes.
-	outsideCause = regexp.MustCompile(`^(signal: |panic: test timed out|fatal error: (runtime: )?(out of memory|cannot allocate memory))`)
+	crashLine = regexp.MustCompile(`^(panic|fatal error|SIG(SEGV|ABRT|BUS|FPE|ILL|QUIT|TRAP|SYS)): `)
+	// outOfMemory matches the first line of a crash that the machine may have caused.
+	outOfMemory = regexp.MustCompile(`^(ended with signal: killed|fatal error: (runtime: )?(out of memory|cannot allocate memory))`)
 )
+
+// timedOut starts the report of a process that has exceeded the time limit of go test.
+const timedOut = "panic: test timed out"
 
 // traceback is the runtime's report of a crash.
 type traceback struct {

@@ -21,7 +21,7 @@ func (c *Collector) inferVerdict(cell *Cell, t *test) {
 	case t.isUnfinished():
 		cell.Verdict = evidence.Environment
 		cell.Reason = "the run was cut off: " + cmp.Or(c.exitCause(t), "the stream ended")
-	case t.result == failed && strings.HasPrefix(t.exitLine, "panic: test timed out"):
+	case t.result == failed && strings.HasPrefix(t.exitLine, timedOut):
 		cell.Verdict = evidence.Environment
 		cell.Reason = "the run was cut off: " + t.exitLine
 	default:

@@ -3,6 +3,7 @@ package suite
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -31,6 +32,7 @@ func labeledTracebacks() string {
 // rerunCrashed runs the tests that a crash left without a result. If the crash does not name its test, as on the
 // goroutine of a timer, each rerun withholds half of the suspects.
 func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, test func(pkg, skip string) error) error {
+	var endless []error
 	for _, pkg := range slices.Sorted(maps.Keys(out.Crashed())) {
 		var withheld []string
 		for n := 0; ctx.Err() == nil; n++ {
@@ -39,7 +41,8 @@ func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, tes
 				break
 			}
 			if n == maxReruns {
-				return fmt.Errorf("the tests of %s still crash after %d restarts, so the rest did not run", pkg, n)
+				endless = append(endless, fmt.Errorf("the tests of %s still crash after %d restarts, so the rest did not run", pkg, n))
+				break
 			}
 			done := out.Rewind(pkg, withheld, r.Runs())
 			switch len(suspects) {
@@ -56,7 +59,10 @@ func (r moduleRun) rerunCrashed(ctx context.Context, out *results.Collector, tes
 			}
 		}
 	}
-	return nil
+	if r.purpose == toList {
+		return nil // The source names the remaining tests.
+	}
+	return errors.Join(endless...)
 }
 
 // skipping returns a value of -skip for these tests and those that the user skips.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -126,31 +127,16 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 	if len(src.packages) > 0 { // Otherwise all packages are listed, because a test can be a case without testenv.
 		packages = src.packages
 	} else {
-		src.testFiles = nil // The listing runs all of them.
+		src.candidates = slices.Collect(maps.Keys(src.testFiles))
 	}
 	if len(packages) > 2 {
 		label = cmp.Or(label, fmt.Sprintf("%d packages", len(packages)))
 	}
 	_, _ = fmt.Fprintln(r.Suite.Stderr, "building the tests and listing the cases of", cmp.Or(label, strings.Join(packages, " ")))
-	report, err := r.forListing(packages, "-short").askForNames(ctx, src, search.Clients)
+	r.source = src
+	report, unnamed, err := r.askTests(ctx, packages, search.Clients)
 	if err != nil {
 		return Listing{}, fmt.Errorf("list the cases: %w", err)
-	}
-	// With -short, a test may end before it reaches all of its cases.
-	later, tests := src.shortened()
-	for _, t := range report.SkippedWithoutCase {
-		if src.mayBeCase(t.Package, t.Test) {
-			name, _, _ := strings.Cut(t.Test, "/")
-			later = append(later, t.Package)
-			tests = append(tests, regexp.QuoteMeta(name))
-		}
-	}
-	if len(tests) > 0 {
-		rest, err := r.forListing(seq.Set(later), "-run", "^("+strings.Join(tests, "|")+")$").askForNames(ctx, src, search.Clients)
-		if err != nil {
-			return Listing{}, fmt.Errorf("list the cases: %w", err)
-		}
-		report.AddNew(rest)
 	}
 	cases, err := results.NewCatalogue(report)
 	if err != nil {
@@ -165,13 +151,42 @@ func (r Runner) listModule(ctx context.Context, search Search, label string) (Li
 		cases[i].AnyClient = cases[i].AnyClient && !r.Suite.builtin
 	}
 	if r.Suite.hasOrdinary {
-		ordinary, err := r.Suite.ordinaryTests(src, report)
+		ordinary, err := r.Suite.ordinaryTests(src, report, unnamed)
 		if err != nil {
 			return Listing{}, fmt.Errorf("list the tests: %w", err)
 		}
 		cases = append(cases, ordinary...)
 	}
 	return Listing{Cases: cases, Uncompiled: report.Uncompiled, search: search}, nil
+}
+
+// askTests lets the tests of some packages name their cases: all with -short, and then without it those that may have ended
+// before they reached all of their cases. It also returns the tests that have failed to name them.
+func (r Runner) askTests(ctx context.Context, packages []string, clients []ModuleVersion) (*results.Report, []results.TestID, error) {
+	report, unnamed, err := r.forListing(packages, "-short").askForNames(ctx, clients)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, t := range report.SkippedWithoutCase {
+		if r.source.mayBeCase(t.Package, t.Test) {
+			unnamed = append(unnamed, results.TestID{Package: t.Package, Test: t.Test})
+		}
+	}
+	later, tests := r.source.shortened()
+	for _, t := range unnamed {
+		name, _, _ := strings.Cut(t.Test, "/")
+		later = append(later, t.Package)
+		tests = append(tests, regexp.QuoteMeta(name))
+	}
+	if len(tests) == 0 {
+		return report, nil, nil
+	}
+	rest, unnamed, err := r.forListing(seq.Set(later), "-run", "^("+strings.Join(tests, "|")+")$").askForNames(ctx, clients)
+	if err != nil {
+		return nil, nil, err
+	}
+	report.AddNew(rest)
+	return report, unnamed, nil
 }
 
 // allTests holds the flags that override any -run and -skip in GOFLAGS.
@@ -194,8 +209,8 @@ func (r Runner) forListing(packages []string, flags ...string) Runner {
 }
 
 // askForNames runs the tests of a runner from [Runner.forListing], with these clients if they compile. It returns an error
-// if a case of a package that compiles may be missing.
-func (r Runner) askForNames(ctx context.Context, src *source, clients []ModuleVersion) (*results.Report, error) {
+// if a case of a package that compiles may be missing. A suite with ordinary tests gets the tests of such cases instead.
+func (r Runner) askForNames(ctx context.Context, clients []ModuleVersion) (_ *results.Report, unnamed []results.TestID, err error) {
 	report, err := moduleRun{r, Set{Clients: gobuild.WithPinned(clients, r.Suite.Pinned)}}.test(ctx)
 	// Retry without those versions. The runs that use them report the error.
 	if (err != nil || len(report.Uncompiled) > 0) && len(clients) > 0 && ctx.Err() == nil {
@@ -204,25 +219,35 @@ func (r Runner) askForNames(ctx context.Context, src *source, clients []ModuleVe
 	if ctx.Err() != nil {
 		err = errors.New("interrupted, so nothing was run")
 	}
-	if err != nil {
-		return nil, err
+	if err == nil {
+		err = r.missingCases(report)
 	}
+	if err != nil || !r.Suite.hasOrdinary {
+		return report, nil, err
+	}
+	unnamed, err = r.Suite.unnamedTests(r.source, report)
+	return report, unnamed, err
+}
+
+// missingCases returns an error for each failure that may have kept a test from naming its case, unless the listing can have
+// that test as an ordinary one.
+func (r Runner) missingCases(report *results.Report) error {
 	var errs []error
-	cut := map[string]bool{}
 	for _, f := range report.CutShort {
-		cut[f.Package] = true
-		errs = append(errs, fmt.Errorf("the tests of %s ended before each could name its case:\n%s", f.Package, f.Output))
+		if !r.Suite.hasOrdinary || r.source.testFiles[f.Package] == nil {
+			errs = append(errs, fmt.Errorf("the tests of %s ended before each could name its case:\n%s", f.Package, f.Output))
+		}
 	}
 	for _, f := range report.Environment {
-		if !cut[f.Package] && !report.IsUncompiled(f) {
+		if !report.IsCutShort(f.Package) && !report.IsUncompiled(f) {
 			errs = append(errs, errors.New(f.Output))
 		}
 	}
 	for _, f := range report.Failures {
-		if !cut[f.Package] && src.mayBeCase(f.Package, f.Test) && !src.mentions(f.Package, f.Test, startsOwnBroker) {
+		if !r.Suite.hasOrdinary && !report.IsCutShort(f.Package) && r.source.mayNameCase(f.Package, f.Test) {
 			errs = append(errs, fmt.Errorf("%s in %s failed before it named its case; fix it, or leave it out with -- -skip:\n%s",
 				f.Test, f.Package, f.Output))
 		}
 	}
-	return report, errors.Join(errs...)
+	return errors.Join(errs...)
 }

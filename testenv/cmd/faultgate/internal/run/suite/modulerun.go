@@ -42,10 +42,14 @@ func (r moduleRun) report(ctx context.Context) *results.Report {
 		report.AddMissingTrials(r.cases, r.sweep.Trials)
 		report.AddMissingTests(r.cases, r.Runs(), len(set.Brokers) > 0)
 		report.RequireListed(r.Listing.Cases)
+		r.accountForUnnamed(report)
 	}
 	if report == nil {
 		report = results.NewReport()
 		report.Interrupted = ctx.Err() != nil
+	}
+	if r.purpose == toBuild { // A process that exits early was built, and its runs report the exit.
+		report.Environment = slices.DeleteFunc(report.Environment, func(f results.Failure) bool { return report.IsCutShort(f.Package) })
 	}
 	for i, f := range report.Environment {
 		if report.IsUncompiled(f) {
@@ -133,13 +137,17 @@ func (r moduleRun) test(ctx context.Context) (*results.Report, error) {
 		}
 		args = append(args, "-artifacts", "-outputdir", dir)
 	}
-	out := results.Collector{Finished: set.namingBuiltOn(r.Finished), Ordinary: r.ordinaryNames()}
+	out := results.Collector{Finished: set.namingBuiltOn(r.Finished), Ordinary: r.ordinaryNames(), Exists: r.existingTests()}
 	if slices.Contains(s.Flags, "-v") {
 		out.Echo = func(line string) { _, _ = fmt.Fprintln(s.Stderr, escape.Terminal(line)) }
 	}
 	test := func(packages, flags []string, spent time.Duration, crashed ...string) (bool, error) {
-		return goTest(ctx, module.Runner, slices.Concat(args, packages, r.caseFlags, verbose(flags)),
+		failed, err := goTest(ctx, module.Runner, slices.Concat(args, packages, r.caseFlags, verbose(flags)),
 			slices.Concat(env, r.sweep.settings(r.cases, spent), r.episodeSettings(spent, crashed)), &out, s.Grace)
+		if err == nil && ctx.Err() == nil {
+			out.End()
+		}
+		return failed, err
 	}
 	began := time.Now()
 	out.Begin()

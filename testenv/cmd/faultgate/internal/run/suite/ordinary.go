@@ -43,7 +43,8 @@ func (r moduleRun) ordinaryNames() func(results.TestID) string {
 		}
 	}
 	names := map[results.TestID]string{}
-	for _, e := range seq.Filter(slices.Concat(r.Listing.Cases, r.cases), results.Entry.IsOrdinary) {
+	named := seq.Filter(r.Listing.Cases, func(e results.Entry) bool { return !e.Unnamed })
+	for _, e := range seq.Filter(slices.Concat(named, r.cases), results.Entry.IsOrdinary) {
 		names[results.TestID{Package: e.Package, Test: e.Tests[0]}] = e.Case
 	}
 	// A test may be a case on one side of a comparison only.
@@ -55,29 +56,79 @@ func (r moduleRun) ordinaryNames() func(results.TestID) string {
 	return func(id results.TestID) string { return names[id] }
 }
 
-// ordinaryTests returns the entries of the ordinary tests. The listing's report has those of the packages that it has run.
-// For the packages that cannot have a case, the source names them, so that none of their tests runs before its turn.
-func (s Suite) ordinaryTests(src *source, report *results.Report) (results.Catalogue, error) {
-	tests := seq.Filter(report.WithoutCase, func(id results.TestID) bool {
-		// With -short, a test may have ended before the cases that a later run has found.
-		return !slices.ContainsFunc(report.Cells, func(c results.Cell) bool {
-			return c.Package == id.Package && strings.HasPrefix(c.Test+"/", id.Test+"/")
-		})
-	})
-	for pkg, files := range src.testFiles {
-		if slices.Contains(src.candidates, pkg) {
+// existingTests returns the value of [results.Collector.Exists] for a run. It is nil unless all tests are known.
+func (r moduleRun) existingTests() func(results.TestID) bool {
+	if r.source != nil {
+		return r.source.mayDeclare
+	}
+	if !r.Suite.hasOrdinary || r.cases == nil {
+		return nil
+	}
+	exists := map[results.TestID]bool{}
+	for _, e := range slices.Concat(r.Listing.Cases, r.cases) {
+		for _, test := range e.Tests {
+			topLevel, _, _ := strings.Cut(test, "/")
+			exists[results.TestID{Package: e.Package, Test: topLevel}] = true
+		}
+	}
+	return func(id results.TestID) bool { return exists[id] }
+}
+
+// accountForUnnamed fails the user's tests that a failure has kept from running or from naming their cases. If no listing has
+// those cases either, the report says that they are unknown.
+func (r moduleRun) accountForUnnamed(report *results.Report) {
+	if !r.Suite.hasOrdinary {
+		return
+	}
+	report.FailUnreached()
+	for _, e := range seq.Filter(r.cases, func(e results.Entry) bool { return e.Unnamed }) {
+		const text = "its cases are unknown, because the test fails before it names them; fix it, or leave it out with -- -skip"
+		report.Environment = append(report.Environment, results.Failure{Package: e.Package, Test: e.Tests[0], Output: text})
+	}
+}
+
+// ordinaryTests returns the entries of the ordinary tests. The listing's report has those of the packages that it has run to
+// their end. For the others, the source names them, so that no test runs before its turn in a package that cannot have a case.
+func (s Suite) ordinaryTests(src *source, report *results.Report, unnamed []results.TestID) (results.Catalogue, error) {
+	tests := slices.Clone(report.WithoutCase)
+	for pkg := range src.testFiles {
+		if slices.Contains(src.candidates, pkg) && !report.IsCutShort(pkg) {
 			continue
 		}
-		names, err := testsIn(files)
+		declared, err := s.declaredTests(src, pkg)
 		if err != nil {
 			return nil, err
 		}
-		for _, name := range slices.DeleteFunc(names, s.skips) {
-			tests = append(tests, results.TestID{Package: pkg, Test: name})
-		}
+		tests = append(tests, declared...)
 	}
+	// With -short, a test may have ended before the cases that a later run has found.
+	tests = slices.DeleteFunc(tests, report.HasCaseIn)
 	module := s.modulePath()
-	return seq.Map(seq.Distinct(tests), func(id results.TestID) results.Entry { return results.OrdinaryEntry(module, id) }), nil
+	return seq.Map(seq.Distinct(slices.Concat(tests, unnamed)), func(id results.TestID) results.Entry {
+		e := results.OrdinaryEntry(module, id)
+		e.Unnamed = slices.Contains(unnamed, id)
+		return e
+	}), nil
+}
+
+// unnamedTests returns the tests of a listing's run that may have cases, and that a failure has kept from naming them.
+func (s Suite) unnamedTests(src *source, report *results.Report) ([]results.TestID, error) {
+	tests := seq.Map(report.Failures, func(f results.Failure) results.TestID { return results.TestID{Package: f.Package, Test: f.Test} })
+	for _, f := range report.CutShort {
+		declared, err := s.declaredTests(src, f.Package)
+		if err != nil {
+			return nil, err
+		}
+		tests = append(tests, slices.DeleteFunc(declared, report.HasCaseIn)...)
+	}
+	return seq.Filter(seq.Distinct(tests), func(id results.TestID) bool { return src.mayNameCase(id.Package, id.Test) }), nil
+}
+
+// declaredTests returns the top-level tests in the source of a package, except for those that the flag -skip excludes.
+func (s Suite) declaredTests(src *source, pkg string) ([]results.TestID, error) {
+	names, err := testsIn(src.testFiles[pkg])
+	names = slices.DeleteFunc(names, s.skips)
+	return seq.Map(names, func(name string) results.TestID { return results.TestID{Package: pkg, Test: name} }), err
 }
 
 // skips reports whether the flag -skip excludes a top-level test.

@@ -36,6 +36,8 @@ type Options struct {
 	// partial reports whether a report may lack some of those cases.
 	partial bool
 	purpose purpose
+	// source is that of the tests in a run that lists them, and otherwise nil.
+	source *source
 }
 
 // purpose is why go test is started.

@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/modules/gobuild"
+	"github.com/brokerfault/brokerfault/testenv/cmd/faultgate/internal/report/results"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/built"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/library"
 	"github.com/brokerfault/brokerfault/testenv/internal/support/gomod/pins"
@@ -238,6 +239,17 @@ func DeclaredNames(decl ast.Decl) []string {
 
 // mayBeCase reports whether a test, or what it calls in its package, uses testenv.
 func (src *source) mayBeCase(pkg, test string) bool { return src.mentions(pkg, test, usesTestenv) }
+
+// mayNameCase is like mayBeCase, but excludes the tests that start their own broker.
+func (src *source) mayNameCase(pkg, test string) bool {
+	return src.mayBeCase(pkg, test) && !src.mentions(pkg, test, startsOwnBroker)
+}
+
+// mayDeclare reports whether a package declares a name, or its source is unknown.
+func (src *source) mayDeclare(id results.TestID) bool {
+	declared := src.declared[id.Package]
+	return declared == nil || declared[id.Test] != nil
+}
 
 // shortened returns the tests that may be cases and that check -short, and their packages.
 func (src *source) shortened() (packages, tests []string) {
