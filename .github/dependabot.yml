@@ -8,7 +8,13 @@ updates:
   - package-ecosystem: gomod
     # testenv/clients builds on the root module, so both have to change in one pull request. Only a group joins
     # directories, so every module is in one. See also testenv/clients/requirements.go.
-    directories: [/, /testenv/clients, /.ci/browser, /.ci/typecheck]
+    directories:
+      - /
+      - /testenv/clients
+      - /docs/postgresorders
+      - /testenv/internal/fault/network/stores/acceptance
+      - /.ci/browser
+      - /.ci/typecheck
     schedule:
       interval: weekly
     open-pull-requests-limit: 9

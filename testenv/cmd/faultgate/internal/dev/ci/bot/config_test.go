@@ -1,6 +1,10 @@
 package main
 
 import (
+	"io/fs"
+	"os"
+	"path"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -26,4 +30,27 @@ func TestEachClientHasAGroupOfItsOwn(t *testing.T) {
 		taken[group] = true
 	}
 	assert.Equal(t, c.groupOf("github.com/twmb/franz-go"), c.groupOf("github.com/twmb/franz-go/pkg/kmsg"))
+}
+
+func TestEachModuleWithARequirementIsUpdated(t *testing.T) {
+	c, err := readConfig(repository + "/.github/dependabot.yml")
+	require.NoError(t, err)
+	var dirs []string
+	files := os.DirFS(repository)
+	require.NoError(t, fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && file != "." && file != ".ci" && strings.HasPrefix(entry.Name(), "."):
+			return fs.SkipDir
+		case entry.Name() != "go.mod":
+			return nil
+		}
+		text, err := fs.ReadFile(files, file)
+		if strings.Contains(string(text), "\nrequire ") {
+			dirs = append(dirs, path.Join("/", path.Dir(file)))
+		}
+		return err
+	}))
+	assert.ElementsMatch(t, dirs, c.Directories)
 }
