@@ -28,8 +28,10 @@ on:
 permissions:
   contents: read
 
+# A new commit of a pull request cancels the run of the former one. Each commit of main has its own group, and so finishes its
+# run, which release.yml may need.
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.event.pull_request.number || github.run_id }}
   cancel-in-progress: true
 
 jobs:

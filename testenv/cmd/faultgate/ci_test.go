@@ -29,6 +29,17 @@ func TestWindowsJobPassesOnlyIfTheCasesFailAndNameWSL(t *testing.T) {
 	}
 }
 
+func TestOnlyALaterCommitOfAPullRequestCancelsARun(t *testing.T) {
+	group := readYAML[struct{ Concurrency struct{ Group string } }](t, ".github/workflows/ci.yml").Concurrency.Group
+	groupOf := func(run, pullRequest string) string {
+		event := map[string]any{"pull_request": map[string]any{"number": pullRequest}}
+		return evaluated(t, group, map[string]any{"github": map[string]any{"ref": "refs/heads/main", "run_id": run, "event": event}})
+	}
+	assert.Equal(t, groupOf("1001", "7"), groupOf("1002", "7"))
+	assert.NotEqual(t, groupOf("1001", "7"), groupOf("1002", "8"))
+	assert.NotEqual(t, groupOf("1001", ""), groupOf("1002", ""))
+}
+
 func TestReleaseNeedsPassedTestsOfItsCommit(t *testing.T) {
 	release := readYAML[struct {
 		Jobs map[string]struct{ Needs string }
