@@ -10,7 +10,8 @@ name: ci
 #                                              .ci/run static if only testenv/clients has changed
 #   any other file, or a push to main          .ci/run all, and the tests in containers and on other platforms
 #
-# Any change also runs those rare steps of .ci/steps whose files it has touched. nightly.yml runs them all.
+# Any change also runs those rare steps of .ci/steps whose files it has touched, such as the cases of open bugs after
+# a change of go.mod. nightly.yml runs them all.
 # This command prints the jobs for the commits since main:
 #
 #   go run ./testenv/cmd/faultgate/internal/dev/ci/plan main
@@ -139,7 +140,7 @@ jobs:
     name: checks (${{ needs.plan.outputs.checks }})
     needs: plan
     runs-on: ubuntu-latest
-    # docs/reference/performance.md has the times of .ci/run. The rare steps add up to 45 minutes.
+    # docs/reference/performance.md has the times of .ci/run. The rare steps add up to about an hour.
     timeout-minutes: ${{ needs.plan.outputs.checks == 'all' && 300 || 180 }}
     steps:
       - uses: actions/checkout@v7

@@ -118,7 +118,8 @@ jobs:
       matrix:
         include:
           - {steps: installed, profile: full}
-          - {steps: rare -installed readme_tests, profile: fast}
+          - {steps: open_bugs, profile: fast}
+          - {steps: rare -installed -open_bugs readme_tests, profile: fast}
     steps:
       - uses: actions/checkout@v7
       - uses: ./.github/actions/setup

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokerfault/brokerfault/internal/hermetic"
 )
 
 // checkout is absolute because tests change the working directory.
@@ -38,6 +40,7 @@ func TestRareStepsRunIfTheirFilesHaveChanged(t *testing.T) {
 		{name: "a page of the reference", change: "touch docs/reference/gate.md; " + commit, arguments: "changed"},
 		{name: "a page of the manual", change: "touch docs/running.md; " + commit, arguments: "changed", want: "published installed"},
 		{name: "an edit that is not committed", change: "echo >> .ci/bump; ", arguments: "changed", want: "bump"},
+		{name: "a version", change: "touch go.mod; " + commit, arguments: "changed", want: "open_bugs"},
 		{name: "a deleted file", change: "rm .ci/machine; " + commit, arguments: "changed", want: "machines"},
 		{
 			name: "code for macOS in a new place", arguments: "changed", want: "fallbacks",
@@ -46,7 +49,7 @@ func TestRareStepsRunIfTheirFilesHaveChanged(t *testing.T) {
 		{name: "a later base", change: "echo >> .ci/bump; " + commit + "export CI_BASE=HEAD; ", arguments: "changed"},
 		{
 			name: "an unknown base", change: "export CI_BASE=0000000; ", arguments: "changed -machines",
-			want: "readme published installed browser fallbacks bump",
+			want: "readme published installed browser fallbacks bump open_bugs",
 		},
 		{name: "a step that is named twice", change: "echo >> .ci/bump; ", arguments: "bump lint changed", want: "bump lint"},
 	} {
@@ -67,4 +70,21 @@ func TestFilesThatRareStepsWatchExist(t *testing.T) {
 		require.NoError(t, err)
 		assert.NotEmpty(t, found, pattern)
 	}
+}
+
+func TestCasesOfOpenBugsRunInTheirOwnStep(t *testing.T) {
+	if _, err := exec.LookPath("jq"); err != nil {
+		t.Skip("the steps need jq, which .ci/run installs")
+	}
+	dir := t.TempDir()
+	hermetic.Files{"internal/run/catalogue/catalogue.json": `{"empty": {}, "a": {"cases": [
+		{"package": "a", "tests": ["TestOpen/one", "TestOpen/two"], "known_bad": [{}, {"open": "an issue"}]},
+		{"package": "a", "tests": ["TestFlaky"], "known_bad": [{"open": "an issue", "sometimes": true}]},
+		{"package": "a", "tests": ["TestFixed"], "known_bad": [{}]},
+		{"package": "a", "tests": ["TestSound"], "known_bad": null},
+		{"package": "m/testenv/kafkatest", "tests": ["TestSuite/claim"], "known_bad": [{"open": "an issue"}]}]}}`}.Write(t, dir)
+	t.Setenv("COMMAND", dir)
+	const script = `source .ci/steps; command=$COMMAND; go_test() { echo "$@"; }; packages_of_cases() { echo a; }
+		step_cases; step_open_bugs`
+	assert.Equal(t, "-run . -skip ^(TestOpen)$ a\n-run ^(TestOpen)$ a", bash(t, checkout, script))
 }
